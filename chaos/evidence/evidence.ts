@@ -57,7 +57,7 @@ export interface Probes {
 export interface FaultEvidence<Parameters = unknown> {
   /** When `during` is first called. The default is the end of the injection. */
   readonly from?: 'start' | 'heal';
-  /** Extra time for both probes, if nodes notice the fault only in a periodic job. */
+  /** Extra time for the probes and `calibrate`, if nodes notice the fault only in a periodic job. */
   readonly periodMs?: number;
   /** Measures the steady cluster, before the first fault of the run. */
   readonly calibrate?: (cluster: Observed, parameters: Parameters) => Promise<Levels>;

@@ -92,8 +92,10 @@ export const hsmCallsSlow: FaultEvidence<{ readonly by: number }> = {
     ),
   watch(scene) {
     const { cluster, usual, parameters } = scene;
+    // The hook of a running cluster may delay only one direction.
+    const addedMs = parameters.by * (cluster.aftermath === undefined ? 2 : 1);
     const calls = (node: string, isSlow: boolean): Probe => {
-      const limitMs = Math.min(DELAY_VISIBLE_MS, (usual.get(node) ?? 0) + 0.8 * parameters.by);
+      const limitMs = Math.min(DELAY_VISIBLE_MS, (usual.get(node) ?? 0) + 0.8 * addedMs);
       let slowCalls = 0;
       let mark: NodeMetrics | undefined;
       let found = { seen: false, what: `${node} did not call its HSM` };

@@ -11,12 +11,15 @@ const PLUGIN_CALL_MS = 5_000;
 export const backupsFail: FaultEvidence = {
   from: 'start',
   periodMs: BACKUP_PERIOD_MS,
+  // A failure is no evidence if backups have never worked.
+  async calibrate(cluster) {
+    if ((await lastBackup(cluster))?.result !== 'proved') throw new Error('no backup was verified');
+    return new Map();
+  },
   async watch({ cluster }) {
-    const lastBackup = async () =>
-      (await (await callAtLeader(cluster))('cluster.backups', {})).last;
-    const previous = (await lastBackup())?.endedAtMs;
+    const previous = (await lastBackup(cluster))?.endedAtMs;
     const ended = (result: string) => async () => {
-      const last = await lastBackup();
+      const last = await lastBackup(cluster);
       if (last === undefined || last.endedAtMs === previous)
         return { seen: false, what: 'no backup was taken' };
       return { seen: last.result === result, what: `the last backup was "${last.result}"` };
@@ -61,10 +64,10 @@ export const pluginTroubled: FaultEvidence<{ readonly is: 'crash' | 'hang' | 'fl
     return {
       async during() {
         const now = await pluginState(cluster);
-        // A node also ends a plug-in that hangs or floods.
-        if (now.process !== before.process)
-          return { seen: true, what: 'the plug-in ran in a new process' };
-        const hasBegun = is !== 'crash' && now[is] > before[is];
+        const isNew = now.process !== before.process;
+        // A node ends a plug-in that floods, perhaps before it has responded.
+        if (isNew && is !== 'hang') return { seen: true, what: 'the plug-in ran in a new process' };
+        const hasBegun = is !== 'crash' && now[is] > (isNew ? 0 : before[is]);
         return finding(hasBegun, `the plug-in began to ${is}`, `the plug-in did not ${is}`);
       },
       after: () => pluginWorks(cluster),
@@ -87,6 +90,11 @@ export const pluginGone: FaultEvidence = {
     };
   },
 };
+
+async function lastBackup(cluster: Observed) {
+  const call = await callAtLeader(cluster);
+  return (await call('cluster.backups', {})).last;
+}
 
 async function pluginWorks(cluster: Observed) {
   const { flood } = await pluginState(cluster);

@@ -55,7 +55,8 @@ export const leaver = defineFault<Parameters>({
     const { cluster, id } = injection;
     const database = control(cluster, 'database');
     const client = await cluster.client();
-    const name = `leaver-${id.toLowerCase().replace(/[^a-z0-9]/g, '')}`;
+    // A person who has left stays locked out, so a second run on the cluster needs another name.
+    const name = `leaver-${id.toLowerCase().replace(/[^a-z0-9]/g, '')}-${Math.round(cluster.clock.wallMs())}`;
     const theirs = await clientOf(cluster, client, name);
     const login = await theirs.call('database.login', { mount, name: 'reader' });
     const isOut = async () =>

@@ -158,39 +158,45 @@ export class FaultRun {
     return probes;
   }
 
-  /** Chooses the nodes, and takes the readings with which the evidence is compared. */
+  /** The timeline pauses during each attempt, so that a later fault with quicker readings does not overtake this one. */
   async #prepare(usual: Levels) {
-    const { cluster, now, aborted } = this.#parts;
-    const { id, step, seed } = this.#occurrence;
+    const { cluster, now, aborted, timeline } = this.#parts;
     const deadline = now() + CHOOSE_MS;
     while (!aborted.aborted) {
-      const before = await cluster.observe();
-      const choose = () => {
-        const random = new SeededRandom(seed);
-        const nodes =
-          step.on === undefined ? [] : chooseNodes(step.on, cluster.nodes, before, random);
-        if (nodes !== undefined) return { nodes, random };
-        throw new Error(`There was no ${step.on?.kind ?? 'node'} within ${CHOOSE_MS} ms`);
-      };
       try {
-        const probes = await this.#fault.evidence.watch({
-          ...choose(),
-          id,
-          cluster,
-          parameters: step.parameters,
-          before,
-          plannedMs: step.forMs ?? FOREVER_MS,
-          isAlone: () => this.#overlapping.size === 0,
-          usual,
-          clues: this.#clues,
-        });
-        return { ...choose(), leader: before.leader, probes };
+        return await timeline.pauseFor(this.#chooseAndWatch(usual));
       } catch (error) {
         if (now() > deadline) throw error;
       }
       await sleep(cluster.clock, CHOOSE_EVERY_MS, aborted);
     }
     return undefined;
+  }
+
+  /** Chooses the nodes, and takes the readings with which the evidence is compared. */
+  async #chooseAndWatch(usual: Levels) {
+    const { cluster } = this.#parts;
+    const { id, step, seed } = this.#occurrence;
+    const before = await cluster.observe();
+    const choose = () => {
+      const random = new SeededRandom(seed);
+      const nodes =
+        step.on === undefined ? [] : chooseNodes(step.on, cluster.nodes, before, random);
+      if (nodes !== undefined) return { nodes, random };
+      throw new Error(`There was no ${step.on?.kind ?? 'node'} within ${CHOOSE_MS} ms`);
+    };
+    const probes = await this.#fault.evidence.watch({
+      ...choose(),
+      id,
+      cluster,
+      parameters: step.parameters,
+      before,
+      plannedMs: step.forMs ?? FOREVER_MS,
+      isAlone: () => this.#overlapping.size === 0,
+      usual,
+      clues: this.#clues,
+    });
+    return { ...choose(), leader: before.leader, probes };
   }
 
   /** Keeps the fault in effect until it is seen. The timeline waits, so that no unplanned overlap arises. */

@@ -107,12 +107,14 @@ export class Injector {
   /** @returns the usual levels of what the fault changes, or why they cannot be measured. */
   async #calibrate(step: TimelineStep, signal: AbortSignal): Promise<Levels | string> {
     const { cluster } = this.#parts;
-    const { calibrate } = this.#faultNamed(step.fault).evidence;
+    const { calibrate, periodMs = 0 } = this.#faultNamed(step.fault).evidence;
+    const periodEndMs = cluster.clock.monotonicMs() + periodMs;
     for (let attempt = 1; ; attempt++) {
       try {
         return (await calibrate?.(cluster, step.parameters)) ?? new Map();
       } catch (error) {
-        if (attempt === CALIBRATIONS_MAX || signal.aborted)
+        const isLast = attempt >= CALIBRATIONS_MAX && cluster.clock.monotonicMs() >= periodEndMs;
+        if (isLast || signal.aborted)
           return `its effect cannot be measured: ${errorMessage(error)}`;
       }
       await sleep(cluster.clock, CALIBRATE_AGAIN_MS, signal);

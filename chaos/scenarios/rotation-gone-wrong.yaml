@@ -33,13 +33,13 @@ timeline:
   - { at: 2s, for: 4s, fault: rotate, with: { what: root } }
   - { at: 2200ms, for: 2s, fault: kill, on: leader }
   # The HSM's key, and the HSM goes away meanwhile; taken up when it is back.
-  - { at: 11s, for: 6s, fault: rotate, with: { what: kek, slot: hsm } }
+  - { at: 11s, after: healed, for: 6s, fault: rotate, with: { what: kek, slot: hsm } }
   - { at: 11050ms, for: 5s, fault: hsm-unreachable, with: { refuse: true } }
   # The keyring, and the leader is killed while records are rewrapped.
-  - { at: 20s, for: 3s, fault: rotate, with: { what: keyring } }
+  - { at: 20s, after: healed, for: 3s, fault: rotate, with: { what: keyring } }
   - { at: 20100ms, for: 2s, fault: kill, on: leader }
   # A node that comes back must get the new keys.
-  - { at: 27s, fault: rolling-restart, on: voters }
+  - { at: 27s, after: healed, fault: rolling-restart, on: voters }
 
 objectives:
   - write-rate > 5/s

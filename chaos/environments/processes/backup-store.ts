@@ -27,6 +27,7 @@ export class BackupStore implements BackupControl {
   readonly #share: string;
   readonly #away: string;
   #spoiling: { readonly end: AbortController; readonly done: Promise<void> } | undefined;
+  #rounds = 0;
 
   /** @param folder the cluster's folder. */
   constructor(folder: string) {
@@ -48,7 +49,7 @@ export class BackupStore implements BackupControl {
     if (this.#spoiling !== undefined) return;
     const end = new AbortController();
     const known = new Set(await this.list());
-    this.#spoiling = { end, done: this.#spoilNew(known, end.signal) };
+    this.#spoiling = { end, done: this.#spoilNew(known, end.signal).finally(() => end.abort()) };
   }
 
   async spare(): Promise<void> {
@@ -59,8 +60,12 @@ export class BackupStore implements BackupControl {
 
   async inspect(): Promise<string> {
     const { describeSnapshot } = await serverTools();
-    const { name, bytes } = await this.find();
-    await describeSnapshot(bytes);
+    const { name } = await this.find();
+    // The node may have verified this backup just before it was damaged. The next whole round repairs that.
+    const round = this.#rounds;
+    while (this.#spoiling?.end.signal.aborted === false && this.#rounds < round + 2)
+      await setTimeout(LOOK_MS);
+    await describeSnapshot((await this.find(name)).bytes);
     return name;
   }
 
@@ -86,6 +91,7 @@ export class BackupStore implements BackupControl {
       // On a busy machine, the node may have read a backup before it was damaged. A second flip repairs it.
       for (const name of await this.listVerified())
         if (spoilt.delete(name)) await spoilOne(join(this.address, name));
+      this.#rounds += 1;
       await setTimeout(LOOK_MS);
     }
   }

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { SeededRandom } from '../../../src/lib/index.ts';
+import { SeededRandom, sleep } from '../../../src/lib/index.ts';
 import type { Capability } from '../../environments/capabilities.ts';
 import type { Cluster, Environment } from '../../environments/environment.ts';
 import { faultNamed } from '../../faults/catalogue.ts';
@@ -16,6 +16,7 @@ import { workloadNamed } from '../../workloads/catalogue.ts';
 import { replacing, type Trial, type TrialGroup, withoutOwnHeal } from './trials.ts';
 
 const WAIT_MS_MIN = 2_000;
+const EARLY_END_MS = 6_000;
 const { signal } = new AbortController();
 
 export function scenarioOf(
@@ -105,7 +106,18 @@ export async function playTrial(cluster: Cluster, group: TrialGroup, trial: Tria
   });
   const playWith = async (inject: Fault['inject'], waitMs: InjectorParts['waitMs']) =>
     reasonOf(await play(shared, scenario, { faultNamed: () => ({ ...fault, inject }), waitMs }));
-  const real = await play(cluster, scenario);
+  const undoSteps: string[] = [];
+  const recording: Fault['inject'] = (one) =>
+    fault.inject({
+      ...one,
+      undo(what, action) {
+        undoSteps.push(what);
+        one.undo(what, action);
+      },
+    });
+  const real = await play(cluster, scenario, {
+    faultNamed: () => ({ ...fault, inject: recording }),
+  });
   const unchanged = reasonOf(real);
   const [record] = real.faults;
   if (unchanged !== 'passed' || record?.evidence?.heal === undefined) return { unchanged };
@@ -114,7 +126,7 @@ export async function playTrial(cluster: Cluster, group: TrialGroup, trial: Tria
     injection: WAIT_MS_MIN + Math.max(0, injection.at - record.effectiveAt),
     heal: WAIT_MS_MIN,
   });
-  if (ownHeal === 'none' && record.healedAt === undefined)
+  if (ownHeal === 'none' && undoSteps.length === 0)
     return { unchanged, uninjected, unhealed: 'it has no heal' };
   const unhealed = await playWith(
     (one) =>
@@ -125,6 +137,32 @@ export async function playTrial(cluster: Cluster, group: TrialGroup, trial: Tria
     },
   );
   return { unchanged, uninjected, unhealed };
+}
+
+/** Plays a long fault that is undone, without the runner's knowledge, a while after it was seen. */
+export async function playEarlyEnd(cluster: Cluster, group: TrialGroup, trial: Trial) {
+  const fault = faultNamed(trial.fault);
+  let lastedMs = Number.POSITIVE_INFINITY;
+  const inject: Fault['inject'] = async (one) => {
+    const actions: (() => Promise<void>)[] = [];
+    await fault.inject({ ...one, undo: (_, action) => actions.unshift(action) });
+    const startMs = cluster.clock.monotonicMs();
+    const ending = (async () => {
+      await one.isSeenWithin?.(Number.POSITIVE_INFINITY);
+      await sleep(cluster.clock, EARLY_END_MS);
+      lastedMs = cluster.clock.monotonicMs() - startMs;
+      for (const action of actions) await action();
+    })();
+    one.undo('wait for the early end', () => ending);
+  };
+  const scenario = scenarioOf(group.cluster, [{ at: '0ms', for: '40s', ...trial }], '41s');
+  const run = await play(cluster, scenario, { faultNamed: () => ({ ...fault, inject }) });
+  const { effectiveAt = 0, evidence } = run.faults[0] ?? {};
+  return {
+    reason: reasonOf(run),
+    lastedMs,
+    reportedMs: (evidence?.injection.at ?? 0) - effectiveAt,
+  };
 }
 
 /** Patterns for the result of `playTrial`. */

@@ -6,7 +6,14 @@ import { requirement } from '../../../test/harness/requirements.ts';
 import type { Cluster } from '../../environments/environment.ts';
 import { missingFor } from '../../environments/processes/interposers.ts';
 import { processEnvironment } from '../../environments/processes/process-environment.ts';
-import { needsOf, playTrial, reasonsFor, scenarioOf, startGroup } from './play-trial.ts';
+import {
+  needsOf,
+  playEarlyEnd,
+  playTrial,
+  reasonsFor,
+  scenarioOf,
+  startGroup,
+} from './play-trial.ts';
 import { onProcesses } from './trials.ts';
 
 for (const [name, group] of Object.entries(onProcesses)) {
@@ -33,5 +40,14 @@ for (const [name, group] of Object.entries(onProcesses)) {
         unhealed: expect.stringMatching(unhealed),
       });
     });
+
+    test.each(group.isBlind === true ? group.trials : [])(
+      '$fault does not pass if it ends early',
+      async (trial) => {
+        const { reason, lastedMs, reportedMs } = await playEarlyEnd(cluster, group, trial);
+        expect(reason).toMatch(/^no evidence of .*: it ended after .*, before its heal/);
+        expect(reportedMs).toBeGreaterThanOrEqual(lastedMs);
+      },
+    );
   });
 }

@@ -1,10 +1,18 @@
 import { expect, test } from 'vitest';
-import { SeededRandom } from '../../../src/lib/index.ts';
+import { SeededRandom, sleep } from '../../../src/lib/index.ts';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
 import { simulationEnvironment } from '../../environments/simulation/simulation-environment.ts';
 import { faultNamed, faults } from '../../faults/catalogue.ts';
 import type { Fault } from '../../faults/fault.ts';
-import { play, playTrial, reasonOf, reasonsFor, scenarioOf, startGroup } from './play-trial.ts';
+import {
+  play,
+  playEarlyEnd,
+  playTrial,
+  reasonOf,
+  reasonsFor,
+  scenarioOf,
+  startGroup,
+} from './play-trial.ts';
 import { onProcesses, replacing, simulated } from './trials.ts';
 
 const start = (seed?: number) =>
@@ -86,21 +94,14 @@ test('a running cluster gets no further fault while a voter stays cut off, and t
 
 test.each(['kill', 'pause', 'partition'])(
   'a %s that something else undoes before its heal does not pass',
-  async (name) => {
+  async (fault) => {
     await using cluster = await start();
-    const fault = faultNamed(name);
-    const inject: Fault['inject'] = (injection) =>
-      fault.inject({
-        ...injection,
-        undo: (_, action) => cluster.clock.after(2_000, () => void action()),
-      });
-    const timeline = [{ ...cut, for: '8s', fault: name, on: 'follower' }];
-    const run = await play(cluster, scenarioOf(simulated.cluster, timeline, '9s'), {
-      faultNamed: () => ({ ...fault, inject }),
+    const { reason, lastedMs, reportedMs } = await playEarlyEnd(cluster, simulated, {
+      fault,
+      on: 'follower',
     });
-    expect(reasonOf(run)).toMatch(
-      /^no evidence of \w+ voter-.: it ended after [23].*before its heal/,
-    );
+    expect(reason).toMatch(/^no evidence of .*: it ended after .*, before its heal/);
+    expect(reportedMs).toBeGreaterThanOrEqual(lastedMs);
   },
 );
 
@@ -130,6 +131,22 @@ test('a running cluster gets no further fault after a heal that failed', async (
   const run = await play(running, scenarioOf(simulated.cluster, [cut, laterKill], '3s'));
   expect(run.faults.map(({ fault }) => fault)).toEqual(['partition']);
   expect(reasonOf(run)).toContain('the hook failed');
+});
+
+test('faults keep their order and distance if the readings before one are slow', async () => {
+  await using cluster = await start();
+  const partition = faultNamed('partition');
+  const watch: Fault['evidence']['watch'] = async (scene) => {
+    await sleep(cluster.clock, 5_000);
+    return partition.evidence.watch(scene);
+  };
+  const run = await play(cluster, scenarioOf(simulated.cluster, [cut, laterKill], '3s'), {
+    faultNamed: (name) =>
+      name === 'kill' ? faultNamed(name) : { ...partition, evidence: { watch } },
+  });
+  const [first, second] = run.faults;
+  expect([first?.fault, second?.fault]).toEqual(['partition', 'kill']);
+  expect((second?.injectedAt ?? 0) - (first?.injectedAt ?? 0)).toBeCloseTo(2_000, -2);
 });
 
 test('a member that is lost without any fault fails the run', async () => {

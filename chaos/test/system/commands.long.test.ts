@@ -6,6 +6,7 @@ import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
 import type { HealState } from '../../heal/heal-plan.ts';
 import { isRunning, processIdentity } from '../../heal/process-identity.ts';
 import { readRecord } from '../../runner/read-record.ts';
+import { missingEvidence } from './missing-evidence.ts';
 
 const chaos = (...args: readonly string[]) => Strongroom.start('chaos', ...args);
 
@@ -17,7 +18,7 @@ test('the loss of a leader is survived by real processes, and the command says s
   expect(out).toContain('Verdict: ');
   const record = await readRecord(folder);
   expect(record.faults.map((one) => one.fault)).toEqual(['kill', 'kill', 'kill']);
-  expect(record.faults.map((one) => one.error)).toEqual([undefined, undefined, undefined]);
+  expect(missingEvidence(record)).toEqual([]);
   expect(record.faults.every((one) => typeof one.recovery?.injection === 'number')).toBe(true);
   expect(record.checks).toMatchObject([{ name: 'linearizable', kind: 'ok' }]);
   // The seed is odd.
@@ -32,9 +33,10 @@ test('real processes are linearizable under kills, pauses, partitions and delays
   const folder = temporaryFolder();
   const run = chaos('run', 'mixed-faults', '--seed', '20261124', '--out', folder);
   expect((await run.ended()).out).toContain('Verdict: ');
-  const { faults, workloads, checks } = await readRecord(folder);
+  const record = await readRecord(folder);
+  const { faults, workloads, checks } = record;
   expect(checks).toMatchObject([{ name: 'linearizable', kind: 'ok' }]);
-  expect(faults.map((one) => one.error)).toEqual(faults.map(() => undefined));
+  expect(missingEvidence(record)).toEqual([]);
   expect(new Set(faults.map((one) => one.fault))).toEqual(
     new Set(['kill', 'pause', 'partition', 'delay']),
   );

@@ -8,6 +8,7 @@ import { findScenario } from '../../cli/library.ts';
 import { missingFor } from '../../environments/processes/interposers.ts';
 import { faultNamed } from '../../faults/catalogue.ts';
 import { readRecord } from '../../runner/read-record.ts';
+import { missingEvidence } from './missing-evidence.ts';
 
 const scenario = await findScenario('everything');
 const needs = new Set(
@@ -34,6 +35,7 @@ test.skipIf(missing !== undefined)(
     expect(record.checks.map(({ name, kind, ...why }) => ({ name, kind, why }))).toMatchObject(
       scenario.checks.map((name) => ({ name, kind: 'ok' })),
     );
+    expect(missingEvidence(record)).toEqual([]);
     const done = new Set(record.faults.map((one) => one.fault));
     expect(done).toEqual(new Set(scenario.timeline.map((step) => step.fault)));
     expect(record.workloads.filter((one) => one.ok === 0).map((one) => one.label)).toEqual([]);

@@ -10,6 +10,7 @@ import { processEnvironment } from '../../environments/processes/process-environ
 import { HealPlan } from '../../heal/heal-plan.ts';
 import { readRecord } from '../../runner/read-record.ts';
 import type { ClusterShape } from '../../scenario/scenario.ts';
+import { missingEvidence } from './missing-evidence.ts';
 
 const shape: ClusterShape = {
   nodes: ['voter-1', 'voter-2', 'voter-3'].map((name) => ({
@@ -38,10 +39,11 @@ test.skipIf(disks !== undefined)(
       folder,
     );
     expect(err).toContain('>>> audit-sink');
-    const { faults, checks } = await readRecord(folder);
+    const record = await readRecord(folder);
+    const { faults, checks } = record;
     // The objectives are times and rates, which a busy machine may miss.
     expect(checks.map(({ name, kind }) => `${name} ${kind}`)).toEqual(['linearizable ok']);
-    expect(faults.map((one) => one.error)).toEqual(faults.map(() => undefined));
+    expect(missingEvidence(record)).toEqual([]);
     // A node that cannot sync its log exits and logs the reason.
     expect(faults.find((one) => one.fault === 'fsync-fails')).toMatchObject({ felt: true });
   },

@@ -8,6 +8,7 @@ import { Strongroom } from '../../../test/harness/strongroom-process.ts';
 import { hasGo } from '../../../test/plugins/external/plugin-node.ts';
 import { findScenario } from '../../cli/library.ts';
 import { readRecord } from '../../runner/read-record.ts';
+import { missingEvidence } from './missing-evidence.ts';
 
 test.each([
   ['rotated-keys', 'whatever was encrypted opens, and whatever was signed verifies'],
@@ -37,11 +38,7 @@ test.each([
   expect(
     record.checks.map(({ name: check, kind, ...why }) => ({ check, kind, why })),
   ).toMatchObject(scenario.checks.map((check) => ({ check, kind: 'ok' })));
-  const unproven = record.faults.filter(
-    ({ evidence }) => !(evidence?.injection.seen && evidence.heal?.seen),
-  );
-  expect(unproven).toEqual([]);
-  expect(record.ending).toMatchObject({ seen: true });
+  expect(missingEvidence(record)).toEqual([]);
   const sealed = record.objectives.find(({ text }) => text.startsWith('sealed-nodes'));
   expect(sealed?.holds ?? true).toBe(true);
 });

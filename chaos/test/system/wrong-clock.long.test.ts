@@ -14,6 +14,7 @@ import { processEnvironment } from '../../environments/processes/process-environ
 import { control } from '../../faults/fault.ts';
 import { HealPlan } from '../../heal/heal-plan.ts';
 import { readRecord } from '../../runner/read-record.ts';
+import { missingEvidence } from './missing-evidence.ts';
 
 const DAY_MS = 86_400_000;
 const ONE = 'voter-1';
@@ -54,8 +55,10 @@ test.skipIf(missing !== undefined)(
   async () => {
     const folder = temporaryFolder();
     await Strongroom.run('chaos', 'run', 'wrong-clock', '--seed', '7', '--out', folder);
+    const record = await readRecord(folder);
+    expect(missingEvidence(record)).toEqual([]);
     // The objectives are rates, which a busy machine may miss.
-    expect((await readRecord(folder)).checks).toMatchObject(
+    expect(record.checks).toMatchObject(
       ['linearizable', 'outlasts-clock', 'backups-go-on'].map((name) => ({ name, kind: 'ok' })),
     );
   },
