@@ -134,10 +134,22 @@ export async function openSlot(
   key: SlotKey,
 ): Promise<{ readonly root: Root; readonly behind: boolean; readonly kek: KekFacts }> {
   const envelope = readEnvelope(records, layout, key.name, key.kind);
+  // The leader may seal the slot again while the device works, and then deletes the catch-up records.
+  const catchUps = catchUpsAfter(records, envelope.context.rootGeneration);
   using secret = await key.unwrap(envelope);
-  const root = currentRoot(records, layout, envelope, openEnvelope(envelope, secret));
+  const root = currentRoot(catchUps, layout, envelope, openEnvelope(envelope, secret));
   const behind = envelope.context.rootGeneration < layout.rootGeneration;
   return { root, behind, kek: envelope.context };
+}
+
+/** Copies the catch-up records that lead on from a generation. */
+function catchUpsAfter(records: SealRecords, generation: number): Pick<SealRecords, 'read'> {
+  const copies = new Map<string, Uint8Array>();
+  for (let next = generation + 1; ; next++) {
+    const bytes = records.read(catchUpRecord(next));
+    if (bytes === undefined) return { read: (name) => copies.get(name) };
+    copies.set(catchUpRecord(next), bytes);
+  }
 }
 
 /**
@@ -145,7 +157,7 @@ export async function openSlot(
  * ownership of `opened`. @throws StrongroomError `seal.root-mismatch`
  */
 export function currentRoot(
-  records: SealRecords,
+  records: Pick<SealRecords, 'read'>,
   layout: SealLayout,
   envelope: Envelope,
   opened: SecretBytes,
@@ -164,7 +176,11 @@ export function currentRoot(
 }
 
 /** The next root, sealed under the previous one; undefined if the record does not exist. */
-function followCatchUp(records: SealRecords, clusterId: string, from: Root): Root | undefined {
+function followCatchUp(
+  records: Pick<SealRecords, 'read'>,
+  clusterId: string,
+  from: Root,
+): Root | undefined {
   const generation = from.generation + 1;
   const bytes = records.read(catchUpRecord(generation));
   if (bytes === undefined) return undefined;

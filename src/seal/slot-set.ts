@@ -3,7 +3,7 @@ import { errorMessage, hasCode, StrongroomError } from '../lib/index.ts';
 import type { Gauge } from '../lib/telemetry/index.ts';
 import { ClusterPinGuard } from './cluster-pin-guard.ts';
 import { LAYOUT_RECORD, type SealLayout, slotRecord, writeUnchanged } from './records.ts';
-import { openSlot, type Root, readEnvelope, sealForKey } from './root.ts';
+import { openSlot, type Root, readEnvelope, readLayout, sealForKey } from './root.ts';
 import type { SealOptions } from './seal.ts';
 import type { SlotConfig } from './slot-config.ts';
 import { healthOf, isRepairable, type SlotFinding } from './slot-health.ts';
@@ -163,10 +163,18 @@ export class SlotSet implements AsyncDisposable {
     return firstOpened(tries, (root) => root.secret[Symbol.dispose]());
   }
 
-  /** Opens each slot, compares its root, and seals it again if it is outdated or was damaged. */
-  async prove(layout: SealLayout, root: Root): Promise<void> {
-    const { records } = this.#options;
-    for (const key of this.reachable(layout)) {
+  /**
+   * Opens each slot, compares its root, and seals it again if it is outdated or was damaged.
+   *
+   * The layout is read again for each slot, because another leader or a restore may have changed it while the previous
+   * device worked. A repair is written only if both records are still those that were judged. No clock or local file
+   * takes part in that decision.
+   */
+  async prove(first: SealLayout, root: Root): Promise<void> {
+    const { records, clusterId } = this.#options;
+    for (const key of this.reachable(first)) {
+      const layout = readLayout(records, clusterId);
+      if (!this.reachable(layout).includes(key)) continue;
       const names = [slotRecord(key.name), LAYOUT_RECORD];
       const expected = new Map(names.map((name) => [name, records.read(name)]));
       let kek: KekFacts | undefined;

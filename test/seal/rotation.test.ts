@@ -1,9 +1,10 @@
 import { mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { hex, utf8Bytes, utf8Text } from '../../src/lib/index.ts';
 import type { DevSlotConfig, Seal, SealOptions, SlotConfig } from '../../src/seal/index.ts';
+import { DevSlot } from '../../src/seal/slots/dev-slot.ts';
 import { nodeSeal, recordingLogger } from '../harness/seal.ts';
 import { MemorySealRecords } from '../harness/seal-records.ts';
 
@@ -219,5 +220,46 @@ describe('an envelope in the records', () => {
     records.announce();
     await shown;
     expect(heldRoot(seal)).toBe(held);
+  });
+});
+
+describe('a change by the leader while a slow device works', () => {
+  function duringNextUnwrap(change: () => Promise<unknown>): void {
+    const spy = vi.spyOn(DevSlot.prototype, 'unwrap');
+    onTestFinished(() => spy.mockRestore());
+    spy.mockImplementationOnce(async function (this: DevSlot, envelope) {
+      await change();
+      return this.unwrap(envelope);
+    });
+  }
+
+  it('does not make a slot that has caught up look rolled back', async () => {
+    const leader = node([dev('a'), dev('b')]);
+    await leader.initialize(NONE);
+    renameSync(join(directory, 'b'), join(directory, 'away'));
+    const { rootId } = await leader.rotateRoot({ reseal });
+    renameSync(join(directory, 'away'), join(directory, 'b'));
+    duringNextUnwrap(() => leader.prove());
+    expect(await node([dev('b')]).unseal()).toEqual({ kind: 'unsealed', rootId });
+    expect(records.read('seal/catch-up/2')).toBeUndefined();
+  });
+
+  it.each([
+    ['a new root', (leader: Seal) => leader.rotateRoot({ reseal })],
+    ['the removal of a slot', (leader: Seal) => leader.removeSlot('b')],
+  ])('is not undone by a repair: %s', async (_name, change) => {
+    const leader = node([dev('a'), dev('b')]);
+    await leader.initialize(NONE);
+    const successor = node([dev('a'), dev('b')]);
+    await successor.unseal();
+    await successor.prove();
+    let changed = new Map<string, Uint8Array>();
+    duringNextUnwrap(async () => {
+      await change(leader);
+      changed = new Map(records.contents);
+    });
+    await successor.prove();
+    expect(records.contents).toEqual(changed);
+    expect(successor.status().slots.filter(({ health }) => health !== 'ok')).toEqual([]);
   });
 });
