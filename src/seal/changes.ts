@@ -11,8 +11,8 @@ import type { Logger } from '../lib/telemetry/index.ts';
 import { decodeEnvelope, type Envelope } from './envelope.ts';
 import {
   changedMeanwhile,
-  decodeLayout,
   encodeLayout,
+  expectLayout,
   LAYOUT_RECORD,
   requireSlotName,
   type SealLayout,
@@ -111,7 +111,12 @@ export async function addSlot(
     revision: layout.revision + 1,
     slots: [...layout.slots, changedSlot(deps, config)],
   };
-  await writeLayout(deps, after, await recordsOf(config.name, { envelope, shares }, counts), []);
+  await writeLayout(
+    deps,
+    { before: layout, after },
+    await recordsOf(config.name, { envelope, shares }, counts),
+    [],
+  );
   return shares;
 }
 
@@ -130,7 +135,9 @@ export async function removeSlot(deps: SealDeps, layout: SealLayout, name: strin
     );
   }
   const after: SealLayout = { ...layout, revision: layout.revision + 1, slots: rest };
-  await writeLayout(deps, after, new Map([[slotRecord(name), undefined]]), [name]);
+  await writeLayout(deps, { before: layout, after }, new Map([[slotRecord(name), undefined]]), [
+    name,
+  ]);
 }
 
 /** A new key for a slot that is not in use yet: the previous one keeps working until `adopt`. */
@@ -171,7 +178,7 @@ export async function prepareKek(
       );
       const after: SealLayout = { ...current, revision: current.revision + 1, slots };
       const changes = await recordsOf(name, { envelope: sealed, shares }, counts);
-      await writeLayout(deps, after, changes, [], [...changes.keys()]);
+      await writeLayout(deps, { before: current, after }, changes, [], [...changes.keys()]);
     },
   };
 }
@@ -258,7 +265,7 @@ export async function rotateRoot(
   try {
     await writeLayout(
       deps,
-      after,
+      { before: layout, after },
       changes,
       layout.slots.map((slot) => slot.name),
       // Another leader may change the keyring meanwhile, and writing the older one would lose its new keys.
@@ -275,8 +282,7 @@ export async function rotateRoot(
 export async function dropSpentCatchUps(deps: SealDeps, layout: SealLayout): Promise<void> {
   const spent = spentCatchUps(deps.records, layout);
   if (spent.size === 0) return;
-  const expected = new Map([[LAYOUT_RECORD, deps.records.read(LAYOUT_RECORD)]]);
-  await writeUnchanged(deps.records, spent, expected);
+  await writeUnchanged(deps.records, spent, expectLayout(deps.records, layout));
 }
 
 interface CreatedKek {
@@ -334,17 +340,13 @@ async function sealSlot(
 /** Writes a layout with its records, unless the layout, one of `slots` or one of `others` has changed meanwhile. */
 async function writeLayout(
   deps: SealDeps,
-  after: SealLayout,
+  { before, after }: { readonly before: SealLayout; readonly after: SealLayout },
   changes: ReadonlyMap<string, Uint8Array | undefined>,
   slots: readonly string[],
   others: readonly string[] = [],
 ): Promise<void> {
   const { records } = deps;
-  const before = records.read(LAYOUT_RECORD);
-  if (before === undefined || decodeLayout(before).revision !== after.revision - 1) {
-    throw changedMeanwhile();
-  }
-  const expected: Changes = new Map([[LAYOUT_RECORD, before]]);
+  const expected = expectLayout(records, before);
   for (const name of [...slots.map(slotRecord), ...others]) expected.set(name, records.read(name));
   await writeUnchanged(
     records,

@@ -8,7 +8,7 @@ import {
   rotateRoot,
   type SealDeps,
 } from './changes.ts';
-import type { SealLayout } from './records.ts';
+import { changedMeanwhile, type SealLayout } from './records.ts';
 import type { Root } from './root.ts';
 import type { RootKeyHolder } from './root-key-holder.ts';
 import type { KeyringEpochs, RootRotation } from './seal.ts';
@@ -46,7 +46,7 @@ export class OpenKeys {
     counts: ShareCounts,
     next: ExpectedKek,
   ): Promise<{ readonly shares: readonly string[] }> {
-    const root = this.#requireRoot();
+    const root = this.#requireLatestRoot();
     const { slots } = this.#deps;
     slots.add(config);
     using _next = slots.expect(config.name, next);
@@ -74,7 +74,7 @@ export class OpenKeys {
   async rotateRoot(
     options: RootRotation,
   ): Promise<{ readonly rootId: string; readonly dropped: readonly string[] }> {
-    const before = this.#requireRoot();
+    const before = this.#requireLatestRoot();
     const { root, dropped } = await rotateRoot(this.#deps, this.#hooks.layout(), before, options);
     if (this.#hooks.adopt(root)) await this.#deps.slots.prove(this.#hooks.layout(), root);
     return { rootId: root.id, dropped };
@@ -137,7 +137,7 @@ export class OpenKeys {
   /** Has every slot protect the keys of seal-wrapped mounts (see `SealWrap.spread`). */
   async spreadSealWrap(): Promise<void> {
     this.#requireRoot();
-    await this.#hooks.sealWrap.spread(this.#hooks.layout());
+    await this.#hooks.sealWrap.spread();
   }
 
   /** Checks that every slot opens the root, and has the slots protect the seal-wrap keys immediately. */
@@ -146,9 +146,16 @@ export class OpenKeys {
     await slots.prove(this.#hooks.layout(), root);
     // The slots have been changed already, and the caller may need the new shares, so this only logs the error. The
     // leader tries again by itself.
-    await this.#hooks.sealWrap.spread(this.#hooks.layout()).catch((error: unknown) => {
+    await this.#hooks.sealWrap.spread().catch((error: unknown) => {
       log.warn({ error: String(error) }, 'Not every slot can decrypt the seal-wrapped mounts yet');
     });
+  }
+
+  /** A new leader may not have followed the last rotation yet, and must seal nothing under the previous root. */
+  #requireLatestRoot(): Root {
+    const root = this.#requireRoot();
+    if (root.generation < this.#hooks.layout().rootGeneration) throw changedMeanwhile();
+    return root;
   }
 
   #requireRoot(): Root {

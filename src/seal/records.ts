@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { hasCode, StrongroomError, utf8Bytes, utf8Text } from '../lib/index.ts';
 import { corrupt } from './envelope.ts';
 
@@ -123,6 +124,21 @@ export async function writeUnchanged(
     if (!hasCode(cause, 'store.conflict')) throw cause;
     throw changedMeanwhile(cause);
   }
+}
+
+/**
+ * Returns the condition for a write that was decided from `layout`. The whole layout is compared, because a restore can
+ * bring another one with the same revision.
+ * @throws StrongroomError `seal.changed-meanwhile`
+ */
+export function expectLayout(
+  records: SealRecords,
+  layout: SealLayout,
+): Map<string, Uint8Array | undefined> {
+  const stored = records.read(LAYOUT_RECORD);
+  if (stored === undefined || !isDeepStrictEqual(decodeLayout(stored), layout))
+    throw changedMeanwhile();
+  return new Map([[LAYOUT_RECORD, stored]]);
 }
 
 export function changedMeanwhile(cause?: unknown): StrongroomError {

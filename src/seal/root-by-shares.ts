@@ -2,7 +2,7 @@ import { hasCode, type SecretBytes, StrongroomError } from '../lib/index.ts';
 import { type Envelope, openEnvelope } from './envelope.ts';
 import { proofOfRoot } from './member-writes.ts';
 import {
-  LAYOUT_RECORD,
+  expectLayout,
   MANUAL_RECORD,
   type SealLayout,
   slotRecord,
@@ -67,6 +67,6 @@ async function lift(
     changes.set(slotRecord(envelope.context.slot), resealed);
   }
   if (changes.size === 0) return;
-  const expected = new Map([[LAYOUT_RECORD, records.read(LAYOUT_RECORD)]]);
+  const expected = expectLayout(records, layout);
   await writeUnchanged(records, changes, expected, proofOfRoot(root.secret));
 }

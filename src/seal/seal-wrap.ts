@@ -3,7 +3,7 @@ import type { Gauge } from '../lib/telemetry/index.ts';
 import type { SealDeps } from './changes.ts';
 import { decodeEnvelope, type Envelope, openEnvelope } from './envelope.ts';
 import { LAYOUT_RECORD, type SealLayout, writeUnchanged } from './records.ts';
-import { makeRoot, readEnvelope, sealForKey } from './root.ts';
+import { makeRoot, readEnvelope, readLayout, sealForKey } from './root.ts';
 import type { KeyringEpochs, OpenedSealWrap, SealOptions, SealWrapState } from './seal.ts';
 import {
   decodeSealWrap,
@@ -166,7 +166,7 @@ export class SealWrap implements Disposable {
       }
     }
     if (this.hasChanged || this.#open.length === 0) await this.renew();
-    await this.#replaceLost(layout);
+    await this.#replaceLost();
     this.keyFor(epoch);
   }
 
@@ -194,11 +194,12 @@ export class SealWrap implements Disposable {
   }
 
   /** Wraps each seal-wrap key with every slot key that does not protect it yet. Called on the leader. */
-  async spread(layout: SealLayout): Promise<void> {
-    await this.#replaceLost(layout);
+  async spread(): Promise<void> {
+    await this.#replaceLost();
     const before = this.#records();
     const record = before.get(SEAL_WRAP_RECORD);
     if (record === undefined) return;
+    const layout = readLayout(this.#deps.records, this.#deps.clusterId);
     const hsms = this.#hsmSlots(layout);
     const isComplete = hsms.length === layout.slots.filter(({ kind }) => kind !== 'shamir').length;
     let isChanged = false;
@@ -224,7 +225,8 @@ export class SealWrap implements Disposable {
    * No value can come under such a key meanwhile: this node lacks it and cannot open it during this call, and
    * `isSealWrapUnused` rules out other leaders and restores. Neither the clock nor a local file takes part.
    */
-  async #replaceLost(layout: SealLayout): Promise<void> {
+  async #replaceLost(): Promise<void> {
+    const layout = readLayout(this.#deps.records, this.#deps.clusterId);
     const before = this.#records();
     const working = this.#workingSlots(layout);
     // A key counts as lost only after this node has tried to open it.

@@ -79,6 +79,19 @@ describe('rotating the root', () => {
     expect(records.contents).toEqual(contents);
   });
 
+  it('keeps a new leader from sealing anything under the previous root', async () => {
+    const leader = node([dev('a')]);
+    await leader.initialize(NONE);
+    const successor = node([dev('a')]);
+    await successor.unseal();
+    await leader.rotateRoot({ reseal, compromise: true });
+    const contents = new Map(records.contents);
+    const refused = { code: 'seal.changed-meanwhile' };
+    await expect(successor.addSlot(people, SHARES)).rejects.toMatchObject(refused);
+    await expect(successor.rotateRoot({ reseal })).rejects.toMatchObject(refused);
+    expect(records.contents).toEqual(contents);
+  });
+
   it('is followed by running nodes', async () => {
     const seal = node([dev('a')]);
     await seal.initialize(NONE);
