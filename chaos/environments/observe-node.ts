@@ -6,8 +6,28 @@ import type { NodeObservation } from './observation.ts';
 const OBSERVE_MS = 3_000;
 const SEALED_MS = 1_000;
 
-/** Returns a node's own report. A node counts as down if it does not respond in time or has no address. */
-export async function observeNode(
+/** The requests in flight of each observer, by node and address. */
+const pending = new WeakMap<object, Map<string, Promise<NodeObservation>>>();
+
+/**
+ * Returns a node's own report. A node counts as down if it does not respond in time or has no address. Concurrent
+ * callers share one request, because each makes the node query all members, and probes pile up when a cluster is slow.
+ */
+export function observeNode(
+  observer: Pick<VaultClient, 'call'>,
+  name: string,
+  address: string | undefined,
+): Promise<NodeObservation> {
+  const requests = pending.get(observer) ?? new Map<string, Promise<NodeObservation>>();
+  pending.set(observer, requests);
+  const key = `${name} ${address}`;
+  const request =
+    requests.get(key) ?? queryNode(observer, name, address).finally(() => requests.delete(key));
+  requests.set(key, request);
+  return request;
+}
+
+async function queryNode(
   observer: Pick<VaultClient, 'call'>,
   name: string,
   address: string | undefined,

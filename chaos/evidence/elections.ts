@@ -16,9 +16,13 @@ export function withElection(
   const electors = electorsOf(scene, (one, other) => isCut(one, other) || isCut(other, one));
   if (electors === undefined || plannedMs < ELECTION_DUE_MS) return during;
   const elected = async () => {
-    const { leader, term } = await cluster.observe(electors);
+    const seen = await cluster.observe(electors);
+    // The previous leader may have been restarted in time to win. It is queried last, because it may not respond.
+    const isOpen = seen.leader === undefined && seen.term > before.term;
+    const { leader, nodes } = isOpen ? await cluster.observe() : seen;
+    const term = nodes.find(({ name }) => name === leader)?.term ?? 0;
     return finding(
-      leader !== undefined && term > before.term,
+      term > before.term,
       `${leader} led in the new term ${term}`,
       `no node took over from ${before.leader}, which led in term ${before.term}`,
     );

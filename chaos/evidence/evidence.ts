@@ -59,6 +59,8 @@ export interface FaultEvidence<Parameters = unknown> {
   readonly from?: 'start' | 'heal';
   /** Extra time for the probes and `calibrate`, if nodes notice the fault only in a periodic job. */
   readonly periodMs?: number;
+  /** Whether a supervisor of a running cluster, such as systemd, may rightly end the fault before its heal. */
+  readonly isSupervised?: boolean;
   /** Measures the steady cluster, before the first fault of the run. */
   readonly calibrate?: (cluster: Observed, parameters: Parameters) => Promise<Levels>;
   /** Called just before the injection, and again if it throws. */

@@ -11,7 +11,7 @@ export const kill = defineFault({
   lasting: true,
   parameters: z.strictObject({}),
   needs: () => ['process.kill'],
-  evidence: nodesDown,
+  evidence: { ...nodesDown, isSupervised: true },
   async inject({ cluster, nodes, undo }) {
     const processes = control(cluster, 'process');
     for (const node of nodes) undo(`start ${node}`, () => processes.start(node));

@@ -116,7 +116,7 @@ export class FaultRun {
 
   /** Injects the fault, and resolves when its heal is due. */
   async #inject(usual: Levels): Promise<Probes | undefined> {
-    const { cluster, now, records, aborted, over } = this.#parts;
+    const { cluster, now, progress, records, aborted, over } = this.#parts;
     const { id, step } = this.#occurrence;
     const { lasting, evidence, inject } = this.#fault;
     const record = this.#record;
@@ -146,7 +146,10 @@ export class FaultRun {
         const deadline = now() + ms;
         return (await lookout.until(() => deadline, aborted)).seen;
       },
-      note: (what) => this.#note(what),
+      note(what) {
+        record.notes = [...(record.notes ?? []), what];
+        progress({ kind: 'remark', text: what });
+      },
       undo: (what, action) => this.#undos.push({ what, action }),
     });
     record.effectiveAt = now();
@@ -214,19 +217,20 @@ export class FaultRun {
     else this.#judge({ ...sighting, what: `${sighting.what}, and the target allows no more time` });
   }
 
-  /** A fault that did not last does not count, unless another fault on the same nodes may have ended it as planned. */
+  /** A fault that did not last does not count, unless that was to be expected. Its record then has the real length. */
   #endedEarly({ what, at }: Sighting): void {
-    const { nodes, effectiveAt } = this.#record;
+    const record = this.#record;
+    const { nodes, effectiveAt, evidence } = record;
     const text = `it ended after ${formatDuration(Math.round(at - effectiveAt))}, before its heal: ${what}`;
     const isShared = (others: readonly string[]) =>
       others.length === 0 || nodes.length === 0 || others.some((node) => nodes.includes(node));
-    if ([...this.#overlapping].some((other) => isShared(other.#record.nodes))) this.#note(text);
+    const isExpected =
+      (this.#fault.evidence.isSupervised === true && this.#parts.cluster.aftermath !== undefined) ||
+      [...this.#overlapping].some((other) => isShared(other.#record.nodes));
+    record.healedAt = at;
+    if (isExpected && evidence !== undefined)
+      this.#judge({ ...evidence.injection, what: `${evidence.injection.what}; ${text}` });
     else this.#judge({ seen: false, what: text, at });
-  }
-
-  #note(text: string): void {
-    this.#record.notes = [...(this.#record.notes ?? []), text];
-    this.#parts.progress({ kind: 'remark', text });
   }
 
   #judge(injection: Sighting): Sighting {
@@ -240,7 +244,7 @@ export class FaultRun {
     const { now, records } = this.#parts;
     const record = this.#record;
     if (!records.includes(record)) return;
-    if (this.#fault.lasting && this.#undos.length > 0) record.healedAt = now();
+    if (this.#fault.lasting && this.#undos.length > 0) record.healedAt ??= now();
     for (const { what, action } of this.#undos.reverse()) {
       try {
         await action();

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { VaultClient } from '../../environments/environment.ts';
 import { observeNode } from '../../environments/observe-node.ts';
 
@@ -17,3 +17,12 @@ test.each([
     expect(await observeNode(observer, 'voter-1', '127.0.0.1:8200')).toMatchObject(wanted);
   },
 );
+
+test('concurrent observations of a node share a request, and later ones do not', async () => {
+  const call = vi.fn<() => Promise<object>>().mockResolvedValue({ members: [] });
+  const observer = { call } as unknown as VaultClient;
+  const observe = () => observeNode(observer, 'voter-1', '127.0.0.1:8200');
+  await Promise.all([observe(), observe()]);
+  await observe();
+  expect(call).toHaveBeenCalledTimes(2);
+});

@@ -157,11 +157,11 @@ export async function playEarlyEnd(cluster: Cluster, group: TrialGroup, trial: T
   };
   const scenario = scenarioOf(group.cluster, [{ at: '0ms', for: '40s', ...trial }], '41s');
   const run = await play(cluster, scenario, { faultNamed: () => ({ ...fault, inject }) });
-  const { effectiveAt = 0, evidence } = run.faults[0] ?? {};
+  const { effectiveAt = 0, healedAt = 0 } = run.faults[0] ?? {};
   return {
     reason: reasonOf(run),
     lastedMs,
-    reportedMs: (evidence?.injection.at ?? 0) - effectiveAt,
+    reportedMs: healedAt - effectiveAt,
   };
 }
 

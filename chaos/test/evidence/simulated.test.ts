@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { SeededRandom, sleep } from '../../../src/lib/index.ts';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
+import { observationOf } from '../../environments/observation.ts';
 import { simulationEnvironment } from '../../environments/simulation/simulation-environment.ts';
 import { faultNamed, faults } from '../../faults/catalogue.ts';
 import type { Fault } from '../../faults/fault.ts';
@@ -117,7 +118,8 @@ test.each(['kill', 'pause', 'partition'])(
     const run = await play(cluster, scenario);
     expect(reasonOf(run)).toBe('passed');
     expect(run.faults[0]?.evidence?.injection.what).toContain('led in the new term');
-    const observe = async () => ({ ...(await cluster.observe()), term: 1 });
+    const observe = async () =>
+      observationOf((await cluster.observe()).nodes.map((node) => ({ ...node, term: 1 })));
     const sameTerm = await play(replacing(cluster, { observe }), scenario, { waitMs });
     expect(reasonOf(sameTerm)).toMatch(/^no evidence of .*: no node took over from/);
   },
@@ -147,6 +149,17 @@ test('faults keep their order and distance if the readings before one are slow',
   const [first, second] = run.faults;
   expect([first?.fault, second?.fault]).toEqual(['partition', 'kill']);
   expect((second?.injectedAt ?? 0) - (first?.injectedAt ?? 0)).toBeCloseTo(2_000, -2);
+});
+
+test('a killed node that a running cluster restarts by itself is recorded with its real outage', async () => {
+  await using cluster = await start();
+  const running = replacing(cluster, { aftermath: {} });
+  const { reason, lastedMs, reportedMs } = await playEarlyEnd(running, simulated, {
+    fault: 'kill',
+    on: 'leader',
+  });
+  expect(reason).toBe('passed');
+  expect(reportedMs).toBeLessThan(lastedMs + 2_000);
 });
 
 test('a member that is lost without any fault fails the run', async () => {
