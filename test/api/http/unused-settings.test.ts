@@ -6,6 +6,8 @@ import { allOperations, plugins } from '../../../src/server/plugins.ts';
 import { startHttpVault, warningOf } from './http-vault.ts';
 
 const EXEMPT = [
+  // The names of the flags are computed, and the addresses have a warning of their own.
+  /^kmip\.\w+ (?:operation|listenAddrs|address)/,
   // These store nothing.
   /^(?:namespace\.(?:unmount|disableAuth|reloadPlugins)|audit\.hash|transit\.random|ldap\.test|\w+\.login) /,
   // These have warnings of their own.

@@ -24,7 +24,8 @@ import {
   TTL_MS_MAX,
 } from './certificates.ts';
 import { subjectFields } from './clients.ts';
-import { type Ca, kinds, type Listener, requireConfig } from './records.ts';
+import { allCas } from './declared-keys.ts';
+import { type Ca, type Credential, kinds, type Listener, requireConfig } from './records.ts';
 
 const named = { mount, name: { type: 'string', max: 128, isName: true, about: 'The CA' } } as const;
 const setting = (about: string) =>
@@ -115,8 +116,11 @@ export function caOperations(prepareUse: PrepareUse): readonly Operation[] {
       response: described,
       run: {
         kind: 'write',
-        handle: (c, request) =>
-          add(c, request.name, { certificate: issuerIn(request.caPem), ...mappingOf(request) }),
+        async handle(c, request) {
+          const certificate = issuerIn(request.caPem);
+          await requireForeign(c, certificate);
+          return await add(c, request.name, { certificate, ...mappingOf(request) });
+        },
       },
     }),
     defineOperation({
@@ -185,7 +189,20 @@ function mappingOf(request: Mapping, before = request): Mapping {
   return mapping;
 }
 
-async function requireUnused(c: WriteContext, name: string): Promise<void> {
+/** Clients of an imported CA need no stored credential, so importing one of the mount's own would undo revocations. */
+async function requireForeign(c: WriteContext, certificate: string): Promise<void> {
+  const { publicKey } = new X509Certificate(certificate);
+  for await (const { ca } of allCas(c))
+    if ('privateKey' in ca && new X509Certificate(ca.certificate).publicKey.equals(publicKey))
+      throw invalidRequest(
+        'Cannot import a CA of this mount: name it in the listener, or set "also_use_legacy_ca"',
+      );
+}
+
+async function requireUnused(c: WriteContext, name: string, { certificate }: Ca): Promise<void> {
+  for await (const { value } of c.storage.walk(c.mount.area(kinds.credential), []))
+    if (decodeRecord<Credential>(value).caCertificate === certificate)
+      throw invalidRequest('Cannot delete the CA: revoke its credentials first');
   for (const kind of ['listener', 'role'] as const)
     for await (const { value } of c.storage.walk(c.mount.area(kinds[kind]), [])) {
       const { ca, additionalClientCas = [] } = decodeRecord<Partial<Listener>>(value);

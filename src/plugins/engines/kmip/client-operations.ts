@@ -2,7 +2,9 @@ import {
   defaultHttpName,
   defineOperation,
   type Operation,
+  pluginError,
   type ReadContext,
+  revision,
 } from '../../../vault/index.ts';
 import { identifyClient } from './clients.ts';
 import { type ItemRequest, type ItemResult, itemRequest, itemResult } from './item-messages.ts';
@@ -14,7 +16,7 @@ let handlers: RunItem | undefined;
 
 /** One operation of the vault for each of KMIP. Only a node's KMIP port can send them. */
 export function clientOperations(): readonly Operation[] {
-  return servedNames.map((name) => {
+  const served = servedNames.map((name) => {
     const { capability, target } = servedOperations[name];
     const handle = async (c: ReadContext, item: ItemRequest): Promise<ItemResult> => {
       handlers ??= await import('./objects/run-item.ts');
@@ -33,5 +35,28 @@ export function clientOperations(): readonly Operation[] {
       response: itemResult,
       run: capability === 'read' ? { kind: 'read', handle } : { kind: 'write', handle },
     });
+  });
+  return [...served, reject()];
+}
+
+function reject(): Operation {
+  const { mount, scope, role, listener } = itemRequest;
+  return defineOperation({
+    name: 'kmip.reject',
+    summary:
+      'Records that the KMIP port has refused a malformed or unsupported request of a client',
+    engine: 'kmip',
+    pathTemplate: `${ROLE_PATH}/operation/rejected`,
+    capability: 'read',
+    portClient: identifyClient,
+    http: { hasOwnRoute: true },
+    request: { mount, scope, role, listener, reason: { type: 'string', about: 'What was wrong' } },
+    response: { revision },
+    run: {
+      kind: 'read',
+      handle(_, { reason }): Record<never, never> {
+        throw pluginError('kmip.refused', reason);
+      },
+    },
   });
 }

@@ -1,11 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import {
   certificatePem,
+  keyIdOf,
   nameParts,
   readAttributes,
   readCertificate,
 } from '../../../formats/x509/index.ts';
-import { RecentCache } from '../../../lib/index.ts';
+import { hex, RecentCache } from '../../../lib/index.ts';
 import type { PortClient, ReadsMount } from '../../../vault/index.ts';
 import { recordNames } from '../common-fields.ts';
 import { certificatesIn, serialOf, signingCa } from './certificates.ts';
@@ -79,7 +80,7 @@ export function clientOf(trusted: readonly Ca[], der: Uint8Array) {
 export function identifyClient(
   c: ReadsMount & { readonly nowMs: number; readonly certificate: Uint8Array },
   request: { readonly listener: string; readonly scope: string; readonly role: string },
-  operation: ServedName,
+  operation?: ServedName,
 ): PortClient | undefined {
   const client = clientOf(portSettings(c, request.listener).clientCas, c.certificate);
   if (client?.scope !== request.scope || client.role !== request.role) return undefined;
@@ -87,6 +88,7 @@ export function identifyClient(
   const refusal = () => {
     const flags = roles.read(c, scope, role)?.operations;
     if (flags === undefined) return "the certificate's role does not exist";
+    if (operation === undefined) return undefined;
     const name = capitalized(operation);
     const isAllowed = flags.includes('operationAll') || flags.includes(`operation${name}`);
     return isAllowed ? undefined : `the role does not allow ${name}`;
@@ -107,9 +109,10 @@ export function faultOf(
 ): string | undefined {
   const path = [client.scope, client.role, client.facts.serial];
   const isRevoked = client.isImported
-    ? revocations.read(c, ...path) !== undefined
+    ? revocations.read(c, ...client.facts.revokedAt) !== undefined
     : credentials.read(c, ...path)?.certificate !== client.pem;
-  if (isRevoked) return 'the certificate was revoked';
+  if (isRevoked)
+    return 'the certificate was revoked, or issued after the snapshot that was restored';
   return nowMs < client.facts.expiresAtMs ? undefined : 'the certificate or its CA has expired';
 }
 
@@ -120,10 +123,13 @@ function verify(der: Uint8Array, caPem: string) {
     const ca = new X509Certificate(caPem);
     if (!client.checkIssued(ca) || !client.verify(ca.publicKey)) return false;
     const read = readCertificate(der);
+    const [issuer] = certificatesIn(caPem);
     return {
+      // The path of a revocation has no scope or role, because the CA's mapping may change.
+      revokedAt: [hex(keyIdOf(issuer.publicKey)), serialOf(read)],
       serial: serialOf(read),
       subject: readAttributes(read.subject).flat(),
-      expiresAtMs: Math.min(read.notAfterMs, certificatesIn(caPem)[0].notAfterMs),
+      expiresAtMs: Math.min(read.notAfterMs, issuer.notAfterMs),
     };
   } catch {
     // A malformed certificate identifies nobody.

@@ -14,6 +14,7 @@ import {
 import { flag, mountField as mount, recordNames, texts, warningsField } from '../common-fields.ts';
 import type { PrepareUse } from '../first-use.ts';
 import {
+  certificatesIn,
   DAY_MS,
   defaultBits,
   generateCa,
@@ -161,9 +162,10 @@ async function putConfig(c: WriteContext, request: MessageOf<typeof configChange
   settings.defaultTlsClientTtlMs ||= configDefaults.defaultTlsClientTtlMs;
   checkServer(settings, '');
   const type = keyTypeOf(settings.tlsCaKeyType, settings.tlsCaKeyBits);
-  const keepsCa =
-    before !== undefined && type === keyTypeOf(before.tlsCaKeyType, before.tlsCaKeyBits);
-  if (before !== undefined && !keepsCa && (await credentials.isAny(c)))
+  const hasCa =
+    before !== undefined && certificatesIn(before.ca.certificate)[0].notAfterMs > c.nowMs;
+  const keepsCa = hasCa && type === keyTypeOf(before.tlsCaKeyType, before.tlsCaKeyBits);
+  if (hasCa && !keepsCa && (await credentials.isAny(c)))
     throw invalidRequest(
       "Cannot change the CA's key: a new CA would lock out the existing clients. Revoke their credentials first, or generate a named CA",
     );

@@ -139,9 +139,8 @@ export function credentialOperations(): readonly Operation[] {
             throw invalidRequest('Invalid request: set either "serial_number" or "certificate"');
           const path = [scope, role, named || serialOf(certificatesIn(certificate)[0])];
           if (find(credentials, c, ...path) !== undefined) credentials.delete(c, ...path);
-          else if (certificate !== '' && (await isImportedClient(c, certificate, scope, role)))
-            revocations.write(c, path, { atMs: c.nowMs });
-          else missing('credential', 'the role has no such certificate, or it is already revoked');
+          else if (certificate === '' || !(await revokeImported(c, certificate, scope, role)))
+            missing('credential', 'the role has no such certificate, or it is already revoked');
           return {};
         },
       },
@@ -217,11 +216,14 @@ function formatted(stored: Credential, format: string, privateKey = '') {
   };
 }
 
-async function isImportedClient(c: WriteContext, certificate: string, scope: string, role: string) {
+/** @returns false if no imported CA gives the certificate this role. */
+async function revokeImported(c: WriteContext, certificate: string, scope: string, role: string) {
   const [{ der }] = certificatesIn(certificate);
   for await (const { value } of c.storage.walk(c.mount.area(kinds.ca), [])) {
     const client = clientOf([decodeRecord<Ca>(value)], der);
-    if (client?.isImported && client.scope === scope && client.role === role) return true;
+    if (!client?.isImported || client.scope !== scope || client.role !== role) continue;
+    revocations.write(c, client.facts.revokedAt, { atMs: c.nowMs });
+    return true;
   }
   return false;
 }

@@ -3,7 +3,7 @@
  * and credentials. The subfolders are loaded at their first use:
  * - `protocol/`: TTLV, the tags and the limits of KMIP 1.0 to 1.4.
  * - `port/`: TLS and batches. It turns each item of a batch into a request to the vault, and grants nothing itself.
- * - `objects/`: the handlers of those requests.
+ * - `objects/`: the handlers of those requests. A leader without the port needs them for forwarded writes.
  */
 import { decodeRecord, type Plugin } from '../../../vault/index.ts';
 import { alwaysPrepared } from '../first-use.ts';
@@ -14,7 +14,7 @@ import { configOperations } from './config-operations.ts';
 import { credentialOperations } from './credential-operations.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { endingCertificates, listEnding } from './ending-certificates.ts';
-import { kinds, type Revocation } from './records.ts';
+import { type Credential, kinds, type Revocation, type StoredObject } from './records.ts';
 import { roleOperations } from './role-operations.ts';
 import { scopeOperations } from './scope-operations.ts';
 
@@ -29,10 +29,22 @@ export function kmipEngine(prepareUse = alwaysPrepared): Plugin {
       kinds,
       {
         // A restore doesn't bring back a credential that was revoked after the snapshot.
-        credential: { survives: () => true },
+        credential: {
+          survives: () => true,
+          endingOf: (path, value) => ({
+            what: `KMIP certificate ${path.join('/')}, issued`,
+            atMs: decodeRecord<Credential>(value).createdAtMs,
+          }),
+        },
+        object: {
+          endingOf(path, value) {
+            const { kind = 'created', atMs = 0 } = decodeRecord<StoredObject>(value).event ?? {};
+            return { what: `KMIP object ${path.join('/')}, ${kind}`, atMs };
+          },
+        },
         revocation: {
           endingOf: (path, value) => ({
-            what: `KMIP certificate ${path.join('/')}, revoked`,
+            what: `KMIP certificate ${path.at(-1)} of an imported CA, revoked`,
             atMs: decodeRecord<Revocation>(value).atMs,
           }),
         },

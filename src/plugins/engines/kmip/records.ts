@@ -1,7 +1,7 @@
 import { MountRecords, pluginError, type ReadsMount } from '../../../vault/index.ts';
 import { recordNames } from '../common-fields.ts';
 
-/** On disk: never renumber. From `role` on, each path begins with the scope. */
+/** On disk: never renumber. The paths of roles, credentials, objects and the index begin with the scope. */
 export const kinds = {
   config: 1,
   ca: 2,
@@ -24,7 +24,7 @@ export interface GeneratedCa {
 }
 
 /** A CA of clients. Scope and role are each fixed, or a part of the client's subject. */
-export interface ImportedCa {
+interface ImportedCa {
   readonly certificate: string;
   readonly scopeName: string;
   readonly scopeField: string;
@@ -76,16 +76,20 @@ export interface Credential {
   readonly expiresAtMs: number;
 }
 
-/** The revocation of a certificate from an imported CA, at scope, role and serial number. */
+/** The revocation of a certificate from an imported CA, at the id of that CA's key and the serial number. */
 export interface Revocation {
   readonly atMs: number;
 }
 
-/** A managed object, at scope and id. Both fields are TTLV in base64. */
+/** A managed object, at scope and id. Attributes and content are TTLV in base64. */
 export interface StoredObject {
   readonly attributes: string;
   /** Absent once the object is destroyed. */
   readonly content?: string | undefined;
+  /** The last event that a restore must not undo without a warning. */
+  readonly event?:
+    | { readonly kind: 'created' | 'revoked' | 'destroyed'; readonly atMs: number }
+    | undefined;
 }
 
 export const configs = new MountRecords<Config>(kinds.config);

@@ -1,5 +1,6 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import {
+  decodeRecord,
   defineOperation,
   longPageFields,
   type MessageOf,
@@ -11,7 +12,15 @@ import {
 } from '../../../vault/index.ts';
 import { flag, mountField as mount, recordNames, texts } from '../common-fields.ts';
 import type { PrepareUse } from '../first-use.ts';
-import { find, kinds, missing, objects, requireScope, scopes } from './records.ts';
+import {
+  find,
+  kinds,
+  missing,
+  objects,
+  requireScope,
+  type StoredObject,
+  scopes,
+} from './records.ts';
 
 export const SCOPE_PATH = '{mount}/scope/{scope}';
 export const inScope = {
@@ -70,12 +79,12 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
         async handle(c, { scope, force }) {
           if (find(scopes, c, scope) === undefined) return {};
           if (!force)
-            for await (const _ of c.storage.walk(c.mount.area(kinds.object), [scope]))
-              throw invalidRequest(
-                'Cannot delete the scope: it contains managed objects. Set "force" to destroy them',
-              );
+            for await (const { value } of c.storage.walk(c.mount.area(kinds.object), [scope]))
+              if (decodeRecord<StoredObject>(value).content !== undefined)
+                throw invalidRequest(
+                  'Cannot delete the scope: it contains managed objects. Set "force" to destroy them',
+                );
           scopes.delete(c, scope);
-          // Revocations stay, because an imported CA would admit its clients to a new scope of this name.
           for (const kind of [kinds.role, kinds.credential, kinds.object, kinds.index])
             c.storage.deleteBelow(c.mount.area(kind), [scope]);
           return {};

@@ -128,6 +128,11 @@ test('the audit log names the client, its address and the object, but no key', a
     remoteAddress: `127.0.0.1:${client.socket.localPort}`,
     auth: { meta: { scope: 'db', role: 'app', serial_number: credential.serialNumber } },
   });
+  await client.call(0x21);
+  expect(v.audit.at(-1)?.fields).toMatchObject({
+    operation: 'kmip.reject',
+    auth: { meta: { serial_number: credential.serialNumber } },
+  });
   expect(JSON.stringify(v.audit)).not.toMatch(/ZZZZZZZZ|WlpaWlpa|5a5a5a5a5a5a|PRIVATE KEY/);
 });
 
@@ -208,6 +213,18 @@ test("an imported intermediate CA's client is served only by its listener, and u
   expect(await v.codeOf('kmip.deleteCa', { mount, name: 'corp' })).toBe('request.invalid');
   await v.call('kmip.revokeCredential', { ...inRole, certificate });
   expect((await client.call('locate')).message).toContain('revoked');
+  await v.call('kmip.putRole', { ...inRole, role: 'other', operationAll: true });
+  await v.call('kmip.updateCa', { mount, name: 'corp', roleName: 'other' });
+  using remapped = await WireClient.open(await listen('second'), identity);
+  expect((await remapped.call('locate')).message).toContain('revoked');
+  const own = {
+    mount,
+    name: 'copy',
+    caPem: credential.caChain.join(),
+    scopeField: 'OU',
+    roleField: 'CN',
+  };
+  await expect(v.call('kmip.importCa', own)).rejects.toThrow('a CA of this mount');
 });
 
 test('keys and clients are not lost by accident, and are in the key register', async () => {
@@ -218,4 +235,18 @@ test('keys and clients are not lost by accident, and are in the key register', a
   const register = JSON.stringify(await v.call('inventory.listKeys', {}));
   for (const text of [id, '"aes256"', 'signs KMIP certificates', 'authenticates a KMIP client'])
     expect(register).toContain(text);
+});
+
+test('a restore can name the keys and credentials that it would undo', async () => {
+  const { v, client } = await servedVault();
+  const { id } = await client.batch([creation(), creation()]);
+  const snapshotMs = v.clock.nowMs;
+  v.clock.advance(1);
+  const { ids } = await client.batch([['destroy', uid(id)], creation()]);
+  const { serialNumber } = await v.call('kmip.generateCredential', inRole);
+  expect((await v.vault.survival.endedSince(snapshotMs)).toSorted()).toEqual([
+    `KMIP certificate db/app/${serialNumber}, issued`,
+    `KMIP object db/${id}, destroyed`,
+    `KMIP object db/${ids[1]}, created`,
+  ]);
 });

@@ -74,6 +74,9 @@ test('what is not supported or beyond a limit is refused, and changes nothing', 
   const many = Array.from({ length: 129 }, (_, at) => attribute(`x-${at}`, 'integer', at));
   const cases: [string, ...Parameters<typeof client.batch>][] = [
     ['OperationNotSupported', [[0x21]]],
+    ['InvalidField', [['revoke', uid(id), reason(999)]]],
+    ['InvalidField', [['locate', ...many.slice(0, 33)]]],
+    ['MissingData', [creation(attribute('Name', 'structure', [item('NameValue', 'text', 'a')]))]],
     ['InvalidMessage', [creation()], { minor: 5 }],
     ['InvalidMessage', Array.from({ length: 65 }, () => creation())],
     [
@@ -139,6 +142,15 @@ test('Locate applies every filter, also in a template, and pages without gaps', 
     attribute('Initial Date', 'date', dateOf(v.clock.nowMs) + seconds);
   expect(await found(date(-5n), date(5n))).toHaveLength(40);
   expect(await found(date(1n), date(5n))).toEqual([]);
+  expect(await found(attribute('Sensitive', 'boolean', false))).toHaveLength(40);
+  // The Destroy is for the new key, and the cached pages follow both changes.
+  const { id } = await client.batch([
+    creation(grouped('g')),
+    creation(grouped('g')),
+    ['get', uid(ids[39] ?? '')],
+    ['destroy'],
+  ]);
+  expect(await found(item('MaximumItems', 'integer', 2), grouped('g'))).toEqual([id, ids[39]]);
 });
 
 test('changed attributes are echoed, and instances keep their indexes', async () => {

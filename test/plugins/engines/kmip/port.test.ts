@@ -76,3 +76,12 @@ test("a revoked client's connections cannot fill the port", async () => {
   using client = await WireClient.open(address, credential);
   expect((await client.call('locate')).outcome).toBe('ok');
 });
+
+test('a node that is cut off sends its clients away, so that they try another', async () => {
+  const { v, address, credential, client } = await servedVault();
+  v.set.cutOff = true;
+  v.set.stateAge = { ageMs: 20_000, inOutage: true };
+  expect((await client.call('locate')).outcome).toBe('GeneralFailure');
+  await expect(client.next()).rejects.toThrow('closed');
+  await expect(WireClient.open(address, credential)).rejects.toMatchObject({ code: 'ECONNRESET' });
+});

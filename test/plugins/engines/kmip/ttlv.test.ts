@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { errorMessage } from '../../../../src/lib/index.ts';
+import { kmipEngine } from '../../../../src/plugins/engines/index.ts';
 import { tags } from '../../../../src/plugins/engines/kmip/protocol/constants.ts';
 import {
   decode,
@@ -10,6 +11,7 @@ import {
   item,
   structure,
 } from '../../../../src/plugins/engines/kmip/protocol/ttlv.ts';
+import { learnErrors } from '../../../../src/vault/plugin/plugin-errors.ts';
 import { servedVault } from './served-vault.ts';
 import {
   attribute,
@@ -24,6 +26,8 @@ import {
   secretRegistration,
   uid,
 } from './wire-client.ts';
+
+learnErrors([kmipEngine()]);
 
 /** With STRONGROOM_TEST_FUZZ_MS, each of the last two properties runs for that long. */
 const FUZZ_MS = Number(process.env['STRONGROOM_TEST_FUZZ_MS'] ?? 0);

@@ -93,7 +93,7 @@ export function everyItem(root: Item): Item[] {
   return root.type === 'structure' ? [root, ...root.value.flatMap(everyItem)] : [root];
 }
 
-export function readResponse(bytes: Uint8Array) {
+function readResponse(bytes: Uint8Array) {
   const items = everyItem(decode(bytes));
   /** The values with a tag, at any depth. */
   const all = (name: TagName) =>

@@ -3,14 +3,7 @@ import { LAST_TAGS, type TagName, tags } from '../protocol/constants.ts';
 import { Fields, fieldIn, typed } from '../protocol/fields.ts';
 import { limits } from '../protocol/limits.ts';
 import { refuse } from '../protocol/refuse.ts';
-import {
-  encode,
-  encodedBytes,
-  type Item,
-  type ItemType,
-  item,
-  structure,
-} from '../protocol/ttlv.ts';
+import { encodedBytes, type Item, type ItemType, item, structure } from '../protocol/ttlv.ts';
 
 export interface Attribute {
   readonly name: string;
@@ -114,6 +107,11 @@ export function readAttribute(items: readonly Item[]): Attribute {
     refuse('InvalidField', `The attribute "${name}" must have the type ${type}`);
   if (encodedBytes(value) > limits.attributeBytesMax)
     refuse('InvalidField', `An attribute's value has over ${limits.attributeBytesMax} bytes`);
+  if (
+    ruleOf(name).type === 'structure' &&
+    typed(value, 'structure').length > limits.attributeFieldsMax
+  )
+    refuse('InvalidField', `The attribute "${name}" has too many fields`);
   if (fields === undefined) return attribute;
   const declared = Object.entries(fields) as [TagName, ItemType][];
   const parts = new Fields(
@@ -122,6 +120,16 @@ export function readAttribute(items: readonly Item[]): Attribute {
   );
   for (const [at, field] of declared.entries()) parts[at === 0 ? 'required' : 'optional'](...field);
   return attribute;
+}
+
+/** Refuses to store what only a filter may leave out, because clients' parsers would fail on it. */
+export function requireComplete({ name, value }: Attribute): void {
+  if (
+    (name.endsWith('Name') || name === 'Link') &&
+    ruleOf(name).fields &&
+    typed(value, 'structure').length < 2
+  )
+    refuse('MissingData', `The attribute "${name}" needs both of its fields`);
 }
 
 export function readAttributes(list: readonly (readonly Item[])[]): Attribute[] {
@@ -166,5 +174,12 @@ export function textOf({ value }: Attribute): string {
 
 export function isSame(a: Item, b: Item): boolean {
   if (a.tag !== b.tag || a.type !== b.type) return false;
-  return typeof a.value === 'object' ? encode(a).equals(encode(b)) : a.value === b.value;
+  if (a.type === 'bytes' || a.type === 'big')
+    return Buffer.compare(a.value, typed(b, a.type)) === 0;
+  if (a.type !== 'structure') return a.value === b.value;
+  const others = typed(b, a.type);
+  return (
+    a.value.length === others.length &&
+    a.value.every((field, at) => isSame(field, others[at] ?? field))
+  );
 }

@@ -10,6 +10,7 @@ import { type Call, loadObject, saveObject } from './object-store.ts';
 
 /** The Revocation Reason Codes Key Compromise and CA Compromise. */
 const COMPROMISES = [2, 3];
+const LAST_REASON = 7;
 
 export const activate = changing((object, payload, now) => {
   requireOnly(payload, []);
@@ -26,7 +27,10 @@ export const revoke = changing((object, payload, now) => {
   if (encodedBytes(fields.any('RevocationReason')) > limits.attributeBytesMax)
     refuse('InvalidField', `The reason has over ${limits.attributeBytesMax} bytes`);
   const occurred = fields.optional('CompromiseOccurrenceDate', 'date');
-  if (COMPROMISES.includes(parts.required('RevocationReasonCode', 'enumeration'))) {
+  const code = parts.required('RevocationReasonCode', 'enumeration');
+  if (code === 0 || code > LAST_REASON)
+    refuse('InvalidField', 'The Revocation Reason Code is unknown');
+  if (COMPROMISES.includes(code)) {
     if (object.state.endsWith('Compromised')) wrongState(object, 'revoke');
     object.state = object.state === 'Destroyed' ? 'DestroyedCompromised' : 'Compromised';
     object.set('Compromise Date', now);
@@ -37,7 +41,7 @@ export const revoke = changing((object, payload, now) => {
     object.set('Deactivation Date', now);
   }
   object.set('Revocation Reason', reason);
-});
+}, 'revoked');
 
 /** Deletes the key material. The attributes stay, as evidence. */
 export const destroy = changing((object, payload, now) => {
@@ -48,7 +52,7 @@ export const destroy = changing((object, payload, now) => {
   object.state = object.state === 'Compromised' ? 'DestroyedCompromised' : 'Destroyed';
   object.set('Destroy Date', now);
   object.content = undefined;
-});
+}, 'destroyed');
 
 export const addAttribute = changing((object, payload) =>
   object.add(attributeToSet(object, payload)),
@@ -76,10 +80,12 @@ export const deleteAttribute = changing((object, payload) => {
 /** Makes the handler for a change. The response echoes the attribute that `change` returns. */
 function changing(
   change: (object: ManagedObject, payload: readonly Item[], now: bigint) => Attribute | void,
+  event?: 'revoked' | 'destroyed',
 ) {
   return (c: WriteContext, call: Call): Item[] => {
     const object = loadObject(c, call);
     const attribute = change(object, call.payload, dateOf(c.nowMs));
+    if (event !== undefined) object.event = { kind: event, atMs: c.nowMs };
     saveObject(c, call.scope, object);
     const id = item('UniqueIdentifier', 'text', call.id);
     return attribute === undefined ? [id] : [id, attributeItem(attribute)];

@@ -62,6 +62,8 @@ export function decrypt(c: ReadContext, call: Call): Item[] {
   const { mode, padding, ivBytes, tagBytes = BLOCK_BYTES } = parameters;
   if ((provided === undefined && ivBytes > 0) || (tag === undefined && mode === 'gcm'))
     refuse('MissingData', 'The IV or the authentication tag is missing');
+  if (tag !== undefined && tag.length !== tagBytes)
+    refuse('InvalidField', `The tag must have ${tagBytes} bytes, or set the Tag Length`);
   return orFailure('Cannot decrypt: the key, the parameters or the data are wrong', () => {
     const cipher = createDecipheriv(name, key, provided ?? '', {
       authTagLength: tagBytes,
@@ -127,6 +129,9 @@ function readParameters(items: readonly Item[] = []) {
     'RandomIv',
     'IvLength',
     'TagLength',
+    // These describe other uses of the key.
+    'HashingAlgorithm',
+    'KeyRoleType',
   ]);
   const mode = nameIn(modes, fields.required('BlockCipherMode', 'enumeration'));
   const padding = nameIn(

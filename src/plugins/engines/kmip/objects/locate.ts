@@ -1,16 +1,35 @@
+import { createHash } from 'node:crypto';
+import { hex, RecentCache } from '../../../../lib/index.ts';
 import { decodeRecord, type ReadContext, throwIfAborted } from '../../../../vault/index.ts';
 import { states } from '../protocol/constants.ts';
 import { Fields, typed } from '../protocol/fields.ts';
+import { limits } from '../protocol/limits.ts';
 import { refuse } from '../protocol/refuse.ts';
-import { type Item, item } from '../protocol/ttlv.ts';
+import { encode, type Item, item, structure } from '../protocol/ttlv.ts';
 import { kinds, type StoredObject } from '../records.ts';
-import { type Attribute, isSame, readAttributes, readTemplate, ruleOf } from './attributes.ts';
+import {
+  type Attribute,
+  attributeItem,
+  isSame,
+  readAttributes,
+  readTemplate,
+  ruleOf,
+} from './attributes.ts';
 import { ManagedObject } from './managed-object.ts';
-import { type Call, findObject, INDEXED, type IndexEntry, indexKey } from './object-store.ts';
+import {
+  type Call,
+  findObject,
+  INDEXED,
+  type IndexEntry,
+  indexKey,
+  stampOf,
+} from './object-store.ts';
 
 /** The bits of the Storage Status Mask. No object is ever archived. */
 const ONLINE = 1;
 const ARCHIVED = 2;
+
+const pagedResults = new RecentCache<string, readonly string[]>({ sizeMax: 8 });
 
 /** Finds the objects that match all filters, newest first (KMIP 1.4, 4.9). */
 export async function locate(
@@ -34,13 +53,30 @@ export async function locate(
   const status = fields.optional('StorageStatusMask', 'integer') ?? ONLINE;
   if (Math.min(offset, limit, status) < 0 || status > ONLINE + ARCHIVED)
     refuse('InvalidField', 'Maximum Items, Offset Items or Storage Status Mask is out of range');
-  const ids = status === ARCHIVED ? [] : await matchingIds(c, scope, filters);
-  const page = ids
-    .sort()
-    .reverse()
-    .slice(offset, offset + limit);
+  if (filters.length > limits.filtersMax)
+    refuse('InvalidField', `Locate takes at most ${limits.filtersMax} filters`);
+  const ids = status === ARCHIVED ? [] : await sortedIds(c, scope, filters, limit);
+  const page = ids.slice(offset, offset + limit);
   const found = page.map((id) => item('UniqueIdentifier', 'text', id));
   return minorVersion < 3 ? found : [item('LocatedItems', 'integer', ids.length), ...found];
+}
+
+/** Caches a result of several pages while its scope is unchanged, because Percona reads all keys in pages of 16. */
+async function sortedIds(
+  c: ReadContext,
+  scope: string,
+  filters: readonly Attribute[],
+  pageLength: number,
+): Promise<readonly string[]> {
+  const search = createHash('sha256').update(
+    encode(structure('RequestPayload', filters.map(attributeItem))),
+  );
+  const key = `${hex(c.mount.uuid)}/${scope}/${stampOf(c, scope)}/${search.digest('hex')}`;
+  const ids = pagedResults.get(key) ?? (await matchingIds(c, scope, filters)).sort().reverse();
+  // A state also changes with time.
+  if (ids.length > pageLength && filters.every(({ name }) => name !== 'State'))
+    pagedResults.set(key, ids);
+  return ids;
 }
 
 async function matchingIds(
@@ -94,7 +130,7 @@ async function idsIn(
 /** @param siblings all filters with this name. Two dates are a range. */
 function testOf({ name, value: wanted }: Attribute, siblings: readonly Attribute[]) {
   const any = (test: (value: Item) => boolean) => (object: ManagedObject) =>
-    object.all(name).some(({ value }) => test(value));
+    object.effective(name).some(({ value }) => test(value));
   if (ruleOf(name).type === 'date') {
     if (siblings.length > 2) refuse('InvalidField', `The filter "${name}" has more than two dates`);
     const bounds = siblings.map(({ value }) => typed(value, 'date'));
@@ -105,8 +141,9 @@ function testOf({ name, value: wanted }: Attribute, siblings: readonly Attribute
   }
   if (name === 'Cryptographic Usage Mask')
     return any((value) => (typed(wanted, 'integer') & ~typed(value, 'integer')) === 0);
-  if (wanted.type !== 'structure') return any((value) => isSame(value, wanted));
-  // A filter may leave out fields of a structure.
+  if (wanted.type !== 'structure' || ruleOf(name).type === undefined)
+    return any((value) => isSame(value, wanted));
+  // A filter may leave out fields of a standard attribute.
   return any(
     ({ type, value }) =>
       type === 'structure' &&

@@ -3,7 +3,14 @@ import { typed } from '../protocol/fields.ts';
 import { refuse } from '../protocol/refuse.ts';
 import { dateOf, decode, type Item, item, type Values } from '../protocol/ttlv.ts';
 import type { StoredObject } from '../records.ts';
-import { type Attribute, parseAttribute, ruleOf, rules, type StandardName } from './attributes.ts';
+import {
+  type Attribute,
+  parseAttribute,
+  requireComplete,
+  ruleOf,
+  rules,
+  type StandardName,
+} from './attributes.ts';
 
 type ValueOf<Name extends StandardName> = Values[(typeof rules)[Name]['type']];
 
@@ -13,11 +20,14 @@ export class ManagedObject {
   /** The structure that Get returns, such as a Symmetric Key; undefined once it is destroyed. */
   content: Item | undefined;
 
-  static open({ attributes, content }: StoredObject, nowMs: number): ManagedObject {
+  event: StoredObject['event'];
+
+  static open({ attributes, content, event }: StoredObject, nowMs: number): ManagedObject {
     const object = new ManagedObject();
     const list = typed(decode(Buffer.from(attributes, 'base64')), 'structure');
     object.attributes = list.map((field) => parseAttribute(typed(field, 'structure')));
     if (content !== undefined) object.content = decode(Buffer.from(content, 'base64'));
+    object.event = event;
     object.followDates(nowMs);
     return object;
   }
@@ -53,6 +63,13 @@ export class ManagedObject {
     return this.attributes.filter((attribute) => attribute.name === name);
   }
 
+  /** Like `all`, with the defaults of the attributes that are stored only if a client sets them. */
+  effective(name: string): readonly Attribute[] {
+    const stored = this.all(name);
+    if (stored.length > 0 || (name !== 'Sensitive' && name !== 'Extractable')) return stored;
+    return [{ name, index: 0, value: item('AttributeValue', 'boolean', name === 'Extractable') }];
+  }
+
   get<Name extends StandardName>(name: Name): ValueOf<Name> | undefined {
     return this.all(name)[0]?.value.value as ValueOf<Name> | undefined;
   }
@@ -75,6 +92,7 @@ export class ManagedObject {
 
   /** Replaces the instance with this name and index, or adds it. */
   put(attribute: Attribute): Attribute {
+    requireComplete(attribute);
     const { attributes } = this;
     const at = attributes.findIndex(
       ({ name, index }) => name === attribute.name && index === attribute.index,

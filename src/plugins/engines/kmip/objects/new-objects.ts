@@ -72,11 +72,8 @@ export function register(c: WriteContext, { scope, payload }: Call): Item[] {
     nameIn(objectTypes, fieldIn(payload, 'ObjectType', 'enumeration')) ??
     refuse('InvalidField', 'The Object Type is missing or not supported');
   const fields = new Fields(payload, ['ObjectType', 'TemplateAttribute', type]);
-  const object = newObject(
-    c,
-    type,
-    readTemplate(fields.optional('TemplateAttribute', 'structure')),
-  );
+  const template = readTemplate(fields.optional('TemplateAttribute', 'structure'));
+  const object = newObject(c, type, []);
   const content = fields.any(type);
   if (encodedBytes(content) > limits.contentBytesMax)
     refuse('InvalidField', `The object has over ${limits.contentBytesMax} bytes`);
@@ -87,6 +84,7 @@ export function register(c: WriteContext, { scope, payload }: Call): Item[] {
     const dataType = data.required(`${prefix}Type`, 'enumeration');
     data.required(`${prefix}Value`, 'bytes');
     if (type === 'Certificate') object.set('Certificate Type', dataType);
+    addInitial(object, template);
     object.content = content;
   } else {
     const data = new Fields(
@@ -94,6 +92,7 @@ export function register(c: WriteContext, { scope, payload }: Call): Item[] {
       type === 'SecretData' ? ['SecretDataType', 'KeyBlock'] : ['KeyBlock'],
     );
     if (type === 'SecretData') data.required('SecretDataType', 'enumeration');
+    addInitial(object, template);
     registerKey(object, content);
   }
   saveObject(c, scope, object);
@@ -150,6 +149,7 @@ function newObject(
   object.set('Object Type', objectTypes[type]);
   object.set('Initial Date', dateOf(c.nowMs));
   object.state = 'PreActive';
+  object.event = { kind: 'created', atMs: c.nowMs };
   addInitial(object, attributes);
   return object;
 }
@@ -199,6 +199,8 @@ function registerKey(object: ManagedObject, content: Item): void {
     name: 'Cryptographic Algorithm' | 'Cryptographic Length',
     value = object.get(name),
   ) => {
+    // The encoding of an asymmetric key contains both.
+    if (value === undefined && content.tag !== tags.SymmetricKey) return undefined;
     if (value === undefined) refuse('MissingData', `The ${name} is missing`);
     if (value !== (object.get(name) ?? value))
       refuse('InvalidField', `The ${name} differs from that in the Key Block`);

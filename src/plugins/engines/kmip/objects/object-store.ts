@@ -28,6 +28,14 @@ export const INDEXED = ['Name', 'Object Group'] as const;
 
 const index = new MountRecords<IndexEntry>(kinds.index);
 
+const stamps = new MountRecords<{ readonly stamp: string }>(kinds.index);
+const STAMP = 'stamp';
+
+/** A random text that changes with every object of the scope. */
+export function stampOf(c: ReadContext, scope: string): string | undefined {
+  return stamps.read(c, scope, STAMP)?.stamp;
+}
+
 export function indexKey(attribute: Attribute): string {
   return createHash('sha256')
     .update(`${attribute.name}:${textOf(attribute)}`)
@@ -66,7 +74,10 @@ export function saveObject(c: WriteContext, scope: string, object: ManagedObject
   objects.write(c, [scope, id], {
     attributes: encodeAttributes(attributes).toString('base64'),
     content: content && encode(content).toString('base64'),
+    event: object.event,
   });
+  // No write reads the stamp, so it causes no conflicts.
+  stamps.write(c, [scope, STAMP], { stamp: hex(c.random.bytes(12)) });
 }
 
 /** Counts only what clients can add at will, so that a full object can still be revoked and destroyed. */

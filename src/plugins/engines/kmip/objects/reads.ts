@@ -33,8 +33,12 @@ export function get(c: ReadContext, call: Call): Item[] {
 export function getAttributes(c: ReadContext, call: Call): Item[] {
   const names = new Set(new Fields(call.payload, ['AttributeName']).all('AttributeName', 'text'));
   const object = loadObject(c, call);
+  // PyKMIP fails on a response with one of these, so they are returned only by name.
+  const byName = ['Link', 'Revocation Reason', call.minorVersion === 0 && 'Digest'];
   const wanted =
-    names.size === 0 ? object.attributes : [...names].flatMap((name) => object.all(name));
+    names.size === 0
+      ? object.attributes.filter(({ name }) => !byName.includes(name))
+      : [...names].flatMap((name) => object.effective(name));
   return [
     item('UniqueIdentifier', 'text', call.id),
     ...inVersion(wanted, call.minorVersion).map(attributeItem),

@@ -1,27 +1,30 @@
 import {
   type Cancellation,
+  CancelSource,
   type Clock,
   hex,
   LinkedCancel,
+  type Payload,
   type Random,
   StrongroomError,
   sleep,
 } from '../../../../lib/index.ts';
 import type { Logger } from '../../../../lib/telemetry/index.ts';
-import { PORT_MARK, type Vault } from '../../../../vault/index.ts';
+import { PORT_MARK, type Vault, type VaultCore } from '../../../../vault/index.ts';
 import type { ItemRequest, ItemResult } from '../item-messages.ts';
 import { refuse } from '../protocol/refuse.ts';
 import { type ServedName, servedOperations } from '../served-operations.ts';
 
 export interface SessionDeps {
-  readonly vault: Pick<Vault, 'handle' | 'markOf' | 'refused'>;
+  readonly vault: Pick<Vault, 'handle' | 'markOf'>;
+  readonly core: Pick<VaultCore, 'backend' | 'storage' | 'namespaces'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
 }
 
 /** The facts of a connection. The vault checks them again for each request. */
-export interface Peer {
+interface Peer {
   readonly namespace: string;
   readonly mount: string;
   readonly listener: string;
@@ -35,6 +38,7 @@ export interface Peer {
 const PASSING =
   /^(raft\.|replication\.|store\.conflict|node\.stopping|seal\.sealed|client\.unreachable)/;
 const PAUSE_MS_MAX = 500;
+const ELECTION_MS_MAX = 15_000;
 
 /** Sends the requests of one connection to the vault. */
 export class ClientSession {
@@ -60,15 +64,6 @@ export class ClientSession {
     // Quotas count the requests of one signal once, so each item has its own, which its retries share.
     using signal = new LinkedCancel(ofMessage);
     const { vault, clock, random } = this.#deps;
-    // The vault refuses and audits a client without a scope, because no certificate matches these names.
-    const {
-      namespace,
-      mount,
-      listener,
-      client = { scope: '?', role: '?' },
-      certificate,
-      remoteAddress,
-    } = this.#peer;
     const id = random.bytes(16);
     const startedMs = clock.monotonicMs();
     for (let attempt = 0; ; attempt++) {
@@ -78,12 +73,8 @@ export class ClientSession {
         refuse('GeneralFailure', 'The node is sealed, or a snapshot is being restored');
       try {
         const { payload } = await vault.handle({
-          operation: `kmip.${name}`,
-          payload: { mount, listener, scope: client.scope, role: client.role, ...item },
-          namespace,
+          ...this.#request(name, item),
           token,
-          clientCertificates: [certificate],
-          remoteAddress,
           consistency: { kind: 'linearizable' },
           requestId: servedOperations[name].capability === 'read' ? undefined : id,
           requestAgeMs: attempt === 0 ? 0 : Math.ceil(clock.monotonicMs() - startedMs) + 1,
@@ -92,8 +83,9 @@ export class ClientSession {
         });
         return payload as ItemResult;
       } catch (error) {
-        if (isPassing(error)) await sleep(clock, Math.min(20 * 2 ** attempt, PAUSE_MS_MAX), signal);
-        if (isPassing(error) && !signal.aborted) continue;
+        const isRetried = isPassing(error) && !isCutOff(this.#deps);
+        if (isRetried) await sleep(clock, Math.min(20 * 2 ** attempt, PAUSE_MS_MAX), signal);
+        if (isRetried && !signal.aborted) continue;
         this.isOver = error instanceof StrongroomError && error.traits.retry === 'other-node';
         throw error;
       }
@@ -103,18 +95,38 @@ export class ClientSession {
   /** Records a message or an item that was refused before it became a request. */
   async audit(error: unknown): Promise<void> {
     if (!(error instanceof StrongroomError)) return;
-    const { namespace, remoteAddress } = this.#peer;
-    const correlationId = hex(this.#deps.random.bytes(16));
-    const request = {
-      operation: 'kmip.message',
+    const { vault, random } = this.#deps;
+    const recorded = vault.handle({
+      ...this.#request('reject', { reason: error.message }),
+      token: vault.markOf(PORT_MARK),
+      consistency: { kind: 'eventual' },
+      requestId: undefined,
+      correlationId: hex(random.bytes(16)),
+      signal: new CancelSource(),
+    });
+    // This request always fails, and the client gets the original error.
+    await recorded.catch(() => undefined);
+  }
+
+  #request(name: string, fields: Payload) {
+    const { namespace, mount, listener, client, certificate, remoteAddress } = this.#peer;
+    // The vault refuses and audits a client without a scope, because no certificate matches these names.
+    const { scope = '?', role = '?' } = client ?? {};
+    const payload = { mount, listener, scope, role, ...fields };
+    return {
+      operation: `kmip.${name}`,
+      payload,
       namespace,
-      token: undefined,
-      correlationId,
+      clientCertificates: [certificate],
       remoteAddress,
     };
-    // The client is refused anyway, and a failing sink reports itself.
-    await this.#deps.vault.refused(request, error).catch(() => undefined);
   }
+}
+
+/** Whether the leader has been away for longer than an election takes, so that clients should try another node. */
+export function isCutOff({ core }: SessionDeps): boolean {
+  const { inOutage, ageMs } = core.backend.stateAge();
+  return inOutage && ageMs > ELECTION_MS_MAX;
 }
 
 function isPassing(error: unknown): boolean {

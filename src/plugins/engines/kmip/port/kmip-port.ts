@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { CancelSource, errorMessage, sleep, TcpPort, withTimeout } from '../../../../lib/index.ts';
-import { mountAt, type ReadsMount, type VaultCore } from '../../../../vault/index.ts';
+import { mountAt, type ReadsMount } from '../../../../vault/index.ts';
 import { clientOf, faultOf, portSettings } from '../clients.ts';
 import { missing } from '../records.ts';
-import { ClientSession, type SessionDeps } from './client-session.ts';
+import { ClientSession, isCutOff, type SessionDeps } from './client-session.ts';
 import { Connection } from './connection.ts';
 import { RENEWAL_MS, tlsOptions } from './tls-options.ts';
 
@@ -18,7 +18,6 @@ interface PortConfig {
 }
 
 interface PortDeps extends SessionDeps {
-  readonly core: Pick<VaultCore, 'backend' | 'storage' | 'namespaces'>;
   /** Limits connections, and closes those that aren't greeted in time. */
   readonly gate: { enter(socket: Socket): boolean; greeted(socket: Socket): void };
 }
@@ -73,8 +72,9 @@ export class KmipPort implements AsyncDisposable {
     using limit = withTimeout(new CancelSource(), CATCH_UP_MS);
     try {
       await this.#deps.core.backend.freshen({ kind: 'linearizable' }, limit);
-    } catch {
+    } catch (error) {
       // Older settings will do during an election, because each request is checked on current ones.
+      if (isCutOff(this.#deps)) throw error;
     }
     const server = await this.#server();
     if (!socket.destroyed) server.emit('connection', socket);

@@ -3,7 +3,7 @@ import { Fields, fieldIn } from '../protocol/fields.ts';
 import { limits } from '../protocol/limits.ts';
 import { refuse } from '../protocol/refuse.ts';
 import type { Item } from '../protocol/ttlv.ts';
-import { readVersion } from '../protocol/versions.ts';
+import { MINOR_VERSIONS, readVersion } from '../protocol/versions.ts';
 
 export interface BatchItem {
   readonly operation: number;
@@ -11,6 +11,7 @@ export interface BatchItem {
   readonly payload: readonly Item[];
 }
 
+const MINOR_OFFSET = 51;
 const continuations = { continue: 1, stop: 2, undo: 3 } as const;
 
 /** These allow or describe something, and request nothing. The certificate alone identifies the client. */
@@ -24,6 +25,11 @@ const INFORMATIVE = [
   'ServerCorrelationValue',
   'TimeStamp',
 ] as const;
+
+/** The minor version of a message that can't be decoded, from its fixed place in the header; 0 if it has none. */
+export function apparentVersion(bytes: Uint8Array): number {
+  return MINOR_VERSIONS.find((minor) => minor === bytes[MINOR_OFFSET]) ?? 0;
+}
 
 export function minorVersionOf(message: readonly Item[]): number {
   const header = fieldIn(message, 'RequestHeader', 'structure') ?? [];
@@ -57,6 +63,7 @@ export function readRequest(message: readonly Item[]) {
       'A batch can stop or continue after an error, but cannot be undone',
     );
   const wantedBytes = header.optional('MaximumResponseSize', 'integer') || limits.responseBytesMax;
+  if (wantedBytes < 0) refuse('InvalidField', 'The Maximum Response Size is negative');
   return {
     items: items.map(readItem),
     continues: onError === continuations.continue,

@@ -16,7 +16,7 @@ import {
 import { versionItem } from '../protocol/versions.ts';
 import { servedNames, servedOperations } from '../served-operations.ts';
 import type { ClientSession } from './client-session.ts';
-import { type BatchItem, minorVersionOf, readRequest } from './read-request.ts';
+import { apparentVersion, type BatchItem, minorVersionOf, readRequest } from './read-request.ts';
 
 const SUCCESS = item('ResultStatus', 'enumeration', 0);
 const FAILED = item('ResultStatus', 'enumeration', 1);
@@ -34,7 +34,7 @@ export async function respond(
   bytes: Uint8Array,
   signal: Cancellation,
 ): Promise<Buffer> {
-  let minorVersion = 0;
+  let minorVersion = apparentVersion(bytes);
   let request: ReturnType<typeof readRequest>;
   try {
     const message = typed(decode(bytes), 'structure');
@@ -47,6 +47,8 @@ export async function respond(
   let bytesLeft = request.responseBytesMax - ENVELOPE_BYTES;
   /** The ID Placeholder. A failure empties it, so that the next item can't hit an earlier object by mistake. */
   let placeholder: string | undefined;
+  /** The previous item's object, for batches in which no operation has set the placeholder. */
+  let previous: string | undefined;
   for (const batchItem of request.items) {
     const { operation, batchId } = batchItem;
     const result = (...fields: readonly Item[]) =>
@@ -61,17 +63,20 @@ export async function respond(
       bytesLeft -= encodedBytes(added);
     };
     try {
-      const { name, id, payload } = await resolve(session, batchItem, placeholder);
+      const { name, id, payload } = await resolve(session, batchItem, placeholder ?? previous);
       const responseBytesMax = Math.max(0, bytesLeft - encodedBytes(result(SUCCESS)));
       const response = await session.run(
         name,
         { id, payload, minorVersion, responseBytesMax },
         signal,
       );
-      if (name === 'locate' || response.ids.length > 0) placeholder = response.ids[0];
+      previous = response.ids[0];
+      if (name === 'locate' || servedOperations[name].capability === 'create')
+        placeholder = previous;
       add(SUCCESS, decode(Buffer.from(response.payload, 'base64')));
     } catch (error) {
       placeholder = undefined;
+      previous = undefined;
       add(...failure(session, error));
       if (!request.continues) break;
     }

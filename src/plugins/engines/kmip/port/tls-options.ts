@@ -15,6 +15,7 @@ import type { Random } from '../../../../lib/index.ts';
 import { certificatesIn, DAY_MS, issueCertificate, keyOfCa } from '../certificates.ts';
 import type { portSettings } from '../clients.ts';
 
+const LOOPBACK = /^(localhost|127\.[\d.]+|::1)$/;
 const TTL_MS = 365 * DAY_MS;
 /** The certificate is replaced long before it expires, because appliances raise alarms weeks ahead. */
 export const RENEWAL_MS = 90 * DAY_MS;
@@ -36,7 +37,7 @@ export async function tlsOptions(
     ...new Set([...server.serverHostnames, ...server.serverIps, ...hosts, '127.0.0.1', '::1']),
   ];
   const { der } = await issueCertificate(c, ca, {
-    subject: orderedName(['commonName', names[0] ?? '']),
+    subject: orderedName(['commonName', names.find((name) => !LOOPBACK.test(name)) ?? 'localhost']),
     publicKey: softwareKey(pkcs8).publicKey,
     ttlMs: TTL_MS,
     serverNames: {

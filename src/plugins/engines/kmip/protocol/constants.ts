@@ -78,6 +78,7 @@ export const tags = {
   RevocationMessage: 0x420080,
   RevocationReason: 0x420081,
   RevocationReasonCode: 0x420082,
+  KeyRoleType: 0x420083,
   SecretData: 0x420085,
   SecretDataType: 0x420086,
   ServerInformation: 0x420088,

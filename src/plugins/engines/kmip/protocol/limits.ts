@@ -6,6 +6,9 @@ export const limits = {
   batchItemsMax: 64,
   batchItemIdBytesMax: 64,
   contentBytesMax: 64 * 1024,
+  filtersMax: 32,
+  /** The fields in the structure of a standard attribute. */
+  attributeFieldsMax: 20,
   attributesMax: 128,
   attributeBytesMax: 4096,
   attributeNameCharsMax: 256,
