@@ -100,7 +100,13 @@ export { type GuardedAction, type Permit, permits } from './plugin/guarded-actio
 export { defaultHttpName, httpNames, isDuration, SWITCHED_OFF_MS } from './plugin/http-names.ts';
 export type { ImportContext, Importer } from './plugin/importer.ts';
 export type { InForce } from './plugin/in-force.ts';
-export type { DescribedSecret, Endings, Inventoried, SecretFacts } from './plugin/inventoried.ts';
+export type {
+  DescribedSecret,
+  Ending,
+  Endings,
+  Inventoried,
+  SecretFacts,
+} from './plugin/inventoried.ts';
 export {
   type IssuedLease,
   type LeaseContext,

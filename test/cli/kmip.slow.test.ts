@@ -19,6 +19,7 @@ const port = { address: 'a.example:5696', mount };
 async function start(configuration: Answers[string] = { kmipPorts: [port] }) {
   const vault = await startVault({ plugins: [kmipEngine()] });
   onTestFinished(() => vault[Symbol.asyncDispose]());
+  vault.clock.nowMs = Date.now();
   await vault.call('namespace.mount', { path: mount, type: 'kmip' });
   await vault.call('kmip.putConfig', { mount });
   const answers: Answers = {
@@ -49,7 +50,11 @@ it('files are private, and only a renewal of the same client replaces them', asy
   const first = text('client.pem');
   expect((await connect('mongodb shop')).err).toContain('add --renew');
   expect((await connect('mongodb bank --renew')).err).toContain('Cannot renew');
-  expect((await connect('mongodb shop --renew --mount other')).status).not.toBe(0);
+  await vault.call('namespace.mount', { path: 'staging', type: 'kmip' });
+  await vault.call('kmip.putConfig', { mount: 'staging' });
+  expect((await connect('mongodb shop --renew --mount staging')).err).toContain(
+    'no CA of this mount',
+  );
   expect((await connect('mongodb shop --renew --ttl 1h')).err).toContain('tls_client_ttl=3600s');
   const { keys } = await vault.call('kmip.listCredentials', at);
   expect([text('client.pem'), keys.length]).toEqual([first, 1]);
@@ -71,7 +76,7 @@ it('an existing role is not widened, and a port of another mount does not count'
   await vault.call('kmip.putScope', { mount, scope: at.scope });
   await vault.call('kmip.putRole', { ...at, operationNone: true });
   const { err, out } = await connect('pg-tde shop --role mongodb --client-folder', "/Ann's");
-  expect(err).toMatch(/No node has a KMIP port.*\n.*lacks .*Register/);
+  expect(err).toMatch(/lacks .*Register.*No node has a KMIP port.*short-lived/s);
   expect(out).toContain("kmip_key_path => '/Ann''s/key.pem'");
   expect(await vault.call('kmip.getRole', at)).toMatchObject({ operationNone: true });
 });
@@ -92,7 +97,35 @@ it("a tenant names the servers, which are added to the server's certificate", as
     serverCAFile: '/a: "b" #/ca.pem',
   });
   expect(await vault.call('kmip.getConfig', { mount })).toMatchObject({
-    serverHostnames: ['localhost', 'lb.example'],
+    serverHostnames: ['lb.example', 'localhost'],
     serverIps: ['192.0.2.1'],
   });
+});
+
+it("a renewal follows its role's new CA to a port that accepts it", async () => {
+  const kmipPorts: Payload[] = [port];
+  const { vault, out, connect } = await start(() => ({ kmipPorts }));
+  const next = { mount, name: 'next' };
+  await connect('mongodb shop');
+  const before = readFileSync(join(out, 'ca.pem'), 'utf8');
+  const { certificate } = await vault.call('kmip.generateCa', {
+    ...next,
+    keyType: 'ec',
+    keyBits: 256,
+  });
+  await vault.call('kmip.putListener', { ...next, ca: 'next', address: '0.0.0.0:5697' });
+  await vault.call('kmip.putRole', {
+    ...at,
+    ca: 'next',
+    tlsClientKeyType: 'ec',
+    tlsClientKeyBits: 256,
+  });
+  expect((await connect('mongodb shop --renew')).err).toContain('does not accept the CA next');
+  kmipPorts.push({ mount, address: 'a.example:5697', listener: 'next' });
+  expect((await connect('mongodb shop --renew')).out).toContain('port: 5697');
+  await connect('mongodb shop --renew --server lb.example:5697');
+  expect(await vault.call('kmip.getListener', next)).toMatchObject({
+    serverHostnames: ['lb.example'],
+  });
+  expect(readFileSync(join(out, 'ca.pem'), 'utf8')).toBe(`${before}${certificate}\n`);
 });

@@ -41,8 +41,14 @@ it.skipIf(chromiumPath === undefined)(
     await press('Change operations: ceph');
     await page.getByLabel('Query').uncheck();
     await page.getByLabel('Activate').check();
+    await vault.call('kmip.putRole', {
+      ...at,
+      ...Object.fromEntries([['operationLocate', false]]),
+    });
     await press('Save');
-    await page.getByText('Allows DiscoverVersions, Locate, Get, Activate.').waitFor();
+    await page
+      .getByText('Allows DiscoverVersions, Get, GetAttributes, GetAttributeList, Activate.')
+      .waitFor();
     expect(await visitor.faults()).toEqual([]);
 
     const reader = await fixture.visitor(
@@ -54,6 +60,12 @@ it.skipIf(chromiumPath === undefined)(
       .poll(() => reader.page.locator('.panel button').allInnerTexts())
       .toEqual(['Download']);
 
+    await visitor.open('/ui/kmip');
+    await press('New scope');
+    await page.getByRole('textbox', { name: 'Scope' }).fill('shop');
+    await press('Create');
+    await page.getByText('This scope already exists').waitFor();
+    await visitor.open('/ui/kmip/kmip/shop');
     await press(/^Revoke/);
     await press('Revoke');
     await page.getByText('No certificates').waitFor();

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import {
+  allowedOperations,
   firstConfig,
   kmipClients,
   newRole,
@@ -9,7 +10,6 @@ import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { CheckField, SelectField, TextField } from '../components/field.tsx';
 import { CallError } from '../components/post.ts';
-import { showToast } from '../components/toast.tsx';
 import { mountEngine } from './offered.ts';
 
 export type RoleRef = Readonly<Record<'mount' | 'scope' | 'role', string>>;
@@ -36,9 +36,12 @@ export function NewKmipRole(props: {
     if (isNewScope && (await isMissing(call('kmip.getConfig', { mount }))))
       await call('kmip.putConfig', { mount, ...firstConfig });
     if (isNewScope) await call('kmip.putScope', { mount, scope: at.scope });
-    if (await isMissing(call('kmip.getRole', at)))
-      await call('kmip.putRole', { ...at, ...newRole(operations) });
-    else showToast(`The role ${at.role} already exists, and was not changed`);
+    const isTaken = isNewScope
+      ? (await call('kmip.listRoles', { mount, scope: at.scope })).keys.length > 0
+      : !(await isMissing(call('kmip.getRole', at)));
+    const message = `This ${isNewScope ? 'scope' : 'role'} already exists`;
+    if (isTaken) throw new CallError({ code: 'request.invalid', message });
+    await call('kmip.putRole', { ...at, ...newRole(operations) });
     onDone(`${mount}/${at.scope}`);
   };
   return (
@@ -77,18 +80,23 @@ export function KmipOperations(props: {
   readonly onDone: () => void;
 }) {
   const { at, allowed, ...events } = props;
-  const [flags, setFlags] = useState(
-    Object.fromEntries(OPERATIONS.map((name) => [`operation${name}`, allowed.includes(name)])),
-  );
-  const save = () => call('kmip.putRole', { ...flags, ...at });
+  const [changes, setChanges] = useState<Readonly<Record<string, boolean>>>({});
+  const save = async () => {
+    // Somebody else may have changed the role since the page was loaded.
+    const current = allowedOperations(await call('kmip.getRole', at));
+    const flags = OPERATIONS.map(
+      (name) => [`operation${name}`, changes[name] ?? current.includes(name)] as const,
+    );
+    await call('kmip.putRole', { ...Object.fromEntries(flags), ...at });
+  };
   return (
     <FormDialog title={`Operations of ${at.role}`} button="Save" onSubmit={save} {...events}>
       {OPERATIONS.map((name) => (
         <CheckField
           key={name}
           label={name}
-          isChecked={flags[`operation${name}`] === true}
-          onValue={(is) => setFlags({ ...flags, [`operation${name}`]: is })}
+          isChecked={changes[name] ?? allowed.includes(name)}
+          onValue={(is) => setChanges({ ...changes, [name]: is })}
         />
       ))}
     </FormDialog>

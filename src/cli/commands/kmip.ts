@@ -21,7 +21,7 @@ export const kmipCommands: CommandTable = {
       '--mount <path>': flag.text('where the engine is mounted', { preset: 'kmip' }),
     },
     noPolicy:
-      'its requests depend on what exists already; it needs MOUNT/config, MOUNT/scope/SCOPE and all below it, and sys/mounts/MOUNT for a new engine',
+      'its requests depend on what exists already; it needs MOUNT/config, MOUNT/ca, MOUNT/scope/SCOPE and all below it, and sys/mounts/MOUNT for a new engine',
     run: async (cli, client, scope) =>
       (await import('../kmip/connect-client.ts')).connectClient(cli, client, scope),
   },

@@ -9,6 +9,7 @@ import { unwritable } from '../errors/file-trouble.ts';
 import { usageError } from '../errors/usage.ts';
 import { destinationOf } from '../output/destination.ts';
 import { newDestination, writeNewSecret, writeTo } from '../output/write-file.ts';
+import { type RoleRef, unlessMissing } from './prepare-role.ts';
 
 export function filesIn(folder: string, { names }: KmipClient): ClientFiles {
   if (/\p{Cc}/u.test(folder)) throw usageError('Invalid folder: it contains a control character');
@@ -39,16 +40,31 @@ export function prepareFiles({ options }: Cli, files: ClientFiles): void {
   }
 }
 
-/** Returns the serial number of the certificate that a renewal replaces. Another client's files are refused. */
-export function previousSerial({ certificate }: ClientFiles, scope: string, role: string): string {
+/**
+ * Returns the serial number of the certificate that a renewal replaces. Files of another client, mount or cluster are
+ * refused, because the client would lose its keys.
+ */
+export async function previousSerial(
+  cli: Cli,
+  path: string,
+  { mount, scope, role }: RoleRef,
+): Promise<string> {
+  let previous: X509Certificate;
   try {
-    const { subject, serialNumber } = new X509Certificate(readFileSync(certificate));
-    if (subject === `OU=${scope}\nCN=${role}`) return BigInt(`0x${serialNumber}`).toString();
+    previous = new X509Certificate(readFileSync(path));
   } catch {
-    // A missing or damaged file gets the same message.
+    throw usageError(`Cannot renew: ${path} is not a readable certificate`);
   }
+  if (previous.subject !== `OU=${scope}\nCN=${role}`)
+    throw usageError(`Cannot renew: ${path} belongs to another scope or role`);
+  const serial = BigInt(`0x${previous.serialNumber}`).toString();
+  const isIssuer = (pem: string) => previous.verify(new X509Certificate(pem).publicKey);
+  const usual = await cli.call('kmip.getDefaultCa', { mount }).catch(unlessMissing);
+  if (usual !== undefined && isIssuer(usual.caPem)) return serial;
+  for (const name of (await cli.call('kmip.listCas', { mount })).keys)
+    if (isIssuer((await cli.call('kmip.getCa', { mount, name })).certificate)) return serial;
   throw usageError(
-    `Cannot renew: ${certificate} is not a readable certificate of the role ${role} in the scope ${scope}`,
+    `Cannot renew: no CA of this mount issued ${path}; check the cluster, namespace and mount`,
   );
 }
 
@@ -58,8 +74,10 @@ export async function writeFiles(
   files: ClientFiles,
   { caChain, certificate, privateKey }: ResponseOf<'kmip.generateCredential'>,
 ): Promise<void> {
+  // A renewal keeps the CAs that the client trusts, because an operator may have added the next one.
+  const trusted = existsSync(files.ca) ? [readFileSync(files.ca, 'utf8').trim()] : [];
   for (const [path, ...blocks] of [
-    [files.ca, ...caChain],
+    [files.ca, ...trusted, ...caChain.filter((ca) => trusted[0]?.includes(ca) !== true)],
     [files.bundle, certificate, privateKey],
     [files.key, privateKey],
     [files.certificate, certificate],

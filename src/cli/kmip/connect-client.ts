@@ -1,12 +1,6 @@
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
-import {
-  allowedOperations,
-  firstConfig,
-  type KmipClient,
-  kmipClients,
-  newRole,
-} from '../../formats/kmip-clients/index.ts';
+import { firstConfig, kmipClients } from '../../formats/kmip-clients/index.ts';
 import { hasCode, homePath, splitAddress } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
@@ -14,10 +8,10 @@ import { trimSlashes } from '../input/secret-path.ts';
 import { timeText } from '../output/times.ts';
 import { filesIn, prepareFiles, previousSerial, writeFiles } from './client-files.ts';
 import { findServers } from './find-servers.ts';
+import { checkRole, createRole, pathOf, unlessMissing } from './prepare-role.ts';
 
-type RoleRef = Readonly<Record<'mount' | 'scope' | 'role', string>>;
-
-const pathOf = ({ mount, scope, role }: RoleRef) => `${mount}/scope/${scope}/role/${role}`;
+/** The inventory and its alert ignore certificates with a shorter life. */
+const SHORT_MS = 6 * 86_400_000;
 
 /** Creates whatever a client lacks, and issues its certificate. Standard output has only its configuration. */
 export async function connectClient(cli: Cli, product: string, scope: string): Promise<void> {
@@ -35,24 +29,35 @@ export async function connectClient(cli: Cli, product: string, scope: string): P
   const folder = options.text('client-folder') ?? out;
   const files = filesIn(out, client);
   const onClient = { folder, files: filesIn(folder, client) };
-  const previous = options.flag('renew') ? previousSerial(files, scope, role) : undefined;
-  // A renewal at the wrong cluster or mount must not connect the client to an empty scope.
-  if (previous !== undefined) await cli.call('kmip.getRole', at);
-  const warnings: string[] = [];
-  const { addresses, otherHosts } = await findServers(cli, at.mount, warnings);
+  const previous = options.flag('renew')
+    ? await previousSerial(cli, files.certificate, at)
+    : undefined;
+  const existing = await cli.call('kmip.getRole', at).catch(unlessMissing);
+  if (previous !== undefined && existing === undefined)
+    throw usageError('Cannot renew: the role was deleted');
+  const warnings = existing === undefined ? [] : checkRole(cli, at, existing, client);
+  const issuer = { mount: at.mount, ca: existing?.ca ?? '' };
+  const { addresses, listener, otherHosts } = await findServers(cli, issuer, warnings);
   prepareFiles(cli, files);
 
-  await prepareMount(cli, at.mount, otherHosts);
-  warnings.push(...(await prepareRole(cli, at, client)));
+  const serverCa = await prepareListener(cli, { mount: at.mount, name: listener }, otherHosts);
+  if (existing === undefined) warnings.push(...(await createRole(cli, at, client)));
   const issued = await cli.makeKeys('kmip.generateCredential', at);
-  await writeFiles(cli, files, issued);
-  warnings.push(...issued.warnings);
-
   const { serialNumber, expiresAtMs } = issued;
+  io.err(`Issued the certificate ${serialNumber}, which expires at ${timeText(expiresAtMs)}.\n`);
+  await writeFiles(cli, files, { ...issued, caChain: [serverCa] });
+  warnings.push(...issued.warnings);
+  if (expiresAtMs - Date.now() < SHORT_MS) {
+    const change = cli.commandLine('write', pathOf(at), 'tls_client_ttl=8760h');
+    warnings.push(
+      `No alert warns before such a short-lived certificate expires. For a year, renew it after: ${change}`,
+    );
+  }
+
   const { port } = splitAddress(addresses[0] ?? '');
   const hosts = addresses.map(splitAddress).flatMap((one) => (one.port === port ? [one.host] : []));
   const configuration = client.lines({ addresses, hosts, port, ...onClient }).join('\n');
-  io.err(`The files are in ${out}. The certificate expires at ${timeText(expiresAtMs)}.\n`);
+  io.err(`The files are in ${out}.\n`);
   if (cli.format === 'table') io.err(`Put this into ${client.target}:\n\n`);
   const result = { ...at, serialNumber, expiresAtMs, addresses, hosts, port, files };
   cli.printDone(configuration, { ...result, configuration, warnings });
@@ -67,9 +72,38 @@ export async function connectClient(cli: Cli, product: string, scope: string): P
   cli.warn({ warnings });
 }
 
-/** Mounts and configures the engine if necessary. An existing configuration only gains names for the server. */
-async function prepareMount(cli: Cli, mount: string, hosts: readonly string[]): Promise<void> {
-  const config = await cli.call('kmip.getConfig', { mount }).catch(async (error: unknown) => {
+/** Adds missing names to the server's certificate. @returns the CA of that certificate. */
+async function prepareListener(
+  cli: Cli,
+  at: Readonly<Record<'mount' | 'name', string>>,
+  hosts: readonly string[],
+): Promise<string> {
+  const { mount } = at;
+  const listener = at.name === '' ? undefined : await cli.call('kmip.getListener', at);
+  const { serverHostnames, serverIps } = listener ?? (await prepareMount(cli, mount));
+  const added = [...new Set(hosts)].filter(
+    (host) => ![...serverHostnames, ...serverIps].includes(host),
+  );
+  if (added.length > 0) {
+    // The first name becomes the common name, which some clients compare.
+    const items = [...serverHostnames, ...added.filter((host) => isIP(host) === 0)];
+    items.sort((a, b) => Number(a === 'localhost') - Number(b === 'localhost'));
+    const names = {
+      serverHostnames: { items },
+      serverIps: { items: [...serverIps, ...added.filter(isIP)] },
+    };
+    if (listener === undefined) await cli.call('kmip.putConfig', { mount, ...names });
+    else await cli.call('kmip.putListener', { ...at, ...names });
+    cli.io.err(`Added ${added.join(', ')} to the server's certificate.\n`);
+  }
+  return listener === undefined
+    ? (await cli.call('kmip.getDefaultCa', { mount })).caPem
+    : (await cli.call('kmip.getCa', { mount, name: listener.ca })).certificate;
+}
+
+/** Mounts and configures the engine if necessary. @returns its configuration. */
+function prepareMount(cli: Cli, mount: string) {
+  return cli.call('kmip.getConfig', { mount }).catch(async (error: unknown) => {
     if (hasCode(error, 'mount.not-found'))
       await cli.call('namespace.mount', {
         path: mount,
@@ -80,50 +114,4 @@ async function prepareMount(cli: Cli, mount: string, hosts: readonly string[]): 
     await cli.makeKeys('kmip.putConfig', { mount, ...firstConfig });
     return cli.call('kmip.getConfig', { mount });
   });
-  const known = [...config.serverHostnames, ...config.serverIps];
-  const added = [...new Set(hosts)].filter((host) => !known.includes(host));
-  if (added.length === 0) return;
-  await cli.call('kmip.putConfig', {
-    mount,
-    serverHostnames: {
-      items: [...config.serverHostnames, ...added.filter((host) => isIP(host) === 0)],
-    },
-    serverIps: { items: [...config.serverIps, ...added.filter((host) => isIP(host) !== 0)] },
-  });
-  cli.io.err(`Added ${added.join(', ')} to the server's certificate.\n`);
-}
-
-/** Creates the scope and the role. An existing role is never changed. @returns warnings. */
-async function prepareRole(
-  cli: Cli,
-  at: RoleRef,
-  { operations }: KmipClient,
-): Promise<readonly string[]> {
-  const { mount, scope } = at;
-  const ttlMs = cli.options.number('ttl') || undefined;
-  const role = await cli.call('kmip.getRole', at).catch((error: unknown) => {
-    if (!hasCode(error, 'kmip.not-found')) throw error;
-    return undefined;
-  });
-  if (role === undefined) {
-    await cli.call('kmip.putScope', { mount, scope });
-    const { keys } = await cli.call('kmip.listRoles', { mount, scope });
-    await cli.call('kmip.putRole', { ...at, ...newRole(operations, ttlMs) });
-    return keys.length === 0
-      ? []
-      : [`This client shares the scope's keys with: ${keys.join(', ')}`];
-  }
-  if (ttlMs !== undefined && ttlMs !== role.tlsClientTtlMs) {
-    const change = cli.commandLine('write', pathOf(at), `tls_client_ttl=${ttlMs / 1000}s`);
-    throw usageError(`Cannot apply --ttl: the role already exists; change it first: ${change}`);
-  }
-  const allowed = allowedOperations(role);
-  const differences = {
-    lacks: operations.filter((name) => !allowed.includes(name)),
-    'also allows': allowed.filter((name) => !operations.includes(name)),
-  };
-  cli.io.err(`Using the existing role ${pathOf(at)}.\n`);
-  return Object.entries(differences)
-    .filter(([, names]) => names.length > 0)
-    .map(([verb, names]) => `The role was not changed, and ${verb} ${names.join(', ')}`);
 }

@@ -3,11 +3,13 @@ import { hasCode, splitAddress } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { trimSlashes } from '../input/secret-path.ts';
+import { chooseListener, type Issuer } from './choose-listener.ts';
 
 const KMIP_PORT = 5696;
 
 /** Returns the addresses for the client, and those of their hosts that no node puts into its certificate by itself. */
-export async function findServers(cli: Cli, mount: string, warnings: string[]) {
+export async function findServers(cli: Cli, issuer: Issuer, warnings: string[]) {
+  const { mount } = issuer;
   const typed = cli.options.text('server')?.split(',').map(addressOf);
   const { nodes, isComplete } = await configurations(cli);
   if (nodes.length === 0 && typed === undefined)
@@ -21,7 +23,6 @@ export async function findServers(cli: Cli, mount: string, warnings: string[]) {
         trimSlashes(port.mount) === mount &&
         trimSlashes(port.namespace) === trimSlashes(cli.namespace),
     );
-  const usual = ports.filter(({ listener }) => listener === '');
   if (!isComplete) warnings.push('Not every node could be checked for an open KMIP port');
   else if (ports.length === 0) {
     const namespace = cli.namespace || undefined;
@@ -30,11 +31,8 @@ export async function findServers(cli: Cli, mount: string, warnings: string[]) {
       `No node has a KMIP port for this mount. Add this to each node's configuration, and restart it: "kmip": ${setting}`,
     );
   }
-  if (ports.length > 0 && usual.length === 0)
-    warnings.push(
-      'The ports use a named listener, so the client can only connect if its role has the "ca" of that listener',
-    );
-  const open = (usual.length > 0 ? usual : ports).map(({ address }) => address);
+  const listener = await chooseListener(cli, issuer, ports, typed?.[0]);
+  const open = ports.filter((port) => port.listener === listener).map(({ address }) => address);
   const own =
     open.length > 0
       ? open
@@ -42,7 +40,7 @@ export async function findServers(cli: Cli, mount: string, warnings: string[]) {
   const addresses = [...new Set(typed ?? own)];
   const certified = own.map((address) => splitAddress(address).host);
   const hosts = addresses.map((address) => splitAddress(address).host);
-  return { addresses, otherHosts: hosts.filter((host) => !certified.includes(host)) };
+  return { addresses, listener, otherHosts: hosts.filter((host) => !certified.includes(host)) };
 }
 
 function addressOf(typed: string): string {

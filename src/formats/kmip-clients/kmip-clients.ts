@@ -24,7 +24,10 @@ export interface KmipClient {
   readonly lines: (connection: Connection) => readonly string[];
 }
 
-const needs = (names: string) => ['Query', 'DiscoverVersions', 'Get', ...names.split(' ')];
+const needs = (names: string) =>
+  `Query DiscoverVersions Get GetAttributes GetAttributeList ${names}`.split(' ');
+/** The margin for products whose source is closed. */
+const ATTRIBUTES = 'Locate AddAttribute ModifyAttribute DeleteAttribute';
 const json = (value: unknown) => JSON.stringify(value, undefined, 2);
 const sql = (text = '') => `'${text.replaceAll("'", "''")}'`;
 /** Python's `configparser` has no quotes, but expands "%". */
@@ -58,12 +61,12 @@ const appliance = (title: string, operations: readonly string[]): KmipClient => 
 const clients: Readonly<Record<string, KmipClient>> = {
   mongodb: {
     title: 'MongoDB Enterprise',
-    operations: needs('Create Activate GetAttributes Encrypt Decrypt'),
+    operations: needs('Create Activate Encrypt Decrypt'),
     ...mongod,
   },
   'percona-mongodb': {
     title: 'Percona Server for MongoDB',
-    operations: needs('Register Activate GetAttributes'),
+    operations: needs('Register Activate'),
     ...mongod,
   },
   'mongodb-driver': {
@@ -79,7 +82,7 @@ const clients: Readonly<Record<string, KmipClient>> = {
   },
   mysql: {
     title: 'MySQL Enterprise',
-    operations: needs('Create Register Locate GetAttributes AddAttribute Activate Revoke Destroy'),
+    operations: needs(`Create Register Activate Revoke Destroy ${ATTRIBUTES}`),
     target: 'two files',
     names: { ca: 'ssl/CA.pem', certificate: 'ssl/cert.pem', key: 'ssl/key.pem' },
     lines: ({ addresses, folder }) => [
@@ -95,7 +98,7 @@ const clients: Readonly<Record<string, KmipClient>> = {
   },
   'percona-mysql': {
     title: 'Percona Server for MySQL',
-    operations: needs('Create Register Locate GetAttributes Activate Revoke Destroy'),
+    operations: needs('Create Register Locate Activate Revoke Destroy'),
     target: 'component_keyring_kmip.cnf',
     lines: ({ hosts, port, files }) => [
       json({
@@ -111,7 +114,7 @@ const clients: Readonly<Record<string, KmipClient>> = {
   },
   'pg-tde': {
     title: 'PostgreSQL with pg_tde',
-    operations: needs('Register Locate'),
+    operations: needs('Register Locate Activate'),
     target: 'psql',
     // The arguments are named, because their order differs between releases.
     lines: ({ hosts, port, files }) => [
@@ -148,12 +151,12 @@ const clients: Readonly<Record<string, KmipClient>> = {
       'cert_reqs=CERT_REQUIRED',
     ],
   },
-  vsphere: appliance('VMware vSphere', needs('Create Activate GetAttributes AddAttribute')),
-  synology: appliance(
-    'Synology DSM',
-    needs('Locate Register ModifyAttribute Activate GetAttributes GetAttributeList'),
+  vsphere: appliance('VMware vSphere', needs(`Create Activate ${ATTRIBUTES}`)),
+  synology: appliance('Synology DSM', needs(`Register Activate Revoke Destroy ${ATTRIBUTES}`)),
+  veeam: appliance(
+    'Veeam Backup & Replication',
+    needs(`CreateKeyPair Activate Revoke Destroy ${ATTRIBUTES}`),
   ),
-  veeam: appliance('Veeam Backup & Replication', needs('CreateKeyPair Activate Locate Destroy')),
   other: appliance('Another client', OPERATIONS),
 };
 

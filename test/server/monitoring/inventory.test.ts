@@ -150,7 +150,7 @@ it("the inventory's counts are exported only by a leader that has counted them",
 });
 
 it.each(['', 'tenant'])(
-  'a KMIP certificate in the namespace "%s" warns from 30 days ahead until it is replaced',
+  'a KMIP certificate in the namespace "%s" warns from 30 days ahead until it is revoked',
   async (namespace) => {
     if (namespace !== '') await v.call('namespace.create', { path: namespace });
     const at = { mount: 'kmip', scope: 'shop', role: 'db' };
@@ -162,7 +162,7 @@ it.each(['', 'tenant'])(
     );
     await v.call('kmip.putScope', { mount: 'kmip', scope: 'shop' }, { namespace });
     await v.call('kmip.putRole', at, { namespace });
-    await v.call('kmip.generateCredential', at, { namespace });
+    const { serialNumber } = await v.call('kmip.generateCredential', at, { namespace });
     const { metrics, look } = await inventoryOf();
     v.vault.start();
     const warnings = async () => {
@@ -187,8 +187,12 @@ it.each(['', 'tenant'])(
       .poll(warnings)
       .toEqual(['kind="kmip-certificate",within="2d"', 'KMIP client shop/db']);
     await v.call('kmip.generateCredential', at, { namespace });
+    expect(await warnings()).toContain('KMIP client shop/db');
+    await v.call('kmip.revokeCredential', { ...at, serialNumber }, { namespace });
     await expect.poll(warnings).toEqual([]);
     v.clock.advance(3250 * DAY_MS);
     await expect.poll(warnings).toContain('KMIP CA');
+    await v.call('kmip.deleteRole', at, { namespace });
+    await expect.poll(warnings).toEqual([]);
   },
 );

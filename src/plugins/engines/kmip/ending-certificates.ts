@@ -1,6 +1,7 @@
 import {
   decodeRecord,
   defineOperation,
+  type Ending,
   type Endings,
   message,
   type Operation,
@@ -15,49 +16,40 @@ const CA_NAME = 'KMIP CA';
 const CLIENT_WARNING_MS = 30 * DAY_MS;
 /** A new CA needs a new certificate in every client. */
 const CA_WARNING_MS = 180 * DAY_MS;
+/** Programs replace certificates with a shorter life, and seldom revoke them. */
+const SHORT_MS = 6 * DAY_MS;
 
 /**
- * Lists all CAs and clients' certificates, because their first warning comes earlier than others. A renewed certificate
- * stays listed until it is revoked, because its client may still use it. An expired one stays while its role has no
- * valid one, because a running database only fails at its next start.
+ * Lists all CAs and clients' certificates, because their first warning comes earlier than others. A certificate stays
+ * listed until it is revoked, even if it was renewed or has expired. Its database may still use it, and then only fails
+ * at its next start.
  */
 export const endingCertificates: Endings = async function* (c) {
-  const { storage, mount, nowMs, signal } = c;
+  const { storage, mount, signal } = c;
   const common = { kind: 'kmip-certificate', owner: '' } as const;
-  for await (const { at, ca } of allCas(c)) {
-    const [{ notBeforeMs: createdAtMs, notAfterMs: endsAtMs }] = certificatesIn(ca.certificate);
-    // The default CA cannot be deleted, and its clients expire with it.
-    if (at === 'ca' && endsAtMs <= nowMs) continue;
-    const path = `${mount.path}/${at}`;
-    yield {
-      ...common,
-      path,
-      seenBy: { path, capability: 'read' },
-      name: CA_NAME,
-      createdAtMs,
-      endsAtMs,
-    };
-  }
-  const endingOf = ([scope, role, serial]: readonly string[], stored: Credential) => {
-    const folder = `${mount.path}/scope/${scope}/role/${role}/credential`;
-    return {
-      ...common,
-      path: `${folder}/${serial}`,
-      seenBy: { path: folder, capability: 'list' },
-      name: `KMIP client ${scope}/${role}`,
-      createdAtMs: stored.createdAtMs,
-      endsAtMs: stored.expiresAtMs,
-    } as const;
-  };
-  const latestByRole = new Map<string, ReturnType<typeof endingOf>>();
+  const issuers = new Set<string>();
+  const latestShort = new Map<string, Ending>();
   for await (const { path, value } of storage.walk(mount.area(kinds.credential), [])) {
     signal.throwIfAborted();
-    const ending = endingOf(path, decodeRecord<Credential>(value));
-    if (ending.endsAtMs > nowMs) yield ending;
-    if (ending.endsAtMs > (latestByRole.get(ending.name)?.endsAtMs ?? 0))
-      latestByRole.set(ending.name, ending);
+    const [scope, role, serial] = path;
+    const { createdAtMs, expiresAtMs: endsAtMs, caCertificate } = decodeRecord<Credential>(value);
+    issuers.add(caCertificate);
+    const folder = `${mount.path}/scope/${scope}/role/${role}/credential`;
+    const seenBy = { path: folder, capability: 'list' } as const;
+    const name = `KMIP client ${scope}/${role}`;
+    const ending = { ...common, path: `${folder}/${serial}`, seenBy, name, createdAtMs, endsAtMs };
+    if (endsAtMs - createdAtMs >= SHORT_MS) yield ending;
+    else if (endsAtMs > (latestShort.get(name)?.endsAtMs ?? 0)) latestShort.set(name, ending);
   }
-  yield* [...latestByRole.values()].filter(({ endsAtMs }) => endsAtMs <= nowMs);
+  yield* latestShort.values();
+  for await (const { at, ca } of allCas(c)) {
+    // The default CA cannot be deleted, so it only counts while it has clients.
+    if (at === 'ca' && !issuers.has(ca.certificate)) continue;
+    const [{ notBeforeMs: createdAtMs, notAfterMs: endsAtMs }] = certificatesIn(ca.certificate);
+    const path = `${mount.path}/${at}`;
+    const seenBy = { path, capability: 'read' } as const;
+    yield { ...common, path, seenBy, name: CA_NAME, createdAtMs, endsAtMs };
+  }
 };
 
 const LISTED_MAX = 1000;

@@ -51,7 +51,7 @@ var sequences = map[string]func(){
 	},
 	"pg-tde": func() {
 		c := dial(4)
-		register(c).WithName("principal").MustExec()
+		c.GetAttributes(register(c).WithName("principal").MustExec().UniqueIdentifier).MustExec()
 		same(keyOf(dial(0), only(c.Locate().WithObjectType(kmip.ObjectTypeSymmetricKey).WithName("principal"))), material)
 	},
 	// Ceph only reads, so it runs in the scope of pg_tde, after that.
@@ -79,13 +79,16 @@ var sequences = map[string]func(){
 		same(c.ModifyAttribute(id, "Name", name).MustExec().Attribute.AttributeValue, name)
 		c.Activate(id).MustExec()
 		c.GetAttributeList(only(c.Locate().WithName("volume"))).MustExec()
+		c.Revoke(id).MustExec()
+		c.Destroy(id).MustExec()
 	},
 	"veeam": func() {
 		c := dial(4)
 		private, public := keyPair(c)
 		c.Activate(private).MustExec()
 		same(only(c.Locate().WithLink(kmip.LinkTypePublicKeyLink, public)), private)
-		c.Destroy(public).MustExec()
+		c.Revoke(private).MustExec()
+		c.Destroy(private).MustExec()
 	},
 	"netapp": func() {
 		c := dial(1)
