@@ -5,17 +5,20 @@
  * A request needs two things that no client of the API can name: a certificate from a TLS handshake, which only
  * trusted nodes can pass on, and the mark of the port.
  */
+import { timingSafeEqual } from 'node:crypto';
 import { hex, StrongroomError } from '../../lib/index.ts';
-import { isSameSecret } from '../identity/same-secret.ts';
 import { PORT_MARK } from '../plugin/port-client.ts';
 import { Acl } from '../policy/acl.ts';
 import type { Caller } from '../records/caller.ts';
-import { unstored } from '../records/token-record.ts';
+import { type TokenRecord, unstored } from '../records/token-record.ts';
 import type { RequestDeps } from './request-deps.ts';
 import type { ResolvedRequest } from './resolved-request.ts';
 
 /** The engine's grant, for paths without a rule. It isn't merged with the rules, because it would outrank "+/a/*". */
 const GRANT = Acl.of([[{ path: '*', capabilities: ['create', 'read', 'update', 'delete'] }]]);
+
+/** The record of each connection, whose client never changes. The audit log caches its text about a caller by it. */
+const records = new WeakMap<Uint8Array, TokenRecord>();
 
 /** @throws StrongroomError `auth.permission-denied`, `mount.not-found` */
 export function portCaller(
@@ -23,10 +26,9 @@ export function portCaller(
   { request, operation, namespace, payload, policyPath, nowMs }: ResolvedRequest,
 ): { readonly caller: Caller; readonly refusal: StrongroomError | undefined } {
   const [certificate] = request.clientCertificates ?? [];
-  if (
-    certificate === undefined ||
-    !isSameSecret(request.token ?? '', deps.authenticator.markOf(PORT_MARK))
-  )
+  const sent = Buffer.from(request.token ?? '');
+  const mark = Buffer.from(deps.authenticator.markOf(PORT_MARK));
+  if (certificate === undefined || sent.length !== mark.length || !timingSafeEqual(sent, mark))
     throw denied("only clients of the engine's own port can use this operation");
   if (namespace.isAbsent === true) throw denied('the namespace does not exist');
   const mount = deps.mounts.find(namespace, operation.mountPath(payload), operation.engine ?? '');
@@ -37,7 +39,7 @@ export function portCaller(
   const { name, meta, policies, refusal } = client;
   const rules = deps.acls.aclOf(namespace, policies);
   const acl = rules.decidingGrant(policyPath, 'read') === undefined ? GRANT : rules;
-  const record = {
+  const record = records.get(certificate) ?? {
     ...unstored,
     policies,
     meta,
@@ -47,6 +49,7 @@ export function portCaller(
     expiresAtMs: 0,
     creationTtlMs: 0,
   };
+  records.set(certificate, record);
   return {
     caller: { record, hash: `${hex(mount.uuid)}/${name}`, namespace, acl },
     refusal: refusal === undefined ? undefined : denied(refusal),

@@ -106,6 +106,8 @@ export class Authenticator {
   /** Records of refused tokens that were valid before, by hash. The stored records will be deleted soon. */
   readonly #ended = new Map<string, TokenRecord>();
   #knownKey: Uint8Array | undefined;
+  /** Cached, because the port of an engine needs the same mark for each request. */
+  #lastMark: { readonly text: string; readonly mark: string } | undefined;
 
   constructor(
     records: RecordCache,
@@ -355,7 +357,13 @@ export class Authenticator {
 
   /** A keyed hash of a text. Tokens contain no spaces, so a marked text can never be mistaken for one. */
   markOf(text: string): string {
-    return Buffer.from(this.hash(`mark ${text}`), 'base64url').toString('hex');
+    const key = this.#tokenKey();
+    if (this.#lastMark?.text !== text)
+      this.#lastMark = {
+        text,
+        mark: Buffer.from(hashToken(key, `mark ${text}`), 'base64url').toString('hex'),
+      };
+    return this.#lastMark.mark;
   }
 
   /** Clears all data about tokens. Call it when the node is sealed. */
@@ -364,6 +372,7 @@ export class Authenticator {
     this.#ended.clear();
     this.#signed?.tokens?.forget();
     this.#knownKey = undefined;
+    this.#lastMark = undefined;
   }
 
   /** The key for token hashes. If it has changed, for example after a restore, the caches are cleared. */

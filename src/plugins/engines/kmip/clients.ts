@@ -7,7 +7,7 @@ import {
   readCertificate,
 } from '../../../formats/x509/index.ts';
 import { hex, RecentCache } from '../../../lib/index.ts';
-import type { PortClient, ReadsMount } from '../../../vault/index.ts';
+import { decodeRecord, type KeyScope, type PortClient } from '../../../vault/index.ts';
 import { recordNames } from '../common-fields.ts';
 import { certificatesIn, serialOf, signingCa } from './certificates.ts';
 import {
@@ -17,11 +17,12 @@ import {
   configs,
   credentials,
   find,
+  kinds,
   listeners,
   missing,
+  type Role,
   requireConfig,
   revocations,
-  roles,
 } from './records.ts';
 import { capitalized, type ServedName } from './served-operations.ts';
 
@@ -39,54 +40,77 @@ const POLICIES = ['kmip-clients'] as const;
 /** The results of `verify`, by both certificates. They depend on nothing else, and a P-521 signature takes a millisecond. */
 const verified = new RecentCache<string, ReturnType<typeof verify>>({ sizeMax: 2048 });
 
+/** The clients of open connections, with the generated CA that has signed each. Its mapping never changes. */
+const connected = new WeakMap<Uint8Array, { readonly issuer: string; readonly client: Client }>();
+
+type Client = NonNullable<ReturnType<typeof issuedBy>>;
+export type InMount = Pick<KeyScope, 'storage' | 'mount'>;
+
 /** The TLS settings of a port. @param name its listener; empty for the settings in `config`. */
-export function portSettings(c: ReadsMount, name: string) {
-  if (name === '') {
-    const config = requireConfig(c);
-    return { server: config, tlsMaxVersion: '', ca: config.ca, clientCas: [config.ca] };
-  }
-  const server = find(listeners, c, name) ?? missing('listener');
-  const ca = signingCa(c, server.ca);
-  const clientCas = [
-    ca,
-    server.alsoUseLegacyCa ? configs.read(c, CONFIG)?.ca : undefined,
-    ...server.additionalClientCas.map((other) => cas.read(c, other)),
-  ].filter((found) => found !== undefined);
-  return { server, tlsMaxVersion: server.tlsMaxVersion, ca, clientCas };
+export function portSettings(c: InMount, name: string) {
+  const listener = name === '' ? undefined : (find(listeners, c, name) ?? missing('listener'));
+  return {
+    server: listener ?? requireConfig(c),
+    tlsMaxVersion: listener?.tlsMaxVersion,
+    ca: signingCa(c, listener?.ca ?? ''),
+    clientCas: trustedCas(c, name),
+  };
+}
+
+export function trustedCas(c: InMount, name: string): readonly Ca[] {
+  const listener = name === '' ? undefined : find(listeners, c, name);
+  const named = listener === undefined ? [] : [listener.ca, ...listener.additionalClientCas];
+  const found = named.map((ca) => cas.read(c, ca));
+  if (name === '' || listener?.alsoUseLegacyCa === true) found.push(configs.read(c, CONFIG)?.ca);
+  return found.filter((ca) => ca !== undefined);
 }
 
 /** The scope and role of a certificate that one of these CAs has signed. It may be revoked or have expired. */
-export function clientOf(trusted: readonly Ca[], der: Uint8Array) {
-  const pem = certificatePem(der);
+export function clientOf(trusted: readonly Ca[], der: Uint8Array): Client | undefined {
+  const known = connected.get(der);
   for (const ca of trusted) {
-    const key = pem + ca.certificate;
-    const facts = verified.get(key) ?? verify(der, ca.certificate);
-    verified.set(key, facts);
-    if (facts === false) continue;
-    const mapping = 'privateKey' in ca ? OWN_MAPPING : ca;
-    const part = (field: string) => {
-      const found = facts.subject.filter(({ id }) => id === subjectFields.get(field));
-      return found.length === 1 ? (found[0]?.text ?? '') : '';
-    };
-    const scope = mapping.scopeName || part(mapping.scopeField);
-    const role = mapping.roleName || part(mapping.roleField);
-    if ([scope, role, facts.serial].every((name) => recordNames.isName(name)))
-      return { scope, role, pem, facts, isImported: mapping !== OWN_MAPPING };
+    if (known?.issuer === ca.certificate) return known.client;
+    const client = issuedBy(ca, der);
+    if (client === undefined) continue;
+    if (!client.isImported) connected.set(der, { issuer: ca.certificate, client });
+    return client;
   }
+  return undefined;
+}
+
+function issuedBy(ca: Ca, der: Uint8Array) {
+  const pem = certificatePem(der);
+  const key = pem + ca.certificate;
+  const facts = verified.get(key) ?? verify(der, ca.certificate);
+  verified.set(key, facts);
+  if (facts === false) return undefined;
+  const mapping = 'privateKey' in ca ? OWN_MAPPING : ca;
+  const part = (field: string) => {
+    const found = facts.subject.filter(({ id }) => id === subjectFields.get(field));
+    return found.length === 1 ? (found[0]?.text ?? '') : '';
+  };
+  const scope = mapping.scopeName || part(mapping.scopeField);
+  const role = mapping.roleName || part(mapping.roleField);
+  if ([scope, role, facts.serial].every((name) => recordNames.isName(name)))
+    return { scope, role, pem, facts, isImported: mapping !== OWN_MAPPING };
   return undefined;
 }
 
 /** Identifies the client of one request from the current records, so every change applies to open connections. */
 export function identifyClient(
-  c: ReadsMount & { readonly nowMs: number; readonly certificate: Uint8Array },
+  c: InMount & { readonly nowMs: number; readonly certificate: Uint8Array },
   request: { readonly listener: string; readonly scope: string; readonly role: string },
   operation?: ServedName,
 ): PortClient | undefined {
-  const client = clientOf(portSettings(c, request.listener).clientCas, c.certificate);
+  const client = clientOf(trustedCas(c, request.listener), c.certificate);
   if (client?.scope !== request.scope || client.role !== request.role) return undefined;
   const { scope, role, facts } = client;
   const refusal = () => {
-    const flags = roles.read(c, scope, role)?.operations;
+    const flags = c.storage.read(
+      c.mount.area(kinds.role),
+      [scope, role],
+      decodeRecord<Role>,
+    )?.operations;
     if (flags === undefined) return "the certificate's role does not exist";
     if (operation === undefined) return undefined;
     const name = capitalized(operation);
@@ -102,11 +126,7 @@ export function identifyClient(
 }
 
 /** Why a client's certificate is no longer valid, if so. */
-export function faultOf(
-  c: ReadsMount,
-  client: NonNullable<ReturnType<typeof clientOf>>,
-  nowMs: number,
-): string | undefined {
+export function faultOf(c: InMount, client: Client, nowMs: number): string | undefined {
   const path = [client.scope, client.role, client.facts.serial];
   const isRevoked = client.isImported
     ? revocations.read(c, ...client.facts.revokedAt) !== undefined

@@ -19,6 +19,8 @@ const OTHER_THINGS = [
   /^namespace\.(?:create|get|delete|patch|lock|unlock|(?:un|re|get|tune)?mount(?:ed|tuning)?|\w+Auth\w*) /i,
   /^(?:namespace\.\w+|counter\.activity|provider\.describeLogin) response\.(?!rules)/,
   /^export\.\w+Move (?:request\.)?path$/,
+  // The credentials and CAs of KMIP.
+  /^kmip\.listEnding response\.certificates\.path$/,
   // The kind of an export's destination.
   /^export\.\w+ \w+\.to$/,
   // The login that issued a token, a file on the node, and addresses at servers.

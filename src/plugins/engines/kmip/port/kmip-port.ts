@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { CancelSource, errorMessage, sleep, TcpPort, withTimeout } from '../../../../lib/index.ts';
-import { mountAt, type ReadsMount } from '../../../../vault/index.ts';
-import { clientOf, faultOf, portSettings } from '../clients.ts';
+import { mountAt } from '../../../../vault/index.ts';
+import { clientOf, faultOf, type InMount, portSettings, trustedCas } from '../clients.ts';
 import { missing } from '../records.ts';
 import { ClientSession, isCutOff, type SessionDeps } from './client-session.ts';
 import { Connection } from './connection.ts';
@@ -106,7 +106,7 @@ export class KmipPort implements AsyncDisposable {
     try {
       const certificate = socket.getPeerCertificate().raw;
       const client = this.#read((c) => {
-        const found = clientOf(portSettings(c, listener).clientCas, certificate);
+        const found = clientOf(trustedCas(c, listener), certificate);
         // A revoked client gets its refusal, but can't hold a connection.
         if (found && !faultOf(c, found, this.#deps.clock.wallMs())) this.#deps.gate.greeted(socket);
         return found;
@@ -121,7 +121,7 @@ export class KmipPort implements AsyncDisposable {
     }
   }
 
-  #read<T>(read: (c: ReadsMount) => T): T {
+  #read<T>(read: (c: InMount) => T): T {
     const { core } = this.#deps;
     using storage = core.storage.view();
     const namespace = core.namespaces.find(this.#config.namespace);
