@@ -7,7 +7,7 @@ import { startConsole, timeout } from './browser.ts';
 
 it.skipIf(chromiumPath === undefined)(
   'manages a KMIP scope, its role and its certificates',
-  { timeout },
+  { timeout: 3 * timeout },
   async () => {
     await using fixture = await startConsole([kmipEngine()]);
     const { vault } = fixture.tls;

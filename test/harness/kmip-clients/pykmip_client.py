@@ -104,6 +104,7 @@ def life_of_key(client, minor):
     refusal(lambda: client.destroy(uid))
     client.revoke(enums.RevocationReasonCode.CESSATION_OF_OPERATION, uid)
     same(state(), enums.State.DEACTIVATED)
+    assert "State" in [one.attribute_name.value for one in client.get_attributes(uid)[1]]
     client.destroy(uid)
     refusal(lambda: client.get(uid))
     same(refusal(lambda: client.get("missing")), enums.ResultReason.ITEM_NOT_FOUND)

@@ -48,7 +48,8 @@ func operations(c *kmipclient.Client) {
 	keyPair(c)
 	refused(c.Archive(id).Exec())
 	c.Revoke(id).MustExec()
-	same(len(c.GetAttributes(id).MustExec().Attribute), len(c.GetAttributeList(id).MustExec().AttributeName))
+	listed := c.GetAttributeList(id).MustExec().AttributeName
+	same(len(c.GetAttributes(id, listed...).MustExec().Attribute), len(listed))
 	c.Destroy(id).MustExec()
 	refused(c.Get(id).Exec())
 }
