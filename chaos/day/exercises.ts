@@ -9,8 +9,6 @@ export interface Variant {
   readonly holdsMs: readonly number[];
   /** What is done, for the report. */
   readonly action: string;
-  /** The words between the action and the fault's length. The default is " for". */
-  readonly beforeLength?: string;
   /** The rule of `deploy/prometheus` that must notice the fault. */
   readonly alert?: string;
   /** How long a node may take to notice the fault. */
@@ -41,9 +39,7 @@ export const exercises: readonly Exercise[] = [
         step: { fault: 'kill', on: 'leader' },
         needs: 'autoUnseal',
         holdsMs,
-        action: 'The leading server was crashed',
-        // A supervisor may start the node earlier.
-        beforeLength: ', and its start was ordered after',
+        action: 'The leading server was crashed and left down',
         alert: 'StrongroomNodeDown',
       },
       {
@@ -121,8 +117,7 @@ export const exercises: readonly Exercise[] = [
         step: { fault: 'kill', on: 'follower' },
         needs: 'autoUnseal',
         holdsMs: [5_000],
-        action: 'A standby server was crashed, and had to unlock its data without help',
-        beforeLength: '. Its start was ordered after',
+        action: 'A standby server had to unlock its data without help, after it was down',
       },
     ],
   },

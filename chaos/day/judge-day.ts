@@ -61,7 +61,7 @@ function resultOf(
   const { title } = exercise;
   if ('skipped' in exercise)
     return { title, outcome: 'skipped', text: exercise.skipped, alerts: [] };
-  const { step, action, alert, beforeLength = ' for' } = exercise.variant;
+  const { step, action, alert } = exercise.variant;
   const about = { title, variant: `${step.fault} ${step.on}`, alerts: [] };
   // Each step waits for the previous one, so the faults are in the plan's order.
   const at = planned.filter((one) => 'variant' in one).indexOf(exercise);
@@ -80,8 +80,7 @@ function resultOf(
     return { ...about, outcome: 'unproven', text, clients };
   }
   const { healedAt, effectiveAt } = fault;
-  const length =
-    healedAt === undefined ? '' : `${beforeLength} ${formatDuration(healedAt - effectiveAt)}`;
+  const length = healedAt === undefined ? '' : ` for ${formatDuration(healedAt - effectiveAt)}`;
   return {
     ...about,
     outcome: 'played',
