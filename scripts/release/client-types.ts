@@ -71,5 +71,7 @@ function compact(messages: string): string {
     .replace(/ ?([|,]) /g, '$1')
     .replaceAll('|undefined;', '|U;')
     .replaceAll('readonly string[]', 'Texts')
-    .concat('\ntype U=undefined\ntype Texts=readonly string[]\n');
+    .replace(/:string(?=[;|])/g, ':S')
+    .replace(/:number(?=[;|])/g, ':N')
+    .concat('\ntype S=string\ntype N=number\ntype U=undefined\ntype Texts=readonly string[]\n');
 }
