@@ -8,7 +8,6 @@ const EVERY_RUN: Grants = {
   'chaos-*': ['create', 'read', 'update', 'patch', 'delete', 'list', 'sudo'],
   'sys/cluster/status': ['read'],
   'sys/seal-status': ['read'],
-  'sys/audit/heads': ['read'],
   'sys/metrics': ['read'],
 };
 

@@ -274,7 +274,8 @@ hooks:
   });
 
   test('works with a token that may not read metrics, or names the rule that it lacks', async () => {
-    const policy = policyFor([]).replace(/.*sys\/metrics.*/, '');
+    const heads = 'path "sys/audit/heads" { capabilities = ["read", "sudo"] }';
+    const policy = policyFor([]).replace(/.*sys\/metrics.*/, '') + heads;
     await client.call('policy.put', { name: 'earlier', policy });
     const { token } = await client.call('token.create', { policies: ['earlier'] });
     writeFileSync(file('earlier.token'), token, { mode: 0o600 });
