@@ -48,6 +48,7 @@ if (!isInLoopbackNetwork()) {
   await buildGoClient();
   process.exit(await rerunInLoopbackNetwork());
 }
+// oxlint-disable-next-line no-restricted-globals -- benchmarks run on Node 24
 await using stack = new AsyncDisposableStack();
 const network = stack.use(await LoopbackNetwork.start());
 const large = await startStrongroom();

@@ -32,6 +32,7 @@ let folders = 0;
 describe.runIf(hasKmipClients() && hasLoopbackNetwork() && softHsmInstalled)(
   'real KMIP clients at a seal-wrapped mount',
   () => {
+    // oxlint-disable-next-line no-restricted-globals -- tests run on Node 24
     const stack = new AsyncDisposableStack();
     afterAll(() => stack.disposeAsync());
     beforeAll(async () => {

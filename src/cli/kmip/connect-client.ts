@@ -110,7 +110,7 @@ function prepareMount(cli: Cli, mount: string) {
         type: 'kmip',
         description: 'Keys of KMIP clients',
       });
-    else if (!hasCode(error, 'kmip.not-found')) throw error;
+    else unlessMissing(error);
     await cli.makeKeys('kmip.putConfig', { mount, ...firstConfig });
     return cli.call('kmip.getConfig', { mount });
   });

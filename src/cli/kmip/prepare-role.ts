@@ -1,5 +1,5 @@
 import { allowedOperations, type KmipClient, newRole } from '../../formats/kmip-clients/index.ts';
-import { hasCode } from '../../lib/index.ts';
+import { StrongroomError } from '../../lib/index.ts';
 import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
@@ -9,7 +9,11 @@ export type RoleRef = Readonly<Record<'mount' | 'scope' | 'role', string>>;
 export const pathOf = ({ mount, scope, role }: RoleRef) => `${mount}/scope/${scope}/role/${role}`;
 
 export function unlessMissing(error: unknown): undefined {
-  if (hasCode(error, 'kmip.not-found') || hasCode(error, 'mount.not-found')) return undefined;
+  if (
+    error instanceof StrongroomError &&
+    ['kmip.not-found', 'mount.not-found'].includes(error.code)
+  )
+    return undefined;
   throw error;
 }
 

@@ -78,6 +78,37 @@ test(
 );
 
 test(
+  'after a total loss, a new cluster with workers serves the same keys to the same certificate',
+  async () => {
+    const slots = [{ kind: 'dev', name: 'dev', path: join(temporaryFolder(), 'key') }] as const;
+    const storeKey = async (cluster: TestCluster) => {
+      const address = await openPort(cluster, 1);
+      const { root, issue } = await setUp(cluster);
+      const credential = await issue();
+      using client = await WireClient.open(address, credential);
+      return { address, root, credential, key: await client.batch([creation(), ['get']]) };
+    };
+    await using lost = await TestCluster.start({ voters: 1, slots });
+    const { root, credential, key } = await storeKey(lost);
+    const snapshot = await buffer(root.saveSnapshot());
+    await lost.node(1).stop('SIGKILL');
+
+    await using fresh = await TestCluster.start({ voters: 1, slots, config: { processes: 2 } });
+    const replaced = await storeKey(fresh);
+    using stranger = await WireClient.open(replaced.address, replaced.credential);
+    await replaced.root.restoreSnapshot(Readable.from([snapshot]), { foreign: true });
+    const get = async () => {
+      using client = await WireClient.open(replaced.address, credential);
+      return (await client.call('get', uid(key.id))).bytes('KeyMaterial');
+    };
+    await expect.poll(get, { timeout: 60_000 }).toEqual(key.bytes('KeyMaterial'));
+    // Its scope and role have the same names, but its CA is gone.
+    expect((await stranger.call('get', uid(key.id))).outcome).toBe('PermissionDenied');
+  },
+  TIMEOUT_MS,
+);
+
+test(
   'a node loads the protocol only if it has the port',
   async () => {
     const folder = temporaryFolder();
