@@ -26,7 +26,7 @@ timeline:
   - { at: 500ms, for: 4s, fault: partition, on: region west }
   - { at: 5500ms, for: 3s, fault: delay, on: replicas, with: { by: 400ms, jitter: 100ms } }
   - { at: 9500ms, for: 2s, fault: kill, on: followers }
-  - { at: 14s, for: 8s, fault: fill-log }
+  - { at: 14s, after: healed, for: 8s, fault: fill-log }
   - { at: 15s, for: 5s, fault: kill, on: replica of west }
   - { at: 15s, for: 5s, fault: kill, on: follower }
 
