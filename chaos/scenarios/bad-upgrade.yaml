@@ -26,7 +26,9 @@ timeline:
   - { at: 1s, for: 14s, fault: rolling-upgrade, on: voters }
 
 objectives:
-  - write-recovery after rolling-upgrade max < 4s
+  # The leader restarts last, so the time since the upgrade began says nothing about the interruption.
+  - write-latency max < 4s
+  - error-rate < 1%
   - write-rate > 5/s
 
 checks:
