@@ -14,7 +14,12 @@ export const kill = defineFault({
   evidence: { ...nodesDown, isSupervised: true },
   async inject({ cluster, nodes, undo }) {
     const processes = control(cluster, 'process');
-    for (const node of nodes) undo(`start ${node}`, () => processes.start(node));
+    // The nodes start together, because waiting for each in turn would count as the cluster's recovery.
+    undo(`start ${nodes.join(', ')}`, async () => {
+      const starts = nodes.map(async (node) => processes.start(node));
+      await Promise.allSettled(starts);
+      await Promise.all(starts);
+    });
     await Promise.all(nodes.map((node) => processes.kill(node)));
   },
 });
