@@ -80,7 +80,7 @@ test(
 test(
   'after a total loss, a new cluster with workers serves the same keys to the same certificate',
   async () => {
-    const slots = [{ kind: 'dev', name: 'dev', path: join(temporaryFolder(), 'key') }] as const;
+    const slots = [{ kind: 'dev' as const, name: 'dev', path: join(temporaryFolder(), 'key') }];
     const storeKey = async (cluster: TestCluster) => {
       const address = await openPort(cluster, 1);
       const { root, issue } = await setUp(cluster);
