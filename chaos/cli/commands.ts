@@ -139,8 +139,7 @@ async function locate(
   const target = await readTarget(live.target, names);
   const fitted = fitScenario(scenario, target);
   if (!isDry) await confirm(target, live.yes, console);
-  const faults = fitted.timeline.map(({ fault }) => fault);
-  return { scenario: fitted, ground: liveEnvironmentOf(target, faults), target, isDry };
+  return { scenario: fitted, ground: liveEnvironmentOf(target), target, isDry };
 }
 
 async function confirm(

@@ -99,10 +99,12 @@ export const auditFails: FaultEvidence = {
 
 async function hasFailingSink(cluster: Observed, node: string): Promise<boolean> {
   try {
-    const metrics = await NodeMetrics.read(cluster, node);
+    const metrics = await NodeMetrics.ofStatus(cluster, node);
     return [...metrics.series('strongroom_audit_sink_healthy').values()].includes(0);
   } catch (error) {
     if (hasCode(error, 'audit.sink-failed')) return true;
+    // The node has recorded this refusal. Without its metrics, only the failure of all sinks can be seen.
+    if (hasCode(error, 'auth.permission-denied')) return false;
     throw error;
   }
 }

@@ -1,6 +1,7 @@
 import { errorMessage, type Random } from '../../src/lib/index.ts';
 import type { Cluster } from '../environments/environment.ts';
 import type { Observation } from '../environments/observation.ts';
+import type { LoadMeter } from './load-meter.ts';
 
 /** The part of a cluster that evidence may use. It has no fault controls, because their success proves nothing. */
 export type Observed = Pick<
@@ -39,6 +40,8 @@ export interface Scene<Parameters = unknown> {
   readonly usual: Levels;
   /** Names of things that the injection has created. They say where to look, and prove nothing. */
   readonly clues: ReadonlyMap<string, string>;
+  /** The requests of the injection's clients, and the responses to them. */
+  readonly load: Omit<LoadMeter, 'attach'>;
 }
 
 export interface Probes {

@@ -1,60 +1,35 @@
-import { hasCode, sleep } from '../../src/lib/index.ts';
-import { all, type FaultEvidence, finding, namesOf, type Observed, steadily } from './evidence.ts';
-import { NodeMetrics, withClient } from './readings.ts';
+import { hasCode } from '../../src/lib/index.ts';
+import {
+  all,
+  type FaultEvidence,
+  finding,
+  type Observed,
+  type Probe,
+  type Scene,
+  steadily,
+} from './evidence.ts';
+import { withClient } from './readings.ts';
 
-/** Rates are measured over at least this time. */
-const WINDOW_MS = 3_000;
+/** The clients of a fault retry a refused request well within this time. */
+const QUIET_MS = 1_000;
 const FILL_QUIET_MS = 10_000;
 const call = { timeoutMs: 5_000 };
 
-type Readings = ReadonlyMap<string, NodeMetrics>;
-
-/**
- * Evidence in the nodes' counts of one operation. Other clients may use it as often as the fault does, so the fault's
- * connections count, too.
- */
+/** The cluster must have served as many requests as the fault has clients, and the heal must end them. */
 export function manyRequests(
   operation: string,
 ): FaultEvidence<{ readonly clients?: number; readonly pause?: number }> {
   return {
-    async calibrate(cluster) {
-      const first = await readAll(cluster);
-      if (served(operation, first) === 0) return new Map();
-      await sleep(cluster.clock, WINDOW_MS);
-      return new Map([[operation, served(operation, await readAll(cluster), first) / WINDOW_MS]]);
-    },
-    async watch({ cluster, usual, parameters: { clients = 1, pause = 0 } }) {
-      const read = async () => ({
-        nodes: await readAll(cluster),
-        atMs: cluster.clock.monotonicMs(),
-      });
-      const first = await read();
-      let loaded = first;
-      let mark: typeof first | undefined;
-      const between = (earlier: typeof first, later: typeof first) => {
-        const count = served(operation, later.nodes, earlier.nodes);
-        const ms = Math.round(later.atMs - earlier.atMs);
-        const isUsual = count <= 2 * (usual.get(operation) ?? 0) * ms;
-        const what = `the nodes served ${count} requests for ${operation} in ${ms} ms`;
-        return { count, ms, isUsual, what };
+    watch({ cluster, load, parameters: { clients = 1, pause = 0 } }) {
+      let previous = 0;
+      const isQuiet = async () => {
+        const isSame = load.requests === previous;
+        previous = load.requests;
+        return finding(isSame && load.inFlight === 0, 'the requests had ended', 'requests went on');
       };
-      const hadMoreClients = (other: typeof first) =>
-        usual.has(operation) && connections(loaded.nodes) - connections(other.nodes) > clients / 2;
       return {
-        async during() {
-          loaded = await read();
-          const { count, isUsual, what } = between(first, loaded);
-          return { seen: count >= clients && (!isUsual || hadMoreClients(first)), what };
-        },
-        async after() {
-          const now = await read();
-          if (now.nodes.size < cluster.nodes.length) throw new Error('not every node responded');
-          mark ??= now;
-          const { ms, isUsual, what } = between(mark, now);
-          if (ms < WINDOW_MS + pause) return { seen: false, what };
-          mark = now;
-          return { seen: isUsual || hadMoreClients(now), what };
-        },
+        during: served(load, operation, clients),
+        after: steadily(cluster, QUIET_MS + pause, isQuiet),
       };
     },
   };
@@ -63,19 +38,17 @@ export function manyRequests(
 /** The clue `accessor` names the parent of all tokens. */
 export const manyTokens: FaultEvidence = {
   from: 'start',
-  async watch({ cluster, clues }) {
-    const first = await readAll(cluster);
-    const created = async () => {
-      const count = served('token.create', await readAll(cluster), first);
-      return { seen: count > 1, what: `the nodes had served ${count} requests for tokens` };
-    };
+  watch({ cluster, clues, load }) {
     const parentIs = (wanted: boolean) => async () => {
       const accessor = clues.get('accessor');
       const isValid = accessor !== undefined && (await isValidToken(cluster, accessor));
       const what = `the parent of the tokens ${isValid ? 'was valid' : 'did not exist'}`;
       return { seen: isValid === wanted, what };
     };
-    return { during: all([created, parentIs(true)]), after: parentIs(false) };
+    return {
+      during: all([served(load, 'token.create', 1), parentIs(true)]),
+      after: parentIs(false),
+    };
   },
 };
 
@@ -120,32 +93,9 @@ async function isValidToken(cluster: Observed, accessor: string): Promise<boolea
   }
 }
 
-/** The metrics of the nodes that respond. @throws the error of one node if none does. */
-async function readAll(cluster: Observed): Promise<Readings> {
-  const reads = namesOf(cluster).map(
-    async (node) => [node, await NodeMetrics.read(cluster, node)] as const,
-  );
-  const results = await Promise.allSettled(reads);
-  const read = results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
-  return new Map(read.length > 0 ? read : await Promise.all(reads));
+function served(load: Scene['load'], operation: string, countMin: number): Probe {
+  return async () => {
+    const count = load.responsesTo(operation);
+    return { seen: count >= countMin, what: `the nodes served ${count} requests for ${operation}` };
+  };
 }
-
-/** Counts the requests since an earlier reading, or since the start of the nodes. */
-function served(operation: string, now: Readings, earlier?: Readings): number {
-  const countOf = (metrics: NodeMetrics) =>
-    operation === 'cluster.saveSnapshot'
-      ? metrics.sum('strongroom_snapshot_downloads_total')
-      : metrics.sum('strongroom_vault_requests_total', `operation="${operation}"`);
-  let count = 0;
-  for (const [node, metrics] of now) {
-    const before = earlier?.get(node);
-    count += countOf(metrics) - (before?.startedAt === metrics.startedAt ? countOf(before) : 0);
-  }
-  return count;
-}
-
-const connections = (readings: Readings) =>
-  [...readings.values()].reduce(
-    (total, metrics) => total + metrics.sum('strongroom_connections', 'port="api"'),
-    0,
-  );

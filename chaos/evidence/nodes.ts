@@ -1,3 +1,4 @@
+import { hasCode } from '../../src/lib/index.ts';
 import { type Observation, whyBehind } from '../environments/observation.ts';
 import { withElection } from './elections.ts';
 import {
@@ -76,8 +77,8 @@ export const nodesDown: FaultEvidence = {
 
 export const nodesRestarted: FaultEvidence = {
   async watch({ cluster, nodes, before }) {
-    const startOf = async (node: string) => (await NodeMetrics.read(cluster, node)).startedAt;
-    const probes = nodes.map(async (node): Promise<Probe> => {
+    const startOf = async (node: string) => (await NodeMetrics.ofStatus(cluster, node)).startedAt;
+    const restarted = async (node: string): Promise<Probe> => {
       const wasUp = before.nodes.some(({ name, up }) => name === node && up);
       const previous = wasUp || cluster.aftermath !== undefined ? await startOf(node) : undefined;
       return async () =>
@@ -86,7 +87,14 @@ export const nodesRestarted: FaultEvidence = {
           `${node} ran in a new process`,
           `${node} still ran in the same process`,
         );
-    });
+    };
+    // A node of an earlier release may not show its start time to this token, so it must be seen while it is stopped.
+    const probes = nodes.map((node) =>
+      restarted(node).catch((error: unknown) => {
+        if (hasCode(error, 'auth.permission-denied')) return down(cluster, node);
+        throw error;
+      }),
+    );
     return { during: all(await Promise.all(probes)), after: back(cluster, nodes) };
   },
 };

@@ -88,7 +88,7 @@ export const hsmCallsSlow: FaultEvidence<{ readonly by: number }> = {
   periodMs: PROOF_PERIOD_MS,
   calibrate: (cluster) =>
     levelsOf(cluster, async (node) =>
-      Math.min(...callTimesMs(await NodeMetrics.read(cluster, node))),
+      Math.min(...callTimesMs(await NodeMetrics.ofStatus(cluster, node))),
     ),
   watch(scene) {
     const { cluster, usual, parameters } = scene;
@@ -100,7 +100,7 @@ export const hsmCallsSlow: FaultEvidence<{ readonly by: number }> = {
       let mark: NodeMetrics | undefined;
       let found = { seen: false, what: `${node} did not call its HSM` };
       return async () => {
-        const now = await NodeMetrics.read(cluster, node);
+        const now = await NodeMetrics.ofStatus(cluster, node);
         const times = callTimesMs(now, mark ?? now);
         mark = now;
         if (times.length === 0) return found;

@@ -4,6 +4,7 @@ import type { Capability } from '../environments/capabilities.ts';
 import type { Cluster } from '../environments/environment.ts';
 import type { FaultControls } from '../environments/fault-controls.ts';
 import type { FaultEvidence } from '../evidence/evidence.ts';
+import type { LoadMeter } from '../evidence/load-meter.ts';
 
 /**
  * How dangerous a fault is to a production cluster. Operators choose what a game day may use.
@@ -26,6 +27,10 @@ export interface Injection<Parameters = unknown> {
   readonly signal: AbortSignal;
   /** Names of created things, by which the fault's evidence finds them. Absent if no evidence is sought. */
   readonly clues?: Map<string, string>;
+  /** Counts a client's requests as evidence. Absent if none is sought. */
+  readonly load?: Pick<LoadMeter, 'attach'>;
+  /** Looks for the fault's evidence once, in a state that is about to end. Absent if none is sought. */
+  readonly lookNow?: () => Promise<unknown>;
   /** Waits for the fault's evidence. Absent if none is sought. */
   readonly isSeenWithin?: (ms: number) => Promise<boolean>;
   /** Adds details to the record that the parameters do not show, such as which bytes were changed. */

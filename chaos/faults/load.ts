@@ -1,13 +1,14 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { VaultClient } from '../environments/environment.ts';
+import type { VaultClient, VaultClientOptions } from '../environments/environment.ts';
 import { mountOnce } from '../environments/mount-once.ts';
 import { manyRequests, manyTokens, secretRewritten } from '../evidence/load.ts';
 import { duration } from '../scenario/units.ts';
-import { defineFault } from './fault.ts';
+import { defineFault, type Injection } from './fault.ts';
 
 const IN_FLIGHT = 64;
 const OWN_TTL_MS = 3_600_000;
+const STORM = 'chaos-storm';
 const CALL_MS = 10_000;
 /** These few keys are overwritten again and again, so the log grows but the state does not. */
 const FILLED_KEYS = 8;
@@ -19,6 +20,12 @@ async function many(count: number, isOver: () => boolean, one: () => Promise<unk
     while (left-- > 0 && !isOver()) await one();
   };
   await Promise.all(Array.from({ length: Math.min(IN_FLIGHT, count) }, lane));
+}
+
+/** Opens a client whose requests are the evidence of the fault. */
+async function loadClient({ cluster, load }: Injection, options?: VaultClientOptions) {
+  const client = await cluster.client(options);
+  return load?.attach(client) ?? client;
 }
 
 export const leaseStorm = defineFault({
@@ -33,11 +40,19 @@ export const leaseStorm = defineFault({
   }),
   needs: () => ['cluster.load', 'cluster.admin'],
   evidence: manyTokens,
-  async inject({ cluster, parameters, signal, undo, clues }) {
+  async inject(injection) {
+    const { cluster, parameters, signal, undo, clues } = injection;
     const client = await cluster.client();
-    const parent = await client.call('token.create', { ttlMs: OWN_TTL_MS, displayName: 'storm' });
+    // A game day's token has its policy in the root namespace, so a child in the run's namespace would have no rights.
+    const policy = JSON.stringify({ path: { 'auth/token/create': { capabilities: ['update'] } } });
+    await client.call('policy.put', { name: STORM, policy });
+    const parent = await client.call('token.create', {
+      policies: [STORM],
+      ttlMs: OWN_TTL_MS,
+      displayName: 'storm',
+    });
     clues?.set('accessor', parent.accessor);
-    const own = await cluster.client({ token: parent.token });
+    const own = await loadClient(injection, { token: parent.token });
     let isRevoked = false;
     undo('revoke the tokens that are left', async () => {
       if (!isRevoked) await own.call('token.revokeSelf', {});
@@ -64,7 +79,8 @@ export const clientStorm = defineFault({
   parameters: z.strictObject({ clients: z.int().min(1).max(1_000).default(100) }),
   needs: () => ['cluster.load'],
   evidence: manyRequests('token.lookupSelf'),
-  async inject({ cluster, parameters, undo }) {
+  async inject(injection) {
+    const { cluster, parameters, undo } = injection;
     const over = new AbortController();
     const clients: VaultClient[] = [];
     undo('close the clients', async () => {
@@ -79,7 +95,7 @@ export const clientStorm = defineFault({
           .catch(() => sleep(cluster.clock, IN_FLIGHT, over.signal));
     };
     for (let count = 0; count < parameters.clients; count++) {
-      const client = await cluster.client();
+      const client = await loadClient(injection);
       clients.push(client);
       void flood(client);
     }
@@ -99,14 +115,15 @@ export const signatureFlood = defineFault({
   parameters: z.strictObject({ clients: z.int().min(1).max(1_000).default(64) }),
   needs: () => ['cluster.load', 'cluster.admin', 'hsm.keys'],
   evidence: manyRequests('transit.sign'),
-  async inject({ cluster, parameters, undo }) {
+  async inject(injection) {
+    const { cluster, parameters, undo } = injection;
     const over = new AbortController();
     const clients: VaultClient[] = [];
     undo('close the clients', async () => {
       over.abort();
       await Promise.all(clients.splice(0).map((client) => client.close()));
     });
-    const first = await cluster.client();
+    const first = await loadClient(injection);
     clients.push(first);
     await mountOnce(first, FLOOD, 'transit');
     const key = { name: FLOOD, library: 'hsm', keyLabel: FLOOD, curve: 'P256' };
@@ -122,7 +139,7 @@ export const signatureFlood = defineFault({
       while (!over.signal.aborted)
         await sign(client).catch(() => sleep(cluster.clock, IN_FLIGHT, over.signal));
     };
-    while (clients.length < parameters.clients) clients.push(await cluster.client());
+    while (clients.length < parameters.clients) clients.push(await loadClient(injection));
     for (const client of clients) void flood(client);
   },
 });
@@ -184,9 +201,10 @@ export const snapshotPressure = defineFault({
   parameters: z.strictObject({ pause: duration().default(100) }),
   needs: () => ['cluster.snapshot'],
   evidence: manyRequests('cluster.saveSnapshot'),
-  async inject({ cluster, parameters, undo }) {
+  async inject(injection) {
+    const { cluster, parameters, undo } = injection;
     const over = new AbortController();
-    const client = await cluster.client();
+    const client = await loadClient(injection);
     let saving = Promise.resolve();
     undo('save no more', async () => {
       over.abort();

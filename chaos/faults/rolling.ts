@@ -43,6 +43,7 @@ export const rollingRestart = defineFault({
     await oneByOne(injection, async (node) => {
       injection.undo(`start ${node}`, () => processes.start(node));
       await stop(injection, node);
+      await injection.lookNow?.();
       await processes.start(node);
     });
   },

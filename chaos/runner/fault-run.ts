@@ -1,6 +1,7 @@
 import { errorMessage, SeededRandom, sleep } from '../../src/lib/index.ts';
 import type { Cluster } from '../environments/environment.ts';
-import type { Levels, Probe, Probes } from '../evidence/evidence.ts';
+import { type Levels, look, type Probe, type Probes } from '../evidence/evidence.ts';
+import { LoadMeter } from '../evidence/load-meter.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { TimelineStep } from '../scenario/scenario.ts';
 import { formatDuration } from '../scenario/units.ts';
@@ -56,6 +57,7 @@ export class FaultRun {
   readonly #record: Mutable<FaultRecord>;
   readonly #undos: { readonly what: string; readonly action: () => Promise<void> }[] = [];
   readonly #clues = new Map<string, string>();
+  readonly #load = new LoadMeter();
   readonly #overlapping = new Set<FaultRun>();
   /** Whether the fault ends without any progress of the timeline or of its own evidence. */
   #endsByItself = true;
@@ -142,6 +144,8 @@ export class FaultRun {
       parameters: step.parameters,
       signal: aborted,
       clues: this.#clues,
+      load: this.#load,
+      lookNow: () => look(probes.during),
       async isSeenWithin(ms) {
         const deadline = now() + ms;
         return (await lookout.until(() => deadline, aborted)).seen;
@@ -198,6 +202,7 @@ export class FaultRun {
       isAlone: () => this.#overlapping.size === 0,
       usual,
       clues: this.#clues,
+      load: this.#load,
     });
     return { ...choose(), leader: before.leader, probes };
   }

@@ -497,6 +497,7 @@ const clusterPort = {
   nodeItself: {
     logLevels: new LogLevels('info'),
     metrics: () => Promise.resolve({ contentType: 'text/plain', text: '# TYPE up gauge\nup 1\n' }),
+    statusMetrics: () => Promise.resolve({ contentType: 'text/plain', text: '' }),
     host: () => Promise.resolve({ hostname: 'host', load: '1 2 3' }),
     configuration: () =>
       Promise.resolve({

@@ -53,11 +53,10 @@ export class LiveCluster implements Cluster {
     target: Target,
     healPlan: HealPlan,
     needs: ReadonlySet<Capability>,
-    faults: readonly string[],
   ): Promise<LiveCluster> {
     const cluster = new LiveCluster(await connectTo(target), healPlan);
     try {
-      await cluster.#prepare(needs, faults);
+      await cluster.#prepare(needs);
       await cluster.#makeNamespace();
       return cluster;
     } catch (error) {
@@ -141,8 +140,8 @@ export class LiveCluster implements Cluster {
     await this.#connection[Symbol.asyncDispose]();
   }
 
-  async #prepare(needs: ReadonlySet<Capability>, faults: readonly string[]): Promise<void> {
-    const checks = await checkNodes(this.#connection, needs, faults);
+  async #prepare(needs: ReadonlySet<Capability>): Promise<void> {
+    const checks = await checkNodes(this.#connection, needs);
     const problems = checks.flatMap(({ on, what, problem }) =>
       problem === undefined ? [] : [`${on}: cannot ${what}: ${problem}`],
     );

@@ -6,7 +6,7 @@ import { eachHsmProcess } from './platforms/actions.ts';
 import { firewallTrial } from './platforms/firewall-trial.ts';
 import type { Check } from './platforms/platform.ts';
 import { runScript } from './platforms/run-tool.ts';
-import { missingRule, SEEN_IN_METRICS } from './token-policy.ts';
+import { missingRule } from './token-policy.ts';
 
 const CALL_MS = 10_000;
 
@@ -18,17 +18,13 @@ export type CheckResult = {
   readonly problem?: string;
 };
 
-/** Checks that each node could take the faults of a run, show them, and recover from them. Changes nothing. */
+/** Checks that each node could take the faults of a run, and recover from them. Changes nothing. */
 export async function checkNodes(
   connection: Connection,
   needs: ReadonlySet<Capability>,
-  faults: readonly string[],
 ): Promise<readonly CheckResult[]> {
   const results = connection.target.nodes.map(({ name }) =>
-    runChecks(name, [
-      ...checksOf(name, connection, needs),
-      ...evidenceChecks(name, connection, faults),
-    ]),
+    runChecks(name, checksOf(name, connection, needs)),
   );
   return (await Promise.all(results)).flat();
 }
@@ -45,21 +41,6 @@ export async function runChecks(
     results.push({ on, what, ...(problem === undefined ? {} : { problem }) });
   }
   return results;
-}
-
-function evidenceChecks(
-  node: string,
-  { callAt }: Connection,
-  faults: readonly string[],
-): readonly Check[] {
-  const fault = faults.find((one) => SEEN_IN_METRICS.includes(one));
-  if (fault === undefined) return [];
-  return [
-    {
-      what: `read its metrics, which show ${fault}`,
-      run: () => callAt(node)('cluster.metrics', {}),
-    },
-  ];
 }
 
 function checksOf(

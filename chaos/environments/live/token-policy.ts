@@ -11,31 +11,37 @@ const EVERY_RUN: Grants = {
   'sys/metrics': ['read'],
 };
 
-const BY_FAULT: Readonly<Record<string, Grants>> = {
-  'transfer-leadership': { 'sys/step-down': ['update', 'sudo'] },
-  demote: { 'sys/cluster/members/*': ['update', 'sudo'] },
-  seal: { 'sys/seal': ['update', 'sudo'] },
-  rotate: { 'sys/rotate/*': ['update', 'sudo'] },
-  'snapshot-pressure': { 'sys/storage/raft/snapshot': ['read', 'sudo'] },
+const SUDO = ['update', 'sudo'];
+const STEP_DOWN: Grants = { 'sys/step-down': SUDO };
+const ROLES: Grants = {
+  'sys/cluster/members/+/demote': SUDO,
+  'sys/cluster/members/+/promote': SUDO,
 };
 
-/** The faults whose evidence is in the nodes' metrics. */
-export const SEEN_IN_METRICS: readonly string[] = [
-  'rolling-restart',
-  'hsm-slow',
-  'audit-sink',
-  'client-storm',
-  'lease-storm',
-  'snapshot-pressure',
-];
+const BY_FAULT: Readonly<Record<string, Grants>> = {
+  'transfer-leadership': STEP_DOWN,
+  demote: ROLES,
+  'switch-region': { ...STEP_DOWN, ...ROLES, 'sys/cluster/preferred-region': SUDO },
+  seal: { 'sys/seal': SUDO },
+  rotate: { 'sys/rotate/*': SUDO },
+  'break-glass': {
+    'sys/seal/slots/glass': [...SUDO, 'delete'],
+    'sys/rotate/kek/glass': SUDO,
+    'sys/ceremonies/*': SUDO,
+  },
+  'snapshot-pressure': { 'sys/storage/raft/snapshot': ['read', 'sudo'] },
+};
 
 export const missingRule = (path: string) =>
   `the token's policy lacks the rule: path "${path}" { capabilities = ["read"] }`;
 
-const grantsFor = (faults: readonly string[]) =>
-  [EVERY_RUN, ...[...new Set(faults)].map((fault) => BY_FAULT[fault] ?? {})].flatMap((grants) =>
-    Object.entries(grants),
-  );
+const grantsFor = (faults: readonly string[]) => [
+  ...new Map(
+    [EVERY_RUN, ...faults.map((fault) => BY_FAULT[fault] ?? {})].flatMap(
+      Object.entries<readonly string[]>,
+    ),
+  ),
+];
 
 /** Returns the policy that a run with these faults needs. */
 export const policyFor = (faults: readonly string[]) =>
@@ -48,13 +54,13 @@ export const policyFor = (faults: readonly string[]) =>
 
 /** Checks that the client's token has what `policyFor` grants. */
 export function tokenChecks(client: StrongroomClient, faults: readonly string[]): readonly Check[] {
-  // `checkNodes` tries the metrics, which few faults need, and which have a second source.
+  // Metrics are only read from nodes of earlier releases, and few faults need them.
   const grants = grantsFor(faults).filter(([path]) => path !== 'sys/metrics');
   return grants.map(([path, needed]) => ({
     what: `use ${path}`,
     async run() {
       const { paths } = await client.call('token.capabilities', {
-        paths: [path.replace('*', '0')],
+        paths: [path.replace(/[*+]/, '0')],
       });
       const granted = paths[0]?.capabilities ?? [];
       const missing = needed.filter((one) => !granted.includes(one) && !granted.includes('root'));

@@ -14,6 +14,8 @@ export interface PromMetrics extends Metrics {
   readonly contentType: string;
   /** The metrics in Prometheus's text format. */
   text(): Promise<string>;
+  /** The same for some metrics of this process alone. It runs no collector, and leaves out unknown names. */
+  textOf(names: readonly string[]): Promise<string>;
   /** All metrics as data, for another process that adds them to its own. */
   json(): Promise<readonly object[]>;
   /**
@@ -60,6 +62,11 @@ export function promMetrics(registry: Registry = new Registry()): PromMetrics {
       await Promise.all([...collectors].map((collector) => collector()));
       const others = (await Promise.all([...sources].map((collect) => collect()))).flat();
       return await expositionText(await withOthers(await registry.getMetricsAsJSON(), others));
+    },
+    async textOf(names) {
+      const known = names.filter((name) => registry.getSingleMetric(name) !== undefined);
+      const texts = await Promise.all(known.map((name) => registry.getSingleMetricAsString(name)));
+      return `${texts.join('\n\n')}\n`;
     },
     json: () => registry.getMetricsAsJSON(),
     addFrom(collect) {

@@ -11,11 +11,17 @@ import { describeConfig } from './describe-config.ts';
 /** Number of program versions in the cluster's history. Older ones are deleted. */
 const VERSIONS_MAX = 100;
 const WRITE_MS = 15_000;
+/** Game days take evidence from these, with a token that may only read the cluster's status. */
+const STATUS_METRICS = [
+  'process_start_time_seconds',
+  'strongroom_audit_sink_healthy',
+  'strongroom_hsm_call_seconds',
+];
 
 interface NodeDeps {
   readonly dataDir: string;
   readonly live: Pick<LiveConfig, 'current'>;
-  readonly metrics: Pick<PromMetrics, 'text' | 'contentType'>;
+  readonly metrics: Pick<PromMetrics, 'text' | 'textOf' | 'contentType'>;
   readonly records: Pick<SystemRecords, 'get' | 'update'>;
   readonly version: string;
   readonly clock: Clock;
@@ -32,6 +38,10 @@ export function createNodeControls(deps: NodeDeps): ClusterControls['nodeItself'
     },
     async metrics() {
       return { contentType: deps.metrics.contentType, text: await deps.metrics.text() };
+    },
+    async statusMetrics() {
+      const text = await deps.metrics.textOf(STATUS_METRICS);
+      return { contentType: deps.metrics.contentType, text };
     },
     async host() {
       const disk = await statfs(deps.dataDir);

@@ -132,16 +132,11 @@ export function openApi(
     // A sealed node refuses at once, even without a leader.
     if (gate.keyring.barrier() !== undefined) await guard.freshen({ kind: 'linearizable' }, signal);
   };
-  const downloads = metrics.counter({
-    name: 'strongroom_snapshot_downloads_total',
-    help: 'Snapshots that clients have begun to download from this node.',
-  });
   const snapshots: SnapshotControls = {
     async *save(caller, form) {
       // Vault's clients expect the leader's state, from whichever node they ask.
       if (form === 'archive') await catchUp(caller.signal);
       const ended = await vault.authorise('cluster.saveSnapshot', caller);
-      downloads.add(1);
       const file = keeper.save();
       yield* withEnd(form === 'archive' ? archived(file) : file, ended);
     },

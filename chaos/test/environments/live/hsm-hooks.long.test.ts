@@ -14,6 +14,7 @@ import { connect, type StrongroomClient } from '../../../../src/client/index.ts'
 import type { NodeConfigInput } from '../../../../src/server/config/index.ts';
 import { requirement } from '../../../../test/harness/requirements.ts';
 import { Strongroom } from '../../../../test/harness/strongroom-process.ts';
+import { policyFor } from '../../../environments/live/token-policy.ts';
 import { HsmServer, missingForHsmLink } from '../../../environments/processes/hsm-link.ts';
 import { missingForSeal } from '../../../environments/processes/seal-slots.ts';
 import type { Entry } from '../../../history/history.ts';
@@ -65,6 +66,9 @@ describe.skipIf(missing !== undefined)(
         ca: readFileSync(cluster.caFile, 'utf8'),
         token: readFileSync(cluster.rootTokenFile, 'utf8').trim(),
       });
+      await client.call('policy.put', { name: 'game-day', policy: policyFor(['break-glass']) });
+      const { token } = await client.call('token.create', { policies: ['game-day'] });
+      writeFileSync(file('token'), token, { mode: 0o600 });
     });
 
     afterAll(async () => {
@@ -117,7 +121,8 @@ checks: [linearizable, seal-sound]
         `name: trial
 local: data
 may-harm-majority: true
-allow: [unseal-storm]
+token-file: token
+allow: [unseal-storm, break-glass]
 hooks:
   hsm.link:
     inject: [${process.execPath}, ${hand}, inject, ${folder}, "{node}", "{how}"]
@@ -173,6 +178,14 @@ hooks:
       ).toEqual([]);
       expect(checks.map((check) => check.kind)).toEqual(['ok', 'ok']);
       await becomesOpen();
+    });
+
+    test("is replaced by shares, and those by new ones, with the policy of a game day's token", async () => {
+      const step = '{ at: 200ms, for: 1s, fault: break-glass, on: all, with: { lost: 2 } }';
+      const result = await Strongroom.run(...storm('glass', step, 2_000));
+      expect(result.out + result.err).toContain('Verdict: PASSED');
+      await becomesOpen();
+      expect((await client.call('seal.status', {})).slots).toMatchObject([{ kind: 'pkcs11' }]);
     });
 
     test('is reconnected from the state file of a runner that died', async () => {

@@ -13,8 +13,6 @@ import {
 } from '../../../../src/cli/local-cluster/index.ts';
 import { connect, type StrongroomClient } from '../../../../src/client/index.ts';
 import { Strongroom } from '../../../../test/harness/strongroom-process.ts';
-import { nodeCalls } from '../../../environments/live/node-calls.ts';
-import { policyFor } from '../../../environments/live/token-policy.ts';
 import { otherBuild } from '../../../environments/processes/other-build.ts';
 import { readRecord } from '../../../runner/read-record.ts';
 
@@ -270,37 +268,6 @@ hooks:
     expect(verdict).toMatchObject({ kind: 'passed', notChecked: [expect.any(String)] });
     expect(checks.map((check) => check.kind)).toEqual(['ok', 'not-checked', 'ok']);
     expect(readFileSync(file('d/report.html'), 'utf8')).toContain('Not checked on this ground');
-    await becomesAsBefore();
-  });
-
-  test('works with a token that may not read metrics, or names the rule that it lacks', async () => {
-    const heads = 'path "sys/audit/heads" { capabilities = ["read", "sudo"] }';
-    const policy = policyFor([]).replace(/.*sys\/metrics.*/, '') + heads;
-    await client.call('policy.put', { name: 'earlier', policy });
-    const { token } = await client.call('token.create', { policies: ['earlier'] });
-    writeFileSync(file('earlier.token'), token, { mode: 0o600 });
-    const earlier = target(
-      'earlier',
-      'local: data\ntoken-file: earlier.token\nallow: [rolling-restart, client-storm]\n',
-    );
-    const steps = [
-      '{ at: 100ms, fault: rolling-restart, on: follower }',
-      '{ at: 1s, after: healed, for: 1s, fault: client-storm, with: { clients: 2 } }',
-    ];
-    const result = await run(scenario('h', steps, 3_000), earlier, 'earlier', 'h').ended();
-    expect(result.out, `${result.err}`).toContain('Verdict: PASSED');
-
-    const { members } = await client.call('cluster.status', {});
-    const addresses = members.map((one) => one.apiAddress);
-    await using limited = await connect({
-      addresses,
-      ca: readFileSync(cluster.caFile, 'utf8'),
-      token,
-    });
-    for (const member of members) {
-      const call = nodeCalls(limited, { ...member, metricsAddress: '' }, member.apiAddress);
-      await expect(call('cluster.metrics', {})).rejects.toThrow('path "sys/metrics"');
-    }
     await becomesAsBefore();
   });
 

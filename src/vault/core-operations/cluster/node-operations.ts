@@ -70,6 +70,8 @@ export interface NodeControls {
   readonly lifeTimes?: LifeTimes | undefined;
   readonly logLevels: LogLevels;
   metrics(): ReplyOf<typeof metrics>;
+  /** The few metrics that belong to the node's status. */
+  statusMetrics(): ReplyOf<typeof metrics>;
   host(): ReplyOf<typeof host>;
   /** The node's configuration, without secrets and their locations. */
   configuration(): ReplyOf<typeof configuration>;
@@ -86,6 +88,19 @@ export function nodeOperations(node: () => NodeControls): readonly Operation[] {
       pathTemplate: 'sys/metrics',
       response: metrics,
       run: { kind: 'node', at: 'here', answersWhenCutOff: true, handle: () => node().metrics() },
+    }),
+    defineOperation({
+      ...read,
+      name: 'cluster.statusMetrics',
+      summary: "Returns the metrics of the responding node's start, audit sinks and HSM calls",
+      pathTemplate: 'sys/cluster/status',
+      response: metrics,
+      run: {
+        kind: 'node',
+        at: 'here',
+        answersWhenCutOff: true,
+        handle: () => node().statusMetrics(),
+      },
     }),
     defineOperation({
       ...read,
