@@ -160,11 +160,12 @@ async function describeMembers(
     .toSorted((a, b) => a.name.localeCompare(b.name))
     .map((member) => {
       const { name, kind, region } = member;
-      const needsAlias = kind !== 'replica' && !/^voter-\d+$/.test(name);
+      const needsAlias = kind === 'voter' && !/^voter-\d+$/.test(name);
       return {
         name,
         host: listed(member)?.host ?? (document.has('kubernetes') ? undefined : hostOf(member)),
-        kind: kind === 'replica' ? 'replica' : 'voter',
+        // A learner must not count towards a majority.
+        kind: kind === 'voter' ? 'voter' : 'replica',
         region: region || undefined,
         as: listed(member)?.as ?? (needsAlias ? aliases.shift() : undefined),
       };

@@ -64,23 +64,20 @@ export const votesLost: FaultEvidence = {
 
 export const regionLeads: FaultEvidence<{ readonly region: string }> = {
   async watch({ cluster, parameters }) {
-    const leadingRegion = async () => {
+    const leads = async () => {
       const leader = (await membersOf(cluster)).find(({ role }) => role === 'leader');
       if (leader === undefined) throw new Error('there was no leader');
-      return leader.region;
-    };
-    const leads = (wanted: string) => async () => {
-      const region = await leadingRegion();
-      return { seen: region === wanted, what: `the leader was in ${region}` };
+      const what = `the leader was in ${leader.region}`;
+      return { seen: leader.region === parameters.region, what };
     };
     const previous = (await votersOf(cluster)).join(', ');
-    const votersChanged = async () => {
+    const sameVoters = (wanted: boolean) => async () => {
       const voters = (await votersOf(cluster)).join(', ');
-      return { seen: voters !== previous, what: `the voters were ${voters}` };
+      return { seen: (voters === previous) === wanted, what: `the voters were ${voters}` };
     };
     return {
-      during: all([leads(parameters.region), votersChanged]),
-      after: leads(await leadingRegion()),
+      during: all([leads, sameVoters(false)]),
+      after: all([sameVoters(true), back(cluster)]),
     };
   },
 };

@@ -83,8 +83,11 @@ const CHANGE_MS = 10_000;
 const TAKEN_MS = 60_000;
 const AGAIN_MS = 250;
 
-/** Retries until the change is accepted, because a learner cannot be promoted before it has caught up. */
-async function untilAccepted(cluster: Cluster, change: () => Promise<unknown>): Promise<void> {
+/** Retries until the change is accepted, because a learner has to catch up first, and other faults may interfere. */
+export async function untilAccepted(
+  cluster: Cluster,
+  change: () => Promise<unknown>,
+): Promise<void> {
   const deadline = cluster.clock.monotonicMs() + TAKEN_MS;
   for (;;) {
     try {

@@ -1,13 +1,20 @@
 import { z } from 'zod';
-import { switchRegion as switchTo } from '../../src/client/index.ts';
-import { sleep } from '../../src/lib/index.ts';
+import { type ResponseOf, switchRegion as switchTo } from '../../src/client/index.ts';
+import type { VaultClient } from '../environments/environment.ts';
 import { regionLeads } from '../evidence/members.ts';
 import { defineFault } from './fault.ts';
+import { untilAccepted } from './membership.ts';
 
-const TAKEN_MS = 60_000;
-const AGAIN_MS = 250;
+const options = { timeoutMs: 10_000 };
 
-/** Does the same as `strongroom operator switch-region`, and switches back at the heal. */
+/** A change of the cluster, as a command of `strongroom operator` and as a call. It is safe to repeat. */
+interface Change {
+  readonly what: string;
+  readonly args: readonly string[];
+  readonly call: () => Promise<unknown>;
+}
+
+/** Does the same as `strongroom operator switch-region`, and gives the same members their votes back at the heal. */
 export const switchRegion = defineFault({
   name: 'switch-region',
   summary: 'lets another region vote and lead, and gives the votes back',
@@ -19,29 +26,49 @@ export const switchRegion = defineFault({
   evidence: regionLeads,
   async inject({ cluster, id, parameters: { region }, undo }) {
     const client = await cluster.client();
-    const before = await client.call('cluster.status', {});
-    const previousLeader = before.members.find(({ role }) => role === 'leader')?.region;
-    if (previousLeader === undefined) throw new Error('No leader to hand over');
-    const move = async (to: string) => {
-      const deadline = cluster.clock.monotonicMs() + TAKEN_MS;
-      for (;;) {
-        try {
-          return await switchTo(client, to);
-        } catch (error) {
-          // Another leadership change or fault interfered. A retry is safe, because each step is complete by itself.
-          if (cluster.clock.monotonicMs() > deadline) throw error;
-          await sleep(cluster.clock, AGAIN_MS);
-        }
-      }
-    };
-    undo(`give the votes back to ${previousLeader}`, async () => {
-      await move(previousLeader);
-      cluster.aftermath?.done(id);
-      await client.close();
-    });
-    cluster.aftermath?.plan(id, `give the votes back to ${previousLeader}`, {
-      args: ['operator', 'switch-region', previousLeader],
-    });
-    await move(region);
+    const changes = wayBack(client, await client.call('cluster.status', {}));
+    undo('close the client', () => client.close());
+    for (const { what, args, call } of changes.toReversed()) {
+      let isDone = false;
+      undo(what, async () => {
+        if (!isDone) await untilAccepted(cluster, call);
+        isDone = true;
+        cluster.aftermath?.done(`${id} ${what}`);
+      });
+      cluster.aftermath?.plan(`${id} ${what}`, what, { args: ['operator', ...args] });
+    }
+    await untilAccepted(cluster, () => switchTo(client, region));
   },
 });
+
+/** A switch makes exactly the members of one region voters, so any other layout needs more steps. */
+function wayBack(client: VaultClient, before: ResponseOf<'cluster.status'>): readonly Change[] {
+  const { members, preferredRegion } = before;
+  const home = members.find(({ role }) => role === 'leader')?.region;
+  if (home === undefined) throw new Error('No leader to hand over');
+  const remoteVoters = members.filter(({ kind, region }) => kind === 'voter' && region !== home);
+  const localOthers = members.filter(({ kind, region }) => kind !== 'voter' && region === home);
+  const change =
+    (verb: 'promote' | 'demote') =>
+    ({ node, name }: (typeof members)[number]): Change => ({
+      what: `${verb} ${name}`,
+      args: ['members', verb, String(node)],
+      call: () => client.call(`cluster.${verb}`, { node }, options),
+    });
+  const switchBack = {
+    what: `give the votes back to ${home}`,
+    args: ['switch-region', home],
+    call: () => switchTo(client, home),
+  };
+  const prefer = {
+    what: `prefer ${preferredRegion} again`,
+    args: ['prefer-region', preferredRegion],
+    call: () => client.call('cluster.preferRegion', { region: preferredRegion }, options),
+  };
+  return [
+    switchBack,
+    ...remoteVoters.map(change('promote')),
+    ...localOthers.map(change('demote')),
+    ...(preferredRegion && preferredRegion !== home ? [prefer] : []),
+  ];
+}

@@ -96,7 +96,8 @@ export async function verifyTarget(
     const member = members.find((one) => one.name === node.name);
     if (member === undefined)
       throw refused(`${node.name} of ${file} is not a member of the cluster`);
-    if ((member.kind === 'replica') !== (node.kind === 'replica'))
+    // A learner is listed as either kind, because a switch of regions turns read replicas and voters into learners.
+    if (member.kind !== 'learner' && member.kind !== node.kind)
       throw refused(`${node.name} is a ${member.kind} and not a ${node.kind}, as ${file} says`);
   }
   // Unknown members are rejected, because a majority could not be computed without them.

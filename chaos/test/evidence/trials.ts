@@ -74,7 +74,8 @@ export const onProcesses: Readonly<Record<string, TrialGroup>> = {
     ],
   },
   regions: {
-    cluster: { voters: { east: 1 }, replicas: { west: 1 } },
+    // Wherever the leader is, a switch back to its region leaves one voter out, and makes one replica a voter.
+    cluster: { voters: { east: 1, north: 1 }, replicas: { east: 1, north: 1, west: 1 } },
     trials: [{ fault: 'switch-region', with: { region: 'west' } }],
   },
   'the API alone': {
