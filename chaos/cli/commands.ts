@@ -139,7 +139,8 @@ async function locate(
   const target = await readTarget(live.target, names);
   const fitted = fitScenario(scenario, target);
   if (!isDry) await confirm(target, live.yes, console);
-  return { scenario: fitted, ground: liveEnvironmentOf(target), target, isDry };
+  const faults = fitted.timeline.map(({ fault }) => fault);
+  return { scenario: fitted, ground: liveEnvironmentOf(target, faults), target, isDry };
 }
 
 async function confirm(

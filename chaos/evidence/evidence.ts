@@ -121,9 +121,13 @@ export function steadily({ clock }: Observed, forMs: number, probe: Probe): Prob
   };
 }
 
+export const CONFIRM_MS = 500;
+
 /** On a running cluster, a sign must last for a second look, because one request can mislead. */
 export function confirmed(cluster: Observed, create: () => Probe): Probe {
-  return cluster.aftermath === undefined ? create() : steadily(cluster, 500, () => create()());
+  return cluster.aftermath === undefined
+    ? create()
+    : steadily(cluster, CONFIRM_MS, () => create()());
 }
 
 /** Measures all nodes at the same time. */

@@ -1,15 +1,17 @@
-import { hasCode } from '../../src/lib/index.ts';
+import { hasCode, sleep } from '../../src/lib/index.ts';
 import { type Observation, whyBehind } from '../environments/observation.ts';
 import { withElection } from './elections.ts';
 import {
   all,
   any,
+  CONFIRM_MS,
   confirmed,
   type FaultEvidence,
   finding,
   namesOf,
   type Observed,
   type Probe,
+  type Scene,
 } from './evidence.ts';
 import { NodeMetrics } from './readings.ts';
 
@@ -76,7 +78,8 @@ export const nodesDown: FaultEvidence = {
 };
 
 export const nodesRestarted: FaultEvidence = {
-  async watch({ cluster, nodes, before }) {
+  async watch(scene) {
+    const { cluster, nodes, before } = scene;
     const startOf = async (node: string) => (await NodeMetrics.ofStatus(cluster, node)).startedAt;
     const restarted = async (node: string): Promise<Probe> => {
       const wasUp = before.nodes.some(({ name, up }) => name === node && up);
@@ -88,16 +91,27 @@ export const nodesRestarted: FaultEvidence = {
           `${node} still ran in the same process`,
         );
     };
-    // A node of an earlier release may not show its start time to this token, so it must be seen while it is stopped.
+    // A node of an earlier release may not show its start time to this token.
     const probes = nodes.map((node) =>
       restarted(node).catch((error: unknown) => {
-        if (hasCode(error, 'auth.permission-denied')) return down(cluster, node);
-        throw error;
+        if (!hasCode(error, 'auth.permission-denied')) throw error;
+        return downWhileStopped(scene, node);
       }),
     );
     return { during: all(await Promise.all(probes)), after: back(cluster, nodes) };
   },
 };
+
+/** The clue `stopped` names the node between its stop and its start. At other times, its silence has another cause. */
+function downWhileStopped({ cluster, clues }: Scene, node: string): Probe {
+  return async () => {
+    if (clues.get('stopped') !== node) return { seen: false, what: `${node} was not seen to stop` };
+    const first = await down(cluster, node)();
+    if (!first.seen) return first;
+    await sleep(cluster.clock, CONFIRM_MS);
+    return down(cluster, node)();
+  };
+}
 
 export const buildsChanged: FaultEvidence = {
   async watch({ cluster, nodes }) {

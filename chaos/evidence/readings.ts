@@ -1,4 +1,3 @@
-import { hasCode, StrongroomError } from '../../src/lib/index.ts';
 import type { VaultClient } from '../environments/environment.ts';
 import type { Instruments, Timing } from '../environments/instruments.ts';
 import { finding, type Observed, type Probe } from './evidence.ts';
@@ -47,21 +46,9 @@ export class NodeMetrics {
     return new NodeMetrics((await callAt(cluster, node)('cluster.metrics', {})).text);
   }
 
-  /**
-   * Reads the start time and the metrics of audit sinks and HSM calls, which every token of a game day may do.
-   * @throws StrongroomError `auth.permission-denied` if the node's release is too old for that.
-   */
+  /** Reads the start time and the metrics of audit sinks and HSM calls, which every token of a game day may do. */
   static async ofStatus(cluster: Observed, node: string): Promise<NodeMetrics> {
-    try {
-      return new NodeMetrics((await callAt(cluster, node)('cluster.statusMetrics', {})).text);
-    } catch (error) {
-      if (!hasCode(error, 'request.unknown-operation')) throw error;
-    }
-    return NodeMetrics.read(cluster, node).catch((cause: unknown) => {
-      if (!hasCode(cause, 'auth.permission-denied')) throw cause;
-      const why = `${node} runs an earlier release, so the token needs "read" on sys/metrics`;
-      throw new StrongroomError('auth.permission-denied', why, { cause });
-    });
+    return new NodeMetrics((await callAt(cluster, node)('cluster.statusMetrics', {})).text);
   }
 
   private constructor(text: string) {

@@ -123,7 +123,7 @@ export const signatureFlood = defineFault({
       over.abort();
       await Promise.all(clients.splice(0).map((client) => client.close()));
     });
-    const first = await loadClient(injection);
+    const first = await cluster.client();
     clients.push(first);
     await mountOnce(first, FLOOD, 'transit');
     const key = { name: FLOOD, library: 'hsm', keyLabel: FLOOD, curve: 'P256' };
@@ -139,8 +139,8 @@ export const signatureFlood = defineFault({
       while (!over.signal.aborted)
         await sign(client).catch(() => sleep(cluster.clock, IN_FLIGHT, over.signal));
     };
-    while (clients.length < parameters.clients) clients.push(await loadClient(injection));
-    for (const client of clients) void flood(client);
+    while (clients.length <= parameters.clients) clients.push(await loadClient(injection));
+    for (const client of clients.slice(1)) void flood(client);
   },
 });
 

@@ -1,8 +1,8 @@
 import type { StrongroomClient } from '../../../src/client/index.ts';
 import { hasCode, StrongroomError } from '../../../src/lib/index.ts';
 import type { VaultClient } from '../environment.ts';
-import { callOnly } from '../instruments.ts';
 import { clientOf, verifyTarget } from './live-client.ts';
+import { nodeCalls } from './node-calls.ts';
 import { KubernetesPlatform } from './platforms/kubernetes.ts';
 import type { Platform } from './platforms/platform.ts';
 import { systemdPlatform } from './platforms/systemd.ts';
@@ -39,8 +39,8 @@ export async function connectTo(written: Target): Promise<Connection> {
     admin = await clientOf(target);
     const members = await verifyTarget(target, admin);
     const route = (one: (typeof members)[number]) => tunnels?.get(one.name) ?? one.apiAddress;
-    const client = Promise.resolve(admin);
-    const calls = new Map(members.map((one) => [one.name, callOnly(() => client, route(one))]));
+    const calls = new Map<string, VaultClient['call']>();
+    for (const one of members) calls.set(one.name, nodeCalls(admin, one, route(one)));
     return {
       target,
       platform,

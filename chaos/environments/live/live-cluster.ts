@@ -53,10 +53,11 @@ export class LiveCluster implements Cluster {
     target: Target,
     healPlan: HealPlan,
     needs: ReadonlySet<Capability>,
+    faults: readonly string[],
   ): Promise<LiveCluster> {
     const cluster = new LiveCluster(await connectTo(target), healPlan);
     try {
-      await cluster.#prepare(needs);
+      await cluster.#prepare(needs, faults);
       await cluster.#makeNamespace();
       return cluster;
     } catch (error) {
@@ -140,8 +141,8 @@ export class LiveCluster implements Cluster {
     await this.#connection[Symbol.asyncDispose]();
   }
 
-  async #prepare(needs: ReadonlySet<Capability>): Promise<void> {
-    const checks = await checkNodes(this.#connection, needs);
+  async #prepare(needs: ReadonlySet<Capability>, faults: readonly string[]): Promise<void> {
+    const checks = await checkNodes(this.#connection, needs, faults);
     const problems = checks.flatMap(({ on, what, problem }) =>
       problem === undefined ? [] : [`${on}: cannot ${what}: ${problem}`],
     );

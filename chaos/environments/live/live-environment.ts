@@ -6,8 +6,12 @@ import type { Target } from './target.ts';
 /**
  * A running cluster that its operator has described. Without a target, it has the capabilities that any target could
  * have. `fitScenario` must adapt a scenario to the target first.
+ * @param faults those of the scenario, so that a run is refused if it could not observe one.
  */
-export function liveEnvironmentOf(target: Target | undefined): Environment {
+export function liveEnvironmentOf(
+  target: Target | undefined,
+  faults: readonly string[] = [],
+): Environment {
   return {
     name: 'live',
     capabilities: target === undefined ? liveCapabilities : capabilitiesOf(target),
@@ -19,7 +23,7 @@ export function liveEnvironmentOf(target: Target | undefined): Environment {
       ),
     start: (_shape, { healPlan, needs }) => {
       if (target === undefined) throw new Error('A running cluster has to be named');
-      return LiveCluster.open(target, healPlan, needs);
+      return LiveCluster.open(target, healPlan, needs, faults);
     },
   };
 }

@@ -18,13 +18,17 @@ export type CheckResult = {
   readonly problem?: string;
 };
 
-/** Checks that each node could take the faults of a run, and recover from them. Changes nothing. */
+/** Checks that each node could take the faults of a run, show them, and recover from them. Changes nothing. */
 export async function checkNodes(
   connection: Connection,
   needs: ReadonlySet<Capability>,
+  faults: readonly string[],
 ): Promise<readonly CheckResult[]> {
   const results = connection.target.nodes.map(({ name }) =>
-    runChecks(name, checksOf(name, connection, needs)),
+    runChecks(name, [
+      ...checksOf(name, connection, needs),
+      ...evidenceChecks(name, connection, faults),
+    ]),
   );
   return (await Promise.all(results)).flat();
 }
@@ -41,6 +45,16 @@ export async function runChecks(
     results.push({ on, what, ...(problem === undefined ? {} : { problem }) });
   }
   return results;
+}
+
+/** Only `hsm-slow` has no evidence without metrics, which a node of an earlier release may not show to the token. */
+function evidenceChecks(
+  node: string,
+  { callAt }: Connection,
+  faults: readonly string[],
+): readonly Check[] {
+  const run = () => callAt(node)('cluster.statusMetrics', {});
+  return faults.includes('hsm-slow') ? [{ what: 'read the times of its HSM calls', run }] : [];
 }
 
 function checksOf(

@@ -23,7 +23,7 @@ const BY_FAULT: Readonly<Record<string, Grants>> = {
   demote: ROLES,
   'switch-region': { ...STEP_DOWN, ...ROLES, 'sys/cluster/preferred-region': SUDO },
   seal: { 'sys/seal': SUDO },
-  rotate: { 'sys/rotate/*': SUDO },
+  rotate: { 'sys/rotate/keyring': SUDO, 'sys/rotate/root': SUDO, 'sys/rotate/kek/+': SUDO },
   'break-glass': {
     'sys/seal/slots/glass': [...SUDO, 'delete'],
     'sys/rotate/kek/glass': SUDO,

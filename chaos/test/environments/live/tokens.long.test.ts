@@ -2,7 +2,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { freePortRow, type LocalDocument } from '../../../../src/cli/local-cluster/index.ts';
+import {
+  freePortRow,
+  type LocalDocument,
+  readLocalCluster,
+} from '../../../../src/cli/local-cluster/index.ts';
 import { connect } from '../../../../src/client/index.ts';
 import { Strongroom } from '../../../../test/harness/strongroom-process.ts';
 import { temporaryFolder } from '../../../../test/harness/temporary-folder.ts';
@@ -21,6 +25,7 @@ path "sys/audit/heads" { capabilities = ["read"] }
 path "sys/storage/raft/snapshot" { capabilities = ["read", "sudo"] }`;
 const AUDIT_RULE = 'path "sys/audit/heads" { capabilities = ["read", "sudo"] }';
 const RESTART = { fault: 'rolling-restart', on: 'follower' };
+const IDLE = { inject: ['true'], heal: ['true'] };
 const LOAD = [
   { fault: 'client-storm', for: '1s', with: { clients: 2 } },
   { fault: 'lease-storm', for: '1s', with: { tokens: 20 } },
@@ -42,7 +47,7 @@ test('the policy that `chaos target` writes is enough for the workloads, and for
   expect((await play(steps, { workloads, checks })).verdict).toEqual({ kind: 'passed' });
 });
 
-test('that policy is enough for a switch of regions', async () => {
+test('that policy is enough for a switch of regions, and the target file still fits afterwards', async () => {
   const steps = [{ fault: 'switch-region', for: '1s', with: { region: 'west' } }];
   const { play } = await startCluster(programIn('.'), policyFor(['switch-region']), [
     '--seal',
@@ -52,22 +57,20 @@ test('that policy is enough for a switch of regions', async () => {
     '--replica',
     'west=1',
   ]);
-  expect((await play(steps, { cluster: { voters: 1 } })).verdict).toEqual({ kind: 'passed' });
+  for (let run = 0; run < 2; run++)
+    expect((await play(steps, { cluster: { voters: 1 } })).verdict).toEqual({ kind: 'passed' });
 });
 
 test.each([
   ['this build', async () => '.', 'ran in a new process'],
   [RELEASE, () => buildRelease(RELEASE), 'did not respond'],
 ])(
-  `a token for game days of ${RELEASE} is enough for evidence from nodes of %s`,
+  `a token for game days of ${RELEASE} is enough for evidence from nodes of %s without a metrics port`,
   async (_, checkout, signOfRestart) => {
-    const { play } = await startCluster(programIn(await checkout()), EARLIER_POLICY);
+    const { play, closeMetrics } = await startCluster(programIn(await checkout()), EARLIER_POLICY);
+    await closeMetrics();
 
-    const idle = await play(
-      [RESTART],
-      {},
-      { 'process.stop': { inject: ['true'], heal: ['true'] } },
-    );
+    const idle = await play([RESTART], {}, { 'process.stop': IDLE });
     expect(idle.verdict).toEqual({
       kind: 'failed',
       because: [expect.stringMatching(/^no evidence of rolling-restart voter-/)],
@@ -83,6 +86,19 @@ test.each([
     ]);
   },
 );
+
+test(`that token reads the metrics port of a node of ${RELEASE}, and without one, hsm-slow is refused`, async () => {
+  const program = programIn(await buildRelease(RELEASE));
+  const { play, closeMetrics } = await startCluster(program, EARLIER_POLICY);
+  const { faults } = await play([RESTART]);
+  expect(faults[0]?.evidence?.injection.what).toContain('ran in a new process');
+
+  await closeMetrics();
+  const slow = { fault: 'hsm-slow', for: '1s', with: { by: '100ms' } };
+  await expect(play([slow], {}, { 'hsm.link': IDLE })).rejects.toThrow(
+    /Nothing was done: .*path "sys\/metrics"/,
+  );
+});
 
 test('that token reads the metrics of HSM calls and audit sinks, and no others', async () => {
   const flags = ['--seal', 'pkcs11', '--voters', '1', '--no-replicas'];
@@ -132,7 +148,15 @@ async function startCluster(
   await admin.call('policy.put', { name: 'game-day', policy });
   const { token } = await admin.call('token.create', { policies: ['game-day'] });
   writeFileSync(join(folder, 'token'), token, { mode: 0o600 });
-  return { options, token, play: playIn.bind(undefined, folder) };
+  const closeMetrics = async () => {
+    await run('down');
+    for (const { configFile } of readLocalCluster(join(folder, 'data'))?.nodes ?? []) {
+      const config = JSON.parse(readFileSync(configFile, 'utf8'));
+      writeFileSync(configFile, JSON.stringify({ ...config, metrics: undefined }));
+    }
+    expect(await run('up', '--detach')).toMatchObject({ status: 0 });
+  };
+  return { options, token, closeMetrics, play: playIn.bind(undefined, folder) };
 }
 
 async function playIn(

@@ -94,6 +94,7 @@ export function nodeOperations(node: () => NodeControls): readonly Operation[] {
       name: 'cluster.statusMetrics',
       summary: "Returns the metrics of the responding node's start, audit sinks and HSM calls",
       pathTemplate: 'sys/cluster/status',
+      http: { alsoAt: ['sys/cluster/status/metrics'] },
       response: metrics,
       run: {
         kind: 'node',
