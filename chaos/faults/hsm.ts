@@ -1,8 +1,12 @@
 import { z } from 'zod';
+import { sleep } from '../../src/lib/index.ts';
 import { affected } from '../evidence/evidence.ts';
 import { hsmCallsSlow, sessionsLost, slotsFail, waitingForHsm } from '../evidence/seals.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault } from './fault.ts';
+
+const SESSION_MS = 60_000;
+const AGAIN_MS = 1_000;
 
 const hsm = { danger: 'disruptive', targets: 'maybe', lasting: true } as const;
 
@@ -49,7 +53,14 @@ export const hsmSessionLost = defineFault({
   // A node notices the lost session when it next proves that it could unseal, up to 30 seconds later.
   evidence: sessionsLost,
   async inject(injection) {
-    await control(injection.cluster, 'hsm').endSessions(affected(injection));
+    const { cluster, signal } = injection;
+    const deadline = cluster.clock.monotonicMs() + SESSION_MS;
+    // After a failed call, a node has no session until its next proof.
+    while ((await control(cluster, 'hsm').endSessions(affected(injection))) === 0) {
+      if (signal.aborted) return;
+      if (cluster.clock.monotonicMs() > deadline) throw new Error('No node had a session to end');
+      await sleep(cluster.clock, AGAIN_MS, signal);
+    }
   },
 });
 

@@ -91,9 +91,10 @@ export const onProcesses: Readonly<Record<string, TrialGroup>> = {
   seals: {
     cluster: { voters: 1, seal: 'pkcs11' },
     trials: [
-      { fault: 'hsm-unreachable' },
-      { fault: 'hsm-slow', with: { by: '100ms' } },
+      { fault: 'hsm-unreachable', with: { refuse: true } },
+      // After the refusals, the node has no session when this trial begins.
       { fault: 'hsm-session-lost', heal: 'none' },
+      { fault: 'hsm-slow', with: { by: '100ms' } },
       { fault: 'hsm-token-removed' },
       { fault: 'hsm-wrong-pin', on: 'leader' },
       { fault: 'unseal-storm' },
