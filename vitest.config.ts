@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
@@ -9,7 +10,16 @@ const hasLongTests = process.argv.includes('--project=long');
 const isAllOffered = process.argv
   .slice(2)
   .some((word) => /^--project|\.(?:slow|long|cases)\b/.test(word));
-const longFiles = longTests(process.env['STRONGROOM_TEST_SUITE']);
+const suite = process.env['STRONGROOM_TEST_SUITE'];
+const longFiles = longTests(suite);
+/**
+ * Files of these suites boot machines or keep a cluster under load, and fail with too little of the processor. The limit
+ * is set here, because a project's own limit overrides `--maxWorkers`.
+ */
+const workersOfSuite = new Map([
+  ['release', 1],
+  ['chaos', Math.ceil(availableParallelism() / 2)],
+]);
 
 /** The longest tests begin first, or one worker would finish them alone at the end. */
 class LongestFirst extends BaseSequencer {
@@ -64,7 +74,7 @@ export default defineConfig({
       'test/harness/patient-waits.ts',
     ],
     // More than CI has cores, because many tests wait for processes and disks, and the long ones wait most.
-    maxWorkers: hasLongTests ? 4 : 3,
+    maxWorkers: workersOfSuite.get(suite ?? '') ?? (hasLongTests ? 4 : 3),
     restoreMocks: true,
     unstubEnvs: true,
     sequence: { sequencer: LongestFirst },
