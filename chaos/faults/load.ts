@@ -139,6 +139,7 @@ export const signatureFlood = defineFault({
       while (!over.signal.aborted)
         await sign(client).catch(() => sleep(cluster.clock, IN_FLIGHT, over.signal));
     };
+    // The first client stays out of the flood, so that its trial signature is no evidence.
     while (clients.length <= parameters.clients) clients.push(await loadClient(injection));
     for (const client of clients.slice(1)) void flood(client);
   },
