@@ -69,6 +69,7 @@ export function createProgram(io: CliIo, outcome: Outcome, args?: readonly strin
     command.action(async () => {
       const options = new Options(command.optsWithGlobals());
       if (options.flag('show-policy')) requirePolicy(typed);
+      requireItems(row, options);
       const values: string[] = command.processedArgs.flatMap((arg) => arg ?? []);
       outcome.status = await runCommand(row, { io, options }, values);
     });
@@ -124,6 +125,16 @@ function optionOf(typed: string, flag: Flag): Option {
     option.default(parse(preset, undefined), preset);
   else option.default(preset);
   return option.makeOptionMandatory(isRequired === true);
+}
+
+/** @throws StrongroomError `cli.usage` if a flag with `needsItems` was typed without any. */
+function requireItems(row: StrongroomRow, options: Options): void {
+  for (const [typed, { needsItems }] of declared(row.flags)) {
+    if (needsItems !== true) continue;
+    const name = new Option(typed).name();
+    if (options.has(name) && options.list(name).every((item) => item.trim() === ''))
+      throw usageError(`--${name} is empty: name at least one value`);
+  }
 }
 
 /** @throws StrongroomError `cli.usage` if `--show-policy` can't print a rule. It would really run a local command. */

@@ -4,6 +4,7 @@ import {
   durationMs,
   errorMessage,
   invalidRequest,
+  readCaFile,
   savedLines,
 } from '../lib/index.ts';
 import type { ClientOptions, ConnectOptions } from './options.ts';
@@ -56,7 +57,7 @@ function addressesIn(text: string | undefined, allowsPlaintext: boolean): readon
 
 function caIn(path: string | undefined): string | undefined {
   try {
-    return path === undefined ? undefined : savedLines(readFileSync(path));
+    return path === undefined ? undefined : readCaFile(path);
   } catch (error) {
     throw invalidRequest(`Cannot read the CA in STRONGROOM_CACERT: ${errorMessage(error)}`);
   }

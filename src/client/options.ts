@@ -117,6 +117,8 @@ export function settingsFrom(
   token: () => string | undefined = () => options.token,
 ): ClientSettings {
   const { consistency, onNotice } = options;
+  if (options.ca === '' && options.insecurePlaintext !== true)
+    process.emitWarning('The option "ca" is empty, so the client trusts the CAs of the system');
   return {
     ca: options.ca,
     serverName: options.serverName,

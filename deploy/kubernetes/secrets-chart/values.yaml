@@ -7,7 +7,7 @@ imagePullSecrets: []
 vault:
   # One node, or several with commas: host:port.
   address: strongroom.strongroom.svc:8200
-  # PEM of the cluster's CA (ca.pem of any node).
+  # PEM of the cluster's CA (ca.pem of any node). Empty: the public CAs are trusted.
   ca: ""
   # How fresh reads must be: linearizable, bounded:MS or eventual. Empty: the setting of the vault.
   consistency: ""

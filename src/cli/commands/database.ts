@@ -5,7 +5,7 @@ import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 import { trimSlashes } from '../input/secret-path.ts';
-import { readLines, readSecretText } from '../input/secret-text.ts';
+import { readLines, readRequiredLines, readSecretText } from '../input/secret-text.ts';
 import { durationText } from '../output/times.ts';
 
 const mountFlag = {
@@ -72,7 +72,7 @@ async function connect(cli: Cli, name: string, address: string): Promise<void> {
       password,
       server,
       keepsPassword: options.flag('keep-password'),
-      tlsCa: ca === undefined ? undefined : readLines(ca),
+      tlsCa: ca === undefined ? undefined : readRequiredLines(ca),
       ttlMs: options.number('ttl') ?? 0,
       maxTtlMs: options.number('max-ttl') ?? 0,
     },

@@ -22,6 +22,7 @@ export const exportCommands: CommandTable = {
     flags: {
       '--recipient <key>': flag.list('a public key of age that can open it; can be repeated', {
         isRequired: true,
+        needsItems: true,
       }),
       ...withKeys,
     },

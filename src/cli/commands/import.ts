@@ -4,7 +4,7 @@ import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
-import { readLines, readSecretText } from '../input/secret-text.ts';
+import { readLines, readRequiredLines, readSecretText } from '../input/secret-text.ts';
 import type { ImportOptions, ImportOutcome, Proof, Tally } from '../migration/index.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 import { httpAddresses, resolveTarget } from '../requests/target.ts';
@@ -33,7 +33,10 @@ export const importCommands: CommandTable = {
       '--from-ca-cert <file>': 'its CA (VAULT_CACERT)',
       '--plan': 'only show what would be imported, and what has to be done manually',
       '--verify': 'only verify that both vaults have the same data',
-      '--only <path...>': 'only these engines or methods, such as secret or auth/approle',
+      '--only <path...>': flag.text(
+        'only these engines or methods, such as secret or auth/approle',
+        { needsItems: true },
+      ),
       '--overwrite': 'also overwrite what was changed here after it was imported',
       '--delete': 'also delete imported data that has been deleted in the old vault',
       '--rate <count>': flag.count('maximum number of requests per second to the old vault'),
@@ -163,7 +166,8 @@ async function sourceOf(cli: Cli) {
     throw usageError(`Invalid address ${JSON.stringify(address)}: use https://HOST:PORT`);
   const tokenSource = options.text('from-token');
   const known = tokenSource === undefined ? sourceVariable(cli, 'TOKEN') : undefined;
-  const file = (path: string | undefined) => (path === undefined ? undefined : readLines(path));
+  const file = (path: string | undefined) =>
+    path === undefined ? undefined : readRequiredLines(path);
   return {
     addresses: [address],
     token: known ?? (await readSecretText(io, tokenSource, 'token for the old vault')),

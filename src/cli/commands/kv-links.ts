@@ -45,7 +45,9 @@ export const kvLinkCommands: CommandTable = {
     args: permissionArgs,
     flags: {
       ...mountFlag,
-      '--fields <names>': flag.list('only these fields, separated by commas; default: all'),
+      '--fields <names>': flag.list('only these fields, separated by commas; default: all', {
+        needsItems: true,
+      }),
     },
     run: allow,
   },
@@ -130,10 +132,7 @@ async function unlink(cli: Cli, path: string, ...fields: string[]): Promise<void
 }
 
 async function allow(cli: Cli, source: string, ...paths: string[]): Promise<void> {
-  const fields = cli.options.list('fields').flatMap((names) => names.split(','));
-  // An empty variable in a script must not allow everything.
-  if (cli.options.has('fields') && (fields.length === 0 || fields.includes('')))
-    throw usageError('--fields has an empty name: leave the flag out to allow all fields');
+  const fields = cli.options.list('fields');
   const request = await permissionRequest(cli, source, paths);
   const response = await cli.call('kv.allowLink', { ...request, fields });
   const what = fields.length === 0 ? 'all fields' : fields.join(', ');

@@ -18,7 +18,9 @@ export const kvPromoteCommand: CommandTable = {
       '<to>': 'MOUNT/PATH, such as secret/shop/prod/',
     },
     flags: {
-      '--field <name>': flag.list('only this field; can be repeated, or separated by commas'),
+      '--field <name>': flag.list('only this field; can be repeated, or separated by commas', {
+        needsItems: true,
+      }),
       '--prune': 'also remove the fields that only the target has',
       '--dry-run': 'only show what would change',
       '--yes': "don't ask for confirmation",

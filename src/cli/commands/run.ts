@@ -28,7 +28,9 @@ export const runCommand: CommandTable = {
       '--broker':
         'run it in a sandbox without secrets, where it can use the services of "strongroom broker"',
       '--broker-address <url>': 'with --broker: use this shared broker ("strongroom broker serve")',
-      '--only <service>': flag.list('with --broker: only this service; can be repeated'),
+      '--only <service>': flag.list('with --broker: only this service; can be repeated', {
+        needsItems: true,
+      }),
       '--allow-host <host>': flag.list(
         'with --broker: it can also reach this host, without credentials; can be repeated',
       ),

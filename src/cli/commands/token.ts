@@ -32,6 +32,7 @@ export const tokenCommands: CommandTable = {
     flags: {
       '-p, --policy <name>': flag.list(
         'a policy for the token; can be repeated, or separated by commas',
+        { needsItems: true },
       ),
       '--ttl <duration>': flag.duration('its initial TTL'),
       '--explicit-max-ttl <duration>': flag.duration('maximum TTL, including renewals'),

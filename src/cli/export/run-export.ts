@@ -3,7 +3,7 @@ import type { RequestOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
-import { readLines, readSecretText } from '../input/secret-text.ts';
+import { readLines, readRequiredLines, readSecretText } from '../input/secret-text.ts';
 import {
   archiveOf,
   type ExportOptions,
@@ -55,7 +55,7 @@ export async function toVault(cli: Cli, url: string, path = ''): Promise<number>
       'token for the other vault',
       '--to-token',
     ),
-    ca: ca === undefined ? undefined : readLines(ca),
+    ca: ca === undefined ? undefined : readRequiredLines(ca),
     retriesMax: RETRIES,
   });
   const targetNamespace = trimmed(options.text('to-namespace') ?? '');

@@ -11,6 +11,8 @@ export interface Flag {
   /** The flag's default value, as it would be typed. */
   readonly preset?: string | false;
   readonly isRequired?: true;
+  /** Refuses a list without items, which would turn the flag's protection off. An unset variable in a script causes it. */
+  readonly needsItems?: true;
   /** The lowest and the highest value of a count. */
   readonly range?: readonly [min: number, max: number];
 

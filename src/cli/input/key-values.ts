@@ -47,6 +47,11 @@ export async function readKeyValues(
       written === '-'
         ? ((await io.askHiddenText(`${key} (hidden): `)) ?? (await stdin()))
         : textOfValue(written, io);
+    // For most settings, such as a CA or a list of networks, an empty value lifts the restriction.
+    if ((written === '-' || written.startsWith('@')) && value.trim() === '')
+      io.err(
+        `Warning: ${key} is empty, because ${written.slice(1) || 'standard input'} has no content\n`,
+      );
     const meant = isTyped ? typedLine(value) : value;
     out[key] = seen.has(key) ? [out[key], meant].flat() : meant;
     seen.add(key);

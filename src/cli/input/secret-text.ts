@@ -1,5 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import {
+  blankFault,
   encodingFault,
   homePath,
   plainLines,
@@ -105,6 +106,18 @@ export function readTextFile(file: string, onNote?: (note: string) => void): str
 /** Like `readTextFile`, for a file that is parsed, such as PEM or YAML: parsers don't know every system's line ends. */
 export function readLines(file: string): string {
   return plainLines(readTextFile(file));
+}
+
+/** Like `readLines`, for a file that turns a protection on, such as a CA or a roster. It must have content. */
+export function readRequiredLines(file: string): string {
+  return requireContent(readLines(file), file);
+}
+
+/** @throws StrongroomError `cli.file-unreadable` if the text of a file is blank. */
+export function requireContent(text: string, file: string): string {
+  const fault = blankFault(text);
+  if (fault === undefined) return text;
+  throw new StrongroomError('cli.file-unreadable', `Cannot use ${homePath(file)}: ${fault}`);
 }
 
 /** Reads the exact bytes of a file. @throws StrongroomError `cli.file-unreadable` */

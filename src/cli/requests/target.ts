@@ -10,7 +10,7 @@ import {
 import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import type { Options } from '../input/options.ts';
-import { readLines } from '../input/secret-text.ts';
+import { readLines, readRequiredLines } from '../input/secret-text.ts';
 import type { CliIo, Target } from '../io.ts';
 
 const DEFAULT_ADDRESS = '127.0.0.1:8200';
@@ -30,7 +30,7 @@ export function tokenFile(io: CliIo): string | undefined {
  *
  * @throws StrongroomError `cli.usage`, `cli.file-unreadable`
  */
-export function resolveTarget(io: CliIo, options: Options): Target {
+export function resolveTarget(io: CliIo, options: Options, { allowsEmptyCa = false } = {}): Target {
   const environment = (name: string) => {
     const value = io.env[`STRONGROOM_${name}`];
     return value === undefined || value === '' ? undefined : value;
@@ -43,9 +43,10 @@ export function resolveTarget(io: CliIo, options: Options): Target {
     ['1', 'true'].includes(environment('INSECURE_PLAINTEXT') ?? '');
   if (!insecure && parsed.some((address) => address.scheme === 'http'))
     throw usageError(`Cannot use ${written}: an address without TLS needs --insecure-plaintext`);
+  const readCa = insecure || allowsEmptyCa ? readLines : readRequiredLines;
   return {
     addresses: parsed.map((address) => address.address),
-    caPem: caFile === undefined ? undefined : readLines(caFile),
+    caPem: caFile === undefined ? undefined : readCa(caFile),
     insecurePlaintext: insecure,
     token: checkedToken(environment('TOKEN')?.trim() ?? storedToken(io)),
     namespace: (options.text('namespace') ?? environment('NAMESPACE') ?? '').replace(

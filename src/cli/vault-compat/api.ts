@@ -17,7 +17,7 @@ import type { Invocation } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import { Options } from '../input/options.ts';
-import { readLines } from '../input/secret-text.ts';
+import { readLines, readRequiredLines } from '../input/secret-text.ts';
 import type { CliIo } from '../io.ts';
 import { noticePrinter } from '../output/notices.ts';
 import { chosenConsistency, httpAddresses, resolveTarget } from '../requests/target.ts';
@@ -63,9 +63,9 @@ export class Api {
 
   /** @throws StrongroomError `cli.usage` for invalid settings. */
   constructor({ io, options }: Invocation<Connection>, setting: Setting) {
-    const file = (flag: Connection) => {
+    const file = (flag: Connection, read = readLines) => {
       const path = setting(flag);
-      return path === undefined ? undefined : readLines(path);
+      return path === undefined ? undefined : read(path);
     };
     this.#io = io;
     this.#printRequest = requestPrinterOf(options);
@@ -87,7 +87,8 @@ export class Api {
       this.tokenVariable === 'STRONGROOM_TOKEN' ? own?.token : (vaultToken(io) ?? own?.token);
     this.#headers = headersOf({ io, options }, setting, own?.namespace);
     const folder = setting('ca-path');
-    const ca = file('ca-cert') ?? (folder === undefined ? own?.caPem : filesIn(folder));
+    const readCa = this.address.protocol === 'http:' ? readLines : readRequiredLines;
+    const ca = file('ca-cert', readCa) ?? (folder === undefined ? own?.caPem : filesIn(folder));
     const cert = file('client-cert');
     const key = file('client-key');
     const servername = setting('tls-server-name');

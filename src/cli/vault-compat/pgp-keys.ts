@@ -1,7 +1,7 @@
 import { savedText } from '../../lib/index.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
-import { readFileBytes } from '../input/secret-text.ts';
+import { readFileBytes, requireContent } from '../input/secret-text.ts';
 
 export const pgpKeys = flag.list(
   'files with the PGP public keys of the holders: each share is encrypted for one of them',
@@ -23,6 +23,6 @@ export function pgpKeyIn(file: string): string {
   const text = savedText(bytes);
   if (text === undefined) return bytes.toString('base64');
   // A file may also hold the PGP key as base64, which is how Vault's manual exports keys.
-  const joined = text.replace(/\s/g, '');
+  const joined = requireContent(text, file).replace(/\s/g, '');
   return /^[A-Za-z0-9+/]+={0,2}$/.test(joined) ? joined : Buffer.from(text).toString('base64');
 }

@@ -1,5 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { consistencyIn, StrongroomError, savedLines } from '../../lib/index.ts';
+import {
+  consistencyIn,
+  errorMessage,
+  readCaFile,
+  StrongroomError,
+  savedLines,
+} from '../../lib/index.ts';
 import type { SessionOptions } from './vault-session.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -32,11 +38,11 @@ export function addressesIn(text: string): readonly string[] {
 
 function pemIn(path: string): string {
   try {
-    return savedLines(readFileSync(path));
+    return readCaFile(path);
   } catch (cause) {
     throw new StrongroomError(
       'cli.file-unreadable',
-      `Cannot read the vault's CA certificate in ${path}`,
+      `Cannot read the vault's CA certificate in ${path}: ${errorMessage(cause)}`,
       {
         cause,
       },

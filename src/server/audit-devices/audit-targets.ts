@@ -15,6 +15,7 @@ import {
 } from '../../plugins/audit-sinks/index.ts';
 import { writeAtomically } from '../certificates/index.ts';
 import type { NodeConfig } from '../config/index.ts';
+import { readNamedCa } from '../config/index.ts';
 
 type TargetConfig = NodeConfig['audit']['targets'][number];
 
@@ -86,9 +87,10 @@ export async function addressOf({
 }: Pick<TargetConfig, 'to' | 'caFile' | 'tokenFile'> & {
   readonly tokenScheme?: string;
 }): Promise<ReceiverAddress> {
+  const ca = await readNamedCa(caFile, 'the CA');
   return {
     to,
-    ...(caFile === undefined ? {} : { ca: await textOf(caFile) }),
+    ...(ca === undefined ? {} : { ca }),
     ...(tokenFile === undefined
       ? {}
       : { authorization: async () => `${tokenScheme} ${(await textOf(tokenFile)).trim()}` }),

@@ -1,5 +1,6 @@
 import { type AzureCredentials, azureCredentialsIn } from '../../outbound/azure/index.ts';
 import type { NodeConfig } from '../config/index.ts';
+import { readNamedCa } from '../config/index.ts';
 import { folderIn, readSetting, tokenEndpoint, unusable } from './store-settings.ts';
 
 /** The settings to reach one container. The process that proves a backup gets them through a pipe. */
@@ -51,7 +52,7 @@ export async function azureStorageSettings(
     container,
     prefix,
     endpoint: tokenEndpoint(STORE, endpointOf(config, environment)),
-    ca: caFile === undefined ? undefined : await readSetting(caFile, `the CA of ${STORE}`),
+    ca: await readNamedCa(caFile, `the CA of ${STORE}`),
     credentials,
   };
 }

@@ -1,6 +1,7 @@
 import { hasCode } from '../../lib/index.ts';
 import { type GoogleCredentials, googleCredentialsIn } from '../../outbound/google/index.ts';
 import type { NodeConfig } from '../config/index.ts';
+import { readNamedCa } from '../config/index.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { folderIn, readSetting, tokenEndpoint, unusable } from './store-settings.ts';
 
@@ -36,7 +37,7 @@ export async function googleStorageSettings(
     endpoint: tokenEndpoint(STORE, endpoint),
     region: '',
     isPathStyle: true,
-    ca: caFile === undefined ? undefined : await readSetting(caFile, `the CA of ${STORE}`),
+    ca: await readNamedCa(caFile, `the CA of ${STORE}`),
     credentials: await credentialsOf(config, environment),
   };
 }

@@ -7,6 +7,7 @@ import {
 } from '../../outbound/aws/index.ts';
 import type { GoogleCredentials } from '../../outbound/google/index.ts';
 import type { NodeConfig } from '../config/index.ts';
+import { readNamedCa } from '../config/index.ts';
 import { folderIn, readSetting, unusable } from './store-settings.ts';
 
 /** The settings to reach one bucket. The process that proves a backup gets them through a pipe. */
@@ -66,7 +67,7 @@ export async function s3Settings(
     region,
     // A wildcard certificate does not match a bucket name with dots.
     isPathStyle: config.pathStyle ?? (configured !== undefined || bucket.includes('.')),
-    ca: caFile === undefined ? undefined : await readSetting(caFile, 'the CA of the S3 store'),
+    ca: await readNamedCa(caFile, 'the CA of the S3 store'),
     credentials: await credentialsOf(config, environment),
   };
 }

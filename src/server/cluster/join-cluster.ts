@@ -22,7 +22,7 @@ import {
   openAddressProof,
   parseJoinToken,
 } from '../certificates/index.ts';
-import { type NodeConfig, readNamedFile } from '../config/index.ts';
+import { type NodeConfig, readNamedCa, readNamedFile } from '../config/index.ts';
 import { DATA_FORMAT } from '../data-directory/format.ts';
 import type { Identity } from './identity.ts';
 import { openJoinRequest } from './join-request.ts';
@@ -156,7 +156,7 @@ async function trustIn(
     };
   }
   const joinToken = (await readNamedFile(join.tokenFile, 'the join token')).trim();
-  const ca = caFile === undefined ? undefined : await readNamedFile(caFile, "the cluster's CA");
+  const ca = await readNamedCa(caFile, "the cluster's CA");
   const { caFingerprint } = parseJoinToken(joinToken);
   const check = () => undefined;
   return async (address, signal) => {

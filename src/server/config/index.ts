@@ -1,7 +1,7 @@
 export { type ForeignSealConfig, parseForeignSeal } from './foreign-seal-schema.ts';
 export type { HsmConfig } from './hsm-schema.ts';
 export { LiveConfig } from './live-config.ts';
-export { makeNamedFolder, readNamedFile } from './named-files.ts';
+export { makeNamedFolder, readNamedCa, readNamedFile } from './named-files.ts';
 export { parseNodeConfig, readHsmsConfig, readNodeConfig } from './read-config.ts';
 export {
   address,

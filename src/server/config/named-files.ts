@@ -1,6 +1,12 @@
 import { access, constants, mkdir, readFile, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { encodingFault, plainLines, StrongroomError, savedText } from '../../lib/index.ts';
+import {
+  blankFault,
+  encodingFault,
+  plainLines,
+  StrongroomError,
+  savedText,
+} from '../../lib/index.ts';
 
 /**
  * Reads a file that the configuration names.
@@ -22,6 +28,18 @@ export async function readNamedFile(path: string, what: string): Promise<string>
       },
     );
   }
+}
+
+/** Reads the CA that a setting names, if it names one. @throws StrongroomError `config.unreadable` */
+export async function readNamedCa(
+  path: string | undefined,
+  what: string,
+): Promise<string | undefined> {
+  if (path === undefined) return undefined;
+  const text = await readNamedFile(path, what);
+  const fault = blankFault(text);
+  if (fault === undefined) return text;
+  throw new StrongroomError('config.unreadable', `Cannot read ${what} in ${path}: ${fault}`);
 }
 
 /**

@@ -110,6 +110,15 @@ describe('a configuration of another agent', () => {
     expect(readAgentConfig([file], {}, env).config.connection.namespace).toBe('team');
   });
 
+  it.each(['', ' ', '0', 'false'])('uses TLS with STRONGROOM_INSECURE_PLAINTEXT="%s"', (value) => {
+    const file = join(temporaryFolder(), 'a.hcl');
+    writeFileSync(file, LOGIN);
+    const env = { STRONGROOM_ADDR: 'a.example:1', STRONGROOM_INSECURE_PLAINTEXT: value };
+    expect(readAgentConfig([file], {}, env).config.connection.addresses).toEqual([
+      'https://a.example:1',
+    ]);
+  });
+
   it('has no unknown name among the overridable and derived settings', () => {
     const folder = temporaryFolder();
     const file = join(folder, 'a.hcl');

@@ -1,4 +1,4 @@
-import { shareIn } from '../../../lib/index.ts';
+import { invalidRequest, shareIn } from '../../../lib/index.ts';
 import type { HandlerResponseOf, http } from '../../../lib/wire/index.ts';
 import type { JsonObject, JsonOf } from '../fields/json.ts';
 import { numberOf, textOf } from '../fields/text-of.ts';
@@ -123,7 +123,11 @@ export function pgpKeys(c: RouteCall, name: string): readonly Uint8Array[] {
 }
 
 export function pgpKey(base64: string): Uint8Array {
-  return new Uint8Array(Buffer.from(base64, 'base64'));
+  const key = new Uint8Array(Buffer.from(base64, 'base64'));
+  // Without a key, the result would not be encrypted. Vault's clients send "" for that.
+  if (key.length === 0 && base64 !== '')
+    throw invalidRequest('The PGP key is blank, or not in base64');
+  return key;
 }
 
 function rekeyOf(status: HandlerResponseOf<'seal.rekey'>): JsonOf<http.Ceremony> {

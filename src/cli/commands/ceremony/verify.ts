@@ -16,7 +16,7 @@ import type { Cli } from '../../cli.ts';
 import { exitStatus } from '../../errors/exit-status.ts';
 import { explainFailure } from '../../errors/explain.ts';
 import { usageError } from '../../errors/usage.ts';
-import { readTextFile } from '../../input/secret-text.ts';
+import { readRequiredLines, readTextFile } from '../../input/secret-text.ts';
 import { renderKeyValues, safeForTerminal } from '../../output/table.ts';
 import { attestationsIn } from './attestations.ts';
 import { certificatesOf } from './certificates.ts';
@@ -101,7 +101,7 @@ function reportOf({ options }: Cli, records: readonly CeremonyRecord[]) {
   const roster = options.text('roster');
   const agreed = options.text('script');
   const verdict = checkTranscript(records, {
-    known: roster === undefined ? undefined : parseRoster(readTextFile(roster), roster),
+    known: roster === undefined ? undefined : parseRoster(readRequiredLines(roster), roster),
     script: agreed === undefined ? undefined : readTextFile(agreed),
   });
   const attestations = attestationsIn(records, options.text('attestation-root'));

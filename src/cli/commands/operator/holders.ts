@@ -2,7 +2,7 @@ import { fromHex, utf8Text } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import { usageError } from '../../errors/usage.ts';
-import { readSecretText, readTextFile } from '../../input/secret-text.ts';
+import { readRequiredLines, readSecretText, readTextFile } from '../../input/secret-text.ts';
 
 const ceremony = () => import('../../../seal/ceremony/index.ts');
 
@@ -17,7 +17,7 @@ export async function holdersOf(cli: Cli): Promise<{ holders?: messages.SealHold
   // An earlier release would ignore the field, and return the shares in clear. It refuses this operation.
   await cli.call('seal.getDualControl', {});
   const { parseRoster } = await ceremony();
-  return { holders: files.flatMap((file) => parseRoster(readTextFile(file), file)) };
+  return { holders: files.flatMap((file) => parseRoster(readRequiredLines(file), file)) };
 }
 
 /** How many shares to create, and for whom. */

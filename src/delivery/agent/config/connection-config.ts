@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { VaultHttpOptions } from '../../../client/vault-http/index.ts';
 import {
+  blankFault,
   type Consistency,
   consistencyIn,
   errorMessage,
@@ -57,7 +58,10 @@ export function connectionOf(
   if (fault !== undefined) top.fault(`the name of the consumer ${fault}`, 'consumer');
   const retries = vault?.block('retry');
   const retriesMax = retries?.count('num_retries') ?? 0;
-  const ca = caFile === undefined ? undefined : pem(caFile, 'ca_cert');
+  const ca =
+    caFile === undefined
+      ? undefined
+      : caAt(caFile, addresses, (why) => (vault ?? top).fault(why, 'ca_cert'));
   const read = {
     addresses,
     ca: ca ?? (caFolder === undefined ? undefined : pemsIn(caFolder, vault ?? top)),
@@ -102,7 +106,8 @@ function addressesOf(
   vault: ConfigBlock | undefined,
 ): readonly string[] {
   // The variable has HOST:PORT of several nodes, as for the other commands.
-  const scheme = env['STRONGROOM_INSECURE_PLAINTEXT'] ? 'http' : 'https';
+  const plaintext = env['STRONGROOM_INSECURE_PLAINTEXT']?.trim() ?? '';
+  const scheme = /^(?:0|false|no|off)?$/i.test(plaintext) ? 'https' : 'http';
   const addresses = (fromFlag ?? (env['STRONGROOM_ADDR'] || ADDRESS))
     .split(',')
     .map((item) => item.trim())
@@ -126,7 +131,20 @@ function pemsIn(folder: string, block: ConfigBlock): readonly string[] | undefin
   }
 }
 
-export function textAt(path: string, fault: (why: string) => void): string | undefined {
+/** Reads the CA of the vault. The file may only be blank if no address uses TLS. */
+export function caAt(
+  path: string,
+  addresses: readonly string[],
+  fault: (why: string) => void,
+): string | undefined {
+  const text = textAt(path, fault);
+  const blank = text === undefined ? undefined : blankFault(text);
+  if (blank !== undefined && addresses.some((address) => /^https:/i.test(address)))
+    fault(`the file ${path} has no certificate, because ${blank}`);
+  return text;
+}
+
+function textAt(path: string, fault: (why: string) => void): string | undefined {
   const bytes = bytesAt(path, fault);
   return bytes && savedLines(bytes);
 }

@@ -20,7 +20,7 @@ import {
 } from '../../login/index.ts';
 import type { LoginConfig, SinkConfig } from './agent-config.ts';
 import type { ConfigBlock } from './config-block.ts';
-import { textAt } from './connection-config.ts';
+import { caAt } from './connection-config.ts';
 
 const BACKOFF = { minMs: 1_000, maxMs: 300_000 };
 const METHODS = [
@@ -160,7 +160,10 @@ function methodOf(
         connection:
           ca === undefined
             ? connection
-            : { ...connection, ca: textAt(ca, (why) => config.fault(why, 'ca_cert')) },
+            : {
+                ...connection,
+                ca: caAt(ca, connection.addresses, (why) => config.fault(why, 'ca_cert')),
+              },
         certificateFile: config.text('client_cert'),
         keyFile: config.text('client_key'),
       });

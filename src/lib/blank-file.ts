@@ -1,0 +1,21 @@
+/**
+ * A failed `command > file` leaves an empty file. Most consumers take that for "not set": TLS then trusts the system's
+ * CAs, and key shares are returned unencrypted. So a file that turns a protection on must have content.
+ */
+import { readFileSync } from 'node:fs';
+import { savedLines } from './saved-text.ts';
+
+/** Says why a file's text has no content; undefined if it has some. Not for passwords, which may begin with "#". */
+export function blankFault(text: string): string | undefined {
+  if (text.trim() === '') return 'it is empty';
+  const isComment = (line: string) => /^\s*(?:#|$)/.test(line);
+  return text.split(/[\r\n]/).every(isComment) ? 'it has only comments' : undefined;
+}
+
+/** Reads a file with trusted certificates. @throws Error if it is unreadable or has no content. */
+export function readCaFile(path: string): string {
+  const text = savedLines(readFileSync(path));
+  const fault = blankFault(text);
+  if (fault !== undefined) throw new Error(`${path} has no certificate, because ${fault}`);
+  return text;
+}

@@ -1,0 +1,85 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { pgpKey } from '../../src/api/http/vault-api/ceremonies.ts';
+import { pgpKeyIn } from '../../src/cli/vault-compat/pgp-keys.ts';
+import { withEnvironment } from '../../src/client/environment.ts';
+import { connectionIn } from '../../src/client/functions/connection.ts';
+import { caAt } from '../../src/delivery/agent/config/connection-config.ts';
+import { blankFault } from '../../src/lib/index.ts';
+import { addressOf } from '../../src/server/audit-devices/audit-targets.ts';
+import { run } from '../cli/fake-io.ts';
+import { temporaryFolder } from '../harness/temporary-folder.ts';
+
+const CAUSE = /it is empty|it has only comments/;
+const env = { STRONGROOM_ADDR: 'vault.example', SECRET: 'secret' };
+
+function fileWith(content: string | Buffer): string {
+  const file = join(temporaryFolder(), 'file');
+  writeFileSync(file, content);
+  return file;
+}
+
+describe.each([
+  ['nothing', ''],
+  ['white space', ' \r\n\t\n'],
+  ['a byte order mark', '\ufeff'],
+  ['the mark of UTF-16', Buffer.from([0xff, 0xfe])],
+  ['comments', '\ufeff# one\r\n\n  # two'],
+])('a file with %s', (_, content) => {
+  it.each([
+    'operator init -n 3 -t 2 --holder FILE',
+    'status --ca-cert FILE',
+    'export to-vault https://vault.example --to-token env:SECRET --to-ca-cert FILE',
+  ])('stops "%s" before it changes anything', async (line) => {
+    const args = line.replace('FILE', fileWith(content)).split(' ');
+    const { status, err, calls } = await run(args, { 'seal.getDualControl': {} }, { env });
+    expect(err).toMatch(CAUSE);
+    expect(status).toBe(1);
+    expect(calls.filter(([name]) => name !== 'seal.getDualControl')).toEqual([]);
+  });
+
+  it('is no PGP key', () => {
+    expect(() => pgpKeyIn(fileWith(content))).toThrow(CAUSE);
+  });
+
+  it('is no CA for clients, the agent or a node', async () => {
+    const caFile = fileWith(content);
+    const variables = { ...env, STRONGROOM_CACERT: caFile };
+    expect(() => withEnvironment({}, variables)).toThrow(CAUSE);
+    expect(() => connectionIn(variables)).toThrow(CAUSE);
+    const faults: string[] = [];
+    caAt(caFile, ['https://vault.example'], (why) => faults.push(why));
+    expect(faults.join()).toMatch(CAUSE);
+    await expect(addressOf({ to: 'https://audit.example', caFile })).rejects.toThrow(CAUSE);
+  });
+});
+
+it('a file may have comments beside its content', () => {
+  expect(blankFault('# Root\r-----BEGIN CERTIFICATE-----')).toBeUndefined();
+});
+
+it('the HTTP API refuses a blank PGP key, but takes "" for none', () => {
+  expect(() => pgpKey('\n')).toThrow('blank');
+  expect(pgpKey('')).toHaveLength(0);
+});
+
+it.each([
+  'token create --policy',
+  'export to-archive - --recipient',
+  'kv promote secret/a secret/b --field',
+  'run true --broker --only',
+])('"%s" refuses an empty list', async (line) => {
+  for (const value of ['', ' , ']) {
+    const { status, err, calls } = await run([...line.split(' '), value], {}, { env });
+    expect(err).toContain('is empty: name at least one value');
+    expect({ status, calls }).toEqual({ status: 1, calls: [] });
+  }
+});
+
+it('a setting from an empty file gets a warning', async () => {
+  const args = ['write', 'db/config/a', `tls_ca=@${fileWith('')}`];
+  const { status, err } = await run(args, { 'PUT db/config/a': {} }, { env });
+  expect(err).toContain('Warning: tls_ca is empty');
+  expect(status).toBe(0);
+});
