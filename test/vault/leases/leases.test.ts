@@ -90,6 +90,17 @@ describe('a lease', () => {
     await until(async () => (await found(leaseId)) === 'lease.not-found');
   });
 
+  it.each([{}, { renewable: false }, { explicitMaxTtlMs: HOUR / 20 }])(
+    'is renewed for as long as it was issued, although its token expires sooner: %o',
+    async (limits) => {
+      const token = await v.tokenWith(MAY_ASK, { ttlMs: HOUR / 30, ...limits });
+      const { leaseId, leaseTtlMs } = await give(token);
+      const renewed = await v.call('lease.renew', { leaseId }, { token });
+      expect([leaseTtlMs, renewed.leaseTtlMs, renewed.warnings]).toEqual([HOUR, HOUR, []]);
+      expect(await v.call('lease.lookup', { leaseId })).toMatchObject({ ttlMs: HOUR / 30 });
+    },
+  );
+
   it('of a batch token lasts no longer than that, and ends with its parent', async () => {
     const mine = await v.tokenWith(
       `${MAY_ASK} path "auth/token/create" { capabilities = ["update"] }`,

@@ -8,7 +8,6 @@ import { type LeaseKind, type RenewedLease } from '../../plugin/lease-kind.ts';
 import type { LeaseRecord } from '../../records/lease-record.ts';
 import { TOKEN_TTL_MAX_MS } from '../../records/token-record.ts';
 import { type StorageTransaction } from '../../storage/storage.ts';
-import { endOfLease } from '../describe-lease.ts';
 import { notEnded } from '../end-many.ts';
 import { findLease, leaseNotFound, type MountedLease } from '../find-leases.ts';
 import type { LeaseDeps } from '../lease-deps.ts';
@@ -57,29 +56,26 @@ async function renew(
     endsAtMs: Math.min(changed.endsAtMs, endsAtMs, c.nowMs + wantedMs),
   };
   if (granted.endsAtMs <= c.nowMs) throw notRenewable('it is past the max TTL');
-  const responseOf = (untilMs: number) => {
-    const grantedMs = untilMs - c.nowMs;
-    return {
-      leaseId,
-      leaseTtlMs: grantedMs,
-      leaseRenewable: true,
-      ...(changed.responseJson ? { data: changed.responseJson } : {}),
-      warnings:
-        grantedMs < wantedMs
-          ? [
-              `The TTL of the lease was capped from ${inSeconds(wantedMs)} to the maximum of ${inSeconds(grantedMs)}`,
-            ]
-          : [],
-    };
+  // The TTL is the lease's own, as when it was issued, even if its token expires sooner. Clients take a shorter one for
+  // the maximum, and would request new credentials after every renewal.
+  const grantedMs = granted.endsAtMs - c.nowMs;
+  const response = {
+    leaseId,
+    leaseTtlMs: grantedMs,
+    leaseRenewable: true,
+    ...(changed.responseJson ? { data: changed.responseJson } : {}),
+    warnings:
+      grantedMs < wantedMs
+        ? [
+            `The TTL of the lease was capped from ${inSeconds(wantedMs)} to the maximum of ${inSeconds(grantedMs)}`,
+          ]
+        : [],
   };
-  const { result } = await c.transact(
-    (storage) => {
-      const renewed = lengthen(storage, at, granted, c.nowMs);
-      return endOfLease(storage, deps.authenticator, renewed);
-    },
-    changed.isLong === true ? undefined : { answer: responseOf },
+  await c.transact(
+    (storage) => lengthen(storage, at, granted, c.nowMs),
+    changed.isLong === true ? undefined : { answer: () => response },
   );
-  return responseOf(result);
+  return response;
 }
 
 function lengthen(
@@ -87,12 +83,10 @@ function lengthen(
   at: MountedLease,
   { data, endsAtMs }: Pick<LeaseRecord, 'data' | 'endsAtMs'>,
   nowMs: number,
-): LeaseRecord {
+): void {
   const stored = readLease(storage, at);
   if (stored?.state !== 'live') throw leaseNotFound();
-  const renewed = { ...stored, data, endsAtMs, renewedAtMs: nowMs };
-  putLease(storage, at, renewed, endsAtMs);
-  return renewed;
+  putLease(storage, at, { ...stored, data, endsAtMs, renewedAtMs: nowMs }, endsAtMs);
 }
 
 function requireRenewable(record: LeaseRecord, nowMs: number): void {
