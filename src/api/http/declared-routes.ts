@@ -245,6 +245,7 @@ const AROUND_LEASED: ReadonlySet<string> = new Set([
   'leaseId',
   'leaseTtlMs',
   'leaseRenewable',
+  'leaseLookupFree',
 ]);
 
 function leaseIn({ leaseId, leaseTtlMs, leaseRenewable }: Payload): Reply {

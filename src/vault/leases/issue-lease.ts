@@ -48,6 +48,7 @@ export async function issueLease<Made extends object>(
     readonly leaseId: string;
     readonly leaseTtlMs: number;
     readonly leaseRenewable: boolean;
+    readonly leaseLookupFree: boolean;
     readonly warnings: readonly string[];
   }
 > {
@@ -71,6 +72,7 @@ export async function issueLease<Made extends object>(
       leaseId: issued.id,
       leaseTtlMs: record.ttlMs,
       leaseRenewable: record.renewable,
+      leaseLookupFree: c.caller.record.usesLeft === 0,
       warnings: [
         ...('warnings' in created ? (created.warnings as readonly string[]) : []),
         ...cutWarnings(grant.ttlMs, record.ttlMs),

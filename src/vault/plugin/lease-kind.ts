@@ -96,5 +96,6 @@ export const leaseResponse = {
   leaseId: { type: 'string', sensitive: true, about: 'The id, to renew or revoke the lease' },
   leaseTtlMs: { type: 'uint64', about: 'Its TTL without renewal' },
   leaseRenewable: { type: 'bool', about: 'Whether it can be renewed' },
+  leaseLookupFree: { type: 'bool', about: 'Whether lookups of it spend no uses of the token' },
   warnings: { type: { list: 'string' }, about: 'Warnings' },
 } as const;
