@@ -250,7 +250,8 @@ export function createVault<Features extends VaultFeatures>(
     storage,
     mounts,
     random,
-    outageRoles: (mount) => freshness.ruleOf(mount).outageRoles,
+    outageRoles: (mount, { needsOwnRoles }) =>
+      needsOwnRoles ? freshness.ownRolesOf(mount) : freshness.ruleOf(mount).outageRoles,
   });
   const authenticator = new Authenticator(
     records,

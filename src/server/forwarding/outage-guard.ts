@@ -1,8 +1,10 @@
 import {
   type Cancellation,
+  type Clock,
   type Consistency,
   goDuration,
   StrongroomError,
+  sleep,
   withTimeout,
 } from '../../lib/index.ts';
 import type { LogIndex } from '../../raft/index.ts';
@@ -19,6 +21,9 @@ interface GuardedNode {
 /** These may end an outage or its risk, so they always try to reach the leader. */
 const REPAIRS = /^(cluster|seal|recovery|consistency|damage)\./;
 const APPLY_MS = 1_000;
+/** A connection can fail this long before the node is in an outage. */
+const RECONNECT_MS = 6_000;
+const LOOK_MS = 200;
 
 /**
  * Handles requests that need the leader, under the operator's consistency setting: clients read their own writes at their
@@ -51,6 +56,16 @@ export class OutageGuard {
         return Promise.reject(this.#refusal('replication.stale'));
     }
     return participation.freshen(consistency, signal);
+  }
+
+  /** Whether a new proof of freshness arrives before an outage begins. */
+  async reconnects(clock: Clock, signal: Cancellation): Promise<boolean> {
+    for (let waitedMs = 0; waitedMs <= RECONNECT_MS && !signal.aborted; waitedMs += LOOK_MS) {
+      const { inOutage, ageMs } = this.#node.participation.stateAge();
+      if (inOutage || ageMs < waitedMs) return !inOutage;
+      await sleep(clock, LOOK_MS, signal);
+    }
+    return false;
   }
 
   /** @throws StrongroomError `replication.unreachable` */

@@ -36,6 +36,7 @@ export function clusterAccessOf(
     node: identity.node,
     region: identity.region,
     stateAge: () => participation.stateAge(),
+    reconnects: (signal) => guard.reconnects(foundation.clock, signal),
     forwardTo: (node, request) => calls.forwardTo(node, request),
     async forward(request) {
       guard.requireLeader(request.operation);

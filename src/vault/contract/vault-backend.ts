@@ -28,6 +28,8 @@ export interface VaultBackend {
   /** Waits until the local store is as fresh as requested. @throws StrongroomError if that takes too long */
   freshen(consistency: Consistency, signal: Cancellation): Promise<void>;
   stateAge(): StateAge;
+  /** After a failure to reach the leader: waits a few seconds for a new proof of freshness, unless an outage begins. */
+  reconnects?(signal: Cancellation): Promise<boolean>;
   /** In a worker: waits until its copy has what the main process has now, and updates `stateAge`. */
   followMain?(signal: Cancellation): Promise<void>;
   /** Before the setting's first use. @throws StrongroomError `cluster.change-refused` */

@@ -44,6 +44,8 @@ export interface LoginContext extends OperationContext<StorageTransaction> {
   readonly remoteAddress: string;
   /** The client's certificate chain as DER. TLS has only proven that the client has the key of the first. */
   readonly clientCertificates: readonly Uint8Array[];
+  /** Whether a write would make the login fail, because this node decides it without the leader. */
+  readonly isReadOnly: boolean;
   /** The current identity of an entity; undefined if it is disabled or deleted. */
   activePerson(namespace: Uuid, id: string): KnownIdentity | undefined;
   /** Issues a token, which ends with the mount at the latest. */

@@ -161,6 +161,8 @@ export interface OperationOptions<
 interface LocalUse<Request> {
   /** Which rule applies: that of the request's mount, or for a lookup about the caller the widest of all. */
   readonly by: 'mount' | 'caller';
+  /** For logins of people: it applies only in an outage, and only if the mount's own rule lists outage roles. */
+  readonly needsOwnRoles?: boolean;
   /** Limits it to some requests. It runs before the caller is known. */
   when?(
     request: Request,
@@ -332,8 +334,8 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     makesNew: options.makesNew ?? false,
     takesUse: options.takesUse ?? false,
     local:
-      run.kind === 'login' && run.onAnyNode === true
-        ? { by: 'mount' }
+      run.kind === 'login' && run.onAnyNode !== undefined
+        ? { by: 'mount', needsOwnRoles: run.onAnyNode === 'in-outage' }
         : (options.local as Operation['local']),
     run: isGranting && run.kind === 'write' ? warningOfAbsent(run) : run,
   };

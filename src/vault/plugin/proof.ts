@@ -40,8 +40,11 @@ export interface Renewing {
   /**
    * Whether a node that doesn't lead may check the login first, and the leader again if something has to be stored. Not
    * for proofs that work once, or that people could guess.
+   *
+   * Methods for people declare `in-outage`. A node then decides only after it has failed to reach the leader, and only
+   * for the users that the mount's own rule lists as outage roles.
    */
-  readonly onAnyNode?: true;
+  readonly onAnyNode?: true | 'in-outage';
   /**
    * A token from an outage ends when anything that its login has read changes, and a login that lists a folder gets
    * none. This exempts the reads and lists on which the decision for a role doesn't depend.

@@ -77,6 +77,8 @@ export interface OutageStamp {
   readonly role: string;
   /** Whether the role was among the outage roles. */
   readonly isListed: boolean;
+  /** Set for a person's login. `role` is then their name, which the mount's own rule must list. */
+  readonly needsOwnRoles?: true;
   readonly reads: readonly LoginRead[];
   readonly digest: string;
   /** The issuing node, if it seemed connected. The stamp then counts only if it reports that it was already cut off. */

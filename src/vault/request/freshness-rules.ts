@@ -64,6 +64,11 @@ export class FreshnessRules {
     return effectiveRule(record, record && mount && hex(mount.uuid));
   }
 
+  /** The outage roles that a mount's own rule lists, without those that it inherits. */
+  ownRolesOf(mount: Pick<MountRef, 'uuid'> | undefined): readonly string[] {
+    return (mount && this.#record()?.mounts[hex(mount.uuid)]?.outageRoles) ?? [];
+  }
+
   /** The greatest limits of any rule. */
   widest(): AgeLimits {
     const record = this.#record();
@@ -97,6 +102,7 @@ export class FreshnessRules {
     if (local === undefined || !this.isSet) return NO_AGE;
     try {
       const mount = local.by === 'mount' ? this.#mountOf(operation, request, payload) : undefined;
+      if (local.needsOwnRoles === true && this.ownRolesOf(mount).length === 0) return NO_AGE;
       if (local.when !== undefined) {
         using storage = this.#deps.storage.view();
         if (!local.when(payload, { storage, mount, token: request.token })) return NO_AGE;

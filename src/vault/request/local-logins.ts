@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { hex, type Payload, RecentCache, StrongroomError } from '../../lib/index.ts';
 import type { Admitted } from '../contract/vault.ts';
 import { lockoutOf } from '../core-operations/lockout/lockout-rule.ts';
+import { OutageLockout } from '../core-operations/lockout/outage-lockout.ts';
 import { failedCheck } from '../plugin/wrong-credentials.ts';
 import type { LoginGuard } from '../rate-limits/login-guard.ts';
 import type { MountRef } from '../records/mount-record.ts';
@@ -36,8 +37,9 @@ type Decision =
 interface LocalLogin extends ResolvedRequest {
   readonly mount: MountRef;
   readonly admitted: Admitted;
-  /** The role that the request names; "" if only the auth method can find it. */
+  /** The role or user that the request names; "" if only the auth method can find it. */
   readonly role: string;
+  readonly isPerson: boolean;
 }
 
 /**
@@ -50,12 +52,14 @@ export class LocalLogins {
   readonly #deps: RequestDeps;
   readonly #guard: LoginGuard;
   readonly #writes: WriteRunner;
+  readonly #lockout: OutageLockout;
   /** Until when each role's logins go straight to the leader, so that credentials aren't checked twice. */
   readonly #atLeader = new RecentCache<string, number>({ sizeMax: ROLES_MAX });
 
   constructor(deps: RequestDeps, guard: LoginGuard) {
     this.#deps = deps;
     this.#guard = guard;
+    this.#lockout = new OutageLockout(deps.storage, deps.clock);
     const refuse = () =>
       Promise.reject(new NeedsLeader('The login changes a record, such as a count of uses'));
     this.#writes = new WriteRunner(deps, new TransactionRunner(deps.storage, refuse), refuse);
@@ -71,9 +75,12 @@ export class LocalLogins {
       // The namespace and the time may have changed during the wait.
       const resolved = resolveRequest(this.#deps, operation, request, payload);
       const mount = mountOf(resolved);
-      if (operation.locksOut === 'by-default' || lockoutOf(resolved, mount.tuning) !== undefined)
+      const isPerson = operation.local?.needsOwnRoles === true;
+      const locksOut =
+        operation.locksOut === 'by-default' || lockoutOf(resolved, mount.tuning) !== undefined;
+      if (isPerson ? !admitted.inOutage : locksOut)
         throw new NeedsLeader('Only the leader knows all failed logins, which the lockout needs');
-      const login = { ...resolved, mount, admitted, role: this.#roleOf(resolved, mount) };
+      const login = { ...resolved, mount, admitted, isPerson, role: this.#roleOf(resolved, mount) };
       if (!admitted.inOutage && (this.#atLeader.get(keyOf(login)) ?? 0) > clock.monotonicMs())
         throw new NeedsLeader('The role issues service tokens');
       return { kind: 'let-in', response: await this.#guarded(login) };
@@ -88,15 +95,24 @@ export class LocalLogins {
     const decided = await this.#guard.enter(login.request.remoteAddress);
     let isRefused = false;
     try {
-      return await this.#run(login);
+      return await (login.isPerson ? this.#runWithLockout(login) : this.#run(login));
     } catch (error) {
       if (error instanceof StoresTokens)
         this.#atLeader.set(keyOf(login), this.#deps.clock.monotonicMs() + LEADER_MS);
-      isRefused = error instanceof StrongroomError && error.traits.retry === 'never';
+      isRefused =
+        error instanceof StrongroomError ? error.traits.retry === 'never' : login.isPerson;
       throw error;
     } finally {
       decided(!isRefused);
     }
+  }
+
+  #runWithLockout(login: LocalLogin): Promise<Payload> {
+    const { mount, payload, role } = login;
+    const lockout = lockoutOf(login, mount.tuning);
+    if (lockout === undefined) return this.#run(login);
+    const isNamed = this.#deps.freshness.ownRolesOf(mount).includes(role);
+    return this.#lockout.run({ ...lockout, mount, payload, isNamed }, () => this.#run(login));
   }
 
   async #run(login: LocalLogin): Promise<Payload> {
@@ -113,8 +129,11 @@ export class LocalLogins {
       return {
         storage: reads?.storage ?? storage,
         issueToken: (grant) => {
-          const role = grant.role ?? login.role;
+          const user = login.isPerson ? grant.alias?.name.toLowerCase() : undefined;
+          const role = grant.role ?? (login.role || user) ?? '';
           const terms = reads && this.#outageTerms({ ...login, role }, storage, reads);
+          if (login.isPerson && terms?.stamp.isListed !== true)
+            throw new NeedsLeader('The user is not among the outage roles of the auth method');
           using scratch = this.#deps.storage.transaction();
           const { issued, unreported } = issueLocally(scratch, issuer, grant, terms);
           // Without a rule, the leader may run a release that takes no reports, so they are only a last resort.
@@ -140,20 +159,27 @@ export class LocalLogins {
 
   /** @param storage the view in which the auth method has checked the login. @throws NeedsLeader */
   #outageTerms(
-    { mount, role, admitted, operation: { run } }: LocalLogin,
+    { mount, role, admitted, isPerson, operation: { run } }: LocalLogin,
     storage: StorageView,
     recorded: LoginReads,
   ): OutageTerms {
     const { freshness, backend } = this.#deps;
     const rule = freshness.ruleOf(mount);
     const leftMs = Math.max(rule.stalenessMs, rule.outageMs) - backend.stateAge().ageMs;
-    const listed = admitted.inOutage && leftMs >= TTL_MS_MIN && isListed(rule.outageRoles, role);
+    const roles = isPerson ? freshness.ownRolesOf(mount) : rule.outageRoles;
+    const listed = admitted.inOutage && leftMs >= TTL_MS_MIN && isListed(roles, role);
     if (!listed && admitted.usesOutageLimit)
       throw new NeedsLeader('The role is not among the outage roles, or the limit has passed');
     const isIncidental = run.kind === 'login' ? run.isIncidental : undefined;
     const reads = recorded.records((read) => isIncidental?.(read, role) !== true);
     if (reads === undefined) throw new NeedsLeader('The login could not be checked again later');
-    const stamp = { role, isListed: listed, reads, digest: digestOfReads(storage, mount, reads) };
+    const stamp = {
+      role,
+      isListed: listed,
+      reads,
+      digest: digestOfReads(storage, mount, reads),
+      ...(isPerson ? { needsOwnRoles: isPerson } : {}),
+    };
     return {
       stamp: admitted.inOutage ? stamp : { ...stamp, onlyIfCutOff: backend.node ?? 0 },
       ttlMsMax: Math.floor(Math.min(rule.outageTokenTtlMs, leftMs)),
@@ -162,7 +188,7 @@ export class LocalLogins {
 
   #roleOf({ operation, payload }: ResolvedRequest, mount: MountRef): string {
     using storage = this.#deps.storage.view();
-    return operation.roleOf(storage, mount, payload);
+    return operation.guessedName(payload) ?? operation.roleOf(storage, mount, payload);
   }
 }
 

@@ -59,10 +59,25 @@ export class Logins {
   }
 
   /** Tries a login on a node that doesn't lead. @returns undefined if the leader has to decide. */
-  async handleHere(resolved: ResolvedRequest): Promise<Payload | undefined> {
+  handleHere(resolved: ResolvedRequest): Promise<Payload | undefined> {
+    return this.#decideHere(resolved, (why) => this.#forwardIfCutOff(resolved, why));
+  }
+
+  /** Decides a login in an outage, after `failure` on the way to the leader. A refusal has the code of that failure. */
+  handleWithoutLeader(resolved: ResolvedRequest, failure: StrongroomError): Promise<Payload> {
+    const isPerson = resolved.operation.local?.needsOwnRoles === true;
+    return this.#decideHere(resolved, (why) =>
+      this.#refuseHere(resolved, isPerson ? refusedInOutage(failure) : failure, why),
+    );
+  }
+
+  async #decideHere<T>(
+    resolved: ResolvedRequest,
+    otherwise: (why: string) => Promise<T>,
+  ): Promise<Payload | T> {
     this.#local ??= new LocalLogins(this.#deps, this.#guard);
     const decision = await this.#local.decide(resolved, (current) => this.#mountOf(current));
-    if (decision.kind === 'for-leader') return await this.#forwardIfCutOff(resolved, decision.why);
+    if (decision.kind === 'for-leader') return await otherwise(decision.why);
     await this.#auditOf(resolved).both(decision.response);
     this.#count(resolved, 'let-in');
     return decision.response;
@@ -70,7 +85,7 @@ export class Logins {
 
   /** Records a login that the leader will never see. Its caller only learns that the leader is unreachable. */
   async #forwardIfCutOff(resolved: ResolvedRequest, why: string): Promise<Payload | undefined> {
-    const { backend, refusals, freshness } = this.#deps;
+    const { backend, freshness } = this.#deps;
     const { operation, request, payload } = resolved;
     if (backend.stateAge().isCutOff !== true || !freshness.allowsHere(operation, request, payload))
       return undefined;
@@ -78,12 +93,17 @@ export class Logins {
       return (await backend.forward(request)).payload;
     } catch (error) {
       if (backend.forwardsAfter?.(error) === true) throw error;
-      const at = this.#refusedLoginOf(resolved);
-      const failure = refusals.ofLogin(error, { ...resolved, policyPath: at?.path ?? '' }, why);
-      this.#count(resolved, 'refused');
-      await this.#auditRefusal(resolved, { audit: undefined, at }, failure);
-      throw failure;
+      return await this.#refuseHere(resolved, error, why);
     }
+  }
+
+  async #refuseHere(resolved: ResolvedRequest, error: unknown, why: string): Promise<never> {
+    const at = this.#refusedLoginOf(resolved);
+    const refused = { ...resolved, policyPath: at?.path ?? '' };
+    const failure = this.#deps.refusals.ofLogin(error, refused, why);
+    this.#count(resolved, 'refused');
+    await this.#auditRefusal(resolved, { audit: undefined, at }, failure);
+    throw failure;
   }
 
   async handle(resolved: ResolvedRequest): Promise<Payload> {
@@ -224,4 +244,13 @@ export class Logins {
       return undefined;
     }
   }
+}
+
+/** The same for every reason, so that it reveals neither names nor passwords. */
+function refusedInOutage(cause: StrongroomError): StrongroomError {
+  return new StrongroomError(
+    cause.code,
+    'Cannot log in: this node cannot reach the leader, and does not accept the login by itself. Check the name and password. The user must be among the outage roles, not be locked out, and need no second factor',
+    { cause, details: { ...cause.details, because: 'outage' } },
+  );
 }

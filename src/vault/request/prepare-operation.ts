@@ -5,6 +5,7 @@ import { holdDuringJump } from './hold-during-jump.ts';
 import { prepareLocalWrite } from './local-writes.ts';
 import type { Logins } from './logins.ts';
 import { handleOpen } from './open-operations.ts';
+import { prepareLogin } from './prepare-login.ts';
 import { prepareRead, type RunDeps } from './prepare-read.ts';
 import { runWithRecheck } from './recheck.ts';
 import { forwardToLeader, type RequestDeps, type RunRequest } from './request-deps.ts';
@@ -39,10 +40,9 @@ export function prepareOperation(
   }
   const here = atAnsweringNode(deps, operation, onThisNode(deps, runParts, operation));
   if (!runsOnLeader(operation)) return here;
-  const onFollower: RunRequest =
-    run.kind === 'login' && run.onAnyNode === true
-      ? loginOnFollower(deps, runParts.logins, operation)
-      : writeOnFollower(deps, runParts, operation);
+  if (run.kind === 'login' && run.onAnyNode !== undefined)
+    return holdDuringJump(deps, operation, prepareLogin(deps, runParts.logins, operation, here));
+  const onFollower = writeOnFollower(deps, runParts, operation);
   const route: RunRequest = (request, payload) =>
     (deps.backend.isLeader() ? here : onFollower)(request, payload);
   return holdDuringJump(deps, operation, route);
@@ -142,28 +142,4 @@ function writeOnFollower(
   // After a jump of the clock, an expired token may look valid, and must not obtain anything lasting.
   return (request, payload) =>
     (deps.clock.undecidedJump?.() === undefined ? local : forward)(request, payload);
-}
-
-/** Decides a login here if the client accepts this node's state and nothing has to be written. */
-function loginOnFollower(deps: RequestDeps, logins: Logins, operation: Operation): RunRequest {
-  return async (request, payload) => {
-    const mayDecide =
-      deps.backend.decidesLogins === true ||
-      acceptsStale(request) ||
-      deps.freshness.allowsHere(operation, request, payload);
-    const response =
-      mayDecide && deps.clock.undecidedJump?.() === undefined
-        ? await logins.handleHere(resolveRequest(deps, operation, request, payload))
-        : undefined;
-    return response ?? (await forwardToLeader(deps, request));
-  };
-}
-
-/** Whether the client wants a response from this node, even if its state is a little behind. */
-function acceptsStale({ consistency }: VaultRequest): boolean {
-  return (
-    consistency !== undefined &&
-    consistency.kind !== 'linearizable' &&
-    consistency.toLeader === undefined
-  );
 }

@@ -195,6 +195,7 @@ export class WriteRunner {
         random,
         remoteAddress,
         clientCertificates: request.clientCertificates ?? [],
+        isReadOnly: resolved.issuing !== undefined,
         activePerson: (home, id) => activePerson(storage, home, id),
         issueToken: (grant) =>
           issuing.issueToken({

@@ -18,6 +18,14 @@ it('only logins that count nothing can be decided without the leader', () => {
   );
 });
 
+it('logins of people are decided without the leader only in an outage', () => {
+  expect(namesOf(({ local }) => local?.needsOwnRoles === true)).toEqual([
+    'github.login',
+    'ldap.login',
+    'userpass.login',
+  ]);
+});
+
 it('every test of settings needs sudo, because the vault then contacts the server that it names', async () => {
   await using http = await startHttpVault(methods);
   const token = await http.vault.tokenWith('path "sys/auth-test/*" { capabilities = ["update"] }');

@@ -54,6 +54,7 @@ function login(outside: Reach): Operation {
     response: authResponse,
     run: {
       kind: 'login',
+      onAnyNode: 'in-outage',
       async prove(c, { token }) {
         const grant = await grantFor(c, token.trim(), outside);
         return (login) => login.issueToken(grant);

@@ -114,6 +114,7 @@ function login(rules: DirectoryRules): Operation {
     guessedName: ({ user }) => user.trim().toLowerCase(),
     run: {
       kind: 'login',
+      onAnyNode: 'in-outage',
       async prove(c, request) {
         const config = configForLogin(c, rules);
         const username = request.user.trim();

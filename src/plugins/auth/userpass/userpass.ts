@@ -37,6 +37,7 @@ function login(passwords: Passwords): Operation {
     guessedName: ({ user }) => user.toLowerCase(),
     run: {
       kind: 'login',
+      onAnyNode: 'in-outage',
       async handle(c, request) {
         const name = request.user.toLowerCase();
         const known = users.read(c, name);
@@ -47,7 +48,7 @@ function login(passwords: Passwords): Operation {
         if (known === undefined) throw wrongCredentials('There is no user of this name');
         if (!isRight || request.password === '') throw wrongCredentials('The password is wrong');
         // bcrypt runs on the event loop, and its time reveals that the user exists, so it is only used until now.
-        if (isBcrypt(known.password))
+        if (isBcrypt(known.password) && !c.isReadOnly)
           users.write(c, name, {
             ...known,
             password: await passwords.hash(request.password, signal),

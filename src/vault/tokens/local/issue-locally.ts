@@ -70,5 +70,7 @@ function inOutage(usual: TokenRecord, { stamp, ttlMsMax }: OutageTerms): TokenRe
   if (usual.usesLeft > 0) throw new NeedsLeader('The uses of the token are counted');
   const ttlMs = Math.min(usual.creationTtlMs, ttlMsMax);
   const expiresAtMs = usual.createdAtMs + ttlMs;
-  return { ...usual, ...unstored, creationTtlMs: ttlMs, expiresAtMs, outage: stamp };
+  // The subject is only for renewals, and may contain a credential.
+  const { subject: _, ...carried } = usual;
+  return { ...carried, ...unstored, creationTtlMs: ttlMs, expiresAtMs, outage: stamp };
 }

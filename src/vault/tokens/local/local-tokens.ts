@@ -24,7 +24,7 @@ interface LocalTokenDeps {
   readonly storage: StorageAccess;
   readonly mounts: MountTable;
   readonly random: Random;
-  readonly outageRoles: (mount: MountRef) => readonly string[];
+  readonly outageRoles: (mount: MountRef, stamp: OutageStamp) => readonly string[];
 }
 
 /** The identity of a valid token, if it has one, or why the token is refused. */
@@ -91,7 +91,7 @@ export class LocalTokens {
     if (entityId !== undefined && identity === undefined) return 'entity-disabled';
     if (outage === undefined) return identity;
     const isAllowed =
-      (!outage.isListed || isListed(outageRoles(mount), outage.role)) &&
+      (!outage.isListed || isListed(outageRoles(mount, outage), outage.role)) &&
       digestOfReads(scratch, mount, outage.reads) === outage.digest &&
       wantedFactors(scratch, namespace.uuid, scope.mount, identity).length === 0;
     return isAllowed ? identity : 'login-withdrawn';
