@@ -3,6 +3,7 @@ import { invalidRequest, type Payload, stringifyExactly } from '../../../lib/ind
 import type { http } from '../../../lib/wire/index.ts';
 import { historyOf, isReadable } from '../secrets/history.ts';
 import { type Collection, identityCollections, quotaCollections } from '../settings/collections.ts';
+import { writableDetails } from '../settings/connection-details.ts';
 import type { Mounted } from '../settings/mounts.ts';
 import {
   builtIn,
@@ -183,7 +184,8 @@ function addCollection(
     if (part === NEEDS_CONSENT && !mayHaveSecret(collection, data)) part = undefined;
     if (typeof part === 'string') namespace.remark(path, part);
     const more = typeof part === 'string' ? { withheld: part } : part && { protected: part };
-    await write({ kind: 'item', path, data, ...more });
+    const unmasked = 'connection_details' in data && { connection_details: writableDetails(data) };
+    await write({ kind: 'item', path, data: { ...data, ...unmasked }, ...more });
     return typeof part === 'string' ? 'left' : 'brought';
   };
   return namespace.each(pathOf('*'), namespace.names(at, collection.list), pathOf, add);

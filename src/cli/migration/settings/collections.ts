@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Payload } from '../../../lib/index.ts';
+import { writableDetails } from './connection-details.ts';
 import type { Advice } from './settings-item.ts';
 
 /** One kind of items in an engine or auth method, at paths that both servers have. */
@@ -283,11 +284,8 @@ export const engineCollections: Readonly<Record<string, Collections>> = {
       {
         list: 'config',
         item: 'config/{name}',
-        without: ['verify_connection'],
-        written: ({ connection_details: details, ...rest }) => ({
-          ...rest,
-          ...(details as Payload | undefined),
-        }),
+        without: ['verify_connection', 'connection_details'],
+        written: (data) => ({ ...data, ...writableDetails(data) }),
         // The connection is not verified, because it has no password yet.
         first: () => ({ verify_connection: false }),
         byHand: {

@@ -1,6 +1,17 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { IGNORED_PARAMETERS } from '../../../vault/index.ts';
 
+/** Replaces the password in an address that is stored or shown. */
+export const MASK = '*****';
+
+/**
+ * Whether an address has the user name or password itself, and not a placeholder. The mask is one too, because tools
+ * write back what they have read.
+ */
+export function isLiteral(part: string, name: 'username' | 'password'): boolean {
+  return part !== '' && part !== MASK && part.replace(/\s/g, '') !== `{{${name}}}`;
+}
+
 /** Decodes a part of a connection URL. @throws StrongroomError `request.invalid` */
 export function decodeUrlPart(text: string): string {
   try {

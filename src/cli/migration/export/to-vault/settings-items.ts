@@ -1,5 +1,6 @@
 import { invalidRequest, type Payload } from '../../../../lib/index.ts';
 import type { Collection } from '../../settings/collections.ts';
+import { escapedForVault } from '../../settings/connection-details.ts';
 import { differingFields } from '../../settings/same-settings.ts';
 import { isProtected, itemOf, kindOf, type Mount, mayHaveSecret } from '../exported-collections.ts';
 import { inMount } from './mount-items.ts';
@@ -63,7 +64,11 @@ export function settingItem(
       const first = isNew && !('password_hash' in part) ? collection.first?.() : undefined;
       const isRole = name !== '' && !isConnection;
       const previous = isRole && !isNew ? await read() : undefined;
-      await target.write(path, { ...first, ...requestOf(mount, wanted()), ...part });
+      const request = { ...first, ...requestOf(mount, wanted()), ...part };
+      await target.write(
+        path,
+        target.server.product === 'strongroom' ? request : escapedForVault(request),
+      );
       try {
         if (isRole) await requireStored(plan, { ...setting, settings: wanted() });
       } catch (error) {

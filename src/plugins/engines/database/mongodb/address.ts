@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
-import { decodeUrlPart } from '../addresses.ts';
+import { decodeUrlPart, isLiteral, MASK } from '../addresses.ts';
 import type { Details } from '../connection-fields.ts';
 
 /** The parsed `connection_url`. */
@@ -71,7 +71,7 @@ export function readAddress(text: string): MongoAddress {
 /** The address without its password. */
 export function withoutPassword(text: string): string {
   if (readAddress(text).login.password === undefined) return text;
-  return text.trim().replace(/^([^/]+\/\/[^:]*:)[^/?]*@/, '$1*****@');
+  return text.trim().replace(/^([^/]+\/\/[^:]*:)[^/?]*@/, `$1${MASK}@`);
 }
 
 export function endpointOf({ host, port }: MongoAddress['hosts'][number]): string {
@@ -118,11 +118,9 @@ function optionsIn(query: string): Readonly<Record<string, string>> {
 
 function loginOf(text: string): Partial<Login> {
   const [, username = '', password = ''] = /^([^:]*)(?::(.*))?$/s.exec(text) ?? [];
-  const isSet = (part: string, name: string) =>
-    part !== '' && part !== '*****' && part.replace(/\s/g, '') !== `{{${name}}}`;
   return {
-    ...(isSet(username, 'username') ? { username: decodeUrlPart(username) } : {}),
-    ...(isSet(password, 'password') ? { password: decodeUrlPart(password) } : {}),
+    ...(isLiteral(username, 'username') ? { username: decodeUrlPart(username) } : {}),
+    ...(isLiteral(password, 'password') ? { password: decodeUrlPart(password) } : {}),
   };
 }
 

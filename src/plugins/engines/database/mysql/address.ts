@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
-import { decodeUrlPart } from '../addresses.ts';
+import { decodeUrlPart, isLiteral, MASK } from '../addresses.ts';
 
 /** The location of a MySQL or MariaDB server: a network address, or a socket on the node's own machine. */
 export type MysqlHost =
@@ -64,8 +64,8 @@ export function withoutPassword(text: string): string {
   const { before } = partsOf(text.trim());
   const end = before.lastIndexOf('@');
   const colon = before.slice(0, Math.max(end, 0)).indexOf(':');
-  if (colon < 0 || isPlaceholder(before.slice(colon + 1, end), 'password')) return text;
-  return `${before.slice(0, colon)}:*****${text.trim().slice(end)}`;
+  if (colon < 0 || !isLiteral(before.slice(colon + 1, end), 'password')) return text;
+  return `${before.slice(0, colon)}:${MASK}${text.trim().slice(end)}`;
 }
 
 /** Splits a MySQL address. The last "/" begins the database's name, because the password may contain others. */
@@ -90,13 +90,9 @@ function loginOf(text: string): Partial<Login> {
   const username = colon < 0 ? text : text.slice(0, colon);
   const password = colon < 0 ? '' : text.slice(colon + 1);
   return {
-    ...(username === '' || isPlaceholder(username, 'username') ? {} : { username }),
-    ...(password === '' || isPlaceholder(password, 'password') ? {} : { password }),
+    ...(isLiteral(username, 'username') ? { username } : {}),
+    ...(isLiteral(password, 'password') ? { password } : {}),
   };
-}
-
-function isPlaceholder(text: string, name: string): boolean {
-  return text.replace(/\s/g, '') === `{{${name}}}`;
 }
 
 function settingsIn(query: string): Readonly<Record<string, string>> {

@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
-import { decodeUrlPart } from '../addresses.ts';
+import { decodeUrlPart, isLiteral, MASK } from '../addresses.ts';
 
 /** The parsed `connection_url`. */
 export interface PostgresAddress {
@@ -46,8 +46,8 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
     host = 'localhost',
     port = '',
     dbname,
-    user,
-    password,
+    user = '',
+    password = '',
     sslmode = 'prefer',
     options = '',
     application_name: applicationName = 'strongroom',
@@ -79,8 +79,8 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
     applicationName,
     isBoundToTls: channelBinding === 'require',
     login: {
-      ...(isOwn(user, 'username') ? { username: user } : {}),
-      ...(isOwn(password, 'password') ? { password } : {}),
+      ...(isLiteral(user, 'username') ? { username: user } : {}),
+      ...(isLiteral(password, 'password') ? { password } : {}),
     },
   };
 }
@@ -88,11 +88,11 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
 /** The address without its password. */
 export function withoutPassword(text: string): string {
   const hidden = (all: string, before: string, password: string) =>
-    /^\s*\{\{\s*password\s*\}\}\s*$/.test(password) ? all : `${before}*****`;
+    isLiteral(password, 'password') ? before + MASK : all;
   const [, scheme = '', userinfo, rest = ''] = URI.exec(text.trim()) ?? [];
   if (scheme === '')
     return text.replace(
-      /(\bpassword\s*=\s*)('(?:[^'\\]|\\.)*'|\S*)/g,
+      /(\bpassword\s*=\s*)('(?:[^'\\]|\\.)*'|(?:\\.|\S)*)/gs,
       (all, before: string, value: string) => hidden(all, before, value.replace(/^'|'$/g, '')),
     );
   const login = userinfo?.replace(/^([^:]*:)(.*)$/s, hidden);
@@ -102,10 +102,6 @@ export function withoutPassword(text: string): string {
 
 /** Splits a PostgreSQL URI. The login ends at the last "@", because the password may contain others. */
 const URI = /^(postgres(?:ql)?:\/\/)(?:(.*)@)?([^/?@]*(?:\/[^?]*)?(?:\?.*)?)$/s;
-
-function isOwn(value: string | undefined, name: string): value is string {
-  return value !== undefined && value !== '' && value.replace(/\s/g, '') !== `{{${name}}}`;
-}
 
 type Settings = Readonly<Record<string, string>>;
 

@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
-import { decodeUrlPart } from '../addresses.ts';
+import { decodeUrlPart, isLiteral, MASK } from '../addresses.ts';
 import type { Details } from '../connection-fields.ts';
 
 /** One server of Redis or Valkey. Its accounts are not replicated to other servers of a cluster. */
@@ -46,8 +46,8 @@ export function readAddress({ connectionUrl, host, port, tls }: Details): RedisA
 
 /** The address without its password. */
 export function withoutPassword(url: string): string {
-  const { password } = loginOf(/^\w+:\/\/(.*)@/s.exec(url)?.[1] ?? '');
-  return password === undefined ? url : url.replace(/^(\w+:\/\/[^:]*:).*@/s, '$1*****@');
+  const { password } = loginOf(/^\w+:\/\/(.*)@/s.exec(url.trim())?.[1] ?? '');
+  return password === undefined ? url : url.trim().replace(/^(\w+:\/\/[^:]*:).*@/s, `$1${MASK}@`);
 }
 
 function nodeOf(text: string, defaultPort: number): RedisNode {
@@ -63,13 +63,9 @@ function nodeOf(text: string, defaultPort: number): RedisNode {
 function loginOf(text: string): Partial<Login> {
   const [, username = '', password = ''] = /^([^:]*)(?::(.*))?$/s.exec(text) ?? [];
   return {
-    ...(isSpecified(username, 'username') ? { username: decodeUrlPart(username) } : {}),
-    ...(isSpecified(password, 'password') ? { password: decodeUrlPart(password) } : {}),
+    ...(isLiteral(username, 'username') ? { username: decodeUrlPart(username) } : {}),
+    ...(isLiteral(password, 'password') ? { password: decodeUrlPart(password) } : {}),
   };
-}
-
-function isSpecified(text: string, name: string): boolean {
-  return text !== '' && text.replace(/\s/g, '') !== `{{${name}}}`;
 }
 
 function refuse(why: string): never {
