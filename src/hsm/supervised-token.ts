@@ -63,6 +63,10 @@ export class SupervisedToken implements Token {
   #opening: Promise<HsmProcess> | undefined;
   #rehearsing: HsmProcess | undefined;
   #renewing: Promise<void> | undefined;
+  /** The process that has generated the last key. */
+  #generator: HsmProcess | undefined;
+  /** Keys are generated one at a time, so that leaks don't add up. The node's limit of requests bounds the queue. */
+  readonly #generating = new Semaphore(1);
   #nextKeySearchAtMs = 0;
   #closed = false;
   /** Limits parallel operations, so that the token is never overloaded. */
@@ -254,12 +258,23 @@ export class SupervisedToken implements Token {
     args: Parameters<HsmCalls[Method]>,
     label: string,
   ): Promise<HsmResult<Method>> {
-    await this.#ready();
-    try {
-      return await this.#call(method, args, this.#deadlines.generateMs, false);
-    } catch (error) {
-      throw interruptedGeneration(error, label) ?? error;
-    }
+    return await this.#generating.use(undefined, async () => {
+      // If no new process can log in, the present one stays, and may still have enough memory.
+      await this.#freeLeakedKeys().catch(() => {});
+      this.#generator = await this.#ready();
+      try {
+        return await this.#call(method, args, this.#deadlines.generateMs, false);
+      } catch (error) {
+        throw interruptedGeneration(error, label) ?? error;
+      }
+    });
+  }
+
+  /** Replaces a process that may have leaked keys. That changes no stored key, and its login passes the PIN guard. */
+  async #freeLeakedKeys(): Promise<void> {
+    const child = this.#generator;
+    if (child?.alive && (await child.call('mayHaveLeaked', [], this.#deadlines.generateMs)))
+      await this.#renewOnce(child);
   }
 
   #limited<Method extends 'sign' | 'decrypt'>(
@@ -325,11 +340,8 @@ export class SupervisedToken implements Token {
   ): Promise<T> {
     const { clock } = this.#options;
     if (clock.monotonicMs() < this.#nextKeySearchAtMs) throw missing;
-    this.#renewing ??= this.#renew(stale).finally(() => {
-      this.#renewing = undefined;
-    });
     try {
-      await this.#renewing;
+      await this.#renewOnce(stale);
     } catch {
       // `rehearse` reports why a new HSM process cannot start. The current login stays.
       throw missing;
@@ -341,6 +353,13 @@ export class SupervisedToken implements Token {
         this.#nextKeySearchAtMs = clock.monotonicMs() + SEARCH_AGAIN_AFTER_MS;
       throw error;
     }
+  }
+
+  #renewOnce(stale: HsmProcess): Promise<void> {
+    this.#renewing ??= this.#renew(stale).finally(() => {
+      this.#renewing = undefined;
+    });
+    return this.#renewing;
   }
 
   async #renew(stale: HsmProcess): Promise<void> {

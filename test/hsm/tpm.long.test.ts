@@ -39,6 +39,14 @@ describe.skipIf(!tpmInstalled)('a TPM by tpm2-pkcs11', () => {
     expect(await token.unwrap(kek, wrapped, utf8Bytes(''))).toEqual(secret);
   });
 
+  it('generates many keys, although each refused template leaks some of its memory', async () => {
+    const labels = ['a', 'b', 'c', 'd', 'e', 'f'];
+    const pairs = await Promise.all(
+      labels.map((label) => token.generateKeyPair(label, 'ecdsa-p256', 'sign')),
+    );
+    expect(await Promise.all(labels.map((label) => token.findKeyPair({ label })))).toEqual(pairs);
+  });
+
   it('holds the root key of a cluster like any other HSM, and the status shows how', async () => {
     const pin = pinFromFile(files.pinFile());
     const slot = { kind: 'pkcs11', name: 'tpm', token: tpm.address, pin } as const;

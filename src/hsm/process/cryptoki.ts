@@ -39,6 +39,8 @@ export class Cryptoki {
   // session.
   readonly #module: pkcs11.PKCS11;
   #writesOnly = false;
+  /** See `HsmCalls.mayHaveLeaked`. */
+  mayHaveLeaked = false;
   /** Called with each new session, for modules whose sessions don't share a login. */
   onSession: ((session: Handle) => void) | undefined;
 
@@ -75,7 +77,10 @@ export class Cryptoki {
     try {
       return run(this.#module);
     } catch (error) {
-      throw asCryptokiError(method, error);
+      const failure = asCryptokiError(method, error);
+      const isGeneral = failure instanceof CryptokiError && failure.code === CKR.GENERAL_ERROR;
+      if (isGeneral && method === 'C_GenerateKeyPair') this.mayHaveLeaked = true;
+      throw failure;
     }
   }
 

@@ -53,6 +53,11 @@ export interface HsmCalls {
   changePin(pin: string, next: string): void;
   randomBytes(count: number): Uint8Array;
   generateKeyPair(label: string, type: KeyPairType, use: KeyPairUse): KeyPair;
+  /**
+   * Whether a generation has failed in a way that may leave its keys in the device's memory until this process ends.
+   * tpm2-pkcs11 does that for each template that it refuses, and a TPM's resource manager allows only a few keys.
+   */
+  mayHaveLeaked(): boolean;
   findKeyPair(named: NamedKeyPair): KeyPair | undefined;
   examineKeyPair(pair: KeyPair): KeyPairFindings;
   sign(pair: KeyPair, mechanism: SigningMechanism, data: Uint8Array): Promise<Uint8Array>;

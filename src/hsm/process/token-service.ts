@@ -149,6 +149,10 @@ export class TokenService implements HsmCalls {
     );
   }
 
+  mayHaveLeaked(): boolean {
+    return this.#open?.token.cryptoki.mayHaveLeaked === true;
+  }
+
   findKeyPair(pair: NamedKeyPair): KeyPair | undefined {
     return this.#run('find a private key', ({ pairs }) => pairs.find(pair));
   }
