@@ -94,8 +94,10 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
             rotatesNow || (change.before === undefined && input.password !== '');
           return hasNewPassword ? engine.account(at, key)?.rotation('requested') : undefined;
         });
-        if (rotation === undefined) return {};
-        if (!rotatesNow) return { warnings: await passwordWarnings(c, rotation, undefined) };
+        const warnings = engine.warnings?.(role) ?? [];
+        if (rotation === undefined) return warnings.length === 0 ? {} : { warnings };
+        if (!rotatesNow)
+          return { warnings: [...warnings, ...(await passwordWarnings(c, rotation, undefined))] };
 
         try {
           await rotator.rotate(asDuty(c, mount), rotation);

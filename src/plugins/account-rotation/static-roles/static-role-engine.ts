@@ -68,6 +68,8 @@ export interface StaticRoleEngine<
   release(at: WritesMount, role: Role): void;
   /** Returns what to check if the server refuses a new password, for a role that sets it in its own way. */
   refusalHint?(role: Role): string | undefined;
+  /** Returns warnings about a role that is written without a rotation, which would have tested it. */
+  warnings?(role: Role): readonly string[];
   /** Returns warnings for the caller after the first rotation of a new role. */
   warningsAfterCreation?(c: ProcedureContext, name: string, role: Role): Promise<readonly string[]>;
   /** Returns warnings for the caller who deletes a role. */

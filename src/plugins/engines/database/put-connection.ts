@@ -34,7 +34,7 @@ import { connectionField } from './names.ts';
 import { roots } from './records.ts';
 import { withKnownPassword } from './shared-logins.ts';
 import { statementsField } from './statement-fields.ts';
-import { checkNames } from './statements.ts';
+import { checkNames, placeholderWarnings } from './statements.ts';
 import { owners } from './static-role-records.ts';
 
 const ID_LENGTH = 16;
@@ -192,7 +192,8 @@ async function put(
     return warningsOfPolicy({ storage, namespace: c.namespace }, wanted.passwordPolicy);
   });
   databases.drop(mount, connection);
-  return { warnings: [...read.warnings, ...warnings, ...policyWarnings] };
+  const unfilled = placeholderWarnings('root_rotation_statements', wanted.rootRotationStatements);
+  return { warnings: [...read.warnings, ...warnings, ...policyWarnings, ...unfilled] };
 }
 
 /**

@@ -12,7 +12,7 @@ import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { type CredentialFields, checkCredential, credentialFields } from './credential.ts';
 import { kinds } from './records.ts';
 import { statementsField } from './statement-fields.ts';
-import { checkNames } from './statements.ts';
+import { checkNames, placeholderWarnings } from './statements.ts';
 import { requireFree } from './static-role-records.ts';
 import { storeStatements } from './stored-statements.ts';
 
@@ -64,7 +64,11 @@ export function roleOperations(): readonly Operation[] {
           renewalId: storeStatements(c, role.renewStatements),
         };
       },
-      warnings: ({ mount }, role) => lifeTimeWarnings(mount, role),
+      warnings: ({ mount }, role) => [
+        ...lifeTimeWarnings(mount, role),
+        ...placeholderWarnings('renew_statements', role.renewStatements),
+        ...placeholderWarnings('revocation_statements', role.revocationStatements),
+      ],
     }),
     ...roles.others({ deleteWarnings: remainingLeases }),
   ];

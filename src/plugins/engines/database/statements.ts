@@ -187,11 +187,35 @@ const NAMES: ReadonlySet<string> = new Set(['name', 'username', 'password', 'exp
 
 /** Rejects statements with unknown placeholders before they are stored. @throws StrongroomError `request.invalid` */
 export function checkNames(written: readonly string[]): void {
-  for (const statement of statementsIn(written))
-    for (const [, name = ''] of statement.matchAll(/\{\{([^}]*)\}\}/g))
-      if (!NAMES.has(name.trim()))
-        throw unknownName(
-          name.trim(),
-          Object.fromEntries([...NAMES].map((candidate) => [candidate, ''])),
-        );
+  const unknown = namesIn(written).find((name) => !NAMES.has(name));
+  if (unknown !== undefined)
+    throw unknownName(unknown, Object.fromEntries([...NAMES].map((name) => [name, ''])));
+}
+
+/** The placeholders without a value, by setting. A login's password is not stored, and a rotated one doesn't expire. */
+const UNFILLED = {
+  renew_statements: ['password'],
+  revocation_statements: ['password', 'expiration'],
+  rotation_statements: ['expiration'],
+  root_rotation_statements: ['expiration'],
+} as const;
+
+/** Warns about placeholders that would only fail when the statements run. Vault accepts them, so they aren't refused. */
+export function placeholderWarnings(
+  setting: keyof typeof UNFILLED,
+  written: readonly string[],
+): readonly string[] {
+  const used = namesIn(written);
+  return UNFILLED[setting]
+    .filter((name) => used.includes(name))
+    .map(
+      (name) =>
+        `{{${name}}} has no value in ${setting}, so a statement that uses it fails: remove it`,
+    );
+}
+
+function namesIn(written: readonly string[]): readonly string[] {
+  return statementsIn(written).flatMap((statement) =>
+    [...statement.matchAll(/\{\{([^}]*)\}\}/g)].map(([, name = '']) => name.trim()),
+  );
 }

@@ -4,7 +4,7 @@ import { hasCanary, staticRoleSupport } from '../../account-rotation/index.ts';
 import { checkCredential } from './credential.ts';
 import type { Databases } from './databases.ts';
 import { requireOnlyOne } from './same-account.ts';
-import { checkNames } from './statements.ts';
+import { checkNames, placeholderWarnings } from './statements.ts';
 import {
   accessOf,
   endPreviousPassword,
@@ -47,6 +47,7 @@ export function databaseStaticRoles(deps: StaticDeps) {
       role.rotationStatements.length > 0
         ? 'check that rotation_statements change this account'
         : undefined,
+    warnings: (role) => placeholderWarnings('rotation_statements', role.rotationStatements),
     account: (at, name) => managedAccount(deps, at, name),
     check: (_, { settings, before }, isScheduled): StaticRole =>
       check(settings, before, isScheduled),

@@ -1,6 +1,9 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Details } from '../../../../src/plugins/engines/database/connection-fields.ts';
+import {
+  type Details,
+  NO_IDLE,
+} from '../../../../src/plugins/engines/database/connection-fields.ts';
 import type { Database, NewLogin } from '../../../../src/plugins/engines/database/database-kind.ts';
 import { postgresql } from '../../../../src/plugins/engines/database/postgresql/postgresql.ts';
 import { takenPasswords } from '../../../../src/plugins/engines/database/postgresql/taken-passwords.ts';
@@ -87,10 +90,24 @@ describe.runIf(hasPostgres)('logins of PostgreSQL are created', () => {
     expect(await has(other, 'before')).toBe(true);
     await become(other, 'on');
     await become(one, 'off');
-    await expect(make(database, loginNamed('meanwhile'))).rejects.toThrow('25006');
     await make(database, loginNamed('after'));
     expect(await has(one, 'after')).toBe(true);
-    await become(other, 'off');
+    await become(one, 'on');
+    await expect(make(database, loginNamed('nowhere'))).rejects.toThrow('25006');
+    for (const server of [one, other]) await become(server, 'off');
+  });
+
+  it('at the next server, as soon as the primary has crashed', async () => {
+    await using primary = await startPostgres([], 'trust');
+    await using database = await open(
+      `127.0.0.1:${primary.port},127.0.0.1:${other.port}/postgres?sslmode=disable`,
+      { maxIdleConnections: NO_IDLE },
+    );
+    await make(database, loginNamed('early'));
+    await primary.kill();
+    await Promise.all(['a', 'b', 'c'].map((name) => make(database, loginNamed(`late-${name}`))));
+    expect([await has(other, 'early'), await has(other, 'late-a')]).toEqual([false, true]);
+    await primary.start();
   });
 
   it('through PgBouncer, which accepts few settings', async () => {

@@ -6,6 +6,7 @@ import { firstWorking } from '../addresses.ts';
 import { busy } from '../busy.ts';
 import { NO_IDLE } from '../connection-fields.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
+import { PrimaryPool } from '../primary-pool.ts';
 import { type MysqlAddress, type MysqlHost, readAddress } from './address.ts';
 import { signChallenge } from './ed25519-login.ts';
 import { failureOf, hasNumber, numberOf, READ_ONLY } from './failures.ts';
@@ -17,6 +18,8 @@ const OPEN_MAX = 4;
 const IDLE_MS = 60_000;
 const STILL_THERE_MS = 2_000;
 
+/** Matches statements that only affect their session. */
+const SESSION_ONLY = /^(?:USE\s|PREPARE\s|SET\s+@\w)/i;
 /** The pooled connections that were used before, and so have to be tested before their next use. */
 const used = new WeakSet<object>();
 
@@ -29,7 +32,7 @@ export class MysqlConnections implements AsyncDisposable {
   readonly #semaphore: Semaphore;
   /** The servers, with the one in use first. A new password is tested there, because replicas may get it later. */
   #hosts: readonly MysqlHost[];
-  #pool: Promise<Pool> | undefined;
+  readonly #pool = new PrimaryPool(() => this.#open());
 
   constructor(settings: DatabaseSettings, more: Partial<MysqlAddress> = {}) {
     this.#settings = settings;
@@ -70,13 +73,16 @@ export class MysqlConnections implements AsyncDisposable {
     signal: AbortSignal,
     onDone?: () => void,
   ): Promise<void> {
-    await this.#using(what, signal, async (connection) => {
+    let hasEffect = false;
+    const runAll = async (connection: PoolConnection) => {
       for (const text of statements) {
         // Without a list of values, the driver leaves each "?" as it is.
         await connection.query(text);
+        hasEffect ||= !SESSION_ONLY.test(text);
         onDone?.();
       }
-    });
+    };
+    await this.#using(what, signal, runAll, () => !hasEffect);
   }
 
   /** Ids of the other sessions of an account, as far as the server shows them to this one. */
@@ -108,9 +114,7 @@ export class MysqlConnections implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const pool = await this.#pool?.catch(() => undefined);
-    // Errors in closing the pool are ignored, because nothing uses it afterwards.
-    await pool?.end().catch(() => {});
+    await this.#pool[Symbol.asyncDispose]();
   }
 
   #at(what: string): string {
@@ -122,12 +126,19 @@ export class MysqlConnections implements AsyncDisposable {
     what: string,
     signal: AbortSignal,
     work: (connection: PoolConnection) => Promise<T>,
+    isRepeatable?: () => boolean,
   ): Promise<T> {
-    return this.#semaphore.use(signal, () => this.#use(what, signal, work));
+    const attempt = (pool: Pool, leave: () => void) => this.#use(pool, leave, signal, work);
+    return this.#semaphore.use(signal, () =>
+      this.#pool.use(attempt, isRepeatable).catch((error: unknown) => {
+        throw failureOf(this.#at(what), error);
+      }),
+    );
   }
 
   async #use<T>(
-    what: string,
+    pool: Pool,
+    leave: () => void,
     signal: AbortSignal,
     work: (connection: PoolConnection) => Promise<T>,
   ): Promise<T> {
@@ -135,21 +146,21 @@ export class MysqlConnections implements AsyncDisposable {
     // A cancelled request closes its connection, which is still busy.
     const stop = () => connection?.destroy();
     signal.addEventListener('abort', stop, { once: true });
-    const pool = this.#opened();
     try {
       signal.throwIfAborted();
-      connection = await this.#ready(await pool, signal);
+      connection = await this.#ready(pool, signal);
       const result = await work(connection);
       connection.release();
       return result;
     } catch (error) {
-      const failure = failureOf(this.#at(what), error);
+      const failure = failureOf('', error);
       // A connection stays usable after a refusal.
       if (failure.code === 'account.refused') connection?.release();
       else connection?.destroy();
-      // A read-only error means that another server became the primary, so the pool is closed.
-      if (hasNumber(failure, READ_ONLY)) this.#close(pool);
-      throw failure;
+      const isGone =
+        connection === undefined && !signal.aborted && failure.code !== 'account.refused';
+      if (hasNumber(failure, READ_ONLY) || (isGone && this.#hosts.length > 1)) leave();
+      throw error;
     } finally {
       signal.removeEventListener('abort', stop);
     }
@@ -182,24 +193,6 @@ export class MysqlConnections implements AsyncDisposable {
       `lock_wait_timeout=${LOCK_SECONDS}`,
       "sql_mode=REPLACE(@@SESSION.sql_mode,'NO_BACKSLASH_ESCAPES','')",
     ].join(', ')}`;
-  }
-
-  #opened(): Promise<Pool> {
-    if (this.#pool !== undefined) return this.#pool;
-    const opened = this.#open();
-    this.#pool = opened;
-    // A pool that could not be opened is forgotten, so that the next request tries again.
-    opened.catch(() => {
-      this.#pool = undefined;
-    });
-    return opened;
-  }
-
-  /** Closes the pool, so that the next query looks for a writable server again. */
-  #close(pool: Promise<Pool>): void {
-    if (this.#pool !== pool) return;
-    this.#pool = undefined;
-    pool.then((connections) => connections.end()).catch(() => {});
   }
 
   async #open(): Promise<Pool> {

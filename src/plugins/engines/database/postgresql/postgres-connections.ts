@@ -6,6 +6,7 @@ import { firstWorking } from '../addresses.ts';
 import { busy } from '../busy.ts';
 import { NO_IDLE } from '../connection-fields.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
+import { PrimaryPool } from '../primary-pool.ts';
 import { codeOf, failureOf, READ_ONLY } from './failures.ts';
 import { ClientOpener, type Target } from './open-client.ts';
 
@@ -30,7 +31,7 @@ export class PostgresConnections implements AsyncDisposable {
   readonly #semaphore: Semaphore;
   /** The servers, with the one in use first. A new password is tested there, because replicas may get it later. */
   #hosts: readonly Target[];
-  #pool: Promise<pg.Pool> | undefined;
+  readonly #pool = new PrimaryPool(() => this.#open());
 
   constructor(settings: DatabaseSettings) {
     this.#settings = settings;
@@ -56,19 +57,17 @@ export class PostgresConnections implements AsyncDisposable {
   }
 
   /**
-   * Runs several queries with one connection, without a transaction around them.
+   * Runs several queries with one connection, without a transaction around them. After a failover, `work` runs again
+   * at the new primary, so it must be one transaction, or safe to repeat.
    * @throws StrongroomError `request.overloaded` if no connection is free in time, and the errors of the queries.
    */
   async use<T>(what: string, signal: AbortSignal, work: (query: Query) => Promise<T>): Promise<T> {
-    return await this.#semaphore.use(signal, async () => {
-      const failure = (error: unknown) => failureOf(`${what} at database ${this.#name}`, error);
-      const pool = this.#opened();
-      let client: pg.PoolClient;
-      try {
-        client = await readyClient(await pool, signal);
-      } catch (error) {
-        throw failure(error);
-      }
+    const failure = (error: unknown) => failureOf(`${what} at database ${this.#name}`, error);
+    const attempt = async (pool: pg.Pool, leave: () => void) => {
+      const client = await readyClient(pool, signal).catch((error: unknown) => {
+        if (this.#hosts.length > 1 && !signal.aborted && !isLoginRejected(error)) leave();
+        throw error;
+      });
       // A connection stays usable after a refusal, unless the server closed it.
       let isBroken = false;
       const query: Query = async (text, values) => {
@@ -77,8 +76,7 @@ export class PostgresConnections implements AsyncDisposable {
         } catch (error) {
           const why = failure(error);
           isBroken = why.code !== 'account.refused';
-          // A read-only error means that another server became the primary, so the pool is closed.
-          if (why.details['code'] === READ_ONLY) this.#close(pool);
+          if (why.details['code'] === READ_ONLY) leave();
           throw why;
         }
       };
@@ -87,7 +85,12 @@ export class PostgresConnections implements AsyncDisposable {
       } finally {
         client.release(isBroken);
       }
-    });
+    };
+    return await this.#semaphore.use(signal, () =>
+      this.#pool.use(attempt).catch((error: unknown) => {
+        throw failure(error);
+      }),
+    );
   }
 
   /** Runs a statement in another database of the server, with a new connection. */
@@ -122,26 +125,7 @@ export class PostgresConnections implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const pool = await this.#pool?.catch(() => undefined);
-    await pool?.end();
-  }
-
-  /** Closes the pool, so that the next query looks for a writable server again. */
-  #close(pool: Promise<pg.Pool>): void {
-    if (this.#pool !== pool) return;
-    this.#pool = undefined;
-    pool.then((connections) => connections.end()).catch(() => {});
-  }
-
-  #opened(): Promise<pg.Pool> {
-    if (this.#pool !== undefined) return this.#pool;
-    const opened = this.#open();
-    this.#pool = opened;
-    // A pool that could not be opened is forgotten, so that the next request tries again.
-    opened.catch(() => {
-      this.#pool = undefined;
-    });
-    return opened;
+    await this.#pool[Symbol.asyncDispose]();
   }
 
   async #open(): Promise<pg.Pool> {

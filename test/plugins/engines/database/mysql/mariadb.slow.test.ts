@@ -169,9 +169,46 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     expect(await madeAt(db)).toBe(true);
     await become(db, 1);
     await become(replica, 0);
-    await expect(login('pair')).rejects.toThrow('1290');
     expect(await madeAt(replica)).toBe(true);
     await become(db, 0);
+    await replica.kill();
+    expect(await madeAt(db)).toBe(true);
+    await replica.start();
+  });
+
+  it('a placeholder that has no value in its statements gets a warning', async () => {
+    const both = { items: ["SELECT '{{name}}', '{{ password }}', '{{expiration}}'"] };
+    const ofRole = { renewStatements: both, revocationStatements: both, rollbackStatements: both };
+    const account = {
+      mount,
+      name: 'odd-account',
+      dbName: 'odd',
+      username: 'odd',
+      rotationPeriodMs: 86_400_000_000,
+    };
+    const responses = [
+      await v.call('database.putRole', role('odd', both.items, ofRole)),
+      await v.call(
+        'database.putConnection',
+        connection({ name: 'odd', rootRotationStatements: both }),
+      ),
+      await v.call('database.putStaticRole', {
+        ...account,
+        rotationStatements: both,
+        skipImportRotation: true,
+      }),
+    ];
+    expect(responses.flatMap(({ warnings }) => warnings).map((text) => text.split(',')[0])).toEqual(
+      [
+        '{{password}} has no value in renew_statements',
+        '{{password}} has no value in revocation_statements',
+        '{{expiration}} has no value in revocation_statements',
+        '{{expiration}} has no value in root_rotation_statements',
+        '{{expiration}} has no value in rotation_statements',
+      ],
+    );
+    await v.call('database.deleteStaticRole', { mount, name: account.name });
+    await v.call('database.deleteConnection', { mount, name: 'odd' });
   });
 
   it('a login that was removed by hand counts as revoked, even if its statements then fail', async () => {
