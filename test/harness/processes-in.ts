@@ -27,6 +27,14 @@ export function processesIn(folder: string): readonly RunningProcess[] {
   });
 }
 
+export function sendSignal(signal: NodeJS.Signals, pid: number): void {
+  try {
+    process.kill(pid, signal);
+  } catch {
+    // It has already ended.
+  }
+}
+
 function pids(): readonly number[] {
   try {
     return readdirSync('/proc').map(Number).filter(Number.isInteger);

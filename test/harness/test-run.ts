@@ -1,7 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { processesIn } from './processes-in.ts';
+import { processesIn, sendSignal } from './processes-in.ts';
 import { missingRequirements } from './requirements.ts';
 
 /** Variables that refer to the user's own files, repositories and servers, or to the machine's identity in a cloud. */
@@ -41,7 +41,7 @@ export function setup(): void {
     if (status < INTERRUPTED_MIN) report(folder);
     // PostgreSQL leaves shared memory behind if it is killed.
     for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-      for (const { pid } of processesIn(folder)) send(signal, pid);
+      for (const { pid } of processesIn(folder)) sendSignal(signal, pid);
       waitForEnd(folder);
     }
     for (const one of [folder, memory]) if (one !== undefined) remove(one);
@@ -69,14 +69,6 @@ function waitForEnd(folder: string): void {
   const lastMs = Date.now() + END_MS;
   const never = new Int32Array(new SharedArrayBuffer(4));
   while (processesIn(folder).length > 0 && Date.now() < lastMs) Atomics.wait(never, 0, 0, POLL_MS);
-}
-
-function send(signal: NodeJS.Signals, pid: number): void {
-  try {
-    process.kill(pid, signal);
-  } catch {
-    // It has already ended.
-  }
 }
 
 function remove(folder: string): void {

@@ -3,6 +3,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync
 import { fileURLToPath } from 'node:url';
 import { freePortRow } from '../../../src/cli/local-cluster/index.ts';
 import { type Endpoint, hasLoopbackNetwork, LoopbackNetwork } from '../loopback-network.ts';
+import { processesIn, sendSignal } from '../processes-in.ts';
 import { requirement } from '../requirements.ts';
 import { ended, ServerFolder, untilAnswering } from './own-server.ts';
 
@@ -87,6 +88,10 @@ export async function startHashicorpVault(options: HashicorpVaultOptions = {}) {
   }
   async function kill(): Promise<void> {
     if (child?.signalCode === null) await ended(child, 'SIGKILL');
+    // Vault's plug-ins outlive it. Our nodes may run the same files, but with another home.
+    const own = new Set(processesIn(network.home).map(({ pid }) => pid));
+    for (const { pid } of processesIn(folder.file('plugins')))
+      if (own.has(pid)) sendSignal('SIGKILL', pid);
   }
   async function dispose(): Promise<void> {
     await kill();
