@@ -8,8 +8,8 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { isInLoopbackNetwork, rerunInLoopbackNetwork } from '../scripts/loopback-only.ts';
 import { freePortRow } from '../src/cli/local-cluster/index.ts';
-import { isInLoopbackNetwork, rerunInLoopbackNetwork } from '../test/harness/loopback-network.ts';
 import { hasHashicorpVault, VAULT_VERSIONS } from '../test/harness/servers/hashicorp-vault.ts';
 import { untilOnlyReads } from './first-reads.ts';
 import type { HttpCall } from './load/http1-requests.ts';

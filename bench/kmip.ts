@@ -9,6 +9,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { LocalCluster } from '../chaos/index.ts';
+import { isInLoopbackNetwork, rerunInLoopbackNetwork } from '../scripts/loopback-only.ts';
 import { eventually } from '../src/cli/local-cluster/index.ts';
 import { strongroom } from '../test/harness/command.ts';
 import { freePort } from '../test/harness/free-port.ts';
@@ -18,11 +19,7 @@ import {
   KmipSite,
   pythonEnv,
 } from '../test/harness/kmip-clients/programs.ts';
-import {
-  isInLoopbackNetwork,
-  LoopbackNetwork,
-  rerunInLoopbackNetwork,
-} from '../test/harness/loopback-network.ts';
+import { LoopbackNetwork } from '../test/harness/loopback-network.ts';
 import { median } from './measure.ts';
 import { renderTable } from './report.ts';
 

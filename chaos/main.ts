@@ -7,6 +7,10 @@ const programs = {
     file: 'chaos/operators/main.ts',
     about: 'whole nodes under random operator actions and faults, by seeds',
   },
+  lifetimes: {
+    file: 'chaos/lifetimes/main.ts',
+    about: 'real consumers through many lifetimes of their credentials, by seeds',
+  },
   containers: { file: 'chaos/containers/main.ts', about: 'scenarios in containers' },
   long: { file: 'chaos/long/main.ts', about: 'every scenario many times, with a table of results' },
   seeded: { file: 'chaos/seeded/main.ts', about: 'faults in the code that the checks must find' },

@@ -30,9 +30,11 @@ if (major < 20 || (major === 20 && minor < 15)) {
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 const end = process.argv.includes('--') ? process.argv.indexOf('--') : process.argv.length;
 const purposes = process.argv.slice(2, end).map((flag) => flag.slice('--'.length));
-// Only one benchmark needs Vault, which is large.
+// Only one benchmark and one search need Vault, which is large.
 if (purposes.includes('bench') && process.argv.includes('hashicorp')) purposes.push('vault');
 if (purposes.includes('bench') && process.argv.includes('kmip')) purposes.push('kmip');
+if (purposes.includes('chaos') && process.argv.includes('lifetimes'))
+  purposes.push('vault', 'kubernetes');
 const isHelp = process.argv.slice(2).some((word) => ['--help', '-h', 'help'].includes(word));
 const isTest = purposes.includes('test');
 const isSystem = purposes.includes('system') && !isHelp;
@@ -45,7 +47,6 @@ const isLong = isSystem && purposes.includes('long');
 if (isLong) {
   // They are downloaded while the rest is unpacked and built.
   installOldestNode();
-  installKubernetes();
   installFromConda('.mongodb', 'mongod', ['mongodb'], 'MongoDB here, so its tests are skipped');
   const loss = 'OpenTofu or cosign here, so their tests are skipped';
   installFromConda('.vault-clients', 'tofu', ['opentofu=1.11', 'cosign=3.0'], loss);
@@ -53,6 +54,7 @@ if (isLong) {
 const isKmip = isSystem && purposes.includes('kmip');
 if ((isLong || isKmip) && spawnSync('go', ['version']).status !== 0)
   installFromConda('.go', 'go', ['go-nocgo'], 'Go here, so the tests that need it are skipped');
+if (isLong || (isSystem && purposes.includes('kubernetes'))) installKubernetes();
 if (isLong || (isSystem && purposes.includes('vault'))) installVault();
 if (isSystem) unpackMissing(purposes, say);
 if (isLong) {

@@ -2,9 +2,9 @@
 
 import { join } from 'node:path';
 import { readFlags, runScript, wrongFlag } from '../../scripts/run-script.ts';
-import { MutatedCopy } from '../seeded/mutated-copy.ts';
 import { type Move, moves } from './moves.ts';
 import { plantedBugs } from './planted-bugs.ts';
+import { countOf, interruption, planted, print, searchFlags } from './search-command.ts';
 import { searchSeed } from './search-seed.ts';
 
 const usage = `Overlaps random actions of operators with faults, on real nodes under load, and checks the data.
@@ -24,28 +24,19 @@ const usage = `Overlaps random actions of operators with faults, on real nodes u
 Exit status: 0; 3 if a seed failed; 130 after Ctrl-C; 1 for an invalid flag.
 `;
 
-const print = (line: string) => void process.stdout.write(`${line}\n`);
-
 async function main(words: readonly string[]): Promise<number> {
   const flags = readFlags(words, {
-    seed: { type: 'string', default: '1' },
+    ...searchFlags,
     seeds: { type: 'string', default: '10' },
     rounds: { type: 'string', default: '8' },
-    'keep-going': { type: 'boolean', default: false },
     focus: { type: 'string' },
-    plant: { type: 'string' },
-    program: { type: 'string' },
-    out: { type: 'string', default: 'chaos-runs' },
-    verbose: { type: 'boolean', default: false },
   });
   const first = countOf('seed', flags.seed);
   const end = first + countOf('seeds', flags.seeds);
   const rounds = countOf('rounds', flags.rounds);
   const focus = flags.focus?.split(',').map(moveNamed) ?? [];
-  const interrupted = new AbortController();
-  const { signal } = interrupted;
-  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => interrupted.abort());
-  using copy = flags.plant === undefined ? undefined : planted(flags.plant);
+  const signal = interruption();
+  using copy = planted(plantedBugs, flags.plant);
   const program = copy?.build() ?? flags.program;
   const startedAtMs = Date.now();
   const counts = new Map(moves.map(({ name }) => [name, 0]));
@@ -71,23 +62,11 @@ async function main(words: readonly string[]): Promise<number> {
   return signal.aborted ? 130 : status;
 }
 
-function countOf(flag: string, text: string): number {
-  if (!/^[1-9]\d{0,8}$/.test(text)) throw wrongFlag(`--${flag} must be a whole number above 0`);
-  return Number(text);
-}
-
 function moveNamed(name: string): Move {
   const move = moves.find((one) => one.name === name);
   if (move === undefined)
     throw wrongFlag(`--focus takes some of ${moves.map((one) => one.name).join(', ')}`);
   return move;
-}
-
-function planted(name: string): MutatedCopy {
-  const patches = plantedBugs.get(name);
-  if (patches === undefined)
-    throw wrongFlag(`--plant must be one of ${[...plantedBugs.keys()].join(', ')}`);
-  return new MutatedCopy(process.cwd(), patches);
 }
 
 await runScript({ name: 'chaos -- operators', usage, main });

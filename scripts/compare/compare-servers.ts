@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { isInLoopbackNetwork } from '../../test/harness/loopback-network.ts';
+import { isInLoopbackNetwork } from '../loopback-only.ts';
 import { startDatabase } from './database.ts';
 import { isIncidental, reasonFor, statusLine } from './deliberate.ts';
 import { type Difference, differences } from './differences.ts';

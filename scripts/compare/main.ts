@@ -3,15 +3,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootToken, startDevelopmentNode } from '../../test/harness/development-node.ts';
-import {
-  isInLoopbackNetwork,
-  rerunInLoopbackNetwork,
-} from '../../test/harness/loopback-network.ts';
+import {} from '../../test/harness/loopback-network.ts';
 import {
   hasHashicorpVault,
   startHashicorpVault,
   VAULT_VERSIONS,
 } from '../../test/harness/servers/hashicorp-vault.ts';
+import { isInLoopbackNetwork, rerunInLoopbackNetwork } from '../loopback-only.ts';
 import { readFlags, runScript, wrongFlag } from '../run-script.ts';
 import { compareServers } from './compare-servers.ts';
 import { knownStatuses } from './deliberate.ts';

@@ -2,22 +2,13 @@ import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from 'node:chi
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import type { Server } from 'node:net';
-import { networkInterfaces, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { INSIDE, IS_ROOT, isInLoopbackNetwork, UNSHARE } from '../../scripts/loopback-only.ts';
 import { requirement } from './requirements.ts';
 
 const RELAY = fileURLToPath(new URL('loopback-relay.ts', import.meta.url));
-const IS_ROOT = process.getuid?.() === 0;
-const UNSHARE = [
-  ...(IS_ROOT ? [] : ['--map-current-user', '--keep-caps']),
-  '--net',
-  'sh',
-  '-c',
-  'PATH=$PATH:/usr/sbin:/sbin ip link set lo up && exec "$@"',
-  'sh',
-];
-const INSIDE = 'STRONGROOM_TEST_LOOPBACK_ONLY';
 
 export const hasLoopbackNetwork = () =>
   requirement(
@@ -25,24 +16,6 @@ export const hasLoopbackNetwork = () =>
     spawnSync('unshare', [...UNSHARE, 'true']).status === 0,
     'install iproute2, and allow user namespaces',
   );
-
-/** Whether this process itself runs in such a network. Its programs then share that one, without a relay. */
-export const isInLoopbackNetwork = () =>
-  process.env[INSIDE] === '1' && Object.keys(networkInterfaces()).join() === 'lo';
-
-/**
- * Runs this script again in such a network, together with all that it starts. No relay slows any of its connections.
- * @returns its exit status.
- */
-export async function rerunInLoopbackNetwork(): Promise<number> {
-  const script = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  const child = spawn('unshare', [...UNSHARE, 'setpriv', '--pdeathsig=TERM', ...script], {
-    stdio: 'inherit',
-    env: { ...process.env, [INSIDE]: '1' },
-  });
-  await once(child, 'exit');
-  return child.exitCode ?? 1;
-}
 
 /** A port of 127.0.0.1, `host:port`, or a URL. */
 export type Endpoint = number | string;

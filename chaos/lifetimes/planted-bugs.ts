@@ -1,0 +1,22 @@
+import type { Patch } from '../seeded/seeded-fault.ts';
+
+/** Bugs that the search must find. Each is patched into a copy of the sources. */
+export const plantedBugs: ReadonlyMap<string, readonly Patch[]> = new Map([
+  [
+    'account-flood',
+    [
+      {
+        file: 'vault/leases/operations/renew',
+        search: 'import { notEnded }',
+        replacement: "import { endOfLease } from '../describe-lease.ts';\nimport { notEnded }",
+      },
+      // A renewal reports the time that is left to the lease's token.
+      {
+        file: 'vault/leases/operations/renew',
+        search: 'const grantedMs = granted.endsAtMs - c.nowMs;',
+        replacement: `const end = await c.transact((storage) => endOfLease(storage, deps.authenticator, { ...record, ...granted }));
+          const grantedMs = end.result - c.nowMs;`,
+      },
+    ],
+  ],
+]);
