@@ -15,7 +15,7 @@ import { SecretCopies, type SecretCopiesOptions } from './cache/secret-cache.ts'
 import { Calls } from './calls.ts';
 import { withEnvironment } from './environment.ts';
 import { type KvFacade, kvFacade } from './facade.ts';
-import { OwnLogin } from './login/own-login.ts';
+import { type OwnLogin, ownLogin } from './login/own-login.ts';
 import {
   type CallOptions,
   type ClientOptions,
@@ -115,15 +115,19 @@ class Cli implements StrongroomClient {
     const { login, token, clock = systemClock, random = new SystemRandom() } = options;
     this.#caller = new Calls(
       options.addresses,
-      settingsFrom(options, () => this.#login?.token ?? token),
+      settingsFrom(options, () => this.#login?.current?.login.token ?? token),
     );
     const call: Calls['call'] = (...args) => this.#caller.call(...args);
-    this.#login = login && new OwnLogin(login, { call, clock, random });
+    this.#login = login && ownLogin(login, { call, clock, random });
   }
 
   /** Logs in before a call, unless the call has its own token. */
   #loggedIn<T>({ token }: CallOptions, call: () => Promise<T>): Promise<T> {
-    return this.#login === undefined || token !== undefined ? call() : this.#login.with(call);
+    return this.#login === undefined || token !== undefined ? call() : this.#login.use(call);
+  }
+
+  get tokens(): OwnLogin | undefined {
+    return this.#login;
   }
 
   get revision(): number {

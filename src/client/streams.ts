@@ -13,7 +13,7 @@ import {
 import { decodeMessage, encodeMessage, methods } from '../lib/wire/index.ts';
 import type { Calls } from './calls.ts';
 import { abortFailure, failureOfCall, isOutage, unreachable } from './failures.ts';
-import type { OwnLogin, Session } from './login/own-login.ts';
+import type { OwnLogin } from './login/own-login.ts';
 import { CONSUMER_HEADER, type Node } from './node.ts';
 import { type CallOptions, clientBounds } from './options.ts';
 import { requireWholeNumbers } from './whole-numbers.ts';
@@ -77,10 +77,9 @@ export async function* watch(
   /** Nodes in an outage that have refused this watch. Other calls still use them. */
   const cutOff = new Set<Node>();
   while (!isOver()) {
-    let session: Session | undefined;
+    let used: OwnLogin['current'];
     try {
-      await login?.ready();
-      session = login?.session;
+      used = await login?.ready();
       for await (const batch of watchOnce(caller, { ...request, afterRevision }, options, cutOff)) {
         if (isInterrupted) options.onResumed?.();
         isInterrupted = false;
@@ -97,7 +96,7 @@ export async function* watch(
     } catch (error) {
       if (isOver()) return;
       caller.closing.throwIfAborted();
-      if (mayLogIn && login?.dropIfRefused(session, error) === true) {
+      if (mayLogIn && login?.dropIfRejected(used, error) === true) {
         mayLogIn = false;
         continue;
       }

@@ -78,6 +78,7 @@ export { inTurns } from './in-turns.ts';
 export { InvariantError, invariant, unreachable } from './invariant.ts';
 export { jsonFault } from './json-fault.ts';
 export { KeyedMutex } from './keyed-mutex.ts';
+export { isInvalidToken, type Life, Lifetime, type LifetimePorts } from './lifetime.ts';
 export { type BudgetedCache, memoryBudget } from './memory-budget.ts';
 export { namedSome } from './named-some.ts';
 export { allowUnpackingIn, loadLevelDb, loadNative, nativeFault } from './native-code.ts';
@@ -118,7 +119,6 @@ export {
 export { newUuid, type Random, randomLetters, SeededRandom, SystemRandom } from './random.ts';
 export { type OnBack, ReachabilityProbes } from './reachability-probes.ts';
 export { RecentCache } from './recent-cache.ts';
-export { keepRenewed, type Life, missedRenewal, type Renewal, sleepUntil } from './renewal.ts';
 export { RequestPace } from './request-pace.ts';
 export { responseText } from './response-text.ts';
 export { encodingFault, plainLines, savedLines, savedText, typedLine } from './saved-text.ts';
@@ -128,9 +128,16 @@ export { isShare, shareIn } from './share-text.ts';
 export { SharedLimit } from './shared-limit.ts';
 export { shellWord } from './shell-word.ts';
 export { signedClaims } from './signed-claims.ts';
-export { sleep } from './sleep.ts';
+export { sleep, sleepAcrossSuspend } from './sleep.ts';
 export { isStoreAddress } from './store-address.ts';
 export { SYNCED_WRITES, SYNCS_BY_WRITE, syncFolder } from './synced-files.ts';
 export { addressUnavailable, splitAddress, TcpPort } from './tcp-port.ts';
 export { withTimeout } from './time-limit.ts';
 export { checkLetters, hasTokenCheck, writeCheck } from './token-check.ts';
+export {
+  type HeldToken,
+  type IssuedToken,
+  isSameToken,
+  type LeaseTokens,
+  TokenKeeper,
+} from './token-keeper.ts';

@@ -29,7 +29,7 @@ export async function serveBroker({ io, options }: Cli): Promise<void> {
   try {
     const { address } = await broker.listen(options.text('listen') ?? '', tlsOf({ options }));
     log.info({ address }, 'The broker is ready');
-    void session.stayLoggedIn((error) => log.warn({ reason: String(error) }, 'Cannot log in'));
+    session.stayLoggedIn((error) => log.warn({ reason: String(error) }, 'Cannot log in'));
     await new Promise<void>((resolve) => {
       if (io.signal.aborted) resolve();
       io.signal.addEventListener('abort', () => resolve(), { once: true });

@@ -29,7 +29,7 @@ export function ownLogin(
     const { lease_duration: seconds, renewable, token_type: type } = answer;
     return {
       token,
-      ttlMs: Number(seconds ?? 0) * 1_000,
+      ttlMs: Number(seconds ?? 0) * 1_000 || Infinity,
       isRenewable: renewable === true,
       isBatch: type === 'batch',
     };

@@ -33,7 +33,8 @@ export class ProgramLogins implements AsyncDisposable {
     }
     this.#logins.set(path, login);
     return {
-      fields: { ...(await login.get()) },
+      // The program would otherwise be restarted with an expired login, right after an outage.
+      fields: { ...(await login.get({ retries: true })) },
       place: secret,
       revision: 0,
       copyMs: 0,
@@ -46,11 +47,6 @@ export class ProgramLogins implements AsyncDisposable {
     for (const login of this.#logins.values()) login.listen(listener);
   }
 
-  /** Requests new logins before the token expires that requested the current ones. @throws StrongroomError */
-  async replace(): Promise<void> {
-    await Promise.all([...this.#logins.values()].map((login) => login.replace()));
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     this.#changes?.close();
     await Promise.all([...this.#logins.values()].map((login) => login.close()));
@@ -60,6 +56,7 @@ export class ProgramLogins implements AsyncDisposable {
     const session = this.#session;
     return new KeptLogin(path, {
       call: (operation, payload, options) => session.call(operation, payload, options),
+      tokens: session.tokens,
       follow: (mount, name, changed, afterRevision) => {
         this.#changes ??= session.changes(() => {});
         return this.#changes.follow(mount, name, changed, { afterRevision });

@@ -1,15 +1,10 @@
 import { SecretChanges, SecretCopies } from '../../client/index.ts';
 import {
-  type Clock,
-  keepRenewed,
-  type Life,
-  missedRenewal,
-  type Renewal,
+  type IssuedToken,
   StrongroomError,
   SystemRandom,
-  sleep,
-  sleepUntil,
   systemClock,
+  TokenKeeper,
 } from '../../lib/index.ts';
 import type { CallOperation, KnownName, RequestOf, ResponseOf } from '../../lib/wire/index.ts';
 import { callEitherKv } from '../errors/kv-refusals.ts';
@@ -18,26 +13,28 @@ import type { ApiClient, CallOptions, CliIo, Target } from '../io.ts';
 /** The client also accepts a token for each call, which replaces its own. */
 type CallAs = CallOptions & { readonly token?: string };
 
-/** A token that was issued for one program, and is revoked after it. A `ttlMs` of 0 means that it does not expire. */
-export interface OwnLogin extends Life {
-  readonly token: string;
+type ChangeSource = ConstructorParameters<typeof SecretChanges>[0];
+
+/** A token that was issued for one program, and is revoked after it. */
+export interface OwnLogin extends IssuedToken {
   /** A batch token cannot be revoked. */
   readonly isBatch?: boolean;
 }
 
 const REVOKE_MS = 2_000;
-const RETRY_MS = 5_000;
+const NEW_TOKEN_MS = 1_000;
 
 /** The connection of one program to the vault, with its own login if it needs one. */
 export class ProgramSession implements AsyncDisposable {
+  /** Undefined if the token comes from the user. */
+  readonly tokens: TokenKeeper<OwnLogin> | undefined;
   readonly #target: Target;
   readonly #client: ApiClient;
-  readonly #logIn: (() => Promise<OwnLogin>) | undefined;
   readonly #closing = new AbortController();
-  readonly #clock: Clock = systemClock;
-  #login: OwnLogin | undefined;
-  /** The login in progress, which concurrent calls share. */
-  #loggingIn: Promise<OwnLogin> | undefined;
+  #staying:
+    | { readonly onTrouble: (because: unknown) => void; readonly isShared: boolean }
+    | undefined;
+  #loggingOut: Promise<void> | undefined;
 
   private constructor(
     target: Target,
@@ -46,7 +43,7 @@ export class ProgramSession implements AsyncDisposable {
   ) {
     this.#target = target;
     this.#client = client;
-    this.#logIn = logIn;
+    this.tokens = logIn && this.#keeperOf(logIn);
   }
 
   /** Connects to the vault. @param logIn how the session gets a token; undefined if the target has one. */
@@ -59,7 +56,7 @@ export class ProgramSession implements AsyncDisposable {
   }
 
   get token(): string | undefined {
-    return this.#login?.token ?? this.#target.token;
+    return this.tokens?.current?.login.token ?? this.#target.token;
   }
 
   /** Runs an operation, and logs in first if necessary. @throws StrongroomError also if the login fails. */
@@ -68,11 +65,16 @@ export class ProgramSession implements AsyncDisposable {
     request: RequestOf<Name>,
     options: Pick<CallAs, 'timeoutMs' | 'signal' | 'consistency' | 'token'> = {},
   ): Promise<ResponseOf<Name>> {
-    if (this.#logIn !== undefined) await this.#loggedIn(this.#logIn);
     const { signal = this.#closing.signal } = options;
-    const callOptions: CallAs = { ...this.#asWhom(), ...options, signal };
-    const call: CallOperation = (name, payload) => this.#client.call(name, payload, callOptions);
-    return callEitherKv(call, operation, request);
+    const call: CallOperation = (name, payload) => {
+      const token = options.token ?? this.token;
+      const callOptions: CallAs = { ...options, ...(token === undefined ? {} : { token }), signal };
+      return this.#client.call(name, payload, callOptions);
+    };
+    const run = () => callEitherKv(call, operation, request);
+    return await (this.tokens === undefined || options.token !== undefined
+      ? run()
+      : this.tokens.use(run));
   }
 
   /** Reports changes of secrets until the session is closed. */
@@ -88,69 +90,34 @@ export class ProgramSession implements AsyncDisposable {
         return changes.isClosed;
       },
       watch: (request, options) => changes.watch(request, options),
-      call: (operation, request, { signal, timeoutMs, consistency } = {}) =>
-        this.call(operation, request, { signal, timeoutMs, consistency }),
+      call: (operation, request, { signal, timeoutMs, consistency, token } = {}) =>
+        this.call(operation, request, {
+          signal,
+          timeoutMs,
+          consistency,
+          ...(token === undefined ? {} : { token }),
+        }),
+      tokens: this.tokens,
     };
-    return new SecretCopies(source, {
-      token: () => this.token,
-      consistency: this.#target.consistency,
-    });
-  }
-
-  #changeSource(): ConstructorParameters<typeof SecretChanges>[0] {
-    const client = this.#client;
-    const closing = this.#closing.signal;
-    return {
-      get isClosed() {
-        return closing.aborted;
-      },
-      watch: ({ afterRevision = 0, ...request }, options = {}) => {
-        const signal = AbortSignal.any([closing, ...(options.signal ? [options.signal] : [])]);
-        // The cast is safe, because `watch` passes on all fields of the request and returns the client's events.
-        return client.watch({ ...request, afterRevision }, signal, options) as ReturnType<
-          ConstructorParameters<typeof SecretChanges>[0]['watch']
-        >;
-      },
-    };
+    return new SecretCopies(source, { consistency: this.#target.consistency });
   }
 
   /**
-   * Keeps the login valid while the program runs. It is renewed, and replaced before it expires.
-   * @param onMoved called after a new login. The previous token is then left to expire, because other things may end
-   *   with it. Without this callback, it is revoked.
+   * Replaces the token before it expires, without waiting for the next call.
+   * @param isShared the program has the token, too, so a replaced one is left to expire.
    */
-  async stayLoggedIn(
-    onTrouble: (because: unknown) => void,
-    onMoved?: () => Promise<void>,
-  ): Promise<void> {
-    const { signal } = this.#closing;
-    const logIn = this.#logIn;
-    if (logIn === undefined) return;
-    let expiring: OwnLogin | undefined;
-    while (!signal.aborted) {
-      try {
-        const first = await this.#loggedIn(logIn);
-        // A token that does not expire needs no renewal.
-        if (first.ttlMs === 0) return;
-        // After a failed login, the next attempt must not wait for another lifetime.
-        if (first !== expiring) await this.#renewWhileItLasts(first);
-        expiring = first;
-        if (signal.aborted) return;
-        this.#login = await logIn();
-        await (onMoved?.() ?? this.#revoke(first));
-      } catch (error) {
-        if (signal.aborted) return;
-        onTrouble(error);
-        await sleep(this.#clock, RETRY_MS, signal);
-      }
-    }
+  stayLoggedIn(onTrouble: (because: unknown) => void, { isShared = false } = {}): void {
+    this.#staying = { onTrouble, isShared };
+    // A program that has started from cached values has no token yet.
+    this.tokens?.ready().catch(onTrouble);
   }
 
   /** Revokes the token if the session has logged in itself. A token from the user is not revoked. */
   async logOut(): Promise<void> {
-    const login = this.#login;
-    this.#login = undefined;
-    if (login !== undefined) await this.#revoke(login);
+    const login = this.tokens?.current?.login;
+    this.tokens?.close();
+    this.#loggingOut ??= login && this.#revoke(login);
+    await this.#loggingOut;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -159,42 +126,60 @@ export class ProgramSession implements AsyncDisposable {
     await this.#client[Symbol.asyncDispose]();
   }
 
-  async #loggedIn(logIn: () => Promise<OwnLogin>): Promise<OwnLogin> {
-    if (this.#login !== undefined) return this.#login;
-    this.#loggingIn ??= logIn().finally(() => {
-      this.#loggingIn = undefined;
-    });
-    this.#login = await this.#loggingIn;
-    return this.#login;
+  #changeSource(): ChangeSource {
+    const closing = this.#closing.signal;
+    return {
+      get isClosed() {
+        return closing.aborted;
+      },
+      watch: (request, options) => this.#watch(request, options),
+    };
   }
 
-  /** Renews the token for as long as possible. Returns when a new login is needed. */
-  async #renewWhileItLasts(login: OwnLogin): Promise<void> {
+  /** Watches with a valid token. If that is rejected, the stream ends, and its reader opens another. */
+  async *#watch(
+    ...[{ afterRevision = 0, ...request }, options = {}]: Parameters<ChangeSource['watch']>
+  ): ReturnType<ChangeSource['watch']> {
+    const signal = AbortSignal.any([
+      this.#closing.signal,
+      ...(options.signal ? [options.signal] : []),
+    ]);
+    const used = await this.tokens?.ready();
+    const asUser = { ...options, token: this.token };
+    try {
+      // The cast is safe, because `watch` passes on all fields of the request and returns the client's events.
+      yield* this.#client.watch({ ...request, afterRevision }, signal, asUser) as ReturnType<
+        ChangeSource['watch']
+      >;
+    } catch (error) {
+      // If a new token is rejected at once, another login would not help.
+      const isNew = (used?.lifetime.ageMs() ?? 0) < NEW_TOKEN_MS;
+      if (isNew || this.tokens?.dropIfRejected(used, error) !== true) throw error;
+    }
+  }
+
+  #keeperOf(logIn: () => Promise<OwnLogin>): TokenKeeper<OwnLogin> {
     const { signal } = this.#closing;
-    const clock = this.#clock;
-    try {
-      await keepRenewed(login, {
-        renew: () => this.#renew(login),
-        wait: (untilMs) => sleepUntil(clock, untilMs, signal),
-        isOver: () => signal.aborted,
-        clock,
-        random: new SystemRandom(),
-      });
-    } catch (error) {
-      // The renewal was refused, so a new login is needed.
-      if (!(error instanceof StrongroomError)) throw error;
-    }
-  }
-
-  async #renew({ token }: OwnLogin): Promise<Renewal> {
-    try {
-      const callOptions: CallAs = { token, signal: this.#closing.signal };
-      const { ttlMs, renewable } = await this.#client.call('token.renewSelf', {}, callOptions);
-      return { ttlMs, isRenewable: renewable };
-    } catch (error) {
-      if (!(error instanceof StrongroomError) || error.traits.retry === 'never') throw error;
-      return missedRenewal(error);
-    }
+    return new TokenKeeper({
+      logIn,
+      upkeep: ({ token }) => ({
+        renew: async (timeoutMs) => {
+          const callOptions: CallAs = { token, signal, timeoutMs };
+          const { ttlMs, renewable } = await this.#client.call('token.renewSelf', {}, callOptions);
+          return { ttlMs, isRenewable: renewable };
+        },
+      }),
+      isInUse: () => this.#staying !== undefined,
+      onLogin: (_, previous) => {
+        if (this.#staying?.isShared !== false || previous === undefined) return;
+        // The program still uses the previous token's leases until it has new ones.
+        if (previous.lifetime.isValid && !previous.lifetime.hasLeases)
+          void this.#revoke(previous.login);
+      },
+      onFailure: (error) => void this.#staying?.onTrouble(error),
+      clock: systemClock,
+      random: new SystemRandom(),
+    });
   }
 
   async #revoke({ token, isBatch }: OwnLogin): Promise<void> {
@@ -202,10 +187,5 @@ export class ProgramSession implements AsyncDisposable {
     const callOptions: CallAs = { token, timeoutMs: REVOKE_MS };
     // A failed revocation is ignored, because the token expires by itself.
     await this.#client.call('token.revokeSelf', {}, callOptions).catch(() => undefined);
-  }
-
-  #asWhom(): CallAs {
-    const { token } = this;
-    return token === undefined ? {} : { token };
   }
 }

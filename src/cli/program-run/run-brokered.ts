@@ -65,11 +65,13 @@ export async function runBrokered(cli: Cli, words: readonly string[]): Promise<n
   using _forwarding = passSignals(program);
   const failure = await startFailure(cli, program.started);
   if (failure !== undefined) return failure;
-  void session.stayLoggedIn((error) =>
-    notify(
-      io,
-      `Cannot log in again: ${error instanceof Error ? error.message : 'no reason given'}`,
-    ),
+  session.stayLoggedIn(
+    (error) =>
+      notify(
+        io,
+        `Cannot log in again: ${error instanceof Error ? error.message : 'no reason given'}`,
+      ),
+    { isShared: plan.passesToken },
   );
   const ending = await program.ended;
   for (const note of sandbox.finish()) notify(io, note);

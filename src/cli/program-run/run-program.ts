@@ -104,14 +104,10 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
         );
       })
     : undefined;
-  // The token is renewed while the program runs, because its database and cloud logins end with it.
-  if (!logins.isEmpty)
-    void session.stayLoggedIn(troubleOf(io), async () => {
-      if (isWatching) await logins.replace();
-    });
-  else if (isWatching) void session.stayLoggedIn(troubleOf(io));
-  // The token is revoked right after the start, because no more secrets will be read.
-  else if (!options.flag('pass-token')) void session.logOut();
+  const isShared = options.flag('pass-token');
+  if (isWatching) session.stayLoggedIn(troubleOf(io), { isShared });
+  // No more secrets will be read, so the token is revoked unless the program needs it, or logins that end with it.
+  else if (logins.isEmpty && !isShared) void session.logOut();
   const ending = await program.ended;
   await drainOutput(masked, last);
   endAlike(ending);

@@ -16,11 +16,18 @@ export interface IssuedLogin {
   readonly life: Life;
   /** The id of the login's lease. Undefined for a static login, whose password the vault rotates. */
   readonly leaseId: string | undefined;
+  /** Whether the lease can be looked up without using up the token. */
+  readonly isLookupFree?: boolean;
   /** The revision at which the vault issued the login. */
   readonly revision: number;
 }
 
-export type Call = CallOperation<[options?: { readonly timeoutMs?: number }]>;
+export interface LoginCallOptions {
+  readonly timeoutMs?: number;
+  readonly token?: string;
+}
+
+export type Call = CallOperation<[options?: LoginCallOptions]>;
 
 type LoginOperation =
   | 'awscredentials.issue'
@@ -80,7 +87,13 @@ export class LoginSource {
       return { login, revision, life, leaseId: undefined };
     }
     const { leaseId, leaseTtlMs: ttlMs, leaseRenewable: isRenewable } = response;
-    return { login, revision, life: { ttlMs, isRenewable }, leaseId };
+    return {
+      login,
+      revision,
+      life: { ttlMs, isRenewable },
+      leaseId,
+      isLookupFree: response.leaseLookupFree,
+    };
   }
 }
 

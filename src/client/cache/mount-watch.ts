@@ -24,6 +24,7 @@ const PAUSE = { minMs: 50, maxMs: 2_000 };
  * buffer while this process was frozen: it is true, but does not prove that the copies are current.
  */
 const SILENCE_MS = 5_000;
+const TOKEN_CHECK_MS = 1_000;
 const COMPARE = { kind: 'compare', version: 0, revision: 0 } as const;
 
 interface WatchedMount {
@@ -245,8 +246,12 @@ export class MountWatch {
       onUnwatched(failure, this.#target.mount);
       this.#compareAtMs = nextAtMs();
     }
-    await sleep(clock, this.#compareAtMs - clock.monotonicMs(), this.#streamEnd.signal);
-    if (clock.monotonicMs() < this.#compareAtMs) return;
+    const { signal } = this.#streamEnd;
+    while (clock.monotonicMs() < this.#compareAtMs) {
+      // A new token may be able to watch.
+      if (signal.aborted || this.#settings.token() !== token) return;
+      await sleep(clock, Math.min(TOKEN_CHECK_MS, this.#compareAtMs - clock.monotonicMs()), signal);
+    }
     this.#compareAtMs = nextAtMs();
     for (const follower of this.#all()) follower.notify(COMPARE);
   }

@@ -1,20 +1,31 @@
 import {
   CancelSource,
   type Clock,
-  keepRenewed,
-  type Life,
+  type HeldToken,
+  type LeaseTokens,
+  Lifetime,
+  type LifetimePorts,
   type Random,
   StrongroomError,
   sleep,
-  sleepUntil,
-  spreadBackoffMs,
+  sleepAcrossSuspend,
 } from '../../lib/index.ts';
 import type { UntypedCall } from '../../lib/wire/index.ts';
+import { isOutage } from '../failures.ts';
 import { isUnanswered } from './live-secret.ts';
-import { type Call, type IssuedLogin, type Login, LoginSource, noLogins } from './login-source.ts';
+import {
+  type Call,
+  type IssuedLogin,
+  type Login,
+  type LoginCallOptions,
+  LoginSource,
+  noLogins,
+} from './login-source.ts';
 
 export interface RenewedLoginParts {
-  readonly call: UntypedCall<[options?: { readonly timeoutMs?: number }]>;
+  readonly call: UntypedCall<[options?: LoginCallOptions]>;
+  /** The program's own login to the vault, if it has one. A lease is replaced together with its token. */
+  readonly tokens?: LeaseTokens | undefined;
   /** Calls `changed` when the password of a static login changes after the given revision. */
   follow(
     mount: string,
@@ -31,12 +42,15 @@ export interface RenewedLoginParts {
 type TypedParts = Omit<RenewedLoginParts, 'call'> & { readonly call: Call };
 
 interface Held extends IssuedLogin {
-  endsAtMs: number;
+  readonly lifetime: Lifetime;
+  /** Why the last attempt to replace it failed, and the token of that time. */
+  failure?: { readonly error: unknown; readonly token: HeldToken | undefined };
   /** Fires when another login has replaced this one. */
   readonly over: CancelSource;
 }
 
-const RETRY = { minMs: 1_000, maxMs: 60_000 };
+/** How often a login that is due, but unused, is considered again. */
+const UNUSED_MS = 2_000;
 const REVOKE_MS = 2_000;
 /** The delay after a static password's rotation time before the new password is read. */
 const CHANGED_AFTER_MS = 1_000;
@@ -75,17 +89,24 @@ export class KeptLogin {
     return this.#source !== undefined;
   }
 
-  /** Returns the login to connect with now. @throws StrongroomError if there is no valid one. */
-  async get(): Promise<Login> {
+  /**
+   * Returns the login to connect with now.
+   * @param retries tries to replace an expired login even if that has just failed, which can take until the timeout.
+   * @throws StrongroomError if there is no usable one.
+   */
+  async get({ retries = false }: { readonly retries?: boolean } = {}): Promise<Login> {
     this.#wasUsed = true;
     const held = this.#held;
-    if (held !== undefined && this.#parts.clock.wallMs() < held.endsAtMs) return held.login;
+    if (held === undefined) return (await this.#request()).login;
+    const { login, lifetime, failure } = held;
+    if (lifetime.isValid) return login;
+    // A new token is a sign that the vault is back.
+    const isStillAway = !retries && failure?.token === this.#parts.tokens?.current;
+    if (isStillAway && mayStillWork(held, failure?.error)) return login;
     try {
       return (await this.#request()).login;
     } catch (error) {
-      // A static password stays usable while the vault is unreachable, because the vault can't rotate it either.
-      if (held?.leaseId === undefined && held !== undefined && isUnanswered(error))
-        return held.login;
+      if (mayStillWork(held, error)) return login;
       throw error;
     }
   }
@@ -97,8 +118,8 @@ export class KeptLogin {
   }
 
   /**
-   * Requests a new login. Call this before the token that requested the current one expires, because the login ends
-   * with it.
+   * Requests a new login. Without `tokens`, call this before the token that requested the current one expires, because
+   * the login ends with it.
    * @throws StrongroomError
    */
   async replace(): Promise<void> {
@@ -129,26 +150,42 @@ export class KeptLogin {
   }
 
   async #requestOnce(): Promise<Held> {
-    const { call, clock } = this.#parts;
-    if (!(await this.isThere()) || this.#source === undefined) throw noLogins(this.#path);
+    const { tokens } = this.#parts;
+    const source = (await this.isThere()) ? this.#source : undefined;
+    if (source === undefined) throw noLogins(this.#path);
     this.#isOutdated = false;
-    const issued = await this.#source.issue(call, clock.wallMs());
-    const held = {
-      ...issued,
-      endsAtMs: clock.wallMs() + issued.life.ttlMs,
-      over: new CancelSource(),
-    };
-    if (this.#isClosed) return held;
     const previous = this.#held;
+    if (previous?.leaseId !== undefined) await tokens?.prepareLease(previous.lifetime);
+    const issue = (token?: HeldToken) => this.#issue(source, token);
+    const held = await (tokens?.use(issue) ?? issue()).catch((error: unknown) => {
+      if (previous !== undefined) previous.failure = { error, token: tokens?.current };
+      throw error;
+    });
+    if (this.#isClosed) return held;
     this.#held = held;
     this.#wasUsed = false;
     previous?.over.abort('there is another');
-    if (held.leaseId === undefined) this.#follow(this.#source, held.revision);
+    if (held.leaseId === undefined) this.#follow(source, held.revision);
     void this.#renewOrReplace(held);
     const isChanged = JSON.stringify(previous?.login) !== JSON.stringify(held.login);
     if (previous !== undefined && isChanged)
       for (const listener of Array.from(this.#listeners)) listener(held.login);
     return held;
+  }
+
+  async #issue(source: LoginSource, token: HeldToken | undefined): Promise<Held> {
+    const { clock, random } = this.#parts;
+    const asHolder = token && { token: token.login.token };
+    const call: Call = (operation, request, options) =>
+      this.#parts.call(operation, request, { ...options, ...asHolder });
+    const issued = await source.issue(call, clock.wallMs());
+    const ports = { ...upkeepOf(issued, call), clock, random };
+    const endsWith = issued.leaseId === undefined ? undefined : token?.lifetime;
+    return {
+      ...issued,
+      lifetime: new Lifetime(issued.life, ports, endsWith),
+      over: new CancelSource(),
+    };
   }
 
   #follow({ mount, name }: LoginSource, afterRevision: number): void {
@@ -161,54 +198,67 @@ export class KeptLogin {
   }
 
   async #renewOrReplace(held: Held): Promise<void> {
-    const { clock, random } = this.#parts;
-    const { leaseId, over, life } = held;
-    if (leaseId === undefined) await sleepUntil(clock, held.endsAtMs + CHANGED_AFTER_MS, over);
-    else
-      try {
-        await keepRenewed(life, {
-          renew: () => this.#renew(held, leaseId),
-          wait: (untilMs) => sleepUntil(clock, untilMs, over),
-          isOver: () => over.aborted,
-          clock,
-          random,
-        });
-      } catch (error) {
-        // The renewal was refused, because the login was revoked or its server no longer knows it.
-        if (!(error instanceof StrongroomError)) throw error;
-        held.endsAtMs = 0;
+    const { leaseId, lifetime, over } = held;
+    if (leaseId === undefined)
+      await sleepAcrossSuspend(this.#parts.clock, lifetime.leftMs + CHANGED_AFTER_MS, over);
+    let isReported = false;
+    for (;;) {
+      await lifetime.untilDue(over);
+      if (over.aborted) return;
+      if (this.#wasUsed || this.#listeners.size > 0) {
+        lifetime.postpone(await this.#tryToReplace(held));
+        continue;
       }
-    if (over.aborted) return;
-    if (this.#wasUsed || this.#listeners.size > 0) await this.#replaceSoon(held);
-    // A login that was never used is not replaced. The next `get` requests another.
-    else if (this.#held === held) {
-      this.#held = undefined;
-      this.#parts.onLeft?.();
-    }
-  }
-
-  async #renew(held: Held, leaseId: string): Promise<Life | undefined> {
-    try {
-      const request = { leaseId, incrementMs: 0 };
-      const { leaseTtlMs: ttlMs, leaseRenewable } = await this.#parts.call('lease.renew', request);
-      held.endsAtMs = this.#parts.clock.wallMs() + ttlMs;
-      return { ttlMs, isRenewable: leaseRenewable };
-    } catch (error) {
-      if (!isUnanswered(error)) throw error;
-      return undefined;
+      // A login that is not requested any more is only renewed. The next `get` after that requests another.
+      const isOver = !lifetime.isRenewable;
+      if (isOver) this.#held = undefined;
+      if (!isReported && (isOver || lifetime.isReplaced)) {
+        isReported = true;
+        this.#parts.onLeft?.();
+      }
+      if (isOver) return;
+      lifetime.postpone(UNUSED_MS);
     }
   }
 
   /** Retries until the login is replaced, by this call or another. */
   async #replaceSoon(held: Held): Promise<void> {
-    const { clock, random } = this.#parts;
-    for (let failures = 1; !held.over.aborted; failures++) {
-      try {
-        await this.#request();
-      } catch (error) {
-        if (!(error instanceof StrongroomError)) throw error;
-        await sleep(clock, spreadBackoffMs(RETRY, failures, random), held.over);
-      }
+    while (!held.over.aborted)
+      await sleep(this.#parts.clock, await this.#tryToReplace(held), held.over);
+  }
+
+  /** @returns the pause before the next attempt. */
+  async #tryToReplace({ lifetime }: Held): Promise<number> {
+    try {
+      await this.#request();
+      return 0;
+    } catch (error) {
+      if (!(error instanceof StrongroomError)) throw error;
+      return lifetime.pauseAfter(error);
     }
   }
+}
+
+function upkeepOf(
+  { leaseId = '', isLookupFree }: IssuedLogin,
+  call: Call,
+): Pick<LifetimePorts, 'renew' | 'check'> {
+  const check = async (timeoutMs: number) =>
+    (await call('lease.lookup', { leaseId }, { timeoutMs })).ttlMs > 0;
+  return {
+    async renew(timeoutMs) {
+      const renewed = await call('lease.renew', { leaseId, incrementMs: 0 }, { timeoutMs });
+      return { ttlMs: renewed.leaseTtlMs, isRenewable: renewed.leaseRenewable };
+    },
+    check: isLookupFree === true ? check : undefined,
+  };
+}
+
+/**
+ * Whether a login that could not be replaced is worth a try. An unreachable vault may be unable to rotate a password or
+ * to revoke a token's leases, and an outage rule may extend the leases of a cut-off region.
+ */
+function mayStillWork({ leaseId, lifetime }: Held, error: unknown): boolean {
+  if (!isUnanswered(error) || lifetime.isRevoked) return false;
+  return leaseId === undefined || lifetime.leftMs > 0 || isOutage(error);
 }

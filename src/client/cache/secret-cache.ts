@@ -3,6 +3,7 @@ import {
   type Clock,
   type Consistency,
   hasCode,
+  type LeaseTokens,
   type Random,
   RequestPace,
   StrongroomError,
@@ -24,9 +25,13 @@ import { SecretChanges } from './secret-changes.ts';
 /** The part of a client that copies need. */
 export interface CopySource extends ChangeSource {
   readonly call: UntypedCall<[options?: CallOptions]>;
+  /** The client's own login, if it has one. */
+  readonly tokens?: LeaseTokens | undefined;
 }
 
-type TypedSource = ChangeSource & { readonly call: CallOperation<[options?: CallOptions]> };
+type TypedSource = Omit<CopySource, 'call'> & {
+  readonly call: CallOperation<[options?: CallOptions]>;
+};
 
 export interface SecretCopiesOptions extends SecretChangesOptions {
   /** The mount of all paths, unless a call names another. Default: `secret`. */
@@ -197,6 +202,7 @@ export class SecretCopies implements AsyncDisposable {
         this.#client.call(operation, payload, { namespace, token: token?.(), ...options }),
       follow: (mount, name, changed, afterRevision) =>
         this.#changes.follow(mount, name, changed, { namespace, afterRevision }),
+      tokens: token?.() === undefined ? this.#client.tokens : undefined,
       clock: this.#clock,
       random: this.#random,
     });

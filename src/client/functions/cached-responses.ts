@@ -17,6 +17,8 @@ interface Copy {
   readonly answer: VaultResponse;
   readonly refreshAtMs: number;
   readonly usableUntilMs: number;
+  /** The token that a lease ends with. */
+  readonly token?: VaultSession['token'];
 }
 
 interface Envelope {
@@ -27,20 +29,20 @@ interface Envelope {
 
 /** Answers of a vault, for a program that is frozen between its requests. So nothing here depends on timers. */
 export class CachedResponses {
-  readonly #session: Pick<VaultSession, 'read' | 'endsAtMs'>;
+  readonly #session: Pick<VaultSession, 'read' | 'token'>;
   readonly #options: CacheOptions;
   readonly #copies = new RecentCache<string, Copy>({ sizeMax: RESPONSES_MAX });
   readonly #wanted = new Set<string>();
   #reading: Promise<Answers> | undefined;
 
-  constructor(session: Pick<VaultSession, 'read' | 'endsAtMs'>, options: CacheOptions) {
+  constructor(session: Pick<VaultSession, 'read' | 'token'>, options: CacheOptions) {
     this.#session = session;
     this.#options = options;
   }
 
   /** Whether there is a response that needn't be read again yet. */
   isFresh(path: string): boolean {
-    return Date.now() < (this.#copies.get(path)?.refreshAtMs ?? 0);
+    return Date.now() < (this.#copyAt(path)?.refreshAtMs ?? 0);
   }
 
   /**
@@ -48,7 +50,7 @@ export class CachedResponses {
    * @returns the response, which may be a refusal. @throws StrongroomError
    */
   async get(path: string, mustRead = false): Promise<VaultResponse> {
-    const copy = this.#copies.get(path);
+    const copy = this.#copyAt(path);
     if (copy !== undefined && !mustRead && this.isFresh(path)) return copy.answer;
     const isUsable = () => copy !== undefined && Date.now() < copy.usableUntilMs;
     try {
@@ -58,6 +60,11 @@ export class CachedResponses {
       if (copy !== undefined && !isRefusal(error) && isUsable()) return copy.answer;
       throw error;
     }
+  }
+
+  #copyAt(path: string): Copy | undefined {
+    const copy = this.#copies.get(path);
+    return copy?.token?.endsAtMs === 0 ? undefined : copy;
   }
 
   async #read(path: string): Promise<VaultResponse> {
@@ -87,8 +94,9 @@ export class CachedResponses {
     const { refreshMs, offlineMs } = this.#options;
     const { lease_id: lease = '', lease_duration: seconds = 0, data } = answer.body as Envelope;
     if (lease !== '') {
-      const endsAtMs = Math.min(nowMs + seconds * 1_000, this.#session.endsAtMs);
-      return { answer, refreshAtMs: renewalOf(nowMs, endsAtMs), usableUntilMs: endsAtMs };
+      const { token } = this.#session;
+      const endsAtMs = Math.min(nowMs + seconds * 1_000, token?.endsAtMs ?? 0);
+      return { answer, refreshAtMs: renewalOf(nowMs, endsAtMs), usableUntilMs: endsAtMs, token };
     }
     // The owner of a secret can forbid copies, or limit how long they are used.
     const allowed = data?.metadata?.offline_ttl;

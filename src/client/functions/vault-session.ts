@@ -2,6 +2,7 @@ import { hasCode, invalidRequest, StrongroomError, stringifyExactly } from '../.
 import { type ClientLogin, ownIdentity } from '../own-identity/index.ts';
 import {
   isRefusal,
+  rejectsToken,
   requireResponse,
   VaultHttp,
   type VaultHttpOptions,
@@ -30,7 +31,7 @@ interface Token {
   readonly value: string;
   /** The token's start and end by the wall clock, because the program may have been frozen in the meantime. */
   readonly sinceMs: number;
-  readonly endsAtMs: number;
+  endsAtMs: number;
   /** False for a batch token, which is not stored and so can't be revoked. */
   readonly isStored: boolean;
 }
@@ -88,9 +89,9 @@ export class VaultSession implements Disposable {
       };
   }
 
-  /** When the present token ends. Leases end with it at the latest. */
-  get endsAtMs(): number {
-    return this.#token?.endsAtMs ?? 0;
+  /** The current token. Its leases end with it, and its end becomes 0 if it turns out to be revoked. */
+  get token(): { readonly endsAtMs: number } | undefined {
+    return this.#token;
   }
 
   /**
@@ -111,7 +112,7 @@ export class VaultSession implements Disposable {
     if (this.#isDue) await this.#read([]);
     const used = this.#token;
     const response = await this.#send({ ...request, token: used?.value });
-    if (response.status !== 403 || !this.#mayBeRevoked(used)) return response;
+    if (!this.#mayBeRevoked(used, [response])) return response;
     // A refused request did nothing, so it can be repeated.
     await this.#logIn([]);
     return await this.#send({ ...request, token: this.#token?.value });
@@ -141,9 +142,11 @@ export class VaultSession implements Disposable {
     return endsAtMs !== Number.POSITIVE_INFINITY && Date.now() >= renewalOf(sinceMs, endsAtMs);
   }
 
-  #mayBeRevoked(token: Token | undefined): boolean {
-    const isOwn = this.#options.login !== undefined && token !== undefined;
-    return isOwn && Date.now() - token.sinceMs > LOGIN_AGAIN_AFTER_MS;
+  #mayBeRevoked(token: Token | undefined, responses: readonly VaultResponse[]): boolean {
+    if (this.#options.login === undefined || token === undefined) return false;
+    if (Date.now() - token.sinceMs <= LOGIN_AGAIN_AFTER_MS) return false;
+    if (responses.some(rejectsToken)) token.endsAtMs = 0;
+    return responses.some(({ status }) => status === 403);
   }
 
   async #read(paths: readonly string[]): Promise<Answers> {
@@ -156,8 +159,7 @@ export class VaultSession implements Disposable {
       }
     }
     const responses = await this.#readAll(paths);
-    const isDenied = [...responses.values()].some(({ status }) => status === 403);
-    return isDenied && this.#mayBeRevoked(used) ? await this.#logIn(paths) : responses;
+    return this.#mayBeRevoked(used, [...responses.values()]) ? await this.#logIn(paths) : responses;
   }
 
   /** Logs in. Concurrent callers share one login. */

@@ -1,5 +1,5 @@
 export { noticeIn, outageAgeMs } from '../../lib/index.ts';
-export { errorsIn, isRefusal, requireResponse } from './require-response.ts';
+export { errorsIn, isRefusal, rejectsToken, requireResponse } from './require-response.ts';
 export {
   VaultHttp,
   type VaultHttpOptions,

@@ -20,9 +20,14 @@ export function requireResponse(response: VaultResponse, what: string): VaultRes
   throw reportedError({
     code: typeof code === 'string' ? code : status < 500 ? 'request.invalid' : 'node.internal',
     message: `${what}: ${why} (${status})`,
-    details: { status },
+    details: { status, ...(rejectsToken(response) ? { isTokenInvalid: true } : {}) },
     http: status,
   });
+}
+
+/** Whether the token itself is invalid. In Vault's API, only the message distinguishes that from a policy's denial. */
+export function rejectsToken({ status, body }: VaultResponse): boolean {
+  return status === 403 && errorsIn(body).some((error) => error.includes('invalid token'));
 }
 
 /** Returns the error messages in the body of a refusal. */

@@ -95,14 +95,16 @@ async function work(config: AgentConfig, shared: Shared, quit: () => void): Prom
   using cache = await openAgentCache(config, shared);
   const memory = cache && cachedLogin(cache, shared.clock);
   const session =
-    login === undefined ? undefined : new LoginSession({ ...login, ...shared, memory });
+    login === undefined
+      ? undefined
+      : new LoginSession({ ...login, ...shared, memory, isShared: config.sinks.length > 0 });
   using changes =
     session === undefined
       ? undefined
       : new FollowedChanges({
           ...shared,
           connection: config.connection,
-          token: () => session.current?.token,
+          session,
           everyMs: config.reads.everyMs,
         });
   await using _ = await startListeners(config, {

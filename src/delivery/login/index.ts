@@ -1,3 +1,4 @@
+export { isSameToken } from '../../lib/index.ts';
 export { CredentialFile } from './credential-file.ts';
 export type { LoginMethod } from './login-method.ts';
 export {
@@ -15,4 +16,3 @@ export {
   passwordLogin,
   tokenFile,
 } from './methods.ts';
-export { isSameToken } from './same-token.ts';

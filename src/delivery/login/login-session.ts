@@ -5,27 +5,26 @@ import {
   type VaultHttpRequest,
 } from '../../client/vault-http/index.ts';
 import {
+  backoffMs,
   type Clock,
-  keepRenewed,
-  LinkedCancel,
-  missedRenewal,
+  type IssuedToken,
+  isSameToken,
+  type Life,
   type Random,
-  type Renewal,
   StrongroomError,
   sleep,
+  TokenKeeper,
 } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { LoginMethod, Proof } from './login-method.ts';
-import { isSameToken } from './same-token.ts';
 
-export interface Login {
+export interface Login extends IssuedToken {
   /** The token; empty if the server has wrapped it. */
   readonly token: string;
   /** JSON with the wrapping token, which can open the token once. */
   readonly wrapped?: string;
-  /** The token's lifetime; undefined if it never expires. */
-  readonly ttlMs: number | undefined;
-  readonly isRenewable: boolean;
+  /** Whether the token has no limit of uses, so that lookups spend none. */
+  readonly isLookupFree?: boolean;
 }
 
 /** Stores a login for the next run of the program. */
@@ -46,6 +45,8 @@ export interface LoginSessionOptions {
   readonly wrapTtlMs?: number | undefined;
   /** Called after each failure. */
   readonly failed?: (error: StrongroomError) => void;
+  /** Whether other programs get the token, so that this one would not notice its revocation. */
+  readonly isShared?: boolean | undefined;
   readonly memory?: LoginMemory | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -54,33 +55,52 @@ export interface LoginSessionOptions {
 
 type OnLogin = (login: Login, previous: Login | undefined) => void;
 
-/** Timers stop while the machine sleeps, so the wall clock is checked this often. */
-const LOOK_MS = 2_000;
+/** How often the method is checked for new credentials. */
+const CREDENTIALS_CHECK_MS = 2_000;
 const TOKEN_CHECKS_APART_MS = 5_000;
 /** Short limits for checking a cached token, which is used anyway if the server is unavailable. */
 const QUICK_CHECK = { timeoutMs: 3_000, retriesMax: 0 };
 
-/**
- * Keeps a program logged in. It renews the token early, and logs in again while the old token is still valid, so that
- * leases of the old token can be replaced in time.
- */
+/** Keeps a program logged in over Vault's HTTP API, with one of the agent's methods. */
 export class LoginSession {
+  readonly tokens: TokenKeeper<Login>;
   readonly #options: LoginSessionOptions;
   readonly #listeners = new Set<OnLogin>();
-  #current: Login | undefined;
+  /** Fires when the session ends. */
+  readonly #ending = new AbortController();
   /** The connection of a certificate login. Renewals use it, because they must present the same certificate. */
   #loginHttp: VaultHttp | undefined;
-  #isOver = false;
-  #waiting: LinkedCancel | undefined;
+  /** The failure that has ended the session. */
+  #failure: StrongroomError | undefined;
+  #failures = 0;
   #checkedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LoginSessionOptions) {
+    const { http, isShared, clock, random } = options;
+    const { signal } = this.#ending;
     this.#options = options;
-    this.#current = options.memory?.previous;
+    this.tokens = new TokenKeeper({
+      logIn: () => this.#logIn(signal),
+      upkeep: ({ token, isLookupFree }) => ({
+        renew: (timeoutMs) => this.#renew(token, signal, timeoutMs),
+        check:
+          isShared === true && isLookupFree === true
+            ? () => lookUp(http, token, signal, QUICK_CHECK).then(() => true)
+            : undefined,
+      }),
+      isInUse: () => true,
+      onLogin: (login, previous) => {
+        for (const listener of this.#listeners) listener(login, previous?.login);
+      },
+      onFailure: (error) => this.#failed(error),
+      clock,
+      random,
+    });
+    signal.addEventListener('abort', () => this.tokens.close());
   }
 
   get current(): Login | undefined {
-    return this.#current;
+    return this.tokens.current?.login ?? this.#options.memory?.previous;
   }
 
   /** @param signal removes the listener. */
@@ -91,35 +111,34 @@ export class LoginSession {
   }
 
   /** Runs until the signal fires. @throws StrongroomError if a login fails and `endsOnFailure` is set. */
-  async run(signal: AbortSignal): Promise<void> {
-    let login = await this.#takeOver(signal);
-    for (let isFirst = true; !signal.aborted; isFirst = false) {
-      login ??= await this.#logIn(signal);
-      if (login === undefined) return;
-      const previous = isFirst ? undefined : this.#current;
-      this.#current = login;
-      this.#isOver = false;
-      this.#options.memory?.store(login);
-      if (!isSameToken(login.token, previous?.token) || login.wrapped !== undefined)
-        for (const listener of this.#listeners) listener(login, previous);
-      await this.#renewUntilDue(login, signal);
-      login = undefined;
+  async run(stop: AbortSignal): Promise<void> {
+    if (stop.aborted) return;
+    stop.addEventListener('abort', () => this.#ending.abort(stop.reason), { once: true });
+    const { signal } = this.#ending;
+    const { method, clock } = this.#options;
+    const previous = await this.#takeOver(signal);
+    if (previous !== undefined) this.tokens.adopt(previous);
+    else await this.#firstLogin(signal);
+    while (!signal.aborted) {
+      await sleep(clock, CREDENTIALS_CHECK_MS, signal);
+      const { lifetime } = this.tokens.current ?? {};
+      if ((await method.hasChanged?.().catch(() => false)) === true) lifetime?.retire();
     }
+    if (this.#failure !== undefined) throw this.#failure;
   }
 
   /** Checks the token after a server has rejected it, because it may have been revoked. */
   async recheck(token: string): Promise<void> {
     const { clock, http } = this.#options;
     const nowMs = clock.monotonicMs();
-    if (!isSameToken(token, this.#current?.token)) return;
+    const held = this.tokens.current;
+    if (held === undefined || !isSameToken(token, held.login.token)) return;
     if (nowMs - this.#checkedAtMs < TOKEN_CHECKS_APART_MS) return;
     this.#checkedAtMs = nowMs;
     try {
       const response = await http.send({ method: 'GET', path: 'auth/token/lookup-self', token });
       // By default, every valid token has the right to look itself up.
-      if (response.status !== 403 || !isSameToken(token, this.#current?.token)) return;
-      this.#isOver = true;
-      this.#waiting?.abort('the token has expired');
+      if (response.status === 403) held.lifetime.rejected();
     } catch {
       // Without a response, the token may still be valid.
     }
@@ -128,13 +147,14 @@ export class LoginSession {
   /** Reuses the login of the previous run, unless the server rejects it. */
   async #takeOver(signal: AbortSignal): Promise<Login | undefined> {
     const { http, log, memory } = this.#options;
-    const previous = this.#current;
+    const previous = memory?.previous;
     if (previous === undefined) return undefined;
     try {
       const login = previous.isRenewable
         ? await renewed(http, previous.token, signal, QUICK_CHECK)
         : await lookUp(http, previous.token, signal, QUICK_CHECK);
       log.info({ ttlSeconds: secondsOf(login.ttlMs) }, 'Continuing with the previous token');
+      memory?.store(login);
       return login;
     } catch (error) {
       if (signal.aborted) return undefined;
@@ -149,31 +169,38 @@ export class LoginSession {
     }
   }
 
-  async #logIn(signal: AbortSignal): Promise<Login | undefined> {
-    const { method, backoff, clock, random, log, endsOnFailure } = this.#options;
-    let pauseMs = backoff.minMs;
-    while (!signal.aborted) {
+  async #firstLogin(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted && this.tokens.current === undefined) {
       try {
-        const login = await this.#tryLogin(signal);
-        log.info({ method: method.type, ttlSeconds: secondsOf(login.ttlMs) }, 'Logged in');
-        return login;
+        await this.tokens.ready();
       } catch (error) {
-        if (signal.aborted) return undefined;
-        if (!(error instanceof StrongroomError) || endsOnFailure === true) throw error;
-        this.#options.failed?.(error);
-        // The pause is up to a quarter shorter, so that the clients of a failed server don't all return at once.
-        const waitMs = Math.round(pauseMs * (1 - random.below(250) / 1_000));
-        const next = `retrying in ${(waitMs / 1_000).toFixed(1)} s`;
-        log.error({ method: method.type, error: error.message }, `Cannot log in, ${next}`);
-        await sleep(clock, waitMs, signal);
-        pauseMs = Math.min(backoff.maxMs, pauseMs * 2);
+        if (signal.aborted) return;
+        if (!(error instanceof StrongroomError)) throw error;
+        await sleep(this.#options.clock, this.#failed(error), signal);
       }
     }
-    return undefined;
   }
 
-  async #tryLogin(signal: AbortSignal): Promise<Login> {
-    const { http, method, wrapTtlMs } = this.#options;
+  /** Reports a failed login. @returns the pause before the next. */
+  #failed(error: StrongroomError): number {
+    const { method, backoff, random, log, endsOnFailure } = this.#options;
+    if (endsOnFailure === true && this.tokens.current?.lifetime.isRenewable !== true) {
+      this.#failure = error;
+      this.#ending.abort(error);
+      return 0;
+    }
+    this.#options.failed?.(error);
+    // The pause is up to a quarter shorter, so that the clients of a failed server don't all return at once.
+    const waitMs = Math.round(
+      backoffMs(backoff, ++this.#failures) * (1 - random.below(250) / 1_000),
+    );
+    const next = `retrying in ${(waitMs / 1_000).toFixed(1)} s`;
+    log.error({ method: method.type, error: error.message }, `Cannot log in, ${next}`);
+    return waitMs;
+  }
+
+  async #logIn(signal: AbortSignal): Promise<Login> {
+    const { http, method, wrapTtlMs, memory, log } = this.#options;
     const proof = await method.prove(http);
     const login =
       proof.kind === 'token'
@@ -181,65 +208,29 @@ export class LoginSession {
         : await sendLogin(http, proof, wrapTtlMs, signal);
     this.#loginHttp = proof.kind === 'login' ? proof.http : undefined;
     await method.accepted?.();
+    this.#failures = 0;
+    memory?.store(login);
+    log.info({ method: method.type, ttlSeconds: secondsOf(login.ttlMs) }, 'Logged in');
     return login;
   }
 
-  /** Renews the token, and resolves when a new login is due. */
-  async #renewUntilDue({ token, ttlMs, isRenewable }: Login, signal: AbortSignal): Promise<void> {
-    const { clock, random, log } = this.#options;
-    if (ttlMs === undefined || token === '') {
-      await this.#wait(undefined, signal);
-      return;
-    }
-    let hasOther = false;
-    try {
-      await keepRenewed(
-        { ttlMs, isRenewable },
-        {
-          renew: () => this.#renew(token, signal),
-          wait: async (untilMs) => {
-            hasOther = await this.#wait(untilMs, signal);
-          },
-          isOver: () => hasOther || signal.aborted || this.#isOver,
-          clock,
-          random,
-        },
-      );
-    } catch (error) {
-      if (signal.aborted) return;
-      if (!(error instanceof StrongroomError)) throw error;
-      log.warn({ error: error.message }, 'Cannot renew the token');
-    }
-  }
-
-  async #renew(token: string, signal: AbortSignal): Promise<Renewal> {
+  async #renew(token: string, signal: AbortSignal, timeoutMs: number): Promise<Life> {
     const { http, log, memory } = this.#options;
     try {
-      // `keepRenewed` retries, because it knows when the token expires.
-      const login = await renewed(this.#loginHttp ?? http, token, signal, { retriesMax: 0 });
-      const { ttlMs = 0, isRenewable } = login;
-      log.debug({ ttlSeconds: secondsOf(ttlMs) }, 'Renewed the token');
-      memory?.store(login);
-      return { ttlMs, isRenewable };
+      // The lifetime decides about retries, because it knows when the token expires.
+      const login = await renewed(this.#loginHttp ?? http, token, signal, {
+        timeoutMs,
+        retriesMax: 0,
+      });
+      log.debug({ ttlSeconds: secondsOf(login.ttlMs) }, 'Renewed the token');
+      this.#failures = 0;
+      if (isSameToken(token, this.current?.token)) memory?.store(login);
+      return login;
     } catch (error) {
-      if (signal.aborted || !(error instanceof StrongroomError) || isRefusal(error)) throw error;
-      log.warn({ error: error.message }, 'Cannot renew the token');
-      return missedRenewal(error);
+      if (!signal.aborted && error instanceof StrongroomError)
+        log.warn({ error: error.message }, 'Cannot renew the token');
+      throw error;
     }
-  }
-
-  /** @returns whether there are new credentials. */
-  async #wait(untilMs: number | undefined, signal: AbortSignal): Promise<boolean> {
-    const { clock, method } = this.#options;
-    using waiting = new LinkedCancel(signal);
-    this.#waiting = waiting;
-    while (!waiting.aborted && !this.#isOver) {
-      const leftMs = untilMs === undefined ? LOOK_MS : untilMs - clock.wallMs();
-      if (leftMs <= 0) return false;
-      await sleep(clock, Math.min(LOOK_MS, leftMs), waiting);
-      if ((await method.hasChanged?.().catch(() => false)) === true) return true;
-    }
-    return false;
   }
 }
 
@@ -278,8 +269,9 @@ async function renewed(
 ): Promise<Login> {
   const request = { method: 'POST', path: 'auth/token/renew-self', body: {}, token } as const;
   const response = await http.send({ ...request, ...limits, signal });
-  // The response may lack the token.
-  return { ...loginIn(requireResponse(response, 'Cannot renew the token')), token };
+  const login = loginIn(requireResponse(response, 'Cannot renew the token'));
+  // The response may lack the token. After a renewal, a TTL of 0 means that less than a second is left.
+  return { ...login, token, ttlMs: login.ttlMs === Infinity ? 0 : login.ttlMs };
 }
 
 async function lookUp(
@@ -295,8 +287,9 @@ async function lookUp(
   const seconds = Number(data['ttl'] ?? 0);
   return {
     token,
-    ttlMs: seconds === 0 ? undefined : seconds * 1_000,
+    ttlMs: seconds === 0 && !data['expire_time'] ? Infinity : seconds * 1_000,
     isRenewable: data['renewable'] === true,
+    isLookupFree: data['num_uses'] === 0,
   };
 }
 
@@ -306,12 +299,13 @@ function loginIn({ body }: { readonly body: unknown }): Login {
     readonly wrap_info?: Readonly<Record<string, unknown>> | null;
   };
   if (wrapInfo !== null && wrapInfo !== undefined)
-    return { token: '', wrapped: wrappedText(wrapInfo), ttlMs: undefined, isRenewable: false };
+    return { token: '', wrapped: wrappedText(wrapInfo), ttlMs: Infinity, isRenewable: false };
   const seconds = Number(auth?.['lease_duration'] ?? 0);
   return {
     token: textOf(auth?.['client_token']),
-    ttlMs: seconds === 0 ? undefined : seconds * 1_000,
+    ttlMs: seconds * 1_000 || Infinity,
     isRenewable: auth?.['renewable'] === true,
+    isLookupFree: auth?.['num_uses'] === 0,
   };
 }
 
@@ -329,8 +323,8 @@ export function wrappedText(info: Readonly<Record<string, unknown>>): string {
   return `${JSON.stringify(wrapInfo)}\n`;
 }
 
-function secondsOf(ms: number | undefined): number | 'unlimited' {
-  return ms === undefined ? 'unlimited' : Math.round(ms / 1_000);
+function secondsOf(ms: number): number | 'unlimited' {
+  return ms === Infinity ? 'unlimited' : Math.round(ms / 1_000);
 }
 
 function textOf(value: unknown): string {

@@ -1,6 +1,11 @@
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { KeptLogin, type Login, type RequestOf } from '../../../src/client/index.ts';
-import { SeededRandom, StrongroomError } from '../../../src/lib/index.ts';
+import {
+  type LeaseTokens,
+  SeededRandom,
+  StrongroomError,
+  TokenKeeper,
+} from '../../../src/lib/index.ts';
 import { databaseEngine } from '../../../src/plugins/engines/index.ts';
 import { hasRedis, type Redis, startRedis } from '../../harness/servers/redis.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
@@ -44,17 +49,56 @@ afterAll(async () => {
   await redis?.[Symbol.asyncDispose]();
 });
 
-function keep(path: string, onLeft = () => {}): KeptLogin {
-  return new KeptLogin(path, {
-    async call<Name extends string>(operation: Name, payload: RequestOf<Name>) {
-      if (isAway) throw new StrongroomError('client.unreachable', 'Nobody answers');
-      running++;
-      try {
-        return await v.call(operation, payload);
-      } finally {
-        running--;
-      }
+async function call<Name extends string>(
+  operation: Name,
+  payload: RequestOf<Name>,
+  { token = v.rootToken } = {},
+) {
+  if (isAway) throw new StrongroomError('client.unreachable', 'Nobody answers');
+  running++;
+  try {
+    return await v.call(operation, payload, { token });
+  } finally {
+    running--;
+  }
+}
+
+/** A login whose program gets tokens with these limits. */
+async function keepWithTokens(limits: RequestOf<'token.create'>) {
+  await v.call('policy.put', {
+    name: 'app',
+    policy: 'path "database/*" { capabilities = ["read"] }',
+  });
+  const issued: string[] = [];
+  const tokens = new TokenKeeper({
+    async logIn() {
+      const { token, ttlMs, renewable } = await call('token.create', {
+        policies: ['app'],
+        ...limits,
+      });
+      issued.push(token);
+      return { token, ttlMs, isRenewable: renewable };
     },
+    upkeep: ({ token }) => ({
+      renew: async () => ({ ...(await call('token.renewSelf', {}, { token })), isRenewable: true }),
+    }),
+    clock: v.clock,
+    random: new SeededRandom(3),
+  });
+  const stored = keep('database/creds/reader', undefined, tokens);
+  onTestFinished(() => {
+    tokens.close();
+    return stored.close();
+  });
+  const logins = [await stored.get()];
+  stored.listen((login) => logins.push(login));
+  return { stored, logins, issued };
+}
+
+function keep(path: string, onLeft = () => {}, tokens?: LeaseTokens): KeptLogin {
+  return new KeptLogin(path, {
+    call,
+    tokens,
     follow(_, name, changed) {
       changes.set(name, changed);
       return { close: () => changes.delete(name) };
@@ -66,9 +110,13 @@ function keep(path: string, onLeft = () => {}): KeptLogin {
 }
 
 /** Advances the clock in steps, and runs everything that is due. */
-async function pass(totalMs: number, each: () => Promise<void> = async () => {}): Promise<void> {
-  for (let ms = 0; ms < totalMs; ms += 10 * MINUTE_MS) {
-    v.clock.advance(10 * MINUTE_MS);
+async function pass(
+  totalMs: number,
+  each: () => Promise<void> = async () => {},
+  stepMs = 10 * MINUTE_MS,
+): Promise<void> {
+  for (let ms = 0; ms < totalMs; ms += stepMs) {
+    v.clock.advance(stepMs);
     do await new Promise((resolve) => setImmediate(resolve));
     while (running > 0);
     await each();
@@ -146,6 +194,44 @@ describe.runIf(hasRedis)('a renewed login', () => {
     isAway = false;
     expect(await isLetIn(await stored.get())).toBe(true);
     await stored.close();
+  });
+
+  it.each([
+    { ttlMs: TTL_MS / 6, explicitMaxTtlMs: TTL_MS / 2 },
+    { ttlMs: TTL_MS / 2, renewable: false },
+    { ttlMs: TTL_MS / 2, type: 'batch' },
+  ])('is replaced once for each token, before that expires: %o', async (limits) => {
+    const { logins, issued } = await keepWithTokens(limits);
+    const works = async () => expect(await isLetIn(logins.at(-1) as Login)).toBe(true);
+    await pass(3 * TTL_MS, works, MINUTE_MS);
+    expect(logins).toHaveLength(issued.length);
+    expect(issued.length).toBeLessThanOrEqual(9);
+  });
+
+  it('is replaced after an outage that its token did not outlast', async () => {
+    const { stored, logins } = await keepWithTokens({ ttlMs: TTL_MS / 6 });
+    isAway = true;
+    await pass(TTL_MS / 3);
+    expect(await stored.get()).toBe(logins[0]);
+    isAway = false;
+    await shutOut(logins[0] as Login);
+    await pass(5_000, undefined, 1_000);
+    expect(await isLetIn(await stored.get())).toBe(true);
+    expect(logins).toHaveLength(2);
+  });
+
+  it('is replaced within 30 seconds after its token was revoked', async () => {
+    const { stored, logins, issued } = await keepWithTokens({ ttlMs: 24 * TTL_MS });
+    await v.call('token.revoke', { token: issued[0] });
+    await pass(30_000, undefined, 1_000);
+    expect([logins.length, issued.length]).toEqual([2, 2]);
+    expect(await isLetIn(await stored.get())).toBe(true);
+  });
+
+  it('spends no uses of its token on lookups', async () => {
+    const { issued } = await keepWithTokens({ ttlMs: 24 * TTL_MS, numUses: 3 });
+    await pass(10 * MINUTE_MS, undefined, MINUTE_MS);
+    expect(await v.call('token.lookup', { token: issued[0] })).toMatchObject({ numUses: 2 });
   });
 
   it('gets the new password of a static account at once', async () => {

@@ -1,23 +1,26 @@
 import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { openSecrets, type SecretsOptions } from '../../../src/client/functions/index.ts';
 import { aws } from '../../../src/plugins/auth/index.ts';
+import { AccountFolder, accounts } from '../../harness/accounts.ts';
 import { ACCOUNT, type AwsApi, startAwsApi } from '../../harness/aws-api.ts';
 import { release } from '../../harness/release.ts';
 import { riddle } from '../../harness/riddle.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 import { startTlsVault, type TlsVault } from '../../harness/tls-vault.ts';
 
+const accountFolder = mkdtempSync(join(tmpdir(), 'accounts-'));
 let vault: TlsVault;
 let cloud: AwsApi;
 
 beforeAll(async () => {
-  vault = await startTlsVault([aws(), riddle()]);
+  vault = await startTlsVault([aws(), riddle(), accounts(new AccountFolder(accountFolder))]);
   vault.vault.clock.nowMs = Date.now();
   cloud = await startAwsApi();
   const arn = `arn:aws:sts::${ACCOUNT}:assumed-role/shop/fn`;
@@ -26,7 +29,8 @@ beforeAll(async () => {
   // Without this address, the vault would ask AWS.
   await write('auth/aws/config/client', { sts_endpoint: cloud.url });
   const bound_iam_principal_arn = `arn:aws:iam::${ACCOUNT}:role/*`;
-  const policy = 'path "secret/data/shop/*" { capabilities = ["read"] }';
+  const policy =
+    'path "secret/data/shop/*" { capabilities = ["read"] } path "accounts/*" { capabilities = ["read"] }';
   await write('sys/policies/acl/shop', { policy });
   await write('auth/aws/role/shop', { bound_iam_principal_arn, token_policies: 'shop' });
   await write('sys/auth/gate', { type: 'riddle' });
@@ -34,6 +38,7 @@ beforeAll(async () => {
   for (const name of ['db', 'mail']) await write(`secret/data/shop/${name}`, { data: { name } });
 });
 afterAll(async () => {
+  rmSync(accountFolder, { recursive: true });
   await cloud[Symbol.asyncDispose]();
   await vault[Symbol.asyncDispose]();
 });
@@ -103,6 +108,21 @@ test('a new login replaces a token before its end, and one that was revoked', as
   later(11_000);
   expect(await read()).toEqual({ name: 'db' });
   expect(madeBy('riddle.login')).toHaveLength(3);
+});
+
+test('a leased account is dropped with a revoked token, but not after a denied read', async () => {
+  vi.useFakeTimers({ toFake: ['Date'] });
+  await write('sys/mounts/accounts', { type: 'accounts' });
+  using secrets = open();
+  const first = await secrets.get('accounts/creds/app');
+  await write('sys/leases/revoke-prefix/auth/gate/login', {});
+  later(11_000);
+  await secrets.get('secret/data/shop/db');
+  const second = await secrets.get('accounts/creds/app');
+  expect(second).not.toEqual(first);
+  later(11_000);
+  await expect(secrets.get('secret/data/other')).rejects.toThrow('403');
+  expect(await secrets.get('accounts/creds/app')).toEqual(second);
 });
 
 test('cached values serve for the given time during an outage of the vault', async () => {

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { AbsentSecret, type Answer } from '../../../src/delivery/agent/reads/found.ts';
 import { Reading } from '../../../src/delivery/agent/reads/reading.ts';
-import { deferred, SeededRandom } from '../../../src/lib/index.ts';
+import { deferred, Lifetime, SeededRandom } from '../../../src/lib/index.ts';
 import { quietLogger } from '../../../src/lib/telemetry/index.ts';
 import { SteppedClock } from '../../harness/stepped-clock.ts';
 
@@ -20,7 +20,7 @@ it('a missing secret is noticed as soon as it is created, however long it was mi
         if (since === undefined) throw new AbsentSecret('nothing is there', place);
         return { found: { data: 'here' }, followed: { ...place, revision: since } };
       },
-      renew: () => Promise.reject(new Error('it has no lease')),
+      lifetimeOf: () => expect.unreachable(),
       follow(asked, changed) {
         expect(asked).toEqual(place);
         followed.resolve(changed);
@@ -59,7 +59,12 @@ it.each([
       'db',
       {
         read: async () => ({ found: 'value', ...more }),
-        renew: () => new Promise(() => {}),
+        lifetimeOf: (life) =>
+          new Lifetime(life, {
+            renew: () => new Promise(() => {}),
+            clock,
+            random: new SeededRandom(1),
+          }),
         follow: () => ({
           get confirmedAtMs() {
             return watched(clock.nowMs);
@@ -96,7 +101,7 @@ it('a watched secret is read again at its time of deletion, which no watch repor
         if (clock.wallMs() >= deletedAtMs) throw new AbsentSecret('it was deleted', followed);
         return { found: { data: { data: {}, metadata } }, followed };
       },
-      renew: () => Promise.reject(new Error('it has no lease')),
+      lifetimeOf: () => expect.unreachable(),
       follow: () => ({ confirmedAtMs: 0, [Symbol.dispose]: () => {} }),
       everyMs: 300_000,
       clock,

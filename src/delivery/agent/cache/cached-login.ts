@@ -18,7 +18,7 @@ export function cachedLogin(cache: AgentCache, clock: Clock): LoginMemory {
     store(login) {
       // A wrapped token belongs to another program.
       if (login.token === '') return;
-      const endsAtMs = login.ttlMs === undefined ? undefined : clock.wallMs() + login.ttlMs;
+      const endsAtMs = login.ttlMs === Infinity ? undefined : clock.wallMs() + login.ttlMs;
       const value: CachedLogin = { login, endsAtMs };
       cache.store('login', '', value, { lifeMs: YEAR_MS });
     },
@@ -26,6 +26,6 @@ export function cachedLogin(cache: AgentCache, clock: Clock): LoginMemory {
   };
 }
 
-function leftMs({ endsAtMs }: CachedLogin, clock: Clock): number | undefined {
-  return endsAtMs === undefined ? undefined : Math.max(0, endsAtMs - clock.wallMs());
+function leftMs({ endsAtMs }: CachedLogin, clock: Clock): number {
+  return endsAtMs === undefined ? Infinity : Math.max(0, endsAtMs - clock.wallMs());
 }

@@ -177,7 +177,13 @@ function failureIn(end: Headers, address: string, why: string): StrongroomError 
   const detail = end['strongroom-error-bin'];
   if (typeof detail === 'string') {
     const fields = decodeFields(Buffer.from(detail, 'base64'));
-    return reportedError({ code: textIn(fields, 1), message: textIn(fields, 2) });
+    const entries = fields.flatMap(({ number, value }) =>
+      number === 3 && typeof value !== 'number' ? [decodeFields(value)] : [],
+    );
+    const details = Object.fromEntries(
+      entries.map((entry) => [textIn(entry, 1), textIn(entry, 2)]),
+    );
+    return reportedError({ code: textIn(fields, 1), message: textIn(fields, 2), details });
   }
   const { ':status': status, 'content-type': type } = end;
   const isOther =

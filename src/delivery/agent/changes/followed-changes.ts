@@ -1,13 +1,14 @@
 import { SecretChanges } from '../../../client/index.ts';
 import type { VaultHttpOptions } from '../../../client/vault-http/index.ts';
-import type { Clock, Random } from '../../../lib/index.ts';
+import { type Clock, isInvalidToken, type Random } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
+import type { LoginSession } from '../../login/index.ts';
 import type { Answer } from '../reads/found.ts';
 import { ChangeStream } from './change-stream.ts';
 
 export interface FollowedChangesOptions {
   readonly connection: VaultHttpOptions;
-  readonly token: () => string | undefined;
+  readonly session: Pick<LoginSession, 'current' | 'tokens'>;
   /** How often to compare versions if the server does not report changes. */
   readonly everyMs: number;
   readonly clock: Clock;
@@ -25,18 +26,21 @@ export class FollowedChanges implements Disposable {
   readonly #changes: SecretChanges;
   readonly #namespace: string | undefined;
 
-  constructor({ connection, token, everyMs, clock, random, log }: FollowedChangesOptions) {
+  constructor({ connection, session, everyMs, clock, random, log }: FollowedChangesOptions) {
     this.#namespace = connection.namespace;
     this.#changes = new SecretChanges(new ChangeStream(connection), {
-      token,
+      token: () => session.current?.token,
       compareEveryMs: everyMs,
       clock,
       random,
-      onUnwatched: ({ message }, mount) =>
-        log.info(
-          { mount, because: message, seconds: Math.round(everyMs / 1_000) },
-          'The server cannot watch this path for changes: polling instead',
-        ),
+      onUnwatched: (error, mount) => {
+        if (isInvalidToken(error)) session.tokens.current?.lifetime.rejected();
+        else
+          log.info(
+            { mount, because: error.message, seconds: Math.round(everyMs / 1_000) },
+            'The server cannot watch this path for changes: polling instead',
+          );
+      },
     });
   }
 

@@ -6,10 +6,9 @@ import {
   type Clock,
   faultOfConsumer,
   hasCode,
-  keepRenewed,
+  Lifetime,
   type Random,
   StrongroomError,
-  sleepUntil,
 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { CachedResponses, IssuedResponse } from '../cache/cached-responses.ts';
@@ -292,31 +291,19 @@ export class ResponseCache {
     leftMs: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const { http, clock, random, log, diskCache } = this.#options;
+    const { http, clock, random, diskCache } = this.#options;
     const { lease } = issued;
-    const renew = async () => {
-      const life = await renewLease(http, lease);
+    const renew = async (timeoutMs: number) => {
+      const life = await renewLease(http, lease, { timeoutMs, retriesMax: 0 });
       diskCache?.store(key, { ...issued, lease: { ...lease, ...life } });
       return life;
     };
-    try {
-      await keepRenewed(
-        { ttlMs: leftMs, isRenewable: lease.isRenewable },
-        {
-          renew: () =>
-            renew().catch((error: unknown) => {
-              if (!isUnavailable(error)) throw error;
-              return undefined;
-            }),
-          wait: (untilMs) => sleepUntil(clock, untilMs, signal),
-          isOver: () => signal.aborted,
-          clock,
-          random,
-        },
-      );
-    } catch (error) {
-      log.debug({ error: (error as Error).message }, 'A shared lease was not renewed');
-    }
+    const lifetime = new Lifetime({ ...lease, ttlMs: leftMs }, { renew, clock, random });
+    // While the vault is unavailable, the lease is used until it expires.
+    do {
+      await lifetime.untilDue(signal);
+      lifetime.postpone(LEASE_MS);
+    } while (lifetime.isRenewable && !signal.aborted);
     if (!signal.aborted) this.#forget(key);
   }
 

@@ -9,6 +9,7 @@ export interface FoundCertificate {
   readonly pem: string;
   /** Time until the certificate has to be replaced; 0 if that is due. */
   readonly goodForMs: number;
+  readonly expiresAtMs: number;
 }
 
 /** Finds a certificate and its key in texts, such as files that were rendered before, or responses. */
@@ -31,6 +32,7 @@ export function certificateIn(
         return {
           pem: [certificate.toString().trim(), key, ...authorities].join('\n'),
           goodForMs: goodForMs(certificate, nowMs),
+          expiresAtMs: Date.parse(certificate.validTo),
         };
   return undefined;
 }

@@ -35,11 +35,13 @@ export class ReadGate {
   readonly #probing = new KeyedMutex();
   readonly #pace: RequestPace;
   readonly #semaphore: Semaphore;
+  readonly #leases: Semaphore;
   #failures = 0;
 
   constructor(options: ReadGateOptions) {
     this.#options = options;
     this.#semaphore = new Semaphore(options.atOnceMax);
+    this.#leases = new Semaphore(options.atOnceMax);
     this.#pace = new RequestPace({ ...options, savedMs: SAVED_MS }, options.clock);
   }
 
@@ -52,6 +54,17 @@ export class ReadGate {
         const done = await this.#attempt(fetchResponse, signal);
         if (done !== undefined) return done.answer;
       }
+    });
+  }
+
+  /**
+   * Sends a request about a lease once. Its lifetime decides about retries, and a cut-off node that refuses it may still
+   * serve the other reads.
+   */
+  once<T>(fetchResponse: () => Promise<T>, signal: AbortSignal): Promise<T> {
+    return this.#leases.use(signal, async () => {
+      await this.#pace.turn(signal);
+      return await fetchResponse();
     });
   }
 

@@ -1,12 +1,11 @@
 import {
   type Backoff,
   type Clock,
-  keepRenewed,
-  type Life,
+  type Lifetime,
   LinkedCancel,
   type Random,
   StrongroomError,
-  sleepUntil,
+  sleepAcrossSuspend,
   spreadBackoffMs,
 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
@@ -16,15 +15,15 @@ import type { StaleCopy } from './stale-monitor.ts';
 
 export interface ReadingPorts {
   /**
-   * Reads from the server, and retries while it is unavailable.
+   * Reads from the server, and retries while it is unavailable unless a lease is being replaced.
    * @param since revision of the change that caused this read. Undefined: first read; 0: unknown.
    * @throws StrongroomError if the server rejects the request.
    */
-  read(since: number | undefined): Promise<Answer>;
+  read(since: number | undefined, replaced: Lifetime | undefined): Promise<Answer>;
   /** The response of the previous agent. It is used if the server does not answer soon. */
   readonly previous?: Answer | undefined;
-  /** @returns the new lifetime. @throws StrongroomError */
-  renew(lease: Lease): Promise<Life>;
+  /** @param confirm wraps each renewal. */
+  lifetimeOf(lease: Lease, confirm: <T>(request: () => Promise<T>) => Promise<T>): Lifetime;
   /** Calls `changed` after each change, with its revision or 0. Returns undefined if the server reports no changes. */
   follow(
     followed: NonNullable<Answer['followed']>,
@@ -50,7 +49,8 @@ export class Reading {
   readonly #listeners = new Set<() => void>();
   readonly #signal: LinkedCancel;
   #found: Found | undefined;
-  #lease: Lease | undefined;
+  /** The lifetime of the result's lease. */
+  #lifetime: Lifetime | undefined;
   #failure: StrongroomError | undefined;
   #failures = 0;
   #isStaticLogin = false;
@@ -64,8 +64,6 @@ export class Reading {
   #isRequested = false;
   /** Revision of the last reported change. */
   #since: number | undefined;
-  /** Callers that wait for the next attempt. */
-  #waiting: (() => void)[] = [];
 
   constructor(name: string, ports: ReadingPorts, signal: AbortSignal) {
     this.name = name;
@@ -90,10 +88,6 @@ export class Reading {
 
   get isStaticLogin(): boolean {
     return this.#isStaticLogin;
-  }
-
-  get lease(): Lease | undefined {
-    return this.#lease;
   }
 
   /** Set if the last result is still in use, although the server should have confirmed or replaced it by now. */
@@ -125,16 +119,12 @@ export class Reading {
     this.#listeners.delete(listener);
   }
 
-  /** Reads the secret now instead of when it is due. Resolves after the attempt, even if that has failed. */
-  readAgain(revision = 0): Promise<void> {
-    this.#isRequested = true;
-    this.#since = revision;
-    this.#pause?.abort('asked again');
-    return new Promise((resolve) => this.#waiting.push(resolve));
+  /** Ends the pause after a failed read, because a new token may succeed. */
+  retry(): void {
+    if (this.#failure !== undefined) this.#pause?.abort('there is a new token');
   }
 
   close(): void {
-    this.#done();
     this.#signal.abort('nobody needs it');
     this.#signal[Symbol.dispose]();
     this.#following?.[Symbol.dispose]();
@@ -142,20 +132,19 @@ export class Reading {
 
   /** Reads the secret and keeps it current until `close` is called. */
   async run(): Promise<void> {
-    const { clock, random, previous } = this.#ports;
+    const { clock, random, log, previous } = this.#ports;
     const fallback = previous && clock.after(FALLBACK_AFTER_MS, () => this.#take(previous));
     while (!this.#signal.aborted) {
       this.#isRequested = false;
       try {
-        const response = await this.#confirm(() => this.#ports.read(this.#since)).finally(() =>
-          fallback?.cancel(),
-        );
+        const response = await this.#confirm(() =>
+          this.#ports.read(this.#since, this.#lifetime),
+        ).finally(() => fallback?.cancel());
         if (this.#signal.aborted) return;
         // Later reads look for changes, so they must not get a shared answer from before.
         if (!this.#isRequested) this.#since = 0;
         this.#confirmedAtMs -= response.ageMs ?? 0;
         this.#take(response);
-        this.#done();
         await this.#waitUntilDue(response);
       } catch (error) {
         if (this.#signal.aborted) return;
@@ -163,9 +152,15 @@ export class Reading {
         if (error instanceof AbsentSecret) this.#follow(error.followed);
         this.#failure = error;
         this.#failures++;
-        this.#done();
         this.#notify();
-        await this.#wait(clock.wallMs() + spreadBackoffMs(PAUSE, this.#failures, random));
+        const lifetime = this.#lifetime;
+        if (lifetime !== undefined && this.#failures === 1)
+          log.warn(
+            { secret: this.name, error: error.message },
+            'Cannot replace the lease, retrying',
+          );
+        lifetime?.postpone(lifetime.pauseAfter(error));
+        await this.#wait(lifetime ?? spreadBackoffMs(PAUSE, this.#failures, random));
       }
     }
   }
@@ -184,14 +179,13 @@ export class Reading {
     return response;
   }
 
-  #take({ found: fresh, lease, followed, isStaticLogin }: Answer): void {
+  #take({ found: fresh, followed, isStaticLogin }: Answer): void {
     const known = this.#found ?? fresh;
     // A `ttl` that has counted down is no change, and must not restart a program.
     const found = isStaticLogin && isSame(withoutTtl(known), withoutTtl(fresh)) ? known : fresh;
     const isNew = this.#failures > 0 || !isSame(this.#found, found);
     this.#found = found;
     this.#isStaticLogin = isStaticLogin === true;
-    this.#lease = lease;
     this.#failure = undefined;
     this.#failures = 0;
     this.#follow(followed);
@@ -200,53 +194,34 @@ export class Reading {
 
   #follow(followed: Answer['followed']): void {
     if (followed !== undefined)
-      this.#following ??= this.#ports.follow(followed, (revision) => void this.readAgain(revision));
+      this.#following ??= this.#ports.follow(followed, (revision) => {
+        this.#isRequested = true;
+        this.#since = revision;
+        this.#pause?.abort('the secret has changed');
+      });
   }
 
   /** Resolves when the secret has to be read again. */
   async #waitUntilDue({ found, lease, goodForMs }: Answer): Promise<void> {
     const { clock, everyMs, random } = this.#ports;
-    if (lease !== undefined) return await this.#renew(lease);
+    this.#lifetime = lease && this.#ports.lifetimeOf(lease, (request) => this.#confirm(request));
+    if (this.#lifetime !== undefined) return await this.#wait(this.#lifetime);
     // If the server still has a version whose time has passed here, the clocks differ, and the pauses grow.
     const untilDeletedMs = Math.abs(deletionMsOf(found) - clock.wallMs());
     // 85 to 95 % of the interval, so that readings which started together drift apart.
     const part = 0.85 + random.below(100) / 1_000;
     const untilPolledMs = goodForMs ?? (this.#following === undefined ? everyMs * part : Infinity);
     const waitMs = Math.min(untilPolledMs, untilDeletedMs);
-    await this.#wait(clock.wallMs() + Math.max(BREATH_MS, waitMs));
+    await this.#wait(Math.max(BREATH_MS, waitMs));
   }
 
-  /** Renews the lease, and resolves when it has to be replaced. */
-  async #renew(lease: Lease): Promise<void> {
-    const { clock, random, log } = this.#ports;
-    try {
-      await keepRenewed(lease, {
-        renew: () => this.#confirm(() => this.#ports.renew(lease)),
-        wait: (untilMs) => this.#wait(untilMs),
-        isOver: () => this.#signal.aborted || this.#isRequested,
-        clock,
-        random,
-      });
-    } catch (error) {
-      if (this.#signal.aborted) return;
-      if (!(error instanceof StrongroomError)) throw error;
-      log.warn(
-        { secret: this.name, error: error.message },
-        'Cannot renew the lease, requesting a new one',
-      );
-    }
-  }
-
-  async #wait(untilMs = Number.POSITIVE_INFINITY): Promise<void> {
+  /** Waits for some milliseconds, or until a lease has to be replaced. */
+  async #wait(until: number | Lifetime): Promise<void> {
+    if (this.#isRequested) return;
     using pause = new LinkedCancel(this.#signal);
     this.#pause = pause;
-    if (!this.#isRequested) await sleepUntil(this.#ports.clock, untilMs, pause);
-  }
-
-  #done(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resolve of waiting) resolve();
+    if (typeof until === 'number') await sleepAcrossSuspend(this.#ports.clock, until, pause);
+    else await until.untilDue(pause);
   }
 
   #notify(): void {

@@ -3,7 +3,7 @@ import {
   type VaultHttp,
   type VaultHttpRequest,
 } from '../../../client/vault-http/index.ts';
-import type { Life } from '../../../lib/index.ts';
+import { type Life, StrongroomError } from '../../../lib/index.ts';
 import type { Lease } from './found.ts';
 
 /**
@@ -14,15 +14,39 @@ import type { Lease } from './found.ts';
  */
 export async function isLeaseAlive(
   http: VaultHttp,
+  lease: Lease,
+  limits: Pick<VaultHttpRequest, 'timeoutMs' | 'retriesMax'>,
+): Promise<boolean> {
+  try {
+    return await hasLease(http, lease, limits);
+  } catch (error) {
+    if (!(error instanceof StrongroomError) || error.details['status'] === undefined) throw error;
+    if (error.details['status'] !== 403) return true;
+  }
+  const { token } = lease;
+  const self = { ...limits, method: 'GET', path: 'auth/token/lookup-self', token } as const;
+  return (await http.send(self)).status !== 403;
+}
+
+/** Whether the vault still has a lease. @throws StrongroomError if it is unavailable, or refuses the token. */
+export async function hasLease(
+  http: VaultHttp,
   { id, token }: Lease,
   limits: Pick<VaultHttpRequest, 'timeoutMs' | 'retriesMax'>,
 ): Promise<boolean> {
   const body = { lease_id: id };
-  const lookup = { ...limits, method: 'PUT', path: 'sys/leases/lookup', body, token } as const;
-  const { status } = await http.send(lookup);
-  if (status !== 403) return status !== 400 && status !== 404;
-  const self = { ...limits, method: 'GET', path: 'auth/token/lookup-self', token } as const;
-  return (await http.send(self)).status !== 403;
+  const response = await http.send({
+    ...limits,
+    method: 'PUT',
+    path: 'sys/leases/lookup',
+    body,
+    token,
+  });
+  if (response.status === 400 || response.status === 404) return false;
+  const { data } = (requireResponse(response, 'Cannot look up a lease').body ?? {}) as {
+    readonly data?: { readonly ttl?: number };
+  };
+  return data?.ttl !== 0;
 }
 
 /** @returns the new lifetime. @throws StrongroomError */

@@ -22,11 +22,20 @@ interface VaultSecret {
   readonly data?: Readonly<Record<string, unknown>> | null;
 }
 
+interface ReadOptions {
+  /** Files that were rendered from it before. A certificate in them is reused while it is valid. */
+  readonly texts?: readonly string[];
+  /** The revision of a reported change, which the response must include. */
+  readonly since?: number | undefined;
+  readonly retriesMax?: number | undefined;
+}
+
 /** How often a file that a template reads is checked. */
 const FILE_EVERY_MS = 2_000;
 const SECOND_MS = 1_000;
 /** Part of the lifetime after which a secret that can't be renewed is replaced. */
 const USED_PART = 0.9;
+const CLOCK_ERROR_MS_MAX = 3_000;
 
 /** Reads what a template needs, with the request for its kind. */
 export class SecretReader {
@@ -38,17 +47,12 @@ export class SecretReader {
     this.#mounts = new MountLookup(http);
   }
 
-  /**
-   * @param texts files that were rendered from it before. A certificate in them is reused while it is valid.
-   * @param since the revision of a reported change, which the response must include.
-   * @throws StrongroomError
-   */
+  /** @throws StrongroomError */
   async read(
     need: Need,
     token: string,
     signal: AbortSignal,
-    texts: readonly string[] = [],
-    since = 0,
+    { texts = [], since = 0, retriesMax }: ReadOptions = {},
   ): Promise<Answer> {
     if (need.kind === 'file') return await fileAt(need.path);
     if (need.kind === 'certificate') {
@@ -58,7 +62,7 @@ export class SecretReader {
     }
     const mount = await this.#mounts.of(need, token);
     const request = requestOf(need, mount);
-    let response = await this.#http.send({ ...request, token, signal });
+    let response = await this.#http.send({ ...request, token, signal, retriesMax });
     if (mayLack(response, since)) {
       const headers = consistencyHeader({ kind: 'linearizable' });
       response = await this.#http.send({ ...request, headers, token, signal });
@@ -68,14 +72,18 @@ export class SecretReader {
     if (need.kind === 'list' && response.status === 404) return { found: {} };
     const followed = followedBy(request, mount, response);
     const secret = secretIn(response, `Cannot ${verbOf(request)} ${request.path}`, followed);
-    if (need.kind === 'certificate') return certificateOf(secret, request.path);
     const lease = leaseOf(secret, token);
+    if (need.kind === 'certificate') {
+      // Its start doesn't count, because a role may backdate certificates by more than their TTL.
+      const leftMs = expiryMsOf(secret, request.path) - serverTimeMs(response);
+      return { found: secret, lease, goodForMs: leftMs * USED_PART };
+    }
     if (lease !== undefined) return { found: secret, lease };
     if (mount.isKv) return { found: secret, followed, ageMs };
     // The schedule of a static role counts, too, because an older node may refuse the watch.
     return {
       found: secret,
-      goodForMs: goodForMs(secret),
+      goodForMs: goodForMs(secret, serverTimeMs(response)),
       followed,
       ageMs,
       isStaticLogin: followed !== undefined,
@@ -94,13 +102,18 @@ function verbOf({ method }: VaultHttpRequest): string {
   return method === 'GET' ? 'read' : method === 'LIST' ? 'list' : 'write to';
 }
 
-function certificateOf(secret: VaultSecret, path: string): Answer {
-  const { data } = secret;
+/** The server's time, if this machine's clock is wrong. The header has only whole seconds. */
+function serverTimeMs({ headers }: VaultResponse): number {
+  const reportedMs = Date.parse(String(headers['date'])) + SECOND_MS;
+  return Math.abs(reportedMs - Date.now()) > CLOCK_ERROR_MS_MAX ? reportedMs : Date.now();
+}
+
+function expiryMsOf({ data }: VaultSecret, path: string): number {
   const parts = ['certificate', 'private_key', 'issuing_ca', 'ca_chain'].flatMap(
     (name) => data?.[name] ?? [],
   );
   const issued = certificateIn(parts.map(String), Date.now());
-  if (issued !== undefined) return { found: secret, goodForMs: issued.goodForMs };
+  if (issued !== undefined) return issued.expiresAtMs;
   throw new StrongroomError(
     'request.invalid',
     `${path} issues no certificate with its key: pkiCert needs a path such as pki/issue/ROLE`,
@@ -135,10 +148,13 @@ function leaseOf(secret: VaultSecret, token: string): Lease | undefined {
 }
 
 /** Returns how long a secret is valid. One without a lease can still contain its expiry. */
-function goodForMs({ data, lease_duration: seconds = 0 }: VaultSecret): number | undefined {
+function goodForMs(
+  { data, lease_duration: seconds = 0 }: VaultSecret,
+  nowMs: number,
+): number | undefined {
   const of = (name: string) => Number(data?.[name] ?? 0);
   const endsAtS = typeof data?.['certificate'] === 'string' ? of('expiration') : 0;
-  if (endsAtS > 0) return Math.max(0, endsAtS * SECOND_MS - Date.now()) * USED_PART;
+  if (endsAtS > 0) return Math.max(0, endsAtS * SECOND_MS - nowMs) * USED_PART;
   // A rotated value is read a second after its rotation is due.
   if (data?.['rotation_period'] !== undefined || data?.['rotation_schedule'])
     return (of('ttl') + 1) * SECOND_MS;

@@ -1,14 +1,20 @@
 import { readFile } from 'node:fs/promises';
 import { isRefusal, type VaultHttp } from '../../../client/vault-http/index.ts';
-import { type Clock, type Random, StrongroomError } from '../../../lib/index.ts';
+import {
+  type Clock,
+  type Life,
+  Lifetime,
+  type Random,
+  StrongroomError,
+} from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import { isSameToken, type LoginSession } from '../../login/index.ts';
 import { keyOfNeed, type Need } from '../../templates/index.ts';
 import type { CachedReads } from '../cache/cached-reads.ts';
-import type { Answer, Found } from './found.ts';
+import type { Answer, Found, Lease } from './found.ts';
 import type { ReadGate } from './read-gate.ts';
 import { Reading, type ReadingPorts } from './reading.ts';
-import { renewLease } from './renew-lease.ts';
+import { hasLease, renewLease } from './renew-lease.ts';
 import { SecretReader } from './secret-reader.ts';
 import type { SharedResponses } from './shared-responses.ts';
 import type { StaleCopy } from './stale-monitor.ts';
@@ -42,8 +48,8 @@ export class SharedReads {
   constructor(options: SharedReadsOptions) {
     this.#options = options;
     this.#reader = new SecretReader(options.http);
-    options.session.onLogin((_, previous) => {
-      if (previous !== undefined) void this.#moveLeases();
+    options.session.onLogin(() => {
+      for (const reading of this.#readings.values()) reading.retry();
     }, options.signal);
   }
 
@@ -93,34 +99,36 @@ export class SharedReads {
   }
 
   #begin(key: string, need: Need): Reading {
-    const { everyMs, clock, random, log, signal, gate, common, diskCache } = this.#options;
+    const { everyMs, clock, random, log, signal, gate, common, diskCache, session } = this.#options;
     const previous = diskCache?.take(need);
     let isLeft = previous !== undefined;
-    const send = (since = 0) =>
-      gate.run(async () => {
-        const left = isLeft ? await this.#takeOver(previous) : undefined;
-        isLeft = false;
-        const response = left ?? (await this.#read(key, need, since));
-        diskCache?.store(need, response);
-        return response;
-      }, signal);
+    const read = async (since: number | undefined, retriesMax?: number) => {
+      const left = isLeft ? await this.#takeOver(previous) : undefined;
+      isLeft = false;
+      const response = left ?? (await this.#read(key, need, since, retriesMax));
+      diskCache?.store(need, response);
+      return response;
+    };
+    const send = (since: number | undefined) => gate.run(() => read(since), signal);
     const reading: Reading = new Reading(
       need.path,
       {
-        read: (since) => {
+        read: async (since, replaced) => {
           if (need.kind === 'file') return this.#reader.read(need, '', signal);
+          if (replaced !== undefined) {
+            await session.tokens.prepareLease(replaced);
+            return gate.once(() => read(since, 0), signal);
+          }
           const isCommon = need.kind === 'secret' && need.written === undefined;
           return isCommon && common !== undefined
             ? common.read(key, since, () => send(since))
             : send(since);
         },
         previous,
-        renew: async (lease) => {
-          const life = await gate.run(() => renewLease(this.#options.http, lease), signal);
-          const { found } = reading;
-          if (found !== undefined) diskCache?.store(need, { found, lease: { ...lease, ...life } });
-          return life;
-        },
+        lifetimeOf: (lease, confirm) =>
+          this.#lifetimeOf(lease, (timeoutMs) =>
+            confirm(() => this.#renew(need, lease, timeoutMs)),
+          ),
         follow: this.#follow,
         everyMs,
         clock,
@@ -132,6 +140,36 @@ export class SharedReads {
     this.#readings.set(key, reading);
     reading.run().catch(this.#options.broken);
     return reading;
+  }
+
+  #lifetimeOf(lease: Lease, renew: (timeoutMs: number) => Promise<Life>): Lifetime {
+    const { http, session, gate, signal, clock, random } = this.#options;
+    const { current } = session.tokens;
+    const holder = isSameToken(lease.token, current?.login.token) ? current : undefined;
+    const lookUp = (timeoutMs: number) =>
+      gate.once(() => hasLease(http, lease, { timeoutMs, retriesMax: 0 }), signal);
+    const check = holder?.login.isLookupFree === true ? lookUp : undefined;
+    const lifetime = new Lifetime(lease, { renew, check, clock, random }, holder?.lifetime);
+    // The token was replaced during the request.
+    if (holder === undefined) lifetime.retire();
+    return lifetime;
+  }
+
+  async #renew(need: Need, lease: Lease, timeoutMs: number): Promise<Life> {
+    const { http, gate, signal, diskCache, log } = this.#options;
+    try {
+      const life = await gate.once(
+        () => renewLease(http, lease, { timeoutMs, retriesMax: 0 }),
+        signal,
+      );
+      const found = this.known(need);
+      if (found !== undefined) diskCache?.store(need, { found, lease: { ...lease, ...life } });
+      return life;
+    } catch (error) {
+      if (error instanceof StrongroomError)
+        log.warn({ secret: need.path, error: error.message }, 'Cannot renew the lease');
+      throw error;
+    }
   }
 
   readonly #follow: ReadingPorts['follow'] = (target, changed) => {
@@ -161,34 +199,26 @@ export class SharedReads {
     }
   }
 
-  async #read(key: string, need: Need, since: number): Promise<Answer> {
+  async #read(
+    key: string,
+    need: Need,
+    since: number | undefined,
+    retriesMax: number | undefined,
+  ): Promise<Answer> {
     const { session, signal, diskCache } = this.#options;
     const token = session.current?.token ?? '';
+    // Later reads replace the certificate in these files.
+    const files = since === undefined ? this.#destinations.get(key) : undefined;
     const texts = await Promise.all(
-      [...(this.#destinations.get(key) ?? [])].map((path) =>
-        readFile(path, 'utf8').catch(() => ''),
-      ),
+      [...(files ?? [])].map((path) => readFile(path, 'utf8').catch(() => '')),
     );
     try {
-      return await this.#reader.read(need, token, signal, texts, since);
+      return await this.#reader.read(need, token, signal, { texts, since, retriesMax });
     } catch (error) {
       if (isRefusal(error)) diskCache?.drop(need);
       if (error instanceof StrongroomError && error.details['status'] === 403)
         await session.recheck(token);
       throw error;
-    }
-  }
-
-  /** Replaces the leases of the previous token one by one while it is still valid, because they end with it. */
-  async #moveLeases(): Promise<void> {
-    const { session, log } = this.#options;
-    const token = session.current?.token;
-    for (const reading of Array.from(this.#readings.values())) {
-      if (!isSameToken(session.current?.token, token)) return;
-      const { lease } = reading;
-      if (lease === undefined || isSameToken(lease.token, token)) continue;
-      log.info({ secret: reading.name }, 'Replacing a lease that expires with the previous token');
-      await reading.readAgain();
     }
   }
 }

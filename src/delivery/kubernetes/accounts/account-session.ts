@@ -81,7 +81,7 @@ export class AccountSession implements AsyncDisposable {
     });
     this.#changes = new FollowedChanges({
       connection,
-      token: () => this.#session.current?.token,
+      session: this.#session,
       everyMs: EVERY_MS,
       ...ports,
     });
