@@ -230,4 +230,22 @@ describe('export to-archive', { timeout: 120_000 }, () => {
     expect((await node.run('export plain/a/b --format env')).out).toMatch(/old=.?value/i);
     expect((await node.run(newArchive('--mount plain').line)).err).toContain('--mount is only');
   });
+
+  it("has a database's password in its own field, and no mask in the address", async () => {
+    await node.api.write('sys/mounts/masked', { type: 'database' });
+    await node.api.write('masked/config/main', {
+      plugin_name: 'redis-database-plugin',
+      connection_url: ' rediss://ana:orchard7@db.example',
+      verify_connection: false,
+    });
+    const { file, line } = newArchive('masked --with-keys');
+    await node.runAgreed(line);
+    const connection_url = 'rediss://{{username}}:{{password}}@db.example';
+    expect(at(linesOf(file), 'masked/config/main')).toMatchObject([
+      {
+        data: { connection_details: { connection_url, username: 'ana' } },
+        protected: { password: 'orchard7' },
+      },
+    ]);
+  });
 });
