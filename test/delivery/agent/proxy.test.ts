@@ -1,4 +1,4 @@
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -126,6 +126,39 @@ describe('a proxy', () => {
     await expect.poll(async () => (await read()).body.lease_id).not.toBe(first.body.lease_id);
     await ground.write('auth/token/revoke', { token });
     await expect.poll(async () => (await read()).status).toBe(403);
+  });
+
+  it('answers with the lease of its previous token only while it cannot get a new one', async () => {
+    const { folder, login } = await ground.role();
+    const socket = join(folder, 's');
+    const file = join(folder, 'given-token');
+    const giveToken = async () => {
+      const { json: made } = await ground.vault.ask('POST auth/token/create', {
+        policies: ['accounts'],
+      });
+      writeFileSync(file, made.auth.client_token);
+    };
+    await giveToken();
+    const fromFile = login
+      .replace('"approle"', '"token_file"')
+      .replace(/role_id_file_path.*"/, `token_file_path = "${file}"`);
+    startAgent(
+      folder,
+      `${fromFile}\napi_proxy { use_auto_auth_token = true }\ncache {}\nlistener "unix" { address = "${socket}" }`,
+    );
+    const token = await newText(join(folder, 'token'));
+    const account = async () =>
+      (await ask(socket, 'GET /v1/accounts/creds/app')).body.data.username;
+    const first = await account();
+    await giveToken();
+    await newText(join(folder, 'token'), token);
+    ground.vault.vault.set.sealed = true;
+    try {
+      expect(await account()).toBe(first);
+    } finally {
+      ground.vault.vault.set.sealed = false;
+    }
+    expect(await account()).not.toBe(first);
   });
 
   it('reports to the vault which program got which version from its cache', async () => {

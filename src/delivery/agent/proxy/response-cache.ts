@@ -6,6 +6,7 @@ import {
   type Clock,
   faultOfConsumer,
   hasCode,
+  isSameToken,
   Lifetime,
   type Random,
   StrongroomError,
@@ -64,6 +65,7 @@ const RIGHTS_MS = 60_000;
 const OFFLINE_MS = 86_400_000;
 /** Timeout for the vault if there is a cached response. */
 const FALLBACK_AFTER_MS = 3_000;
+const NEW_LEASE_MS = 30_000;
 /** Headers that bypass the cache, because the response can only be unwrapped once or must be fresh. */
 const OF_ONE = ['x-vault-wrap-ttl', 'x-vault-index', 'x-strongroom-consistency'];
 const REVOKING = /^(?:sys\/(?:leases\/)?revoke|auth\/token\/revoke)/;
@@ -78,6 +80,8 @@ export class ResponseCache {
   /** When the vault last confirmed each lease. */
   readonly #confirmedAtMs = new Map<string, number>();
   readonly #pending = new Map<string, Promise<VaultResponse>>();
+  /** The agent's token, and its previous ones that still have leases, newest first. */
+  #own: { readonly token: string; readonly previous: readonly string[] } | undefined;
 
   constructor(options: ResponseCacheOptions) {
     this.#options = options;
@@ -98,10 +102,12 @@ export class ResponseCache {
     const key = keyOf(request, token);
     await this.#entries.get(key)?.checked;
     await this.#confirmLease(key);
-    const entry = this.#entries.get(key);
-    if (entry !== undefined && this.#isCurrent(entry)) return this.#shared(entry, request);
+    const cached = this.#entries.get(key);
+    if (cached !== undefined && this.#isCurrent(cached)) return this.#shared(cached, request);
+    const entry = cached ?? this.#previousLease(request, token);
     try {
-      const limit = entry === undefined ? undefined : AbortSignal.timeout(FALLBACK_AFTER_MS);
+      // A cancelled request for a lease could leave an unused account, so it gets more time.
+      const limit = entry && AbortSignal.timeout(entry.lease ? NEW_LEASE_MS : FALLBACK_AFTER_MS);
       const response = await this.#requestOnce(key, async () => {
         const fetched = await fetchResponse(limit);
         if (!isUnavailableStatus(fetched.status)) await this.#store(key, request, token, fetched);
@@ -120,10 +126,28 @@ export class ResponseCache {
     for (const [key, entry] of this.#entries) if (isMeant(entry)) this.#forget(key);
   }
 
+  /** Forgets the responses for the agent's previous token, apart from leases, which programs still use. */
+  replaceToken(previous: string, token: string): void {
+    this.clear((entry) => entry.lease === undefined && isSameToken(entry.token, previous));
+    const inUse = new Set([...this.#entries.values()].map((entry) => entry.token));
+    this.#own = {
+      token,
+      previous: [previous, ...(this.#own?.previous ?? [])].filter((one) => inUse.has(one)),
+    };
+  }
+
   /** Closes the cache. Its copies on disk remain for the next agent. */
   close(): void {
     for (const entry of this.#entries.values()) entry.close();
     this.#entries.clear();
+  }
+
+  /** The lease of a previous token of the agent. A cut-off region issues new tokens, but no new leases. */
+  #previousLease(request: ProxiedRequest, token: string): Entry | undefined {
+    if (this.#own === undefined || !isSameToken(token, this.#own.token)) return undefined;
+    return this.#own.previous
+      .map((previous) => this.#entries.get(keyOf(request, previous)))
+      .find((entry) => entry?.lease !== undefined);
   }
 
   #isCurrent({ answer, followed, atMs }: Entry): boolean {
@@ -212,7 +236,14 @@ export class ResponseCache {
       const over = new AbortController();
       void this.#renew(key, { ...issued, lease }, leftMs, over.signal);
       const close = () => over.abort();
-      return { ...issued, atMs: nowMs, followed: undefined, secret: '', offlineMs: leftMs, close };
+      return {
+        ...issued,
+        atMs: nowMs,
+        followed: undefined,
+        secret: '',
+        offlineMs: Infinity,
+        close,
+      };
     }
     const followed = place && changes?.follow(place, () => this.#forget(key));
     if (place === undefined || followed === undefined) return undefined;

@@ -2,7 +2,7 @@ import { DeliveryReports } from '../../../client/index.ts';
 import { requireResponse, type VaultHttp } from '../../../client/vault-http/index.ts';
 import type { Clock, Random } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
-import { isSameToken, type LoginSession } from '../../login/index.ts';
+import type { LoginSession } from '../../login/index.ts';
 import type { AgentCache } from '../cache/agent-cache.ts';
 import { CachedResponses } from '../cache/cached-responses.ts';
 import type { FollowedChanges } from '../changes/followed-changes.ts';
@@ -39,10 +39,9 @@ export async function startListeners(
   const cache = config.hasCache
     ? new ResponseCache({ ...options, diskCache, reports, namespace })
     : undefined;
-  // Cached responses for the previous token are now unreachable, but its leases are still in use.
-  session?.onLogin((_, previous) => {
-    cache?.clear(({ token, lease }) => lease === undefined && isSameToken(token, previous?.token));
-  });
+  session?.onLogin(
+    (login, previous) => previous && cache?.replaceToken(previous.token, login.token),
+  );
   const vaultAddress = addresses.find((address) => /^https?:/i.test(address));
   const responses = new Proxy({ ...options, vaultAddress, config, cache });
   const open: AsyncDisposable[] = [];
