@@ -276,6 +276,7 @@ export function createVault<Features extends VaultFeatures>(
   });
   const features = options.features({
     consents,
+    freshness,
     backend,
     records,
     storage,

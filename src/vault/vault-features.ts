@@ -13,6 +13,7 @@ import type { NamespaceRegistry } from './namespaces/namespace-registry.ts';
 import type { Plugin } from './plugin/plugin.ts';
 import { withCheck } from './plugin/wrong-credentials.ts';
 import type { AclSource } from './policy-store/acl-source.ts';
+import type { FreshnessRules } from './request/freshness-rules.ts';
 import type { RecordCache } from './storage/record-cache.ts';
 import type { StorageAccess } from './storage/storage-access.ts';
 import type { TransactionRunner } from './storage/transaction-runner.ts';
@@ -27,6 +28,7 @@ export interface VaultCore {
   readonly namespaces: NamespaceRegistry;
   readonly authenticator: Authenticator;
   readonly consents: Consents;
+  readonly freshness: Pick<FreshnessRules, 'ownOutageMs'>;
   readonly acls: AclSource;
   readonly identities: IdentitySource;
   /** The operations at each path. */

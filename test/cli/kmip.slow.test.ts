@@ -7,7 +7,7 @@ import { kmipClients, OPERATIONS } from '../../src/formats/kmip-clients/index.ts
 import { type Payload, StrongroomError } from '../../src/lib/index.ts';
 import { anyMethods } from '../../src/lib/wire/index.ts';
 import { kmipEngine } from '../../src/plugins/engines/index.ts';
-import { capitalized, servedNames } from '../../src/plugins/engines/kmip/served-operations.ts';
+import { flagNameOf, servedNames } from '../../src/plugins/engines/kmip/served-operations.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { startVault } from '../harness/vault.ts';
 import { type Answers, run } from './fake-io.ts';
@@ -38,7 +38,7 @@ async function start(configuration: Answers[string] = { kmipPorts: [port] }) {
 it('the help names every client, and roles know every served operation', async () => {
   const { out } = await run(['kmip', 'connect', '--help']);
   for (const name of kmipClients.keys()) expect(out).toContain(name);
-  expect(new Set(OPERATIONS)).toEqual(new Set(servedNames.map(capitalized)));
+  expect(new Set(OPERATIONS)).toEqual(new Set(servedNames.map(flagNameOf)));
 });
 
 it('files are private, and only a renewal of the same client replaces them', async () => {
@@ -93,6 +93,7 @@ it("a tenant names the servers, which are added to the server's certificate", as
   );
   expect(err).toContain('Not every node could be checked');
   expect(parse(out).security.kmip).toMatchObject({
+    connectRetries: 5,
     serverName: 'lb.example,192.0.2.1',
     serverCAFile: '/a: "b" #/ca.pem',
   });
@@ -128,4 +129,34 @@ it("a renewal follows its role's new CA to a port that accepts it", async () => 
     serverHostnames: ['lb.example'],
   });
   expect(readFileSync(join(out, 'ca.pem'), 'utf8')).toBe(`${before}${certificate}\n`);
+});
+
+it.each([
+  ['pg-tde', 'b.example:5696, c.example:5697'],
+  ['ceph', 'b.example:5696, c.example:5697'],
+  ['mysql', 'c.example:5697'],
+  ['mongodb', 'c.example:5697'],
+  ['vsphere', undefined],
+])('a warning names the servers that %s cannot use', async (product, unused) => {
+  const { connect } = await start();
+  const { err } = await connect(`${product} shop --server a.example,b.example,c.example:5697`);
+  expect(/has no setting for (.+), so it cannot fail over/.exec(err)?.[1]).toBe(unused);
+});
+
+it("Veeam's operator is warned of what the server's certificate lacks", async () => {
+  const { connect } = await start();
+  const { err } = await connect('veeam shop --server first.example');
+  expect(err).toContain('names no CRL');
+  expect(err).not.toContain('as the subject');
+  expect((await connect('veeam shop --renew --server second.example')).err).toMatch(
+    /expects second.example as the subject .* which is first.example/,
+  );
+});
+
+it("Barbican's key is read-only, also after a renewal", async () => {
+  const { out, connect } = await start();
+  for (const line of ['barbican shop', 'barbican shop --renew']) {
+    expect((await connect(line)).out).toContain(`keyfile = ${out}/key.pem`);
+    expect(statSync(join(out, 'key.pem')).mode & 0o777).toBe(0o400);
+  }
 });

@@ -34,7 +34,7 @@ it.runIf(hasHelm)('Helm renders the chart of a cluster as these tests do', () =>
     affinity: { podAntiAffinity: {} },
     priorityClassName: 'high',
     metricsFrom: [],
-    kmip: { ...values.server.kmip, enabled: true },
+    kmip: { ...values.server.kmip, enabled: true, alsoListen: [{ port: 5697, listener: 'next' }] },
   };
   const command = ['template', 'strongroom', 'deploy/kubernetes/chart', '-n', chartNamespace];
   const { stdout } = spawnSync(helm, [...command, `--set-json=server=${JSON.stringify(server)}`], {
@@ -99,6 +99,18 @@ it('the KMIP port is closed unless it is enabled', () => {
   expect(new Set(withPort({ kmip: { ...values.server.kmip, enabled: true } }))).toEqual(
     new Set(['ConfigMap', 'StatefulSet', 'Service', 'NetworkPolicy']),
   );
+});
+
+it('a second KMIP port serves the same mount with another listener', () => {
+  const all = chartWith({
+    kmip: { enabled: true, mount: 'keys', alsoListen: [{ port: 5697, listener: 'next' }] },
+  });
+  const withPort = all.filter((one) => /:5697\b/.test(JSON.stringify(one)));
+  expect(new Set(withPort.map(({ kind }) => kind))).toEqual(
+    new Set(['ConfigMap', 'StatefulSet', 'Service', 'NetworkPolicy']),
+  );
+  const configs = Object.values<string>(withPort.find(({ kind }) => kind === 'ConfigMap')?.data);
+  expect(configs.join()).toMatch(/5697'\s+mount: "keys"\s+namespace: ""\s+listener: "next"/);
 });
 
 it('nobody reaches the metrics if no namespace is named for them', () => {

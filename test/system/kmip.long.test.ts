@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
@@ -139,6 +139,30 @@ describe.runIf(hasKmipClients() && hasLoopbackNetwork() && softHsmInstalled)(
         await cluster.untilSettled();
       },
     );
+
+    test("under its mount's rule, a replica without voters serves keys, also after a restart", async () => {
+      const client = await connect('pykmip', 'outage', REPLICA);
+      await command('operator', 'consistency', 'set', '--mount', 'kmip', '--outage', '1h');
+      await pykmip(client, 'store', 'card', CARD);
+      const replica = cluster.node(REPLICA);
+      await expect.poll(() => existsSync(join(replica.dataDir, 'state-age.json'))).toBe(true);
+      for (const id of VOTERS) await cluster.node(id).signal('SIGSTOP');
+      try {
+        expect(await pykmip(client, 'read', 'card')).toBe(CARD);
+        await replica.stop('SIGKILL');
+        await replica.start();
+        expect(await insist(() => pykmip(client, 'read', 'card'), 'the replica unseals')).toBe(
+          CARD,
+        );
+        await expect(pykmip(client, 'store', 'new', CARD)).rejects.toThrow(
+          /GENERAL_FAILURE.*leader/,
+        );
+      } finally {
+        for (const id of VOTERS) await cluster.node(id).signal('SIGCONT');
+      }
+      await cluster.untilSettled();
+      await command('operator', 'consistency', 'reset');
+    }, 180_000);
 
     test('a restore brings back the keys of a deleted scope, but not its revoked client', async () => {
       const before = await connect('other', 'restored');

@@ -82,6 +82,8 @@ server:
     # The engine that the port serves, and its namespace in the vault.
     mount: kmip
     namespace: ""
+    # Further ports, such as { port: 5697, listener: next } for a new CA. Each may name another mount and namespace.
+    alsoListen: []
 
   # Namespaces whose pods may read the metrics.
   metricsFrom: [monitoring]

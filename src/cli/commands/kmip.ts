@@ -7,7 +7,7 @@ export const kmipCommands: CommandTable = {
     about: "create a client's scope, role and certificate, and print its configuration",
     args: {
       '<client>':
-        'mongodb, percona-mongodb, mongodb-driver, mysql, percona-mysql, pg-tde, ceph, pykmip, vsphere, synology, veeam or other',
+        'mongodb, percona-mongodb, mongodb-driver, mysql, percona-mysql, pg-tde, ceph, barbican, pykmip, vsphere, synology, veeam or other',
       '<scope>': 'a name for its keys, which all clients of the scope share',
     },
     flags: {

@@ -1,12 +1,19 @@
+import { chmod } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
-import { firstConfig, kmipClients } from '../../formats/kmip-clients/index.ts';
+import {
+  commonNameOf,
+  firstConfig,
+  type KmipClient,
+  kmipClients,
+} from '../../formats/kmip-clients/index.ts';
 import { hasCode, homePath, splitAddress } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { timeText } from '../output/times.ts';
 import { filesIn, prepareFiles, previousSerial, writeFiles } from './client-files.ts';
+import { configurationOf } from './configuration-of.ts';
 import { findServers } from './find-servers.ts';
 import { checkRole, createRole, pathOf, unlessMissing } from './prepare-role.ts';
 
@@ -40,12 +47,13 @@ export async function connectClient(cli: Cli, product: string, scope: string): P
   const { addresses, listener, otherHosts } = await findServers(cli, issuer, warnings);
   prepareFiles(cli, files);
 
-  const serverCa = await prepareListener(cli, { mount: at.mount, name: listener }, otherHosts);
+  const server = await prepareListener(cli, { mount: at.mount, name: listener }, otherHosts);
   if (existing === undefined) warnings.push(...(await createRole(cli, at, client)));
   const issued = await cli.makeKeys('kmip.generateCredential', at);
   const { serialNumber, expiresAtMs } = issued;
   io.err(`Issued the certificate ${serialNumber}, which expires at ${timeText(expiresAtMs)}.\n`);
-  await writeFiles(cli, files, { ...issued, caChain: [serverCa] });
+  await writeFiles(cli, files, { ...issued, caChain: [server.ca] });
+  if (client.keyMode !== undefined) await chmod(files.key, client.keyMode);
   warnings.push(...issued.warnings);
   if (expiresAtMs - Date.now() < SHORT_MS) {
     const change = cli.commandLine('write', pathOf(at), 'tls_client_ttl=8760h');
@@ -54,9 +62,15 @@ export async function connectClient(cli: Cli, product: string, scope: string): P
     );
   }
 
-  const { port } = splitAddress(addresses[0] ?? '');
-  const hosts = addresses.map(splitAddress).flatMap((one) => (one.port === port ? [one.host] : []));
-  const configuration = client.lines({ addresses, hosts, port, ...onClient }).join('\n');
+  const { hosts, port, configuration, unused } = configurationOf(client, {
+    addresses,
+    ...onClient,
+  });
+  if (unused.length > 0)
+    warnings.push(
+      `${client.title} has no setting for ${unused.join(', ')}, so it cannot fail over there. Name a load balancer with --server`,
+    );
+  if (client.isStrictAboutServer) warnings.push(...serverWarnings(client, server.names, addresses));
   io.err(`The files are in ${out}.\n`);
   if (cli.format === 'table') io.err(`Put this into ${client.target}:\n\n`);
   const result = { ...at, serialNumber, expiresAtMs, addresses, hosts, port, files };
@@ -72,18 +86,37 @@ export async function connectClient(cli: Cli, product: string, scope: string): P
   cli.warn({ warnings });
 }
 
-/** Adds missing names to the server's certificate. @returns the CA of that certificate. */
+/** @param names the configured names of the server. Without any, each node's certificate has its own as the subject. */
+function serverWarnings(
+  { title }: KmipClient,
+  names: readonly string[],
+  addresses: readonly string[],
+) {
+  const subject = commonNameOf(names);
+  const hosts = addresses.map((address) => splitAddress(address).host);
+  const others = hosts.filter((host) => subject !== undefined && host !== subject);
+  return [
+    `${title} may refuse the server's certificate, because it names no CRL`,
+    ...others.map(
+      (host) =>
+        `${title} expects ${host} as the subject of the server's certificate, which is ${subject}. Use that name with --server, or put ${host} first in server_hostnames`,
+    ),
+  ];
+}
+
+/** Adds missing names to the server's certificate. @returns its configured names, and its CA. */
 async function prepareListener(
   cli: Cli,
   at: Readonly<Record<'mount' | 'name', string>>,
   hosts: readonly string[],
-): Promise<string> {
+) {
   const { mount } = at;
   const listener = at.name === '' ? undefined : await cli.call('kmip.getListener', at);
   const { serverHostnames, serverIps } = listener ?? (await prepareMount(cli, mount));
   const added = [...new Set(hosts)].filter(
     (host) => ![...serverHostnames, ...serverIps].includes(host),
   );
+  let all = [...serverHostnames, ...serverIps];
   if (added.length > 0) {
     // The first name becomes the common name, which some clients compare.
     const items = [...serverHostnames, ...added.filter((host) => isIP(host) === 0)];
@@ -92,13 +125,16 @@ async function prepareListener(
       serverHostnames: { items },
       serverIps: { items: [...serverIps, ...added.filter(isIP)] },
     };
+    all = [...items, ...names.serverIps.items];
     if (listener === undefined) await cli.call('kmip.putConfig', { mount, ...names });
     else await cli.call('kmip.putListener', { ...at, ...names });
     cli.io.err(`Added ${added.join(', ')} to the server's certificate.\n`);
   }
-  return listener === undefined
-    ? (await cli.call('kmip.getDefaultCa', { mount })).caPem
-    : (await cli.call('kmip.getCa', { mount, name: listener.ca })).certificate;
+  const ca =
+    listener === undefined
+      ? (await cli.call('kmip.getDefaultCa', { mount })).caPem
+      : (await cli.call('kmip.getCa', { mount, name: listener.ca })).certificate;
+  return { names: all, ca };
 }
 
 /** Mounts and configures the engine if necessary. @returns its configuration. */

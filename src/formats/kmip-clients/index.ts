@@ -1,2 +1,2 @@
-export { type ClientFiles, type KmipClient, kmipClients } from './kmip-clients.ts';
-export { allowedOperations, firstConfig, newRole, OPERATIONS } from './roles.ts';
+export { type ClientFiles, type Connection, type KmipClient, kmipClients } from './kmip-clients.ts';
+export { allowedOperations, commonNameOf, firstConfig, newRole, OPERATIONS } from './roles.ts';

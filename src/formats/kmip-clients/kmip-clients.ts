@@ -4,7 +4,7 @@ import { OPERATIONS } from './roles.ts';
 export type ClientFiles = Readonly<Record<'ca' | 'certificate' | 'key' | 'bundle', string>>;
 
 /** The values for a client's configuration. None contains a control character. */
-interface Connection {
+export interface Connection {
   /** All servers, as `host:port`. */
   readonly addresses: readonly string[];
   /** The servers that use `port`, for clients that have only one setting for it. */
@@ -21,6 +21,10 @@ export interface KmipClient {
   readonly target: string;
   /** File names on which the product insists. */
   readonly names?: Partial<ClientFiles>;
+  /** The permissions on which the product insists for its key. */
+  readonly keyMode?: number;
+  /** The product wants the server's name as the certificate's subject, and a CRL address. */
+  readonly isStrictAboutServer?: true;
   readonly lines: (connection: Connection) => readonly string[];
 }
 
@@ -43,6 +47,8 @@ const mongod: Pick<KmipClient, 'target' | 'lines'> = {
     `    port: ${port}`,
     `    serverCAFile: ${json(files.ca)}`,
     `    clientCertificateFile: ${json(files.bundle)}`,
+    // By default, mongod exits if the first attempt meets a node that is starting.
+    '    connectRetries: 5',
   ],
 };
 
@@ -137,6 +143,23 @@ const clients: Readonly<Record<string, KmipClient>> = {
       `rgw crypt kmip client key = ${json(files.key)}`,
     ],
   },
+  barbican: {
+    title: 'OpenStack Barbican',
+    operations: needs('Create CreateKeyPair Register Destroy'),
+    target: 'barbican.conf',
+    keyMode: 0o400,
+    lines: ({ hosts, port, files }) => [
+      '[secretstore]',
+      'enabled_secretstore_plugins = kmip_plugin',
+      '',
+      '[kmip_plugin]',
+      `host = ${hosts[0]}`,
+      `port = ${port}`,
+      `ca_certs = ${files.ca}`,
+      `certfile = ${files.certificate}`,
+      `keyfile = ${files.key}`,
+    ],
+  },
   pykmip: {
     title: 'PyKMIP',
     operations: OPERATIONS,
@@ -153,10 +176,13 @@ const clients: Readonly<Record<string, KmipClient>> = {
   },
   vsphere: appliance('VMware vSphere', needs(`Create Activate ${ATTRIBUTES}`)),
   synology: appliance('Synology DSM', needs(`Register Activate Revoke Destroy ${ATTRIBUTES}`)),
-  veeam: appliance(
-    'Veeam Backup & Replication',
-    needs(`CreateKeyPair Activate Revoke Destroy ${ATTRIBUTES}`),
-  ),
+  veeam: {
+    ...appliance(
+      'Veeam Backup & Replication',
+      needs(`CreateKeyPair Activate Revoke Destroy ${ATTRIBUTES}`),
+    ),
+    isStrictAboutServer: true,
+  },
   other: appliance('Another client', OPERATIONS),
 };
 

@@ -20,3 +20,8 @@ export function allowedOperations(role: Readonly<Record<string, unknown>>): read
     (name) => role['operationAll'] === true || role[`operation${name}`] === true,
   );
 }
+
+/** The name that becomes the subject of a server's certificate: the first that isn't loopback. */
+export function commonNameOf(names: readonly string[]): string | undefined {
+  return names.find((name) => !/^(localhost|127\.[\d.]+|::1)$/.test(name));
+}

@@ -1,10 +1,13 @@
 import { splitAddress } from '../../lib/index.ts';
+import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { loadKmipPort } from '../../plugins/engines/index.ts';
 import type { Vault, VaultCore } from '../../vault/index.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { portGate } from '../process/port-gate.ts';
 import type { Closers } from './closers.ts';
 import type { Foundation } from './foundation.ts';
+
+const PREPARE_MS = 2_000;
 
 /** Opens the KMIP ports in the node's configuration, if any. @throws StrongroomError `node.address-unavailable` */
 export async function listenForKmip(
@@ -26,9 +29,9 @@ export async function listenForKmip(
       .map(({ advertise, listen }) => splitAddress(advertise ?? listen).host)
       .filter((host) => !/^[0.:]+$/.test(host));
     const port = closers.own('KMIP port', new KmipPort({ ...settings, hosts }, deps));
-    keyring.onBarrier((barrier) => {
-      if (barrier === undefined) port.forget();
-    });
+    const job = { name: 'kmip-certificate', everyMs: PREPARE_MS, run: () => port.prepare() };
+    const preparing = closers.own('KMIP certificate', new BackgroundJob(foundation, job));
+    keyring.onBarrier((barrier) => (barrier === undefined ? port.forget() : preparing.wake()));
     await port.listen();
   }
 }

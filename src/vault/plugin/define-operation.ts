@@ -159,8 +159,13 @@ export interface OperationOptions<
  * Never declare it for administration, or for anything that counts uses. A write that commits still goes to the leader.
  */
 interface LocalUse<Request> {
-  /** Which rule applies: that of the request's mount, or for a lookup about the caller the widest of all. */
-  readonly by: 'mount' | 'caller';
+  /**
+   * Which rule applies: that of the request's mount, only the outage limit that was set for that mount itself, or for a
+   * lookup about the caller the widest of all.
+   */
+  readonly by: 'mount' | 'own-outage' | 'caller';
+  /** Whether a connected node stays linearizable. `own-outage` implies it. */
+  readonly onlyInOutage?: true;
   /** For logins of people: it applies only in an outage, and only if the mount's own rule lists outage roles. */
   readonly needsOwnRoles?: boolean;
   /** Limits it to some requests. It runs before the caller is known. */

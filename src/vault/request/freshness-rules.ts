@@ -69,6 +69,11 @@ export class FreshnessRules {
     return (mount && this.#record()?.mounts[hex(mount.uuid)]?.outageRoles) ?? [];
   }
 
+  /** The outage limit that was set for a mount itself; 0 if it has none. */
+  ownOutageMs(mount: Pick<MountRef, 'uuid'> | undefined): number {
+    return (mount && this.#record()?.mounts[hex(mount.uuid)]?.outageMs) ?? 0;
+  }
+
   /** The greatest limits of any rule. */
   widest(): AgeLimits {
     const record = this.#record();
@@ -101,14 +106,14 @@ export class FreshnessRules {
     const { local } = operation;
     if (local === undefined || !this.isSet) return NO_AGE;
     try {
-      const mount = local.by === 'mount' ? this.#mountOf(operation, request, payload) : undefined;
+      const mount = local.by === 'caller' ? undefined : this.#mountOf(operation, request, payload);
       if (local.needsOwnRoles === true && this.ownRolesOf(mount).length === 0) return NO_AGE;
       if (local.when !== undefined) {
         using storage = this.#deps.storage.view();
         if (!local.when(payload, { storage, mount, token: request.token })) return NO_AGE;
       }
-      const rule = local.by === 'mount' ? this.ruleOf(mount) : this.widest();
-      return requiredFreshness(rule, operation, request);
+      const limits = requiredFreshness(this.#ruleBy(local.by, mount), operation, request);
+      return local.onlyInOutage ? { ...limits, stalenessMs: 0 } : limits;
     } catch (error) {
       // The usual path reports what is wrong with the request.
       if (error instanceof StrongroomError) return NO_AGE;
@@ -188,6 +193,11 @@ export class FreshnessRules {
     } finally {
       timer.cancel();
     }
+  }
+
+  #ruleBy(by: NonNullable<Declared['local']>['by'], mount: MountRef | undefined): AgeLimits {
+    if (by === 'own-outage') return { stalenessMs: 0, outageMs: this.ownOutageMs(mount) };
+    return by === 'mount' ? this.ruleOf(mount) : this.widest();
   }
 
   /** Finds the mount as authorisation does, also if the client has split mount and path in the wrong place. */

@@ -116,6 +116,7 @@ def other_objects(client):
         enums.CryptographicAlgorithm.RSA, 2048, public_usage_mask=[Mask.VERIFY], private_usage_mask=[Mask.SIGN]
     )
     public, private = map(client.get, pair)
+    same(client.check(pair[0], 1, [Mask.VERIFY], 60), pair[0])
     same(
         serialization.load_der_private_key(private.value, None).public_key(),
         serialization.load_der_public_key(public.value),

@@ -28,6 +28,17 @@ data:
       advertise: '{{ $service }}:5696'
       mount: {{ or .Values.server.kmip.mount "kmip" | toJson }}
       namespace: {{ or .Values.server.kmip.namespace "" | toJson }}
+{{- $kmip := .Values.server.kmip }}
+{{- if $kmip.alsoListen }}
+      alsoListen:
+{{- range $also := $kmip.alsoListen }}
+        - listen: '0.0.0.0:{{ $also.port }}'
+          advertise: '{{ $service }}:{{ $also.port }}'
+          mount: {{ or $also.mount $kmip.mount "kmip" | toJson }}
+          namespace: {{ or $also.namespace $kmip.namespace "" | toJson }}
+          listener: {{ or $also.listener "" | toJson }}
+{{- end }}
+{{- end }}
 {{- end }}
     join:
       keyFile: /join/join-key

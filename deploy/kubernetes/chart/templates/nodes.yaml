@@ -141,6 +141,9 @@ spec:
             - { name: metrics, containerPort: 8202 }
 {{- if and $server.kmip $server.kmip.enabled }}
             - { name: kmip, containerPort: 5696 }
+{{- range $also := $server.kmip.alsoListen }}
+            - { name: kmip-{{ $also.port }}, containerPort: {{ $also.port }} }
+{{- end }}
 {{- end }}
           # Over HTTP, because the kubelet can't ask a gRPC health service over TLS. Until it has joined, a node has no
           # metrics port, so the first probe waits for the others.

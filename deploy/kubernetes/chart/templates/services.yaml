@@ -20,6 +20,9 @@ spec:
     - { name: api, port: 8200, targetPort: api }
 {{- if and .Values.server.kmip .Values.server.kmip.enabled }}
     - { name: kmip, port: 5696, targetPort: kmip }
+{{- range $also := .Values.server.kmip.alsoListen }}
+    - { name: kmip-{{ $also.port }}, port: {{ $also.port }} }
+{{- end }}
 {{- end }}
 ---
 # Names for single pods. Sealed and starting ones must find one another, too.
@@ -63,6 +66,9 @@ spec:
         - { port: api }
 {{- if and .Values.server.kmip .Values.server.kmip.enabled }}
         - { port: kmip }
+{{- range $also := .Values.server.kmip.alsoListen }}
+        - { port: {{ $also.port }} }
+{{- end }}
 {{- end }}
     - from:
         - podSelector:

@@ -14,6 +14,9 @@ import { capitalized, servedNames, servedOperations } from './served-operations.
 type RunItem = typeof import('./objects/run-item.ts');
 let handlers: RunItem | undefined;
 
+/** Connected nodes stay linearizable, because a client that misses a new key creates a second one. */
+const local = { by: 'own-outage' } as const;
+
 /** One operation of the vault for each of KMIP. Only a node's KMIP port can send them. */
 export function clientOperations(): readonly Operation[] {
   const served = servedNames.map((name) => {
@@ -29,6 +32,7 @@ export function clientOperations(): readonly Operation[] {
       pathTemplate: `${ROLE_PATH}/operation/${defaultHttpName(name)}${target === 'existing' ? '/{id}' : ''}`,
       capability,
       makesNew: target === 'new',
+      ...(capability === 'read' ? { local } : {}),
       portClient: (c, item) => identifyClient(c, item, name),
       http: { hasOwnRoute: true },
       request: itemRequest,
@@ -49,6 +53,7 @@ function reject(): Operation {
     pathTemplate: `${ROLE_PATH}/operation/rejected`,
     capability: 'read',
     portClient: identifyClient,
+    local,
     http: { hasOwnRoute: true },
     request: { mount, scope, role, listener, reason: { type: 'string', about: 'What was wrong' } },
     response: { revision },

@@ -24,7 +24,7 @@ import {
   requireConfig,
   revocations,
 } from './records.ts';
-import { capitalized, type ServedName } from './served-operations.ts';
+import { flagNameOf, type ServedName } from './served-operations.ts';
 
 export const subjectFields: ReadonlyMap<string, string> = new Map([
   ['CN', nameParts.commonName],
@@ -43,7 +43,7 @@ const verified = new RecentCache<string, ReturnType<typeof verify>>({ sizeMax: 2
 /** The clients of open connections, with the generated CA that has signed each. Its mapping never changes. */
 const connected = new WeakMap<Uint8Array, { readonly issuer: string; readonly client: Client }>();
 
-type Client = NonNullable<ReturnType<typeof issuedBy>>;
+export type Client = NonNullable<ReturnType<typeof issuedBy>>;
 export type InMount = Pick<KeyScope, 'storage' | 'mount'>;
 
 /** The TLS settings of a port. @param name its listener; empty for the settings in `config`. */
@@ -113,7 +113,7 @@ export function identifyClient(
     )?.operations;
     if (flags === undefined) return "the certificate's role does not exist";
     if (operation === undefined) return undefined;
-    const name = capitalized(operation);
+    const name = flagNameOf(operation);
     const isAllowed = flags.includes('operationAll') || flags.includes(`operation${name}`);
     return isAllowed ? undefined : `the role does not allow ${name}`;
   };

@@ -23,7 +23,7 @@ import {
   roles,
 } from './records.ts';
 import { inScope, listing, listNames, SCOPE_PATH } from './scope-operations.ts';
-import { capitalized, servedNames } from './served-operations.ts';
+import { capitalized, flagNameOf, servedNames } from './served-operations.ts';
 
 export const ROLE_PATH = `${SCOPE_PATH}/role/{role}`;
 export const inRole = { ...inScope, role: roleField } as const;
@@ -43,6 +43,7 @@ const UNSERVED = [
 const roleFlag = (about: string) => ({ type: 'bool', httpUnset: 'left-out', about }) as const;
 const singleFlags = Object.fromEntries([
   ...servedNames
+    .filter((name) => flagNameOf(name) === capitalized(name))
     .map(capitalized)
     .map((name) => [`operation${name}`, roleFlag(`Allows ${name}`)] as const),
   ...UNSERVED.map(capitalized).map(

@@ -8,6 +8,7 @@ export const servedOperations = {
   register: { code: 0x03, capability: 'create', target: 'new' },
   rekey: { code: 0x04, capability: 'create', target: 'existing' },
   locate: { code: 0x08, capability: 'read', target: 'none' },
+  check: { code: 0x09, capability: 'read', target: 'existing' },
   get: { code: 0x0a, capability: 'read', target: 'existing' },
   getAttributes: { code: 0x0b, capability: 'read', target: 'existing' },
   getAttributeList: { code: 0x0c, capability: 'read', target: 'existing' },
@@ -26,6 +27,11 @@ export const servedOperations = {
 export type ServedName = keyof typeof servedOperations;
 
 export const servedNames = Object.keys(servedOperations) as readonly ServedName[];
+
+/** The name in the role's flag that allows an operation. Vault has no flag for Check, which only compares attributes. */
+export function flagNameOf(name: ServedName): string {
+  return capitalized(name === 'check' ? 'getAttributes' : name);
+}
 
 export function capitalized<Name extends string>(name: Name): Capitalize<Name> {
   return (name.charAt(0).toUpperCase() + name.slice(1)) as Capitalize<Name>;

@@ -11,7 +11,7 @@ import {
 } from '../../../../src/formats/x509/index.ts';
 import { encode, structure } from '../../../../src/plugins/engines/kmip/protocol/ttlv.ts';
 import {
-  capitalized,
+  flagNameOf,
   servedNames,
 } from '../../../../src/plugins/engines/kmip/served-operations.ts';
 import { inRole, mount, servedVault } from './served-vault.ts';
@@ -77,10 +77,10 @@ test.each<[string, RegExp, (served: Served) => unknown]>([
 
 test('each flag of a role allows its own operation', async () => {
   const { v, client } = await servedVault();
-  await v.call('kmip.putRole', { ...inRole, operationNone: true });
   for (const name of servedNames) {
+    await v.call('kmip.putRole', { ...inRole, operationNone: true });
     expect((await client.call(name, uid('absent'))).outcome).toBe('PermissionDenied');
-    await v.call('kmip.putRole', { ...inRole, [`operation${capitalized(name)}`]: true });
+    await v.call('kmip.putRole', { ...inRole, [`operation${flagNameOf(name)}`]: true });
     expect((await client.call(name, uid('absent'))).outcome).not.toBe('PermissionDenied');
   }
 });

@@ -1,7 +1,7 @@
-import { onTestFinished } from 'vitest';
+import { onTestFinished, vi } from 'vitest';
 import { ConnectionGate } from '../../../../src/api/index.ts';
 import { SystemRandom } from '../../../../src/lib/index.ts';
-import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
+import { type Logger, quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
 import type { RequestOf } from '../../../../src/lib/wire/index.ts';
 import { kmipEngine } from '../../../../src/plugins/engines/index.ts';
 import { KmipPort } from '../../../../src/plugins/engines/kmip/port/kmip-port.ts';
@@ -33,9 +33,10 @@ export async function servedVault({
     core: v.other.features.core,
     clock: v.clock,
     random: new SystemRandom(),
-    log: quietLogger,
+    log: { ...quietLogger, warn: vi.fn<Logger['warn']>() },
     metrics: quietMetrics,
   };
+  const ports: KmipPort[] = [];
   const listen = (listener: string) => {
     const gate = new ConnectionGate(
       'kmip',
@@ -51,6 +52,7 @@ export async function servedVault({
       v.clock.advance(3_000);
       await stopped;
     });
+    ports.push(port);
     return port.listen();
   };
   const address = await listen('');
@@ -63,5 +65,5 @@ export async function servedVault({
   const first = await enrol('db');
   // The server has finished the handshake once it responds.
   await first.client.call('query');
-  return { v, address, listen, enrol, ...first };
+  return { v, address, listen, enrol, ports, log: deps.log, ...first };
 }

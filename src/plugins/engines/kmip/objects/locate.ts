@@ -22,6 +22,7 @@ import {
   INDEXED,
   type IndexEntry,
   indexKey,
+  requireCertainAbsence,
   stampOf,
 } from './object-store.ts';
 
@@ -56,6 +57,8 @@ export async function locate(
   if (filters.length > limits.filtersMax)
     refuse('InvalidField', `Locate takes at most ${limits.filtersMax} filters`);
   const ids = status === ARCHIVED ? [] : await sortedIds(c, scope, filters, limit);
+  // Other searches list a keyring when a database starts, and may rightly find nothing.
+  if (ids.length === 0 && filters.some(({ name }) => name === 'Name')) requireCertainAbsence(c);
   const page = ids.slice(offset, offset + limit);
   const found = page.map((id) => item('UniqueIdentifier', 'text', id));
   return minorVersion < 3 ? found : [item('LocatedItems', 'integer', ids.length), ...found];

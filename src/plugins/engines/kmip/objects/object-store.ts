@@ -56,7 +56,19 @@ export function findObject(c: ReadContext, scope: string, id: string): ManagedOb
 }
 
 export function loadObject(c: ReadContext, { scope, id }: Call): ManagedObject {
-  return findObject(c, scope, id) ?? refuse('ItemNotFound', 'The scope has no object with this id');
+  const found = findObject(c, scope, id);
+  if (found !== undefined) return found;
+  requireCertainAbsence(c);
+  return refuse('ItemNotFound', 'The scope has no object with this id');
+}
+
+/** Call it before reporting that a key doesn't exist, because clients react by creating another. */
+export function requireCertainAbsence({ inOutage }: ReadContext): void {
+  if (inOutage === true)
+    refuse(
+      'GeneralFailure',
+      'This node does not have the object, but is cut off from the leader, where it may have been created since',
+    );
 }
 
 export function saveObject(c: WriteContext, scope: string, object: ManagedObject): void {

@@ -30,6 +30,21 @@ export function get(c: ReadContext, call: Call): Item[] {
   ];
 }
 
+/** Checks an intended use (KMIP 1.4, 4.10). No object has usage limits or a lease time, so any amount is allowed. */
+export function check(c: ReadContext, call: Call): Item[] {
+  const fields = new Fields(call.payload, [
+    'CryptographicUsageMask',
+    'UsageLimitsCount',
+    'LeaseTime',
+  ]);
+  const wanted = fields.optional('CryptographicUsageMask', 'integer') ?? 0;
+  const object = loadObject(c, call);
+  object.requireContent();
+  if (((object.get('Cryptographic Usage Mask') ?? wanted) & wanted) !== wanted)
+    refuse('PermissionDenied', "The object's usage mask does not allow this use");
+  return [item('UniqueIdentifier', 'text', call.id)];
+}
+
 export function getAttributes(c: ReadContext, call: Call): Item[] {
   const names = new Set(new Fields(call.payload, ['AttributeName']).all('AttributeName', 'text'));
   const object = loadObject(c, call);

@@ -18,7 +18,7 @@ import { decrypt, encrypt } from './encryption.ts';
 import { locate } from './locate.ts';
 import { create, createKeyPair, register, rekey } from './new-objects.ts';
 import type { Call } from './object-store.ts';
-import { discoverVersions, get, getAttributeList, getAttributes, query } from './reads.ts';
+import { check, discoverVersions, get, getAttributeList, getAttributes, query } from './reads.ts';
 
 type Handler<Name extends ServedName> = (
   c: (typeof servedOperations)[Name]['capability'] extends 'read' ? ReadContext : WriteContext,
@@ -31,6 +31,7 @@ const handlers: { readonly [Name in ServedName]: Handler<Name> } = {
   register,
   rekey,
   locate,
+  check,
   get,
   getAttributes,
   getAttributeList,

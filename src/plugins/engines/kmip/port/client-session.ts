@@ -17,7 +17,7 @@ import { type ServedName, servedOperations } from '../served-operations.ts';
 
 export interface SessionDeps {
   readonly vault: Pick<Vault, 'handle' | 'markOf'>;
-  readonly core: Pick<VaultCore, 'backend' | 'storage' | 'namespaces'>;
+  readonly core: Pick<VaultCore, 'backend' | 'storage' | 'namespaces' | 'freshness'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -32,6 +32,8 @@ interface Peer {
   readonly client: { readonly scope: string; readonly role: string } | undefined;
   readonly certificate: Uint8Array;
   readonly remoteAddress: string;
+  /** Whether the node has lost the leader, but the mount's rule still allows reads. */
+  readonly servesOutage: () => boolean;
 }
 
 /** The failures of a fail-over. The port retries them, because KMIP clients have no request ids to do so safely. */
@@ -65,6 +67,7 @@ export class ClientSession {
     using signal = new LinkedCancel(ofMessage);
     const { vault, clock, random } = this.#deps;
     const id = random.bytes(16);
+    const isRead = servedOperations[name].capability === 'read';
     const startedMs = clock.monotonicMs();
     for (let attempt = 0; ; attempt++) {
       const token = vault.markOf(PORT_MARK);
@@ -75,8 +78,8 @@ export class ClientSession {
         const { payload } = await vault.handle({
           ...this.#request(name, item),
           token,
-          consistency: { kind: 'linearizable' },
-          requestId: servedOperations[name].capability === 'read' ? undefined : id,
+          consistency: { kind: 'linearizable', isDefault: true },
+          requestId: isRead ? undefined : id,
           requestAgeMs: attempt === 0 ? 0 : Math.ceil(clock.monotonicMs() - startedMs) + 1,
           correlationId: hex(id),
           signal,
@@ -86,7 +89,10 @@ export class ClientSession {
         const isRetried = isPassing(error) && !isCutOff(this.#deps);
         if (isRetried) await sleep(clock, Math.min(20 * 2 ** attempt, PAUSE_MS_MAX), signal);
         if (isRetried && !signal.aborted) continue;
-        this.isOver = error instanceof StrongroomError && error.traits.retry === 'other-node';
+        // Some clients never reconnect, so a refused write must not cost them their reads.
+        const stillReads = !isRead && this.#peer.servesOutage();
+        this.isOver =
+          !stillReads && error instanceof StrongroomError && error.traits.retry === 'other-node';
         throw error;
       }
     }

@@ -1,12 +1,27 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { CancelSource, errorMessage, sleep, TcpPort, withTimeout } from '../../../../lib/index.ts';
+import { type KeyPairType, newKeyPair } from '../../../../formats/key-pairs/index.ts';
+import {
+  CancelSource,
+  errorMessage,
+  StrongroomError,
+  sleep,
+  TcpPort,
+  withTimeout,
+} from '../../../../lib/index.ts';
 import { mountAt } from '../../../../vault/index.ts';
-import { clientOf, faultOf, type InMount, portSettings, trustedCas } from '../clients.ts';
+import {
+  type Client,
+  clientOf,
+  faultOf,
+  type InMount,
+  portSettings,
+  trustedCas,
+} from '../clients.ts';
 import { missing } from '../records.ts';
 import { ClientSession, isCutOff, type SessionDeps } from './client-session.ts';
 import { Connection } from './connection.ts';
-import { RENEWAL_MS, tlsOptions } from './tls-options.ts';
+import { RENEWAL_MS, serverKeyType, tlsOptions } from './tls-options.ts';
 
 interface PortConfig {
   readonly listen: string;
@@ -35,6 +50,9 @@ export class KmipPort implements AsyncDisposable {
   #tls:
     | { readonly settings: string; readonly atMs: number; readonly server: Promise<Server> }
     | undefined;
+  #key:
+    | { readonly type: KeyPairType; readonly atMs: number; readonly pkcs8: Promise<Uint8Array> }
+    | undefined;
   #loggedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(config: PortConfig, deps: PortDeps) {
@@ -52,8 +70,19 @@ export class KmipPort implements AsyncDisposable {
     return this.#port.address;
   }
 
+  /** Issues the server's certificate if it is due, so that no client has to wait for its key. */
+  async prepare(): Promise<void> {
+    try {
+      await this.#server();
+    } catch (error) {
+      // The node is sealed, or the mount is not ready. That is logged when a client connects.
+      if (!(error instanceof StrongroomError)) throw error;
+    }
+  }
+
   /** Drops the server's key. Call it when the node is sealed. */
   forget(): void {
+    this.#key = undefined;
     this.#tls = undefined;
   }
 
@@ -69,6 +98,12 @@ export class KmipPort implements AsyncDisposable {
 
   async #accept(socket: Socket): Promise<void> {
     socket.setKeepAlive(true, 60_000);
+    if (!this.#servesOutage()) await this.#catchUp();
+    const server = await this.#server();
+    if (!socket.destroyed) server.emit('connection', socket);
+  }
+
+  async #catchUp(): Promise<void> {
     using limit = withTimeout(new CancelSource(), CATCH_UP_MS);
     try {
       await this.#deps.core.backend.freshen({ kind: 'linearizable' }, limit);
@@ -76,8 +111,16 @@ export class KmipPort implements AsyncDisposable {
       // Older settings will do during an election, because each request is checked on current ones.
       if (isCutOff(this.#deps)) throw error;
     }
-    const server = await this.#server();
-    if (!socket.destroyed) server.emit('connection', socket);
+  }
+
+  #servesOutage(): boolean {
+    const { backend, freshness } = this.#deps.core;
+    const { inOutage, ageMs } = backend.stateAge();
+    return (
+      inOutage &&
+      backend.barrier() !== undefined &&
+      ageMs <= this.#read((c) => freshness.ownOutageMs(c.mount))
+    );
   }
 
   #server(): Promise<Server> {
@@ -87,32 +130,45 @@ export class KmipPort implements AsyncDisposable {
     const settings = JSON.stringify(current, (key, value: unknown) =>
       key === 'privateKey' ? '' : value,
     );
-    const ageMs = nowMs - (this.#tls?.atMs ?? 0);
-    // After the clock was set back, the certificate may not be valid yet.
-    if (this.#tls?.settings === settings && ageMs > -60_000 && ageMs < RENEWAL_MS)
-      return this.#tls.server;
-    const server = tlsOptions({ nowMs, random }, current, this.#config.hosts).then((options) =>
-      createServer(options, (socket) => this.#serve(socket)).on('tlsClientError', (error, socket) =>
-        this.#refuse(socket, socket.authorizationError ?? error),
-      ),
-    );
-    server.catch(() => this.forget());
+    if (this.#tls?.settings === settings && isCurrent(this.#tls, nowMs)) return this.#tls.server;
+    const server = this.#keyOf(serverKeyType(current.ca), nowMs)
+      .then((key) => tlsOptions({ nowMs, random }, current, this.#config.hosts, key))
+      .then((options) =>
+        createServer(options, (socket) => this.#serve(socket)).on(
+          'tlsClientError',
+          (error, socket) => this.#refuse(socket, error),
+        ),
+      );
+    server.catch(() => {
+      this.#tls = undefined;
+    });
     this.#tls = { settings, atMs: nowMs, server };
     return server;
+  }
+
+  /** The key outlasts changes of the settings, because an RSA key can take seconds. */
+  #keyOf(type: KeyPairType, nowMs: number): Promise<Uint8Array> {
+    if (this.#key?.type !== type || !isCurrent(this.#key, nowMs)) {
+      this.#key = { type, atMs: nowMs, pkcs8: newKeyPair(type) };
+      this.#key.pkcs8.catch(() => this.forget());
+    }
+    return this.#key.pkcs8;
   }
 
   #serve(socket: TLSSocket): void {
     const { namespace, mount, listener } = this.#config;
     try {
-      const certificate = socket.getPeerCertificate().raw;
-      const client = this.#read((c) => {
-        const found = clientOf(trustedCas(c, listener), certificate);
-        // A revoked client gets its refusal, but can't hold a connection.
-        if (found && !faultOf(c, found, this.#deps.clock.wallMs())) this.#deps.gate.greeted(socket);
-        return found;
-      });
+      const certificate = socket.getPeerX509Certificate()?.raw;
+      if (certificate === undefined)
+        return this.#refuse(socket, 'The client has sent no certificate');
+      const client = this.#read((c) => clientOf(trustedCas(c, listener), certificate));
+      if (!socket.authorized) return this.#refuse(socket, socket.authorizationError, client);
+      // A revoked client gets its refusal, but can't hold a connection.
+      if (client && !this.#read((c) => faultOf(c, client, this.#deps.clock.wallMs())))
+        this.#deps.gate.greeted(socket);
+      const servesOutage = () => this.#servesOutage();
       const remoteAddress = `${socket.remoteAddress}:${socket.remotePort}`;
-      const peer = { namespace, mount, listener, client, certificate, remoteAddress };
+      const peer = { namespace, mount, listener, client, certificate, remoteAddress, servesOutage };
       const connection = new Connection(socket, new ClientSession(this.#deps, peer));
       this.#connections.add(connection);
       socket.once('close', () => this.#connections.delete(connection));
@@ -133,7 +189,7 @@ export class KmipPort implements AsyncDisposable {
   }
 
   /** Closes a connection that can't get a KMIP error, and logs why for the operator. */
-  #refuse(socket: Socket, error: unknown): void {
+  #refuse(socket: Socket, error: unknown, client?: Client): void {
     const from = socket.remoteAddress;
     socket.destroy();
     const nowMs = this.#deps.clock.monotonicMs();
@@ -142,9 +198,19 @@ export class KmipPort implements AsyncDisposable {
     if (isHangUp || nowMs - this.#loggedAtMs < LOG_MS) return;
     this.#loggedAtMs = nowMs;
     const { listen, namespace, mount } = this.#config;
+    const named = client && {
+      scope: client.scope,
+      role: client.role,
+      serialNumber: client.facts.serial,
+    };
     this.#deps.log.warn(
-      { listen, namespace, mount, from, error: errorMessage(error) },
+      { listen, namespace, mount, from, ...named, error: errorMessage(error) },
       'Refused a KMIP connection',
     );
   }
+}
+
+/** After the clock was set back, a certificate may not be valid yet. */
+function isCurrent({ atMs }: { readonly atMs: number }, nowMs: number): boolean {
+  return nowMs > atMs - 60_000 && nowMs < atMs + RENEWAL_MS;
 }

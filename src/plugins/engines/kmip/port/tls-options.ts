@@ -1,7 +1,8 @@
 import { constants } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { TlsOptions } from 'node:tls';
-import { newKeyPair, softwareKey } from '../../../../formats/key-pairs/index.ts';
+import { type KeyPairType, softwareKey } from '../../../../formats/key-pairs/index.ts';
+import { commonNameOf } from '../../../../formats/kmip-clients/index.ts';
 import {
   certificatePem,
   extendedKeyUsages,
@@ -14,8 +15,8 @@ import {
 import type { Random } from '../../../../lib/index.ts';
 import { certificatesIn, DAY_MS, issueCertificate, keyOfCa } from '../certificates.ts';
 import type { portSettings } from '../clients.ts';
+import type { GeneratedCa } from '../records.ts';
 
-const LOOPBACK = /^(localhost|127\.[\d.]+|::1)$/;
 const TTL_MS = 365 * DAY_MS;
 /** The certificate is replaced long before it expires, because appliances raise alarms weeks ahead. */
 export const RENEWAL_MS = 90 * DAY_MS;
@@ -30,14 +31,13 @@ export async function tlsOptions(
   c: { readonly nowMs: number; readonly random: Random },
   { server, tlsMaxVersion, ca, clientCas }: ReturnType<typeof portSettings>,
   hosts: readonly string[],
+  pkcs8: Uint8Array,
 ): Promise<TlsOptions> {
-  const { type } = keyOfCa(ca);
-  const pkcs8 = await newKeyPair(type.startsWith('rsa') ? type : 'ecdsa-p256');
   const names = [
     ...new Set([...server.serverHostnames, ...server.serverIps, ...hosts, '127.0.0.1', '::1']),
   ];
   const { der } = await issueCertificate(c, ca, {
-    subject: orderedName(['commonName', names.find((name) => !LOOPBACK.test(name)) ?? 'localhost']),
+    subject: orderedName(['commonName', commonNameOf(names) ?? 'localhost']),
     publicKey: softwareKey(pkcs8).publicKey,
     ttlMs: TTL_MS,
     serverNames: {
@@ -51,13 +51,19 @@ export async function tlsOptions(
     cert: `${certificatePem(der)}\n${ca.certificate}`,
     ca: clientCas.map(({ certificate }) => asTrustAnchor(certificate)),
     requestCert: true,
-    rejectUnauthorized: true,
+    // The port closes unauthorized connections itself, before it reads. Node would discard who the client was.
+    rejectUnauthorized: false,
     minVersion: server.tlsMinVersion === 'tls13' ? 'TLSv1.3' : 'TLSv1.2',
     maxVersion: tlsMaxVersion === 'tls12' ? 'TLSv1.2' : 'TLSv1.3',
     ciphers: CIPHERS,
     // Without tickets no session is resumed, so each connection proves its key.
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   };
+}
+
+export function serverKeyType(ca: GeneratedCa): KeyPairType {
+  const { type } = keyOfCa(ca);
+  return type.startsWith('rsa') ? type : 'ecdsa-p256';
 }
 
 /** Marks a CA as trusted for clients, like `openssl x509 -addtrust`. Otherwise an intermediate would need its root. */
