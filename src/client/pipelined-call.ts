@@ -122,6 +122,8 @@ export class PipelinedCall {
   #takesAge: boolean;
   /** Whether the node accepts the field with the name of a forwarded request's client. */
   #takesConsumer = false;
+  /** Whether it accepts that client's region. Every node that does also accepts the name. */
+  #takesRegion = false;
   /** Whether the node accepts the field with a call's trace context. */
   #takesTrace = false;
 
@@ -142,6 +144,7 @@ export class PipelinedCall {
     this.#stream.on('metadata', (headers: Metadata) => {
       this.#takesAge ||= headers.get('x-strongroom-accepts').includes('request-age');
       this.#takesConsumer = headers.get('x-strongroom-accepts-behalf').includes('consumer');
+      this.#takesRegion = headers.get('x-strongroom-accepts-region').includes('region');
       this.#takesTrace = headers.get('x-strongroom-accepts-trace').includes('traceparent');
       this.#isTaken = true;
       options.onTaken?.(headers);
@@ -267,14 +270,16 @@ export class PipelinedCall {
   #understood(call: PipelineCall): PipelineCall {
     const { requestAgeMs, behalf } = call;
     const isTooOld = requestAgeMs !== undefined && !this.#takesAge;
-    const isTooNamed = !this.#takesConsumer && (behalf?.consumer ?? '') !== '';
+    const isTooNamed = !this.#takesRegion && behalf !== undefined;
     const isTooTraced = !this.#takesTrace && (call.traceparent ?? '') !== '';
     if (!isTooOld && !isTooNamed && !isTooTraced) return call;
     return {
       ...call,
       ...(isTooOld ? { requestAgeMs: undefined } : {}),
       ...(isTooTraced ? { traceparent: '' } : {}),
-      ...(isTooNamed ? { behalf: { ...behalf, consumer: '' } } : {}),
+      ...(isTooNamed
+        ? { behalf: { ...behalf, region: '', ...(this.#takesConsumer ? {} : { consumer: '' }) } }
+        : {}),
     };
   }
 

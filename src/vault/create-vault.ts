@@ -36,6 +36,7 @@ import { DutyWorker } from './duties/duty-worker.ts';
 import { Survival } from './duties/survival.ts';
 import { IdentitySource } from './identity/identity-source.ts';
 import { OAuthProfiles } from './identity/oauth-profiles.ts';
+import { LeaseDeferral } from './leases/lease-deferral.ts';
 import { LeaseEnder } from './leases/lease-ender.ts';
 import { storeLifeTimes } from './mounts/life-times.ts';
 import { MountTable } from './mounts/mount-table.ts';
@@ -296,9 +297,11 @@ export function createVault<Features extends VaultFeatures>(
     log,
     metrics,
   });
+  const deferral = new LeaseDeferral(freshness, backend);
   const own = {
     leases: {
-      ender: new LeaseEnder(engines),
+      ender: new LeaseEnder(engines, deferral),
+      deferral,
       storage,
       authenticator,
       clock,

@@ -11,7 +11,7 @@ export type {
   VaultRequest,
   VaultResponse,
 } from './contract/vault.ts';
-export type { UnconfirmedRegion, VaultBackend } from './contract/vault-backend.ts';
+export type { RegionLink, UnconfirmedRegion, VaultBackend } from './contract/vault-backend.ts';
 export {
   type ApprovableRequest,
   describeProgress,

@@ -47,6 +47,7 @@ import {
   createVault,
   type FullVault,
   type Plugin,
+  type RegionLink,
   ROOT_NAMESPACE,
   type RunningVault,
   rewrapSweeper,
@@ -111,6 +112,8 @@ export interface VaultFixture extends AsyncDisposable {
     /** The node can't prove that its state is fresh enough. */
     cutOff: boolean;
     stateAge: StateAge;
+    /** The leader's links to regions. */
+    linkTo: (region: string) => RegionLink | undefined;
     /** Runs when the state is refreshed, to simulate changes by another node. */
     onFreshen: (() => void) | undefined;
     /** Runs once before the next commit, to simulate a concurrent change. */
@@ -205,6 +208,7 @@ export async function startVault(
     hasRoom: true,
     cutOff: false,
     stateAge: { ageMs: 0, inOutage: false },
+    linkTo: () => undefined,
     onFreshen: undefined,
     beforeCommit: undefined,
     forward: undefined,
@@ -243,6 +247,11 @@ export async function startVault(
       throw new StrongroomError('raft.outcome-unknown', 'Leadership changed');
     },
     stateAge: () => set.stateAge,
+    regions: {
+      isWatching: false,
+      unconfirmed: async () => [],
+      linkTo: (region) => set.linkTo(region),
+    },
     async freshen(consistency) {
       if (set.cutOff) throw new StrongroomError('replication.stale', 'Cut off from its sources');
       set.onFreshen?.();

@@ -21,8 +21,11 @@ const open = methods['pipeline.open'];
 /** Header with the challenge for the `keyProof` of all calls on a stream. */
 export const CHALLENGE_HEADER = 'x-strongroom-challenge';
 
-/** The header that announces which details of a forwarded client this version accepts. Older nodes reject them. */
-const BEHALF_ACCEPTS = { 'x-strongroom-accepts-behalf': 'consumer' } as const;
+/** The headers that announce which details of a forwarded client this version accepts. Older nodes reject them. */
+const BEHALF_ACCEPTS = {
+  'x-strongroom-accepts-behalf': 'consumer',
+  'x-strongroom-accepts-region': 'region',
+} as const;
 
 /** Another node with a pipeline to this one, and its rights. */
 export interface RequestingNode {

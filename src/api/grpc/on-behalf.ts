@@ -30,7 +30,7 @@ export type NodeCall = Omit<Input<messages.PipelineCall>, 'id'> & {
 export function callOnBehalf(request: RequestOnBehalf): NodeCall {
   const { operation, consistency, remoteAddress, clientCertificates = [] } = request;
   const { auditedHeaders = {}, wrapMs = 0, needsWrite = false, askedPath = '' } = request;
-  const { consumer = '' } = request;
+  const { consumer = '', region = '' } = request;
   const isLong = wrapMs > UINT32_MAX;
   return {
     operation,
@@ -55,6 +55,7 @@ export function callOnBehalf(request: RequestOnBehalf): NodeCall {
       needsWrite,
       askedPath,
       consumer,
+      region,
     },
   };
 }
@@ -69,7 +70,7 @@ export function requestOnBehalf(
 ): RequestOnBehalf {
   const { operation, token = '', requestId, consistency } = call;
   const { remoteAddress, clientCertificates, auditedHeaders, needsWrite, askedPath } = behalf;
-  const { consumer } = behalf;
+  const { consumer, region } = behalf;
   return {
     operation,
     payload: decodeRequest(unaryMethod(operation), call.request),
@@ -84,6 +85,7 @@ export function requestOnBehalf(
     ...(needsWrite ? { needsWrite } : {}),
     ...(behalf.isCounted ? { isCounted: true } : {}),
     ...(askedPath === '' ? {} : { askedPath }),
+    ...(region === '' ? {} : { region }),
     ...(consumer === '' ? {} : { consumer }),
     ...(call.traceparent === '' ? {} : { traceparent: call.traceparent, isTracedByNode: true }),
     ...(clientCertificates.length === 0 ? {} : { clientCertificates }),

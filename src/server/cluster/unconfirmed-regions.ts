@@ -1,13 +1,17 @@
 import { type Cancellation, type Clock, sleep } from '../../lib/index.ts';
 import { BackgroundJob, type JobDeps } from '../../lib/jobs/index.ts';
 import { SharedRound } from '../../replication/index.ts';
-import type { UnconfirmedRegion } from '../../vault/index.ts';
+import type { RegionLink, UnconfirmedRegion } from '../../vault/index.ts';
+import { RegionLinks } from './region-links.ts';
 
 export interface UnconfirmedRegionsOptions extends JobDeps {
   readonly clock: Clock;
   readonly store: { readonly revision: number };
   /** Whether this node leads a cluster that has ever used the consistency setting. */
   readonly isResponsible: () => boolean;
+  /** Whether this node leads and is unsealed. */
+  readonly isServing: () => boolean;
+  readonly identity: { readonly region: string };
   readonly hasRule: () => boolean;
   readonly others: () => readonly { readonly node: number; readonly region: string }[];
   /** Queries the revision that a node has applied, and that no crash takes back. */
@@ -30,12 +34,14 @@ interface Contact {
 export class UnconfirmedRegions implements Disposable {
   readonly #options: UnconfirmedRegionsOptions;
   readonly #contacts = new Map<number, Contact>();
+  readonly #links: RegionLinks;
   readonly #job: BackgroundJob;
   /** There is no rule, and every node has confirmed that. */
   #isResting = false;
 
   constructor(options: UnconfirmedRegionsOptions) {
     this.#options = options;
+    this.#links = new RegionLinks(options.clock);
     this.#job = new BackgroundJob(options, {
       name: 'unconfirmed-regions',
       everyMs: POLL_MS,
@@ -67,17 +73,33 @@ export class UnconfirmedRegions implements Disposable {
     return [...regions].map(([region, lastContactMs]) => ({ region, lastContactMs }));
   }
 
+  /** Undefined if the region has no nodes. */
+  linkTo(region: string): RegionLink | undefined {
+    const { identity, others } = this.#options;
+    if (region === identity.region) return { ...this.#links.to(region), silentMs: 0 };
+    return others().some((other) => other.region === region) ? this.#links.to(region) : undefined;
+  }
+
   [Symbol.dispose](): void {
     this.#job.stop();
   }
 
   async #poll(): Promise<void> {
+    const { store, others, hasRule, identity } = this.#options;
+    const isServing = this.#options.isServing();
+    if (isServing && this.isWatching) this.#links.confirm(identity.region);
+    else this.#links.reset({ isServing });
     if (!this.isWatching) return this.#contacts.clear();
-    const { store, others, hasRule } = this.#options;
     const { revision } = store;
     const hadRule = hasRule();
-    const contacts = others().map(({ node }) => this.#contact(node));
-    await Promise.all(contacts.map((contact) => this.#await(contact, revision)));
+    const contacts = await Promise.all(
+      others().map(async ({ node, region }) => {
+        const contact = this.#contact(node);
+        await this.#await(contact, revision);
+        if (!contact.isLate) this.#links.confirm(region);
+        return contact;
+      }),
+    );
     this.#isResting = !hadRule && contacts.every(({ applied }) => applied >= revision);
   }
 

@@ -214,6 +214,7 @@ function readRequest(bytes: Uint8Array): messages.PipelineCall {
       isCounted: false,
       askedPath: '',
       consumer: '',
+      region: '',
     },
   };
 }

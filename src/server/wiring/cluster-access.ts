@@ -42,7 +42,8 @@ export function clusterAccessOf(
       guard.requireLeader(request.operation);
       // A voter on the way must not respond from its own state, which may be older than this node's.
       const isDefault = request.consistency === undefined || request.consistency.isDefault === true;
-      const sent = isDefault && guard.hasRule ? { ...request, consistency: LINEARIZABLE } : request;
+      const consistency = isDefault && guard.hasRule ? LINEARIZABLE : request.consistency;
+      const sent = { ...request, consistency, region: request.region ?? identity.region };
       using limit = withTimeout(request.signal, timeoutMs);
       const first = await participation.whenLeaderKnown(limit, 'others');
       const response = await forwardToLeader(

@@ -31,6 +31,7 @@ export function openLocalReads(foundation: Foundation, deps: LocalReadDeps, clos
   const regions = new UnconfirmedRegions({
     ...foundation,
     isResponsible: () => isUsed && participation.isLeader(),
+    isServing: () => participation.isLeader() && deps.keyring.barrier() !== undefined,
     hasRule: () => guard.hasRule,
     others: () => members.all().filter(({ node }) => node !== identity.node),
     appliedAt: (node, signal) => deps.calls.confirm(node, signal),

@@ -10,6 +10,14 @@ export interface UnconfirmedRegion {
   readonly lastContactMs: number;
 }
 
+/** What the leader knows about its link to a region. */
+export interface RegionLink {
+  /** The time since a node there last confirmed that it is current; infinite if none has to this leader. */
+  readonly silentMs: number;
+  /** For how long the region has been connected without a break; undefined while it is cut off. */
+  readonly connectedMs: number | undefined;
+}
+
 /** The parts of the node that the vault uses. */
 export interface VaultBackend {
   /** The local replicated state. */
@@ -37,6 +45,8 @@ export interface VaultBackend {
   /** On the leader: finds the regions that may serve state from before the present revision. */
   readonly regions?: {
     readonly isWatching: boolean;
+    /** Undefined if the region has no nodes. */
+    linkTo(region: string): RegionLink | undefined;
     unconfirmed(options: { readonly waits: boolean }): Promise<readonly UnconfirmedRegion[]>;
   };
   /** This node's region. */

@@ -68,6 +68,8 @@ export interface VaultRequest {
   readonly traceId?: string | undefined;
   /** The name that the client reports for itself. Only its format is checked, so it must not grant any rights. */
   readonly consumer?: string | undefined;
+  /** The region of the node that the client has called, if that is another one. Only a node can set it. */
+  readonly region?: string | undefined;
   /** The peer's address, for the audit record. */
   readonly remoteAddress: string;
   /**

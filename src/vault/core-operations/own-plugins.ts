@@ -6,7 +6,7 @@ import type { VaultBackend } from '../contract/vault-backend.ts';
 import { issuedByMounts } from '../leases/issued-by-mounts.ts';
 import type { LeaseDeps } from '../leases/lease-deps.ts';
 import { leasePlugin } from '../leases/lease-plugin.ts';
-import { endLeasesOf } from '../leases/lease-store.ts';
+import { endLeasesOf, expireLeasesOf } from '../leases/lease-store.ts';
 import { mountOperations } from '../mounts/mount-operations.ts';
 import type { EndOfNamespace } from '../mounts/unmount.ts';
 import type { NamespaceDeletion } from '../namespaces/namespace-deletion.ts';
@@ -67,9 +67,15 @@ export interface OwnParts {
 /** Returns the core's own plug-ins. @param others the engines and auth methods that can be mounted. */
 export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly Plugin[] {
   const { backend, deletion, namespacesBelowMax } = parts;
+  const { deferral } = parts.leases;
   const issued = issuedByMounts(parts.leases);
   return [
-    tokenPlugin({ ...parts.tokens, endHeld: endLeasesOf }),
+    tokenPlugin({
+      ...parts.tokens,
+      endHeld: endLeasesOf,
+      expireHeld: (storage, token, page) => expireLeasesOf(storage, token, page, deferral),
+      deferral,
+    }),
     leasePlugin(parts.leases),
     cubbyholePlugin({
       backend: parts.backend,

@@ -21,13 +21,14 @@ export function endOfLease(
 
 /** The fields that a lookup of a lease returns. */
 export function describeLease(record: LeaseRecord, expiresAtMs: number, nowMs: number) {
+  const isDeferred = record.deferredUntilMs !== undefined && expiresAtMs <= nowMs;
   return {
     issuedAtMs: record.issuedAtMs,
     expiresAtMs,
     lastRenewalAtMs: record.renewedAtMs,
-    renewable: record.renewable && record.state === 'live',
+    renewable: record.renewable && record.state === 'live' && !isDeferred,
     ttlMs: Math.max(0, expiresAtMs - nowMs),
     failures: record.failures ?? 0,
-    why: record.why ?? '',
+    why: record.why ?? (isDeferred ? `It has expired, but waits for region ${record.region}` : ''),
   };
 }

@@ -57,7 +57,12 @@ export async function issueLease<Made extends object>(
   const at = { mount, path };
   const { makeMs = MAKE_MS } = grant;
   const record = decideLease(c, grant);
-  const issued = { id: idOf(at), data: grant.data, endsAtMs: record.endsAtMs };
+  const issued = {
+    id: idOf(at),
+    data: grant.data,
+    endsAtMs: record.endsAtMs,
+    deferralMsMax: c.leaseDeferralMsMax(mount),
+  };
   await c.transact((storage) => {
     requireServed(storage, c);
     requireAlive(storage, c);
@@ -191,6 +196,7 @@ function decideLease(c: ProcedureContext, grant: LeaseGrant): LeaseRecord {
     maxTtlMs,
     renewable: grant.renewable ?? true,
     renewedAtMs: 0,
+    region: c.region,
     ...(holder === undefined ? ownerOf(caller) : { token: holder }),
   };
 }
@@ -200,7 +206,7 @@ function cutWarnings(wantedMs = 0, grantedMs: number): readonly string[] {
 }
 
 /** The token that a lease ends with. Batch tokens aren't stored, so their parent is used, if there is one. */
-function holderOf({ record, namespace, hash }: Caller): LeaseRecord['token'] {
+export function holderOf({ record, namespace, hash }: Caller): LeaseRecord['token'] {
   return record.type === 'batch' ? record.parent : { namespace: hex(namespace.uuid), hash };
 }
 

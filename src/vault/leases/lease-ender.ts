@@ -6,6 +6,7 @@ import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { encodeRecord } from '../records/record-areas.ts';
 import { DAMAGED } from '../storage/damaged.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
+import type { LeaseDeferral } from './lease-deferral.ts';
 import {
   dropLease,
   idOf,
@@ -37,10 +38,12 @@ export type How = 'when-due' | 'now' | 'by-force' | 'with-engine';
  */
 export class LeaseEnder {
   readonly #plugins: readonly Plugin[];
+  readonly #deferral: LeaseDeferral;
   /** Revocations in progress, so that a request and the worker don't both call the engine. */
   readonly #running = new Map<string, Promise<Ended>>();
 
-  constructor(plugins: readonly Plugin[]) {
+  constructor(plugins: readonly Plugin[], deferral: LeaseDeferral) {
+    this.#deferral = deferral;
     this.#plugins = plugins;
   }
 
@@ -116,6 +119,11 @@ export class LeaseEnder {
     }
     if (record === DAMAGED || how !== 'when-due') return { record };
     if (record.state === 'live' && record.endsAtMs > c.nowMs) return { outcome: 'not-due' };
+    const deferredUntilMs = this.#deferral.nextCheckMs(at.mount, record, c.nowMs);
+    if (deferredUntilMs !== undefined) {
+      putLease(storage, at, { ...record, deferredUntilMs }, deferredUntilMs);
+      return { outcome: 'not-due' };
+    }
     const server = this.#find(c.mount.type, record.kind)?.server?.(record.data);
     if (server === undefined || readUnreachable(storage, at.mount, server) === undefined)
       return { record };

@@ -3,7 +3,13 @@ import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
-import type { RecordArea, StorageTransaction, StorageView } from '../storage/storage.ts';
+import type {
+  ListedPage,
+  RecordArea,
+  StorageTransaction,
+  StorageView,
+} from '../storage/storage.ts';
+import type { LeaseDeferral } from './lease-deferral.ts';
 import { noteLost } from './lost-leases.ts';
 
 /** The folder of a token's cubbyhole. It can't collide with leases, because their random parts are longer. */
@@ -127,17 +133,61 @@ export async function endLeasesOf(
       continue;
     }
     found++;
-    const bytes = storage.get(held, [token.hash, name]);
-    storage.delete(held, [token.hash, name]);
-    if (bytes === undefined) continue;
-    const { namespace, mount, path } = decodeRecord<LeaseOfToken>(bytes);
-    const area = { namespace: fromHex(namespace), mount: fromHex(mount), kind: mountedKind.lease };
-    const stored = unlessDamaged(() => readIfKeyed(storage, area, path));
-    if (stored === DAMAGED) noteLost(storage, area, path);
-    else if (stored !== undefined && stored.waitsFor === undefined)
-      putAt(storage, area, path, { ...stored, state: 'ending' }, 1);
+    endEntry(storage, held, [token.hash, name]);
   }
   return found;
+}
+
+/**
+ * Lets a page of an expired token's leases expire with it. Those that may wait for their region stay entered under the
+ * token, so that revoking it still finds them. All others end, like the cubbyhole.
+ * @returns the next page, if there is one.
+ */
+export async function expireLeasesOf(
+  storage: StorageTransaction,
+  token: { readonly namespace: Uint8Array; readonly hash: string; readonly expiresAtMs: number },
+  page: ListedPage,
+  deferral: Pick<LeaseDeferral, 'covers'>,
+): Promise<ListedPage | undefined> {
+  const held = systemArea(token.namespace, systemKind.ofToken);
+  const { names, more } = await storage.list(held, [token.hash], page);
+  for (const name of names) {
+    if (name === `${CUBBYHOLE}/`) {
+      if ((await emptyCubbyhole(storage, held, token.hash, page.limit)) === page.limit) return page;
+      continue;
+    }
+    const lease = leaseOfEntry(storage, held, [token.hash, name]);
+    const stored = lease?.stored;
+    if (
+      lease === undefined ||
+      stored === undefined ||
+      stored === DAMAGED ||
+      !deferral.covers({ uuid: lease.area.mount }, stored)
+    )
+      endEntry(storage, held, [token.hash, name]);
+    else if (stored.endsAtMs > token.expiresAtMs)
+      putAt(storage, lease.area, lease.path, { ...stored, endsAtMs: token.expiresAtMs }, 1);
+  }
+  return more ? { ...page, after: names.at(-1) ?? '' } : undefined;
+}
+
+/** Deletes an entry under a token, and ends its lease. */
+function endEntry(storage: StorageTransaction, held: RecordArea, entry: readonly string[]): void {
+  const lease = leaseOfEntry(storage, held, entry);
+  storage.delete(held, entry);
+  if (lease === undefined) return;
+  const { area, path, stored } = lease;
+  if (stored === DAMAGED) noteLost(storage, area, path);
+  else if (stored !== undefined && stored.waitsFor === undefined)
+    putAt(storage, area, path, { ...stored, state: 'ending' }, 1);
+}
+
+function leaseOfEntry(storage: StorageView, held: RecordArea, entry: readonly string[]) {
+  const bytes = storage.get(held, entry);
+  if (bytes === undefined) return undefined;
+  const { namespace, mount, path } = decodeRecord<LeaseOfToken>(bytes);
+  const area = { namespace: fromHex(namespace), mount: fromHex(mount), kind: mountedKind.lease };
+  return { area, path, stored: unlessDamaged(() => readIfKeyed(storage, area, path)) } as const;
 }
 
 /** Deletes a cubbyhole's records one by one, because deleting a range would clear the caches of all nodes. */

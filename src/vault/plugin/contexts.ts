@@ -97,6 +97,10 @@ export interface DelegatedRequest {
 /** The context of operations with several transactions. They run on the leader. */
 export interface ProcedureContext extends Omit<AuthorisedContext<StorageView>, 'storage'> {
   readonly correlationId: string;
+  /** The region of the node that the client has called. */
+  readonly region: string | undefined;
+  /** See `IssuedLease.deferralMsMax`. */
+  leaseDeferralMsMax(mount: MountRef): number;
   /**
    * Runs one transaction, again if there is a conflict, and returns its revision. After a transaction with `answer`,
    * a retry of the request gets that answer and doesn't run again.

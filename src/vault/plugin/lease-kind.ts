@@ -9,10 +9,17 @@ export interface IssuedLease<Data = unknown> {
   /** The data that the engine stored with the lease. */
   readonly data: Data;
   readonly endsAtMs: number;
+  /**
+   * When a lease is issued or renewed: by how much a region's outage may defer its revocation. Add it to an expiry at
+   * the other server, but only for something that `revoke` really removes.
+   */
+  readonly deferralMsMax?: number;
 }
 
 /** Something that an engine issues for a limited time, such as a database login. */
 export interface LeaseKind {
+  /** Names the credentials, such as "certificates", if they have a fixed expiry, so that no outage rule prolongs them. */
+  readonly expiresByItself?: string;
   /**
    * The server that must answer before a lease can be revoked, as an id of up to 128 letters that only the engine
    * interprets. After `revoke` has thrown `account.server-unreachable`, all leases of that server wait, and only one

@@ -11,6 +11,8 @@ export interface ConsistencyRule {
   /** The roles that get batch tokens in an outage, in lower case; "*" is every role. */
   readonly outageRoles?: readonly string[];
   readonly outageTokenTtlMs?: number;
+  /** Leases that expire in a cut-off region are revoked this long after it heals; 0: they are revoked on time. */
+  readonly outageLeaseGraceMs?: number;
 }
 
 interface MountRule extends ConsistencyRule {
@@ -32,6 +34,7 @@ const DEFAULT_RULE: Required<ConsistencyRule> = {
   outageMs: 0,
   outageRoles: [],
   outageTokenTtlMs: 15 * 60_000,
+  outageLeaseGraceMs: 0,
 };
 
 /** The rule in force for a mount, given by its uuid in hex, or else for the cluster. */
@@ -42,6 +45,11 @@ export function effectiveRule(
   if (record === undefined) return DEFAULT_RULE;
   const { namespace: _, ...override } = record.mounts[mount ?? ''] ?? {};
   return { ...DEFAULT_RULE, ...record.cluster, ...override };
+}
+
+/** How long after its expiry a lease may still exist under a rule. */
+export function leaseDeferralMsMax(rule: Required<ConsistencyRule>): number {
+  return rule.outageLeaseGraceMs > 0 ? rule.outageMs : 0;
 }
 
 /** Keeps the rule of a mount that gets another uuid, or removes it with the mount. Both are given in hex. */

@@ -44,6 +44,10 @@ export interface LeaseRecord {
   readonly renewedAtMs: number;
   /** The token that the lease ends with, if any: its namespace (hex) and hash. */
   readonly token?: { readonly namespace: string; readonly hash: string };
+  /** The region of the node at which the holder obtained or last renewed the lease. */
+  readonly region?: string | undefined;
+  /** For an expired lease that waits for its region: when it is checked again. */
+  readonly deferredUntilMs?: number;
   /** The server that didn't respond when the lease was revoked. */
   readonly waitsFor?: string;
   /** The entity that received the lease, if no stored token says so. */

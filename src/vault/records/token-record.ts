@@ -53,6 +53,8 @@ export interface TokenRecord {
   readonly signed?: SignedToken;
   /** The owner of a token that doesn't get the owner's permissions. The token ends with the owner. */
   readonly holder?: { readonly namespace: string; readonly entityId: string };
+  /** For an expired token whose leases wait for a cut-off region: when it is checked again. */
+  readonly deferredUntilMs?: number;
   /**
    * Set when the token is revoked, which refuses it immediately. Its children are then processed in bounded steps, and
    * the record is deleted last.

@@ -74,6 +74,13 @@ export class FreshnessRules {
     return (mount && this.#record()?.mounts[hex(mount.uuid)]?.outageMs) ?? 0;
   }
 
+  /** Whether any rule lets leases outlast an outage. */
+  get defersLeases(): boolean {
+    const record = this.#record();
+    const rules = record === undefined ? [] : [record.cluster, ...Object.values(record.mounts)];
+    return rules.some(({ outageLeaseGraceMs = 0 }) => outageLeaseGraceMs > 0);
+  }
+
   /** The greatest limits of any rule. */
   widest(): AgeLimits {
     const record = this.#record();

@@ -3,6 +3,7 @@ import type { Logger } from '../../lib/telemetry/index.ts';
 import { notMounted } from '../mounts/mount-table.ts';
 import type { SecretGuard } from '../plugin/secret-guard.ts';
 import type { Caller } from '../records/caller.ts';
+import { leaseDeferralMsMax } from '../records/consistency-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
@@ -54,6 +55,14 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
 
   get inOutage(): boolean {
     return this.#allowed.request.admitted?.inOutage === true;
+  }
+
+  get region(): string | undefined {
+    return this.#allowed.request.region ?? this.#deps.backend.region;
+  }
+
+  leaseDeferralMsMax(mount: MountRef): number {
+    return leaseDeferralMsMax(this.#deps.freshness.ruleOf(mount));
   }
 
   get consumer(): string {

@@ -5,7 +5,7 @@ import type { Leftover } from '../plugin/plugin.ts';
 import { systemArea, systemKind } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
-import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import type { ListedPage, StorageTransaction, StorageView } from '../storage/storage.ts';
 import { replaceDamaged } from './damaged-token.ts';
 import {
   childrenOf,
@@ -17,24 +17,38 @@ import {
 import { putToken } from './token-uses.ts';
 
 const CHILDREN_A_STEP = 64;
+/** The pause before a retained token is checked again. It grows with the time since the expiry. */
+const RETAINED = { minMs: 5_000, maxMs: 300_000 };
 
-/** Ends up to `limit` leases and cubbyhole entries of a token, and returns how many there were. */
-export type HeldEnd = (
-  storage: StorageTransaction,
-  location: TokenLocation,
-  limit: number,
-) => Promise<number>;
+export interface EndTokenDeps {
+  readonly ended: Counter;
+  /** Ends up to `limit` leases and cubbyhole entries of a token, and returns how many there were. */
+  readonly endHeld: (
+    storage: StorageTransaction,
+    location: TokenLocation,
+    limit: number,
+  ) => Promise<number>;
+  /** Like `endHeld`, but leases that may wait for their region only expire. It returns the next page, if any. */
+  readonly expireHeld: (
+    storage: StorageTransaction,
+    token: TokenLocation & Pick<TokenRecord, 'expiresAtMs'>,
+    page: ListedPage,
+  ) => Promise<ListedPage | undefined>;
+  readonly deferral: { readonly longestMs: number };
+}
 
 /**
  * Deletes the records of a token that has ended, and ends its children and leases. The token is already refused. Each
  * step is one bounded transaction, which can be repeated.
  */
 export async function endToken(
-  { namespace, nowMs, signal, transact }: DutyContext,
+  c: DutyContext,
   [hash = '']: readonly string[],
-  deps: { readonly ended: Counter; readonly endHeld: HeldEnd },
+  deps: EndTokenDeps,
 ): Promise<void> {
+  const { namespace, nowMs, signal, transact } = c;
   const location = { namespace, hash };
+  if (deps.deferral.longestMs > 0 && (await retainForLeases(c, location, deps))) return;
   for (let isLeft = true; isLeft && !signal.aborted; )
     isLeft = await transact((storage) => endStep(storage, location, nowMs, deps));
 }
@@ -62,12 +76,75 @@ function isAlone(storage: StorageView, { namespace, hash }: TokenLocation): bool
   );
 }
 
+/**
+ * Passes a token's mere expiry on to its children and leases, so that they don't count as revoked. Its record stays
+ * while any of them does, because revocations find leases through it. The token itself is still refused.
+ * @returns whether the record stays.
+ */
+async function retainForLeases(
+  { nowMs, transact }: DutyContext,
+  location: TokenLocation,
+  { deferral, expireHeld }: EndTokenDeps,
+): Promise<boolean> {
+  const whileExpired = <T>(
+    step: (storage: StorageTransaction, record: TokenRecord) => Promise<T>,
+  ) =>
+    transact(async (storage) => {
+      const record = readToken(storage, location);
+      if (record === undefined || record.revoked !== undefined || record.usesLeft < 0)
+        return undefined;
+      const mayStay = isDue(record, nowMs) && nowMs < record.expiresAtMs + deferral.longestMs;
+      return mayStay ? await step(storage, record) : undefined;
+    });
+  let after: TokenLocation | undefined;
+  do
+    after = await whileExpired((storage, record) =>
+      expireChildren(storage, location, record, after),
+    );
+  while (after !== undefined);
+  for (let next: ListedPage | undefined = { limit: CHILDREN_A_STEP }; next !== undefined; ) {
+    const page: ListedPage = next;
+    next = await whileExpired((storage, { expiresAtMs }) =>
+      expireHeld(storage, { ...location, expiresAtMs }, page),
+    );
+  }
+  const stays = await whileExpired(async (storage, record) => {
+    const { namespace, hash } = location;
+    const held = await storage.list(systemArea(namespace, systemKind.ofToken), [hash], {
+      limit: 1,
+    });
+    if (held.names.length + (await childrenOf(storage, location, 1)).length === 0) return false;
+    const pauseMs = Math.min(RETAINED.minMs + nowMs - record.expiresAtMs, RETAINED.maxMs);
+    putToken(storage, namespace, hash, { ...record, deferredUntilMs: nowMs + pauseMs });
+    return true;
+  });
+  return stays === true;
+}
+
+/** Gives a page of children their parent's expiry, and makes them due. @returns the last, if there may be more. */
+async function expireChildren(
+  storage: StorageTransaction,
+  parent: TokenLocation,
+  { expiresAtMs }: TokenRecord,
+  after: TokenLocation | undefined,
+): Promise<TokenLocation | undefined> {
+  const children = await childrenOf(storage, parent, CHILDREN_A_STEP, after);
+  for (const child of children) {
+    const found = unlessDamaged(() => readIfKeyed(storage, child));
+    if (found === DAMAGED) replaceDamaged(storage, child);
+    if (found === DAMAGED || found === undefined) forgetChild(storage, parent, child);
+    else if (!isDue(found, expiresAtMs))
+      putToken(storage, child.namespace, child.hash, { ...found, expiresAtMs, deferredUntilMs: 1 });
+  }
+  return children[CHILDREN_A_STEP - 1];
+}
+
 /** Runs one bounded step of ending a token. @returns whether another step is needed. */
 async function endStep(
   storage: StorageTransaction,
   location: TokenLocation,
   nowMs: number,
-  { ended, endHeld }: { readonly ended: Counter; readonly endHeld: HeldEnd },
+  { ended, endHeld }: EndTokenDeps,
 ): Promise<boolean> {
   const record = readToken(storage, location);
   // The token was renewed in the meantime, or is already gone.

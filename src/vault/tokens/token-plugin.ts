@@ -1,7 +1,7 @@
 import type { Plugin } from '../plugin/plugin.ts';
 import { systemKind } from '../records/record-areas.ts';
 import { replaceDamaged } from './damaged-token.ts';
-import { endToken, type HeldEnd, tokenLeftover } from './end-token.ts';
+import { type EndTokenDeps, endToken, tokenLeftover } from './end-token.ts';
 import type { TokenDeps } from './find-token.ts';
 import { capabilitiesOperation } from './operations/capabilities.ts';
 import { createOperation } from './operations/create.ts';
@@ -15,7 +15,7 @@ import { tokenImporter } from './token-importer.ts';
 export type { TokenDeps } from './find-token.ts';
 
 /** The plug-in `token.*`, for tokens and the roles that create them. */
-export function tokenPlugin(deps: TokenDeps & { readonly endHeld: HeldEnd }): Plugin {
+export function tokenPlugin(deps: TokenDeps & EndTokenDeps): Plugin {
   return {
     kind: 'system',
     type: 'token',

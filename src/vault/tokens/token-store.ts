@@ -111,9 +111,13 @@ export async function childrenOf(
   storage: StorageView,
   location: TokenLocation,
   limit: number,
+  after?: TokenLocation,
 ): Promise<readonly TokenLocation[]> {
   const area = systemArea(location.namespace, systemKind.child);
-  const { names } = await storage.list(area, [location.hash], { limit });
+  const { names } = await storage.list(area, [location.hash], {
+    limit,
+    ...(after && { after: childName(after) }),
+  });
   return names.map((name) => {
     const dot = name.indexOf('.');
     return { namespace: fromHex(name.slice(0, dot)), hash: name.slice(dot + 1) };

@@ -30,7 +30,9 @@ export function putToken(
 ): void {
   // Used-up and revoked tokens are due immediately.
   const dueAtMs =
-    record.revoked !== undefined || record.usesLeft === SPENT ? 1 : record.expiresAtMs;
+    record.revoked !== undefined || record.usesLeft === SPENT
+      ? 1
+      : (record.deferredUntilMs ?? record.expiresAtMs);
   storage.put(
     systemArea(namespace, systemKind.token),
     [hash],

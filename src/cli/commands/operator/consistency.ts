@@ -33,6 +33,8 @@ export const consistencyCommands: CommandTable = {
       '--outage <duration>': 'how old it may be while a node is cut off, at most 7d',
       '--outage-roles <names>': 'roles that can log in meanwhile, with commas; "*": all',
       '--outage-token-ttl <duration>': 'longest lifetime of their tokens, at most 1h; at first 15m',
+      '--outage-lease-grace <duration>':
+        'keep leases that expire in a cut-off region until this long after it heals, at most 1h; 0: off',
     },
     run: set,
   },
@@ -63,6 +65,7 @@ async function set(cli: Cli): Promise<void> {
     outageMs: duration('outage'),
     outageRoles: roles === undefined ? undefined : { items: roles.split(',') },
     outageTokenTtlMs: duration('outage-token-ttl'),
+    outageLeaseGraceMs: duration('outage-lease-grace'),
   });
   const limitMs = Math.max(rule.stalenessMs, rule.outageMs);
   const price = `A node that is cut off accepts a revoked token, and serves a deleted secret, for up to ${exactDurationText(limitMs)}.\n`;
@@ -79,7 +82,7 @@ function mountOf(cli: Cli): string {
 
 function ruleText(
   mount: string,
-  { stalenessMs, outageMs, outageRoles, outageTokenTtlMs }: Rule,
+  { stalenessMs, outageMs, outageRoles, outageTokenTtlMs, outageLeaseGraceMs }: Rule,
 ): string {
   const limitMs = Math.max(stalenessMs, outageMs);
   const lines = [
@@ -88,5 +91,9 @@ function ruleText(
     `  in an outage:  ${limitMs === 0 ? 'refused' : `up to ${exactDurationText(limitMs)} old`}`,
     `  outage roles:  ${outageRoles.length === 0 ? 'none' : `${outageRoles.join(', ')} (tokens for ${exactDurationText(outageTokenTtlMs)})`}`,
   ];
+  if (outageLeaseGraceMs > 0 && outageMs > 0)
+    lines.push(
+      `  leases:        last until ${exactDurationText(outageLeaseGraceMs)} after an outage, at most ${exactDurationText(outageMs)} past their expiry`,
+    );
   return lines.map((line) => `${safeForTerminal(line)}\n`).join('');
 }

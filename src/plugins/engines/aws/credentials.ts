@@ -32,7 +32,10 @@ interface UserLease {
 }
 
 /** The lease of an STS session. Revoking it does nothing, because AWS can't end a session early. */
-export const sessionLease: LeaseKind = { revoke: () => Promise.resolve() };
+export const sessionLease: LeaseKind = {
+  expiresByItself: 'STS credentials',
+  revoke: () => Promise.resolve(),
+};
 
 /** The lease of an IAM user. Revoking it deletes the user. */
 export function userLease(deps: AwsDeps): TypedLeaseKind<UserLease> {

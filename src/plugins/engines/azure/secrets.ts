@@ -219,7 +219,8 @@ async function workingSecret(
   const { application, clientId, name } = to;
   const { maxMs } = lifeTimes(mount.tuning ?? {});
   // The secret gets an end date in Azure, so that it expires even if the vault never revokes it.
-  const endsAtMs = deps.clock.wallMs() + Math.min(longestOf(role) || maxMs, maxMs);
+  const endsAtMs =
+    deps.clock.wallMs() + Math.min(longestOf(role) || maxMs, maxMs) + c.leaseDeferralMsMax(mount);
   const isNew = role.applicationObjectId === '';
   const add = () => directory.addSecret(application, name, endsAtMs, signal);
   const { id, secret } = isNew

@@ -68,8 +68,8 @@ export function loginLease(databases: Databases): TypedLeaseKind<LoginLease> {
         throw new StrongroomError('account.server-unreachable', message, { details: { server } });
       }
     },
-    async renew(c, { data: lease, endsAtMs }) {
-      const login = { username: lease.username, expiresAtMs: endsAtMs + GRACE_MS };
+    async renew(c, { data: lease, endsAtMs, deferralMsMax = 0 }) {
+      const login = { username: lease.username, expiresAtMs: endsAtMs + deferralMsMax + GRACE_MS };
       await useWhereItIs(databases, c, lease, lease.renewalId, (database, statements) =>
         database.renewLogin(login, statements, limit()),
       );

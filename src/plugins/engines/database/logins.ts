@@ -55,7 +55,8 @@ export function issueLogin(databases: Databases, random: Random): Operation {
         return await databases.use(at, connection, root, async (database) => {
           const named = { displayName, roleName: name };
           if (database.makeNamedLogin !== undefined) {
-            const expiresAtMs = plannedEndMs(c, grantOf('')) + GRACE_MS;
+            const expiresAtMs =
+              plannedEndMs(c, grantOf('')) + c.leaseDeferralMsMax(mount) + GRACE_MS;
             const revocation = statementsFor(connection, role.revocationStatements);
             const login = { ...named, ...statements, password, expiresAtMs };
             return await database.makeNamedLogin(login, (username, drop) =>
@@ -70,8 +71,8 @@ export function issueLogin(databases: Databases, random: Random): Operation {
           if (usernameTemplate !== '' && (await isThere(database, username)))
             throw nameTaken(username);
           const grant = grantOf(username, database.locationOf?.(statements.creation));
-          return await issueLease(c, grant, async ({ endsAtMs }, signal) => {
-            const login = { username, password, expiresAtMs: endsAtMs + GRACE_MS };
+          return await issueLease(c, grant, async ({ endsAtMs, deferralMsMax = 0 }, signal) => {
+            const login = { username, password, expiresAtMs: endsAtMs + deferralMsMax + GRACE_MS };
             await database.makeLogin(login, statements, signal);
             return { username, password };
           });

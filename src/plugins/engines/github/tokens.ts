@@ -55,6 +55,7 @@ interface TokenLease {
 export function tokenLease(deps: GithubDeps): TypedLeaseKind<TokenLease> {
   return {
     server: () => 'github',
+    expiresByItself: 'installation tokens',
     needs: [kinds.config, kinds.token],
     async revoke(c, { data }) {
       const { mount } = c;

@@ -18,7 +18,10 @@ import { GoogleAccounts, type GoogleDeps } from './google-account.ts';
 const TOKEN_MS = 3_600_000;
 
 /** The lease of a Google access token. Revoking it does nothing, because Google can't end a token early. */
-export const tokenLease: LeaseKind = { revoke: () => Promise.resolve() };
+export const tokenLease: LeaseKind = {
+  expiresByItself: 'access tokens',
+  revoke: () => Promise.resolve(),
+};
 
 interface TokenAccount {
   readonly serviceAccountEmail: string;

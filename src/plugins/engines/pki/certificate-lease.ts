@@ -7,6 +7,7 @@ import { pathOfSerial } from './serial-number.ts';
 
 /** The lease of a certificate. Revoking it revokes the certificate, unless that was never signed. */
 export const certificateLease: TypedLeaseKind<{ readonly serial: string }> = {
+  expiresByItself: 'certificates',
   async revoke(c, { data }) {
     const { serial } = data;
     await c.transact((storage) => {

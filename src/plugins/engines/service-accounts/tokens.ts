@@ -27,6 +27,7 @@ const TOKEN_MIN_MS = 600_000;
 
 /** The lease of a Kubernetes token. Revoking it deletes its own service account, which invalidates the token. */
 export const tokenLease = (outside: Reach): TypedLeaseKind<CreatedObjects> => ({
+  expiresByItself: 'service account tokens',
   server: (data) => data.cluster ?? 'cluster',
   needs: [recordKinds.config, recordKinds.made],
   async revoke(c, { data }) {

@@ -37,6 +37,7 @@ const hashOf = (password: string) => hex(sha256(password));
 
 /** The lease of a one-time password. Revoking it deletes the password, unless that was used or has expired. */
 export const passwordLease: TypedLeaseKind<{ readonly hash: string }> = {
+  expiresByItself: 'one-time passwords',
   async revoke({ transact, mount: at }, { data }) {
     const { hash } = data;
     await transact((storage) => storage.delete(at.area(kinds.password), [hash]));

@@ -46,12 +46,18 @@ const rule = {
     about: 'Roles that get batch tokens in an outage; "*": all',
   },
   outageTokenTtlMs: { type: 'uint64', about: 'The longest lifetime of those tokens' },
+  outageLeaseGraceMs: {
+    type: 'uint64',
+    about:
+      'Leases that expire in a cut-off region last until this long after it heals; 0: they end on time',
+  },
 } as const;
 const changes = {
   stalenessMs: { ...rule.stalenessMs, optional: true },
   outageMs: { ...rule.outageMs, optional: true },
   outageRoles: { ...rule.outageRoles, type: { message: textList }, optional: true },
   outageTokenTtlMs: { ...rule.outageTokenTtlMs, optional: true },
+  outageLeaseGraceMs: { ...rule.outageLeaseGraceMs, optional: true },
 } as const;
 const override = message('ConsistencyOverride', { mount, ...rule });
 
@@ -156,7 +162,7 @@ function deleteOperation(deps: ConsistencyDeps): Operation {
 
 /** @throws StrongroomError `request.invalid` */
 function checkedChanges(request: MessageOf<typeof changes>): ConsistencyRule {
-  const { stalenessMs, outageMs, outageTokenTtlMs } = request;
+  const { stalenessMs, outageMs, outageTokenTtlMs, outageLeaseGraceMs } = request;
   const isOutside = (ms: number | undefined, maxMs: number) =>
     ms !== undefined && (ms < 1_000 || ms > maxMs);
   if (stalenessMs !== 0 && isOutside(stalenessMs, HOUR_MS))
@@ -165,13 +171,23 @@ function checkedChanges(request: MessageOf<typeof changes>): ConsistencyRule {
     throw invalidRequest('outage must be 0, or between 1 second and 7 days');
   if (isOutside(outageTokenTtlMs, HOUR_MS))
     throw invalidRequest('outage_token_ttl must be between 1 second and 1 hour');
+  if (outageLeaseGraceMs !== 0 && isOutside(outageLeaseGraceMs, HOUR_MS))
+    throw invalidRequest('outage_lease_grace must be 0, or between 1 second and 1 hour');
   const roles = request.outageRoles?.items.map((role) => role.trim().toLowerCase());
   const outageRoles = roles && [...new Set(roles)].filter((role) => role !== '');
   if (outageRoles !== undefined) checkRoles(outageRoles);
-  const fields = Object.entries({ stalenessMs, outageMs, outageRoles, outageTokenTtlMs });
+  const fields = Object.entries({
+    stalenessMs,
+    outageMs,
+    outageRoles,
+    outageTokenTtlMs,
+    outageLeaseGraceMs,
+  });
   const provided = fields.filter(([, value]) => value !== undefined);
   if (provided.length === 0)
-    throw invalidRequest('provide staleness, outage, outage_roles or outage_token_ttl');
+    throw invalidRequest(
+      'provide staleness, outage, outage_roles, outage_token_ttl or outage_lease_grace',
+    );
   return Object.fromEntries(provided);
 }
 

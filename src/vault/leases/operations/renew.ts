@@ -10,6 +10,7 @@ import { TOKEN_TTL_MAX_MS } from '../../records/token-record.ts';
 import { type StorageTransaction } from '../../storage/storage.ts';
 import { notEnded } from '../end-many.ts';
 import { findLease, leaseNotFound, type MountedLease } from '../find-leases.ts';
+import { holderOf } from '../issue-lease.ts';
 import type { LeaseDeps } from '../lease-deps.ts';
 import * as messages from '../lease-messages.ts';
 import { idOf, putLease, readLease } from '../lease-store.ts';
@@ -47,11 +48,19 @@ async function renew(
   });
   const { at, engine, record } = plan;
   const endsAtMs = renewedUntil(record, incrementMs, c.nowMs);
-  const lease = { id: idOf(at), data: record.data, endsAtMs };
+  const lease = {
+    id: idOf(at),
+    data: record.data,
+    endsAtMs,
+    deferralMsMax: c.leaseDeferralMsMax(at.mount),
+  };
   const changed: Omit<RenewedLease, 'data'> & Pick<LeaseRecord, 'data'> =
     (await engine.renew?.(asDuty(c, at.mount), lease, incrementMs)) ?? lease;
   const wantedMs = incrementMs || Math.min(record.ttlMs, changed.ttlMs || record.ttlMs);
+  // An operator who renews a program's lease from another region doesn't move it there.
+  const isHolder = holderOf(c.caller)?.hash === record.token?.hash;
   const granted = {
+    region: isHolder ? c.region : record.region,
     data: changed.data,
     endsAtMs: Math.min(changed.endsAtMs, endsAtMs, c.nowMs + wantedMs),
   };
@@ -81,12 +90,12 @@ async function renew(
 function lengthen(
   storage: StorageTransaction,
   at: MountedLease,
-  { data, endsAtMs }: Pick<LeaseRecord, 'data' | 'endsAtMs'>,
+  granted: Pick<LeaseRecord, 'data' | 'endsAtMs' | 'region'>,
   nowMs: number,
 ): void {
   const stored = readLease(storage, at);
   if (stored?.state !== 'live') throw leaseNotFound();
-  putLease(storage, at, { ...stored, data, endsAtMs, renewedAtMs: nowMs }, endsAtMs);
+  putLease(storage, at, { ...stored, ...granted, renewedAtMs: nowMs }, granted.endsAtMs);
 }
 
 function requireRenewable(record: LeaseRecord, nowMs: number): void {

@@ -1,4 +1,5 @@
 import { hasCode, invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import { relativePath } from '../../namespaces/namespace-registry.ts';
 import type { WriteContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { Caller } from '../../records/caller.ts';
@@ -58,6 +59,7 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
             if (!hasCode(error, 'auth.bad-token')) throw error;
             const wrapped = findWrapped(context, request);
             if (wrapped === undefined) {
+              if (revokeExpired(deps, context, request)) return { hadEnded: true };
               const isInOtherNamespace =
                 deps.authenticator.find(request.token, context.nowMs) !== undefined;
               throw isInOtherNamespace ? wrongNamespace() : error;
@@ -88,6 +90,32 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
       },
     }),
   ];
+}
+
+/** Revokes a token that has expired but is still stored, because its leases may be waiting for a cut-off region. */
+function revokeExpired(
+  { authenticator, revoked }: TokenDeps,
+  context: WriteContext,
+  { token, accessor }: Parameters<typeof findToken>[2],
+): boolean {
+  const { storage, namespace, nowMs } = context;
+  const holder =
+    token === ''
+      ? { namespace, hash: locationOfAccessor(storage, namespace, accessor).hash }
+      : authenticator.explain(token, nowMs).holder;
+  if (holder === undefined) return false;
+  const record = readToken(storage, { namespace: holder.namespace.uuid, hash: holder.hash });
+  if (record === undefined || record.revoked !== undefined) return false;
+  const endMs = authenticator.endOf(record);
+  if (endMs === 0 || endMs > nowMs) return false;
+  if (relativePath(namespace, holder.namespace) === undefined) {
+    if (record.deferredUntilMs !== undefined) throw wrongNamespace();
+    return false;
+  }
+  // Its children have expired with it, and would be valid again as orphans.
+  putToken(storage, holder.namespace.uuid, holder.hash, { ...record, revoked: 'with-children' });
+  context.afterCommit(revoked);
+  return true;
 }
 
 /** Revokes a token of the request's namespace if its own record is damaged. @returns whether it was. */

@@ -10,10 +10,7 @@ import {
   toPem,
 } from '../../../../src/formats/x509/index.ts';
 import { encode, structure } from '../../../../src/plugins/engines/kmip/protocol/ttlv.ts';
-import {
-  flagNameOf,
-  servedNames,
-} from '../../../../src/plugins/engines/kmip/served-operations.ts';
+import { flagNameOf, servedNames } from '../../../../src/plugins/engines/kmip/served-operations.ts';
 import { inRole, mount, servedVault } from './served-vault.ts';
 import { creation, named, secretRegistration, uid, WireClient } from './wire-client.ts';
 

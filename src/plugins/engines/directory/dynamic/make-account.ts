@@ -189,10 +189,11 @@ export function makeAccount({ directories, random }: Parts): Operation {
           // An existing entry must not be used, because it would be removed with the lease.
           const known = await directory.taken(dns, AbortSignal.timeout(TIMEOUT_MS));
           if (known !== undefined) throw taken(known);
-          return await issueLease(c, grant, async ({ endsAtMs }, signal) => {
-            const creation = fill('creation_ldif', role.creationLdif, endsAtMs);
+          return await issueLease(c, grant, async ({ endsAtMs, deferralMsMax = 0 }, signal) => {
+            const untilMs = endsAtMs + deferralMsMax;
+            const creation = fill('creation_ldif', role.creationLdif, untilMs);
             const rollback =
-              role.rollbackLdif === '' ? [] : fill('rollback_ldif', role.rollbackLdif, endsAtMs);
+              role.rollbackLdif === '' ? [] : fill('rollback_ldif', role.rollbackLdif, untilMs);
             try {
               await directory.apply('Cannot create the account', creation, { password }, signal);
             } catch (error) {
