@@ -351,7 +351,7 @@ export function createVault<Features extends VaultFeatures>(
       wake: () => worker.wake(),
     },
     damage: { backend, records, storage, namespaces, plugins: () => plugins },
-    consistency: { backend, namespaces, mounts },
+    consistency: { backend, namespaces, mounts, storage, engines },
     factors: { runner, authenticator, namespaces, mounts, random },
     backend,
     deletion,

@@ -108,6 +108,9 @@ it('advises on roles and a shared HSM only with an outage limit', async () => {
   expect(await advice({ stalenessMs: 5_000 })).toEqual([]);
   expect(await advice({ outageMs: 5_000 })).toEqual(['outage-roles', 'regional-hsms']);
   expect(await advice({ mounts })).toEqual(['regional-hsms']);
+  expect(await advice({ warnings: ['Cluster: its outage roles need an outage limit'] })).toEqual([
+    'outage-rules',
+  ]);
 });
 
 it('sends a cut-off node no request that would wait for the leader', async () => {

@@ -64,6 +64,22 @@ export const regionChecks: readonly Check[] = [
   },
   {
     ...outageAdvice,
+    id: 'outage-rules',
+    subject: 'the consistency rules',
+    about: 'The consistency rules have no warnings',
+    problem: 'The consistency rules have warnings',
+    why: 'A cut-off region may serve less than its rules suggest',
+    applies: async (facts) => (await facts.query('consistency.get', {})).warnings.length > 0,
+    async look(facts) {
+      const { warnings } = await facts.query('consistency.get', {});
+      return warnings.map((found) => ({
+        found,
+        mend: 'change what it names, or the rule: strongroom operator consistency set',
+      }));
+    },
+  },
+  {
+    ...outageAdvice,
     id: 'regional-hsms',
     subject: 'the HSMs of regions',
     about: 'No replica reports the HSM token of another region',

@@ -36,6 +36,13 @@ export interface IssuedToken {
   readonly createdAtMs: number;
 }
 
+/** What decides whether a role can log in without the leader. */
+interface OutageRole {
+  readonly tokenNumUses: number;
+  /** The auth method's own reason why it can't, if any. */
+  readonly needsLeader?: string;
+}
+
 export interface Renewing {
   /**
    * Whether a node that doesn't lead may check the login first, and the leader again if something has to be stored. Not
@@ -45,6 +52,14 @@ export interface Renewing {
    * for the users that the mount's own rule lists as outage roles.
    */
   readonly onAnyNode?: true | 'in-outage';
+  /**
+   * Looks up an outage role, for the warnings about a rule; undefined if it doesn't exist. Leave it out if only another
+   * server knows the names.
+   */
+  readonly findRole?: (
+    c: { readonly storage: StorageView; readonly mount: MountRef },
+    name: string,
+  ) => OutageRole | undefined;
   /**
    * A token from an outage ends when anything that its login has read changes, and a login that lists a folder gets
    * none. This exempts the reads and lists on which the decision for a role doesn't depend.

@@ -29,8 +29,19 @@ test('only these operations may run on older state', () => {
   expect(local.map(({ name }) => name).sort()).toMatchInlineSnapshot(`
     [
       "awscredentials.staticCredentials",
+      "consistency.get",
       "database.staticLogin",
       "directory.staticLogin",
+      "kmip.check",
+      "kmip.decrypt",
+      "kmip.discoverVersions",
+      "kmip.encrypt",
+      "kmip.get",
+      "kmip.getAttributeList",
+      "kmip.getAttributes",
+      "kmip.locate",
+      "kmip.query",
+      "kmip.reject",
       "kv.get",
       "kv.getMetadata",
       "kv.getSubkeys",
@@ -183,6 +194,13 @@ test("a mount's rule survives a move and a conversion, however its path is split
     expect(await v.codeOf('kv.get', at, inTeam)).toBe('replication.stale');
 });
 
+test('the rules are shown in an outage, and are linearizable otherwise', async () => {
+  await v.call('consistency.get');
+  expect(proofs).toBe(1);
+  cut();
+  expect(await v.call('consistency.get')).toMatchObject({ outageMs: 3_600_000 });
+});
+
 test('changes need sudo in the root namespace, a mount and values within the limits', async () => {
   const token = await v.tokenWith('path "sys/*" { capabilities = ["update", "delete"] }');
   expect(await v.codeOf('consistency.set', { outageMs: 0 }, { token })).toBe(
@@ -201,6 +219,7 @@ test('changes need sudo in the root namespace, a mount and values within the lim
     { stalenessMs: 3_600_001 },
     { outageMs: 8 * 86_400_000 },
     { outageTokenTtlMs: 0 },
+    { outageLeaseGraceMs: 3_600_001 },
     { outageRoles: { items: ['app-*'] } },
   ];
   for (const rule of invalid)

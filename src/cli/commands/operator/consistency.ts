@@ -15,7 +15,7 @@ export const consistencyCommands: CommandTable = {
   'operator consistency show': {
     about: 'show the rule of the cluster, and of each mount that has its own',
     operation: 'consistency.get',
-    print: (cli, response) =>
+    print(cli, response) {
       cli.print({
         document: response,
         table: () =>
@@ -23,7 +23,9 @@ export const consistencyCommands: CommandTable = {
             ruleText('', response),
             ...response.mounts.map((rule) => ruleText(rule.mount, rule)),
           ].join(''),
-      }),
+      });
+      cli.warn(response);
+    },
   },
   'operator consistency set': {
     about: 'let nodes respond from their own state, which delays revocations',
@@ -70,6 +72,7 @@ async function set(cli: Cli): Promise<void> {
   const limitMs = Math.max(rule.stalenessMs, rule.outageMs);
   const price = `A node that is cut off accepts a revoked token, and serves a deleted secret, for up to ${exactDurationText(limitMs)}.\n`;
   cli.print({ document: rule, table: () => ruleText(mount, rule) + (limitMs > 0 ? price : '') });
+  cli.warn(rule);
 }
 
 /** An empty variable in a script must not change the rule of the whole cluster. */

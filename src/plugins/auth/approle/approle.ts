@@ -103,6 +103,11 @@ function login(): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
+      findRole(c, name) {
+        const role = roles.read(c, name);
+        const isCounted = role?.bindSecretId === true && role.secretIdNumUses > 0;
+        return isCounted ? { ...role, needsLeader: 'its secret ids have limited uses' } : role;
+      },
       handle(c, request) {
         const { storage, mount, nowMs, remoteAddress } = c;
         const name = nameOfRole(storage, mount, request.roleId);

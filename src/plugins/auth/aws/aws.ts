@@ -93,6 +93,7 @@ function login(): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
+      findRole: (c, name) => roles.read(c, name),
       async prove(c, input) {
         // Fails early for an unknown role, which saves a request to AWS.
         if (input.role !== '') roleOf(c, input.role);

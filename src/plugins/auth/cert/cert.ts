@@ -147,6 +147,7 @@ function login(checker: CertificateChecker): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
+      findRole: (c, name) => roles.read(c, name),
       // Other roles were only tried, and the lists have a version that stands for all of them.
       isIncidental: ([kind, [name]], role) =>
         kind === kinds.crl || (kind === kinds.role && name !== role),

@@ -57,6 +57,7 @@ function login(): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
+      findRole: (c, name) => roles.read(c, name),
       async prove(c, request) {
         const name = request.role.toLowerCase();
         const role = roleOf(c, name);

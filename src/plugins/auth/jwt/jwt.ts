@@ -75,6 +75,12 @@ function login(type: string, ring: KeyRing, roles: JwtRoles): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
+      findRole(c, name) {
+        const role = roles.read(c, name);
+        return role?.roleType === 'oidc'
+          ? { ...role, needsLeader: 'it logs in with a browser' }
+          : role;
+      },
       async prove(c, request) {
         const config = configOf(c.storage, c.mount);
         const name = (request.role || config?.defaultRole || '').toLowerCase();

@@ -168,6 +168,7 @@ function login(rules: LoginRules): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
+      findRole: (c, name) => roles.read(c, name),
       async prove(c, request) {
         const token = request.jwt.trim();
         const { role, account } = await admit(c, request.role, token, rules);

@@ -38,6 +38,7 @@ function login(passwords: Passwords): Operation {
     run: {
       kind: 'login',
       onAnyNode: 'in-outage',
+      findRole: (c, name) => users.read(c, name),
       async handle(c, request) {
         const name = request.user.toLowerCase();
         const known = users.read(c, name);

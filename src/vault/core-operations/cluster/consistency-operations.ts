@@ -16,11 +16,15 @@ import {
 } from '../../records/consistency-record.ts';
 import { DAMAGED, unlessProvedDamaged } from '../../storage/damaged.ts';
 import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
+import type { StorageAccess } from '../../storage/storage-access.ts';
+import { fullPathOf, type LocatedMount, ruleWarnings } from './rule-warnings.ts';
 
 export interface ConsistencyDeps {
   readonly backend: Pick<VaultBackend, 'prepareConsistency'>;
   readonly namespaces: NamespaceRegistry;
   readonly mounts: MountTable;
+  readonly storage: StorageAccess;
+  readonly engines: readonly Plugin[];
 }
 
 const HOUR_MS = 3_600_000;
@@ -59,6 +63,10 @@ const changes = {
   outageTokenTtlMs: { ...rule.outageTokenTtlMs, optional: true },
   outageLeaseGraceMs: { ...rule.outageLeaseGraceMs, optional: true },
 } as const;
+const warnings = {
+  type: { list: 'string' },
+  about: 'The parts of rules that cannot take effect',
+} as const;
 const override = message('ConsistencyOverride', { mount, ...rule });
 
 /** `consistency.*`: the operator's choice of how fresh reads must be. Changes need `sudo`, because they delay revocations. */
@@ -77,6 +85,7 @@ function getOperation(deps: ConsistencyDeps): Operation {
     name: 'consistency.get',
     summary: 'Shows the rule of the cluster, and of each mount that has its own',
     capability: 'read',
+    local: { by: 'caller', onlyInOutage: true },
     request: {},
     response: {
       revision,
@@ -85,19 +94,23 @@ function getOperation(deps: ConsistencyDeps): Operation {
         type: { list: { message: override } },
         about: 'The rules in force for these mounts',
       },
+      warnings,
     },
     run: {
       kind: 'read',
       async handle({ storage }) {
         const record = consistencySetting.read(storage) ?? EMPTY;
-        const paths = await mountPaths(deps, storage, record);
-        const mounts = [...paths].map(([uuid, path]) => ({
-          mount: path,
+        const ruled = await ruledMounts(deps, storage, record);
+        const mounts = [...ruled].map(([uuid, located]) => ({
+          mount: fullPathOf(located),
           ...effectiveRule(record, uuid),
         }));
         return {
           ...effectiveRule(record),
           mounts: mounts.sort((a, b) => a.mount.localeCompare(b.mount)),
+          warnings: await ruleWarnings({ ...deps, storage, record }, ruled.values(), {
+            includesCluster: true,
+          }),
         };
       },
     },
@@ -112,7 +125,7 @@ function setOperation(deps: ConsistencyDeps): Operation {
     capability: 'update',
     needsSudo: () => true,
     request: { mount, ...changes },
-    response: { revision, ...rule },
+    response: { revision, ...rule, warnings },
     run: {
       kind: 'procedure',
       async handle(c, request) {
@@ -127,11 +140,27 @@ function setOperation(deps: ConsistencyDeps): Operation {
             record.mounts[uuid] = { ...record.mounts[uuid], ...changed, namespace };
           }
           store(storage, record);
-          return effectiveRule(record, target?.uuid);
+          return {
+            ...effectiveRule(record, target?.uuid),
+            warnings: await warningsOfChange(deps, record, target?.located),
+          };
         };
         return (await c.transact(change, { answer: (result) => result })).result;
       },
     },
+  });
+}
+
+/** Reads outside the transaction, so that new mounts and roles don't make it conflict. All mounts inherit from the cluster. */
+async function warningsOfChange(
+  deps: ConsistencyDeps,
+  record: ConsistencyRecord,
+  changed: LocatedMount | undefined,
+) {
+  using storage = deps.storage.view();
+  const mounts = changed ? [changed] : (await ruledMounts(deps, storage, record)).values();
+  return await ruleWarnings({ ...deps, storage, record }, mounts, {
+    includesCluster: changed === undefined,
   });
 }
 
@@ -209,34 +238,35 @@ function findMount(deps: ConsistencyDeps, named: string) {
       'Cannot change the rule: nothing is mounted at exactly this path. Name it like "secret", "team/secret" or "auth/approle"',
     );
   const home = deps.namespaces.find(namespace);
-  return { namespace: hex(home.uuid), uuid: hex(deps.mounts.find(home, path, mounted.type).uuid) };
+  const located = { namespace: home, mount: deps.mounts.find(home, path, mounted.type) };
+  return { namespace: hex(home.uuid), uuid: hex(located.mount.uuid), located };
 }
 
-/** The present paths of the mounts that have a rule and still exist, by uuid. */
-async function mountPaths(
+/** The mounts that have a rule and still exist, by uuid. */
+async function ruledMounts(
   { namespaces }: ConsistencyDeps,
   storage: StorageView,
   record: ConsistencyRecord,
 ) {
-  const paths = new Map<string, string>();
+  const ruled = new Map<string, LocatedMount>();
   for (const id of new Set(
     Object.values(record.mounts).flatMap(({ namespace }) => namespace ?? []),
   )) {
     const home = namespaces.byUuid(fromHex(id));
     if (home === undefined) continue;
-    for await (const { uuid, path } of mountsOf(storage, home.uuid))
-      if (hex(uuid) in record.mounts)
-        paths.set(hex(uuid), home.path === '' ? path : `${home.path}/${path}`);
+    for await (const found of mountsOf(storage, home.uuid))
+      if (hex(found.uuid) in record.mounts)
+        ruled.set(hex(found.uuid), { namespace: home, mount: found });
   }
-  return paths;
+  return ruled;
 }
 
 /** The record without the rules of mounts that are gone. A damaged one is replaced. */
 async function readForChange(deps: ConsistencyDeps, storage: StorageTransaction) {
   const stored = unlessProvedDamaged(() => consistencySetting.read(storage));
   const record = stored === DAMAGED || stored === undefined ? EMPTY : stored;
-  const paths = await mountPaths(deps, storage, record);
-  const mounts = Object.entries(record.mounts).filter(([uuid]) => paths.has(uuid));
+  const ruled = await ruledMounts(deps, storage, record);
+  const mounts = Object.entries(record.mounts).filter(([uuid]) => ruled.has(uuid));
   return { cluster: record.cluster, mounts: Object.fromEntries(mounts) };
 }
 
