@@ -100,7 +100,8 @@ test('the leases of an expired tree of tokens wait at most for the outage limit,
   expect(await accountsAfter(51 * MINUTE)).toBe(0);
   const { storage, namespaces } = v.other.features.core;
   using view = storage.view();
-  const count = (kind: number) => view.count(systemArea(namespaces.find('').uuid, kind), []);
+  const count = (kind: Parameters<typeof systemArea>[1]) =>
+    view.count(systemArea(namespaces.find('').uuid, kind), []);
   expect(
     await Promise.all([systemKind.token, systemKind.child, systemKind.ofToken].map(count)),
   ).toEqual([1, 0, 0]);
