@@ -182,7 +182,7 @@ class LocalReads {
     program.token = this.#setUp.tokens[held] ?? '';
     const output = await this.#read(actor, program, { node, rule, token: `token-${held}` });
     if (output?.kind === 'served' && output.outage) reader.accepted = held;
-    // A cut-off node responds with 503 to a token that was revoked before the cut.
+    // A cut-off node may respond with 503 to a token that was revoked long before the cut.
     const isLost = output?.kind === 'refused' && reader.accepted !== held;
     if (isLost || output?.kind === 'denied') reader.held = this.#revoked + 1;
     return output;

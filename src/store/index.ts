@@ -4,7 +4,7 @@ export { lockDirectory } from './disk/directory-lock.ts';
 export { diskRefused } from './disk/disk-failure.ts';
 export type { CountedFolders } from './folder-counts.ts';
 export type { FolderRules } from './folder-rules.ts';
-export { transactionLimits } from './limits.ts';
+export { historyLimits, transactionLimits } from './limits.ts';
 export { type OpenStoreOptions, openStore } from './open-store.ts';
 export { ScanPace } from './scan-pace.ts';
 export { verifySnapshot } from './snapshot/read-snapshot.ts';

@@ -73,6 +73,7 @@ import { TransactionRunner } from './storage/transaction-runner.ts';
 import { Authenticator } from './tokens/authenticator.ts';
 import { LocalTokens } from './tokens/local/local-tokens.ts';
 import { LoginReports } from './tokens/local/login-reports.ts';
+import { RemovedTokens } from './tokens/removed-tokens.ts';
 import { SignedCallers } from './tokens/signed/signed-callers.ts';
 import { SignedTokens } from './tokens/signed/signed-tokens.ts';
 import type { TokenForm } from './tokens/token-name.ts';
@@ -261,7 +262,11 @@ export function createVault<Features extends VaultFeatures>(
     mounts,
     identities,
     clock,
-    { tokens: localTokens, reports: loginReports },
+    {
+      tokens: localTokens,
+      reports: loginReports,
+      removed: new RemovedTokens(backend.store, records),
+    },
     options.tokenForm,
     { callers, tokens: verifier && new SignedTokens({ profiles, callers, verifier, log }) },
   );

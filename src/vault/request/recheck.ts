@@ -1,5 +1,6 @@
 import { hasCode, type Payload, StrongroomError } from '../../lib/index.ts';
 import type { Admitted, VaultRequest } from '../contract/vault.ts';
+import { doubtAbout } from '../tokens/doubt-about.ts';
 import { isUnproven, noteAge, PROVEN } from './freshness-rules.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { Malformed } from './resolve-request.ts';
@@ -48,14 +49,24 @@ export async function runWithRecheck<T>(
  */
 export function requireFinal(
   { authenticator, clock }: RequestDeps,
-  { admitted, token, consistency }: Pick<VaultRequest, 'admitted' | 'token' | 'consistency'>,
+  {
+    admitted,
+    token = '',
+    consistency,
+    notes,
+  }: Pick<VaultRequest, 'admitted' | 'token' | 'consistency' | 'notes'>,
   error: unknown,
 ): void {
   if (admitted?.ageMs === undefined || hasCode(error, 'kv.not-found')) return;
   if (!(error instanceof StrongroomError) || error.traits.retry !== 'never') return;
   if (admitted.mayRecheck) throw new Recheck();
   if (!namesNoLevel({ consistency }) || error.details['because'] !== 'bad-token') return;
-  if (authenticator.explain(token, clock.wallMs()).fault !== 'unknown') return;
+  const doubt = doubtAbout(authenticator, token, { nowMs: clock.wallMs(), ageMs: admitted.ageMs });
+  // The refusal stands, because the region's programs log in again only after it.
+  if (doubt === 'may-be-renewed' && notes !== undefined)
+    notes.warning =
+      'This node cannot reach the leader. If the token was renewed in another region, it still works there';
+  if (doubt !== 'may-be-new') return;
   throw new StrongroomError(
     'replication.unreachable',
     'Cannot check the token: this node does not know it, and cannot reach the leader. Retry on another node, or log in here',

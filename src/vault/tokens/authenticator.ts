@@ -22,6 +22,7 @@ import { isWithin } from './bound-addresses.ts';
 import { foreignToken } from './foreign-token.ts';
 import type { LocalTokens } from './local/local-tokens.ts';
 import type { LoginReports } from './local/login-reports.ts';
+import type { RemovedTokens } from './removed-tokens.ts';
 import { isSignedRecord, type SignedCallers } from './signed/signed-callers.ts';
 import { isSignedToken, type SignedTokens } from './signed/signed-tokens.ts';
 import { isOfRemovedAiAgent, type TokenFault, TokenLife } from './token-life.ts';
@@ -48,10 +49,11 @@ export interface SignedAuthentication {
   readonly tokens?: SignedTokens | undefined;
 }
 
-/** Accepts tokens that were issued without the leader. */
+/** Judges tokens without the leader. */
 interface LocalAuthentication {
   readonly tokens: LocalTokens;
   readonly reports: LoginReports;
+  readonly removed: RemovedTokens;
 }
 
 /** Details about a refused token, which its holder must not see. */
