@@ -8,7 +8,8 @@ const retryPolicy = {
   initialBackoff: '0.5s',
   maxBackoff: '8s',
   backoffMultiplier: 3,
-  retryableStatusCodes: ['UNAVAILABLE'],
+  // Nodes stop the retries of a lasting failure (`grpcPushbackMs`).
+  retryableStatusCodes: ['UNAVAILABLE', 'ABORTED', 'RESOURCE_EXHAUSTED'],
 };
 
 /**

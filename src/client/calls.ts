@@ -1,8 +1,10 @@
 import {
+  afterUnknownOutcome,
   CancelSource,
   type Consistency,
   hasCode,
   hex,
+  mayBeApplied,
   type Payload,
   StrongroomError,
   sleep,
@@ -20,10 +22,8 @@ import {
 import { Discovery } from './discovery.ts';
 import {
   abortFailure,
-  afterUnknownOutcome,
   isOutage,
   lateFailure,
-  mayBeApplied,
   readResponse,
   tooLateToRepeat,
   unreachable,
@@ -225,11 +225,11 @@ export class Calls {
       } catch (error) {
         if (!(error instanceof StrongroomError)) throw error;
         this.#noteStall(node, error);
-        if (!mayRetry(error, attempts)) throw final(error);
         if (mayBeApplied(error) && attempts.repeat !== 'always') {
           sentFirstMs ??= startedMs;
           knownUntilMs = sentFirstMs + clientBounds.repeatMs;
         }
+        if (!mayRetry(error, attempts)) throw final(error);
         const isLate = error.code === 'request.deadline-exceeded';
         last = isLate ? lateFailure(call.operation, lastFailure) : error;
         if (!isLate) lastFailure = error;

@@ -1,5 +1,5 @@
 import { type ServiceError, status } from '@grpc/grpc-js';
-import { type Cancellation, hasCode, reportedError, StrongroomError } from '../lib/index.ts';
+import { type Cancellation, reportedError, StrongroomError } from '../lib/index.ts';
 import { anyMethods, api, WireFormatError } from '../lib/wire/index.ts';
 
 /** Converts a gRPC error of a connection or a call. */
@@ -80,17 +80,6 @@ export function lateFailure(operation: string, before?: StrongroomError): Strong
   );
 }
 
-/** Whether the request may have been carried out although it failed. */
-export function mayBeApplied(error: StrongroomError): boolean {
-  if (error.code === 'client.unreachable') return error.details['isSent'] !== false;
-  return hasCode(
-    error,
-    'request.deadline-exceeded',
-    'raft.outcome-unknown',
-    'replication.outcome-unknown',
-  );
-}
-
 /** Returns the error for a write that is too old to retry, because a retry could overwrite a newer value. */
 export function tooLateToRepeat(operation: string, cause: unknown): StrongroomError {
   return new StrongroomError(
@@ -127,15 +116,4 @@ export function readResponse<T>(operation: string, read: () => T): T {
 /** Whether a node has refused a request because it is cut off. It may still serve others. */
 export function isOutage(error: unknown): boolean {
   return error instanceof StrongroomError && error.details['because'] === 'outage';
-}
-
-/** Marks the refusal of a retry, whose earlier attempt may have been carried out. */
-export function afterUnknownOutcome(cause: StrongroomError): StrongroomError {
-  if (mayBeApplied(cause)) return cause;
-  const { code, message, details, traits } = cause;
-  return new StrongroomError(code, `${message} (an earlier attempt may have been applied)`, {
-    details: { ...details, mayBeApplied: true },
-    traits,
-    cause,
-  });
 }

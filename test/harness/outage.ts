@@ -30,6 +30,24 @@ export async function withoutLeader<T>(
   }
 }
 
+/** Logs a person in with and without their name in the mount's rule. @returns both responses. */
+export async function outageLoginsOf<T>(
+  vault: VaultFixture,
+  mount: string,
+  user: string,
+  login: () => Promise<T>,
+) {
+  const under = async (...items: string[]) => {
+    await vault.call('consistency.set', { mount, outageMs: 3_600_000, outageRoles: { items } });
+    return await withoutLeader(vault, login);
+  };
+  try {
+    return { listed: await under(user), unlisted: await under('somebody-else') };
+  } finally {
+    await vault.call('consistency.delete', {});
+  }
+}
+
 /** Logs in with an outage role. @returns whether the token is valid after healing, and after each change. */
 export async function outageTokenLife(
   vault: VaultFixture,

@@ -1,5 +1,6 @@
 import type { OutgoingHttpHeaders } from 'node:http2';
 import {
+  afterWrite,
   type Clock,
   invalidRequest,
   type Payload,
@@ -142,7 +143,7 @@ export class CallRunner {
   }
 
   async #wrapped(
-    { operation }: AnyMethod,
+    { operation, repeat }: AnyMethod,
     answer: Payload,
     caller: CallHeaders,
     scope: CallScope,
@@ -154,7 +155,9 @@ export class CallRunner {
     const token = caller.token ?? tokenIn(answer);
     const wrapping = { ...caller, token, requestId: undefined };
     const request = this.#requestOf(wrapping, 'wrapping.wrap', payload, scope);
-    const response = await scope.until(vault.handle(request));
+    const response = await scope.until(vault.handle(request)).catch((error: unknown) => {
+      throw repeat === 'always' ? error : afterWrite(error);
+    });
     return encodeMessage(methods['wrapping.wrap'].response, response.payload);
   }
 

@@ -2,6 +2,7 @@ import type { OutgoingHttpHeaders } from 'node:http2';
 import { status } from '@grpc/grpc-js';
 import { asBuffer, type StrongroomError } from '../../lib/index.ts';
 import { api, google, type messages } from '../../lib/wire/index.ts';
+import { grpcPushbackMs } from '../calls/retry-advice.ts';
 
 /** Trailers are sent in one piece, and clients limit their size, so the message stays short. */
 const MESSAGE_CHARACTERS_MAX = 1024;
@@ -34,8 +35,10 @@ export function failureTrailers(failure: StrongroomError): OutgoingHttpHeaders {
     message: detail.message,
     details: [{ type_url: 'type.googleapis.com/strongroom.v1.ErrorDetail', value: bytes }],
   }).finish();
+  const pushbackMs = grpcPushbackMs(failure);
   return {
     ...statusTrailers(detail.status, detail.message),
+    ...(pushbackMs === undefined ? {} : { 'grpc-retry-pushback-ms': pushbackMs }),
     'strongroom-error-bin': asBuffer(bytes).toString('base64'),
     'grpc-status-details-bin': asBuffer(rich).toString('base64'),
   };

@@ -158,7 +158,7 @@ export class HttpDispatcher implements HttpResponder {
       const from = { requestId, peer, gone, mayBeGone };
       return withHeaders(await this.#dispatch(request, from, added), added);
     } catch (error) {
-      return withHeaders(this.#failed(error, request, requestId, peer), added);
+      return withHeaders(this.#failed(error, request, { requestId, peer }), added);
     }
   }
 
@@ -212,9 +212,9 @@ export class HttpDispatcher implements HttpResponder {
       return await this.#respond(call, await run(call, found.route));
     } catch (error) {
       // A cancelled call can fail in many ways. Only the reason for the cancellation counts.
-      if (call.signal.aborted) throw call.signal.reason;
-      if (hasCode(error, 'mount.not-found', 'auth.permission-denied')) requireLookedUp(location);
-      throw error;
+      const failure: unknown = call.signal.aborted ? call.signal.reason : error;
+      if (hasCode(failure, 'mount.not-found', 'auth.permission-denied')) requireLookedUp(location);
+      return this.#failed(failure, request, { requestId, peer }, call.repetition);
     } finally {
       call.end();
       added.notes = call.scope.notes;
@@ -402,12 +402,17 @@ export class HttpDispatcher implements HttpResponder {
     return responseOf({ status: isGrpc ? 415 : 404, body: { errors: [sentence] }, headers });
   }
 
-  #failed(error: unknown, request: HttpRequest, requestId: string, peer: string): HttpResponse {
+  #failed(
+    error: unknown,
+    request: HttpRequest,
+    { requestId, peer }: Pick<Origin, 'requestId' | 'peer'>,
+    repetition?: HttpCall['repetition'],
+  ): HttpResponse {
     const { runner } = this.#deps;
     const { method, target, headers } = request;
     if (!(error instanceof HttpFault)) {
       const failure = asFailure(error, runner.parts.log, requestId);
-      return responseOf(refusalOf(failure, pathOf(target), method));
+      return responseOf(refusalOf(failure, pathOf(target), method, repetition));
     }
     // Malformed requests are recorded in the audit log, as with gRPC.
     const token = headers.get('x-vault-token')?.[0];

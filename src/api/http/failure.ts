@@ -1,5 +1,6 @@
 import { type ErrorCode, StrongroomError } from '../../lib/index.ts';
 import { defaultHttpName, type Vault } from '../../vault/index.ts';
+import { httpStatusOf, type Repetition } from '../calls/retry-advice.ts';
 import type { Json } from './fields/json.ts';
 import { HttpFault } from './message.ts';
 
@@ -18,14 +19,6 @@ const texts: Readonly<Record<string, string>> = {
   'lease.not-found': 'invalid lease',
   'policy.password-not-found': 'policy does not exist',
   'transit.unknown-key': 'encryption key not found',
-};
-
-const statuses: Partial<Record<ErrorCode, number>> = {
-  // Vault's clients retry after 412, which means that the requested state hasn't reached this node yet.
-  'replication.behind': 412,
-  // An unknown outcome is no 5xx, because clients retry those, and a write that may have succeeded must not run twice.
-  'raft.outcome-unknown': 409,
-  'replication.outcome-unknown': 409,
 };
 
 /** The error codes whose message is sent with a 404. Other 404 responses have none. */
@@ -50,6 +43,7 @@ export function refusalOf(
   failure: StrongroomError | HttpFault,
   path: string,
   method = 'GET',
+  repetition?: Repetition,
 ): Refusal {
   if (failure instanceof HttpFault)
     return {
@@ -57,7 +51,7 @@ export function refusalOf(
       body: (failure.body as Json | undefined) ?? { errors: [failure.message] },
     };
   return {
-    ...describeRefusal(failure, path, method),
+    ...describeRefusal(failure, path, method, repetition),
     code: failure.code,
   };
 }
@@ -100,7 +94,12 @@ export function allowanceHeaders({
   };
 }
 
-function describeRefusal(failure: StrongroomError, path: string, method: string): Refusal {
+function describeRefusal(
+  failure: StrongroomError,
+  path: string,
+  method: string,
+  repetition: Repetition,
+): Refusal {
   const { code, traits, message, details } = failure;
   if (code === 'request.rate-limited' && 'quota' in details) return overQuota(failure, path);
   if (code === 'auth.wrong-credentials') return wrongCredentials(details);
@@ -120,7 +119,7 @@ function describeRefusal(failure: StrongroomError, path: string, method: string)
       body: { errors: lines(`path is already in use at ${at}/`, message) },
     };
   }
-  const status = Number(details['pluginStatus'] ?? statuses[code] ?? traits.http);
+  const status = Number(details['pluginStatus'] ?? httpStatusOf(failure, repetition));
   const text = textOf(failure, path);
   const { refusal } = details;
   if (typeof refusal !== 'string') return { status, body: { errors: [text] } };

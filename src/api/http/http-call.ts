@@ -1,9 +1,10 @@
-import { type Cancellation, hasCode, type Payload } from '../../lib/index.ts';
+import { afterWrite, type Cancellation, hasCode, type Payload } from '../../lib/index.ts';
 import type { HandlerResponseOf, KnownName, RequestOf } from '../../lib/wire/index.ts';
 import type { OperationFace, Vault } from '../../vault/index.ts';
 import type { CallHeaders } from '../calls/call-headers.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
 import { CallScope } from '../calls/call-scope.ts';
+import { isHarmlessToRepeat, type Repetition } from '../calls/retry-advice.ts';
 import type { Fields } from './fields/fields.ts';
 import { unusedWarning } from './fields/unused-settings.ts';
 import { basicOf, codesSentWith } from './headers.ts';
@@ -69,6 +70,8 @@ export class HttpCall implements RouteCall {
   readonly #closeStream: (() => void) | undefined;
   #operationCount = 0;
   #isSending = false;
+  /** How far the operations have got that must not run twice. */
+  #writes: 'none' | 'started' | 'executed' = 'none';
 
   /** @throws StrongroomError if the call is a stream and too many are open. */
   constructor(deps: HttpCallDeps) {
@@ -131,6 +134,15 @@ export class HttpCall implements RouteCall {
     return this.scope.signal;
   }
 
+  /** What a client's retry would do. A request id prevents a second write, and the lease of a lost GET expires unused. */
+  get repetition(): Repetition {
+    const { route, caller } = this.parts;
+    // Such a route may write without `invoke`.
+    if (route === undefined || 'respond' in route) return undefined;
+    if (this.#writes === 'none') return 'harmless';
+    return caller.requestId === undefined && this.method !== 'GET' ? 'writes-twice' : undefined;
+  }
+
   invoke<Name extends string>(
     operation: Name & KnownName<Name>,
     payload?: RequestOf<Name>,
@@ -142,13 +154,19 @@ export class HttpCall implements RouteCall {
     if (this.checkFields !== undefined && !isLookup(runner.parts.vault.operations.get(operation)))
       this.finishFields();
     this.#operationCount++;
+    const isWrite = !isHarmlessToRepeat(operation);
+    if (isWrite && this.#writes === 'none') this.#writes = 'started';
     try {
       let response = await runner.invoke(operation, payload, caller, this.scope);
+      if (isWrite) this.#writes = 'executed';
       const requestId = response['mfaRequestId'];
       if (typeof requestId === 'string' && requestId !== '') {
         const codes = codesSentWith(request);
-        if (codes !== undefined)
+        if (codes !== undefined) {
+          // A code works once, so a retry would count as a wrong one.
+          this.#writes = 'started';
           response = await runner.invoke('mfa.validate', { requestId, codes }, by, this.scope);
+        }
       }
       if (typeof response['revision'] === 'number') this.revision = response['revision'];
       this.isAccessChecked = true;
@@ -161,7 +179,7 @@ export class HttpCall implements RouteCall {
       // An error for a malformed request doesn't prove that the caller has access, because it precedes the token check.
       this.isAccessChecked ||=
         !hasCode(error, 'request.invalid') || runner.parts.vault.knows(this.token ?? '');
-      throw error;
+      throw this.#writes === 'executed' ? afterWrite(error) : error;
     }
   }
 

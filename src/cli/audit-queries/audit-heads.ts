@@ -3,7 +3,8 @@ import type { SignedHead } from '../../plugins/audit-sinks/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { readTextFile } from '../input/secret-text.ts';
-import type { CallOptions } from '../io.ts';
+import { seesLeader } from '../requests/cluster-status.ts';
+import { type MemberOptions, queryMembers } from './query-members.ts';
 
 /**
  * Attempts to get equal audit heads from all nodes. They can differ for a moment, because new ones are committed every
@@ -31,44 +32,48 @@ export interface ComparedHeads extends KnownHeads {
  * @param of the node whose heads are returned. Default: the heads of all members.
  */
 export async function fetchHeads(cli: Cli, of?: number): Promise<ComparedHeads> {
-  const { clusterId, members } = await cli.call('cluster.status', {}, { members: [{}] });
-  const nodes = of === undefined ? members.map(({ node }) => node) : [of];
+  const status = await cli.call('cluster.status', {}, { members: [{}] });
+  const { clusterId } = status;
+  const nodes = of === undefined ? status.members.map(({ node }) => node) : [of];
+  const own = status.members.find(({ node }) => node === status.node);
+  const isCutOff = own?.serves === 'allowed-mounts' && !seesLeader(status);
+  // Without a leader, nodes cannot catch up, and a node that lags would look as if it had been tampered with.
+  const members = status.members.filter(({ applied }) => !isCutOff || applied === own.applied);
+  const skipped = status.members.filter((member) => !members.includes(member));
+  const consistency = isCutOff ? {} : ({ consistency: { kind: 'linearizable' } } as const);
   for (let round = 1; ; round++) {
-    const responses = new Map<string, KnownHeads>();
-    const silent: string[] = [];
-    for (const { name, apiAddress } of members) {
-      try {
-        const response = [];
-        // The heads are requested for one node at a time, because those of a large cluster would not fit into one
-        // message.
-        for (const node of nodes) response.push(await headsAt(cli, clusterId, apiAddress, node));
-        responses.set(name, joined(clusterId, response));
-      } catch (error) {
-        if (cli.io.signal.aborted || !(error instanceof StrongroomError)) throw error;
-        silent.push(`Node ${name} was not compared: ${error.message}`);
-      }
-    }
-    const all = joined(clusterId, [...responses.values()]);
-    const differences = differencesOf(all, responses);
-    if (responses.size === 0) throw new StrongroomError('client.unreachable', silent.join('; '));
+    const { results, failures } = await queryMembers(cli, members, async (member) => {
+      const response = [];
+      // The heads are requested for one node at a time, because those of a large cluster would not fit into one
+      // message.
+      for (const node of nodes)
+        response.push(await headsAt(cli, clusterId, { ...member, ...consistency }, node));
+      return joined(clusterId, response);
+    });
+    const warnings = [
+      ...[...failures].map(([name, error]) => `Node ${name} was not compared: ${error.message}`),
+      ...skipped.map(
+        ({ name }) => `Node ${name} was not compared: it is unreachable, or at another revision`,
+      ),
+    ];
+    const all = joined(clusterId, [...results.values()]);
+    const differences = differencesOf(all, results);
+    if (results.size === 0) throw new StrongroomError('client.unreachable', warnings.join('; '));
     if (differences.length > 0 && round < ROUNDS_MAX) continue;
-    for (const nodeName of silent) cli.io.err(`Warning: ${nodeName}\n`);
-    return { ...all, nodesCompared: responses.size, differences };
+    if (isCutOff)
+      warnings.push(`Node ${own.name} is cut off, so the heads are from before the outage`);
+    for (const warning of warnings) cli.io.err(`Warning: ${warning}\n`);
+    return { ...all, nodesCompared: results.size, differences };
   }
 }
 
 async function headsAt(
   cli: Cli,
   clusterId: string,
-  address: string,
+  options: MemberOptions,
   node: number,
 ): Promise<KnownHeads> {
   const client = await cli.client();
-  const options: CallOptions & { readonly address: string } = {
-    address,
-    consistency: { kind: 'linearizable' },
-    signal: cli.io.signal,
-  };
   const { heads, keys } = await client.call('audit.heads', { node }, options);
   return {
     clusterId,

@@ -4,9 +4,9 @@ import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import { readSecretText } from '../input/secret-text.ts';
-import type { CallOptions } from '../io.ts';
 import { renderTable, textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
+import { type MemberOptions, queryMembers } from './query-members.ts';
 
 /** Tables print only this part of a hash, which is enough to compare two. */
 const HASH = /hmac-(?:sha256|sealed):([0-9a-f]{12})[0-9a-f]+/g;
@@ -16,7 +16,7 @@ type FoundRecord = messages.AuditFound & { readonly node: string };
 /** Searches the audit logs of all members. */
 export async function searchAudits(cli: Cli, path = ''): Promise<void> {
   const { options } = cli;
-  const newest = await findAudits(cli, {
+  const { records: newest, missingNodes } = await findAudits(cli, {
     path,
     below: path !== '',
     correlationId: options.text('id') ?? '',
@@ -25,9 +25,10 @@ export async function searchAudits(cli: Cli, path = ''): Promise<void> {
     only: options.text('only') ?? '',
     ...(await hashesOfValue(cli)),
   });
+  const none = missingNodes.length > 0 ? 'None on the nodes that were searched.\n' : 'None.\n';
   cli.print({
-    document: { records: newest },
-    table: () => (newest.length === 0 ? 'None.\n' : tableOf(newest)),
+    document: { records: newest, ...(missingNodes.length > 0 ? { missingNodes } : {}) },
+    table: () => (newest.length === 0 ? none : tableOf(newest)),
   });
 }
 
@@ -47,10 +48,7 @@ async function hashesOfValue(cli: Cli): Promise<RequestOf<'audit.search'>> {
  * `--who`, `--since`, `--until` and `--limit` of the command count, too.
  * @throws StrongroomError if no node has answered.
  */
-export async function findAudits(
-  cli: Cli,
-  wanted: RequestOf<'audit.search'>,
-): Promise<readonly FoundRecord[]> {
+export async function findAudits(cli: Cli, wanted: RequestOf<'audit.search'>) {
   const { options } = cli;
   const request = {
     ...wanted,
@@ -59,9 +57,9 @@ export async function findAudits(
     untilMs: momentOf(options.text('until')),
   };
   const limit = options.number('limit') ?? 100;
-  const { records, gaps, isSearched } = await searchMembers(cli, request, limit);
+  const { records, gaps, isSearched, missingNodes } = await searchMembers(cli, request, limit);
   cli.warn({ warnings: gaps });
-  if (isSearched) return records;
+  if (isSearched) return { records, missingNodes };
   throw new StrongroomError('client.unreachable', 'Cannot search: no node responded');
 }
 
@@ -74,43 +72,39 @@ export async function searchMembers(cli: Cli, request: RequestOf<'audit.search'>
   const { members } = await cli.call('cluster.status', {}, { members: [{}] });
   const found: FoundRecord[] = [];
   const gaps = new Set<string>();
-  let silent = 0;
-  for (const member of members) {
-    const node = member.name;
-    try {
-      for await (const response of pagesOf(cli, member.apiAddress, request, limit)) {
-        found.push(...response.records.map((record) => ({ node, ...record })));
-        for (const gap of gapsIn(response, request)) gaps.add(`node ${node} ${gap}`);
-      }
-    } catch (error) {
-      if (cli.io.signal.aborted || !(error instanceof StrongroomError)) throw error;
-      // Nodes of earlier releases refuse a search for "secrets" or for hashes.
-      const isNewSearch = request.only === 'secrets' || request.hashes !== undefined;
-      const isOlder = isNewSearch && error.code === 'request.invalid';
-      if (error.traits.retry === 'never' && !isOlder) throw error;
-      silent++;
-      gaps.add(`node ${node} was not searched: ${error.message}`);
+  const { results, failures } = await queryMembers(cli, members, async (options, node) => {
+    for await (const response of pagesOf(cli, options, request, limit)) {
+      found.push(...response.records.map((record) => ({ node, ...record })));
+      for (const gap of gapsIn(response, request)) gaps.add(`node ${node} ${gap}`);
     }
+  });
+  for (const [node, error] of failures) {
+    // Nodes of earlier releases refuse a search for "secrets" or for hashes.
+    const isNewSearch = request.only === 'secrets' || request.hashes !== undefined;
+    const isOlder = isNewSearch && error.code === 'request.invalid';
+    // The two sides of a cut can disagree about a token.
+    const isDisputed = results.size > 0 && error.code === 'auth.permission-denied';
+    if (error.traits.retry === 'never' && !isOlder && !isDisputed) throw error;
+    gaps.add(`node ${node} was not searched: ${error.message}`);
   }
+  const position = ({ node }: FoundRecord) => members.findIndex(({ name }) => name === node);
+  found.sort((a, b) => b.timeMs - a.timeMs || position(a) - position(b));
   return {
-    records: found.sort((a, b) => b.timeMs - a.timeMs).slice(0, limit || undefined),
+    records: found.slice(0, limit || undefined),
     gaps: [...gaps],
-    isSearched: silent === 0 || silent < members.length,
+    isSearched: failures.size === 0 || results.size > 0,
+    missingNodes: [...failures.keys()],
   };
 }
 
 async function* pagesOf(
   cli: Cli,
-  address: string,
+  member: MemberOptions,
   request: RequestOf<'audit.search'>,
   limit: number,
 ): AsyncIterable<ResponseOf<'audit.search'>> {
   const client = await cli.client();
-  const options: CallOptions & { readonly address: string } = {
-    address,
-    namespace: cli.namespace,
-    signal: cli.io.signal,
-  };
+  const options = { ...member, namespace: cli.namespace };
   let [count, before] = [0, 0];
   do {
     const page = { ...request, before, limit: limit === 0 ? 0 : limit - count };

@@ -29,11 +29,11 @@ interface Use {
 /** Prints the requests of programs to services, with their results. */
 export async function showBrokerLog(cli: Cli, service = ''): Promise<void> {
   const at = service === '' ? '' : `sys/broker/use/${service}`;
-  const searching = await findAudits(cli, { operation: 'broker.use', path: at });
-  const finished = await findAudits(cli, { operation: 'broker.finish' });
+  const { records: searching } = await findAudits(cli, { operation: 'broker.use', path: at });
+  const { records: finished } = await findAudits(cli, { operation: 'broker.finish' });
   // Blocked hosts belong to no service.
   const blocked =
-    service === '' ? await findAudits(cli, { operation: 'broker.reportBlocked' }) : [];
+    service === '' ? (await findAudits(cli, { operation: 'broker.reportBlocked' })).records : [];
   const newest = [...searching, ...blocked]
     .sort((a, b) => b.timeMs - a.timeMs)
     .slice(0, cli.options.number('limit') || undefined);

@@ -1,5 +1,7 @@
 import { type StrongroomError, shellWord } from '../../lib/index.ts';
 
+const UNKNOWN_OUTCOME = 'the write may have succeeded: read the value before writing again';
+
 /** The suggested next step, by error code. */
 export const hints: Readonly<Record<string, string>> = {
   'auth.permission-denied':
@@ -38,7 +40,7 @@ export const hints: Readonly<Record<string, string>> = {
   'store.compacted': 'read everything again, then watch from there',
   'token.not-renewable': 'create a new token: "strongroom token create"',
   'raft.no-leader': `wait a moment and retry; if that doesn't help, look at "strongroom operator members list"`,
-  'raft.outcome-unknown': 'the write may have succeeded: read the value before writing again',
+  'raft.outcome-unknown': UNKNOWN_OUTCOME,
   'request.deadline-exceeded':
     'the write may have succeeded: read the value, or allow more time with --timeout',
   'request.overloaded': 'wait and retry',
@@ -70,6 +72,9 @@ const denials: Readonly<Record<string, string>> = {
 /** Returns the next step for a failure: the one for its code, or else whether to try again. */
 export function hintFor(error: StrongroomError): string | undefined {
   const { refusal, because } = error.details;
+  // Running the command again would send a new request id.
+  if (error.details['mayBeApplied'] === true || error.code === 'replication.outcome-unknown')
+    return UNKNOWN_OUTCOME;
   const denial = denials[String(because)];
   if (error.code === 'auth.permission-denied' && because !== 'no-rule' && denial !== undefined)
     return denial;

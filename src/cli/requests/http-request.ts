@@ -6,7 +6,7 @@ import {
   VaultHttp,
   type VaultResponse,
 } from '../../client/vault-http/index.ts';
-import { hasCode, reportedError, StrongroomError } from '../../lib/index.ts';
+import { afterUnknownOutcome, hasCode, reportedError, StrongroomError } from '../../lib/index.ts';
 import type { PathRequest, Target } from '../io.ts';
 import { notInBody } from '../output/notices.ts';
 
@@ -42,6 +42,7 @@ export async function requestPath(
 function mayTryAnother(error: StrongroomError, { method }: PathRequest): boolean {
   const isRead = method === 'GET' || method === 'LIST';
   if (isRead) return error.traits.retry === 'other-node';
+  if (error.details['mayBeApplied'] === true) return false;
   return hasCode(error, 'client.unreachable', 'seal.sealed', 'node.stopping', 'raft.no-leader');
 }
 
@@ -91,10 +92,14 @@ function refusal({ status, headers, body }: VaultResponse, path: string): Strong
   const why =
     errors.length > 0 ? errors.map((error) => error.trim()).join('; ') : `nothing found at ${path}`;
   const mayBeVersioned = status === 404 && /^(?:kv|request|mount)\.|^$/.test(String(code ?? ''));
-  return reportedError({
+  const error = reportedError({
     code: typeof code === 'string' ? code : status < 500 ? 'request.invalid' : 'node.internal',
     message: `The request failed (${status}): ${why}${mayBeVersioned ? `; ${VERSIONED}` : ''}`,
     details: typeof id === 'string' ? { refusal: id } : {},
     http: status,
   });
+  // A node replaces a status that invites retries if the write may have been executed.
+  return status === 409 && error.traits.http !== 409 && error.traits.retry !== 'never'
+    ? afterUnknownOutcome(error)
+    : error;
 }

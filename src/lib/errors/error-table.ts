@@ -113,7 +113,7 @@ export const errorTable = {
   /** Another client changed the slots at the same time, and this request changed nothing. */
   'seal.changed-meanwhile': { grpc: 'ABORTED', http: 409, retry: 'same-node' },
 
-  /** The request was certainly not executed, because it never left this node. */
+  /** This attempt was certainly not executed, because it never left this node. */
   'replication.unreachable': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },
   /** The other node may or may not have executed it: retry only with the same request id. */
   'replication.outcome-unknown': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },

@@ -39,7 +39,9 @@ const RETRIES: readonly ErrorTraits['retry'][] = ['same-node', 'other-node'];
 export function reportedError(failure: ReportedFailure): StrongroomError {
   const { code, message } = failure;
   const why = message ?? 'no reason was given';
-  const details = failure.details ?? {};
+  const sent = failure.details ?? {};
+  // gRPC sends details as text, and programs compare this one with `true`.
+  const details = sent['mayBeApplied'] === 'true' ? { ...sent, mayBeApplied: true } : sent;
   if (isErrorCode(code)) return new StrongroomError(code, why, { details });
   const traits = traitsOf(failure);
   if (traits !== undefined && /^[a-z0-9]+\.[a-z-]+$/.test(code ?? ''))

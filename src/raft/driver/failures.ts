@@ -26,7 +26,7 @@ export function noLeader(what: string): StrongroomError {
 export function overloaded(): StrongroomError {
   return new StrongroomError(
     'raft.overloaded',
-    'Cannot propose: too many writes wait for a majority or for the disk of the leader; nothing was written, retry with backoff',
+    'Cannot propose: too many writes wait for a majority or for the disk of the leader; retry with backoff',
   );
 }
 

@@ -28,5 +28,7 @@ export async function forwardToLeader<Answer>(
 }
 
 function wasRefused(error: unknown): boolean {
+  // With this detail, only an earlier attempt has an unknown outcome.
+  if (hasCode(error, 'replication.outcome-unknown')) return error.details['mayBeApplied'] === true;
   return hasCode(error, 'raft.no-leader', 'raft.not-leader', 'replication.unreachable');
 }

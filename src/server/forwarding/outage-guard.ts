@@ -127,7 +127,7 @@ export class OutageGuard {
     const { ageMs } = this.#node.participation.stateAge();
     return new StrongroomError(
       code,
-      `This request needs the leader, but this node in region "${region}" is cut off from it, and its state is ${ageText(ageMs)}. Nothing was changed; retry later, or in another region`,
+      `This request needs the leader, but this node in region "${region}" is cut off from it, and its state is ${ageText(ageMs)}. Retry later or in another region, with the same request id if it has one`,
       { details: { because: 'outage', region } },
     );
   }

@@ -87,7 +87,15 @@ function onThisNode(deps: RequestDeps, runParts: OperationDeps, operation: Opera
   if (run.kind !== 'node' || run.at === 'leader' || run.answersWhenCutOff === true)
     return checkAndRun;
   return async (request, payload) => {
-    await deps.backend.freshen(request.consistency ?? EVENTUAL, request.signal);
+    const { backend, freshness } = deps;
+    if (backend.stateAge().inOutage && freshness.allowsHere(operation, request, payload)) {
+      const admitted = await freshness.admit(operation, request, payload, EVENTUAL);
+      return await checkAndRun(
+        { ...request, admitted: { ...admitted, mayRecheck: false } },
+        payload,
+      );
+    }
+    await backend.freshen(request.consistency ?? EVENTUAL, request.signal);
     return await checkAndRun(request, payload);
   };
 }

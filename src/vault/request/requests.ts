@@ -8,6 +8,7 @@ import { QuotaGate } from '../rate-limits/quota-gate.ts';
 import { TransactionRunner, throwIfAborted } from '../storage/transaction-runner.ts';
 import type { AuditedCall } from './audit-records/auditor.ts';
 import { CallerCheck } from './caller-check.ts';
+import { EarlierAttempts } from './earlier-attempts.ts';
 import { noteAge, PROVEN } from './freshness-rules.ts';
 import { ResponseBudget } from './limits/response-budget.ts';
 import { TurnBudget } from './limits/turn-budget.ts';
@@ -31,6 +32,7 @@ export class Requests {
   readonly #runParts: OperationDeps;
   readonly #metrics: RequestMetrics;
   readonly #prepared = new Map<string, PreparedOperation>();
+  readonly #attempts = new EarlierAttempts();
   readonly quotas: QuotaGate;
   /** The requests to this process. */
   readonly traffic: Traffic;
@@ -97,7 +99,7 @@ export class Requests {
         await this.refused(request, failure);
       // The age of a refusal would show anybody which mounts have a rule.
       if (!hasCode(failure, 'kv.not-found')) noteAge(request, PROVEN);
-      throw failure;
+      throw isPassedOn ? failure : this.#attempts.failed(operation, request, failure);
     } finally {
       this.quotas.leave(request);
       if (isPassedOn) this.traffic.passOn(visit);

@@ -1,4 +1,10 @@
-import { hasCode, type Payload } from '../../lib/index.ts';
+import {
+  afterWrite,
+  hasCode,
+  mayBeApplied,
+  type Payload,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { Traffic, TrafficContext } from '../core-operations/traffic/traffic.ts';
 import { permits } from '../plugin/guarded-action.ts';
 import { mayNeedConsent, permitFor } from './consented.ts';
@@ -56,13 +62,20 @@ export async function runAudited(
       await audit.response(response);
       return response;
     }
-    await audit.response(undefined, failure);
+    await audit.response(undefined, failure).catch((unrecorded: unknown) => {
+      // A failing sink must not hide an unknown outcome.
+      throw failure instanceof StrongroomError && mayBeApplied(failure) ? failure : unrecorded;
+    });
     if (request.approved === undefined && mayMove(failure, operation, caller))
       return moved.move(request, failure);
     throw failure;
   }
   if (backend.regions?.isWatching === true) await warnOfRegions(deps, allowed);
-  await audit.response(response);
+  try {
+    await audit.response(response);
+  } catch (error) {
+    throw operation.repeat === 'always' ? error : afterWrite(error);
+  }
   backend.deliveries?.answered(allowed, response);
   return response;
 }

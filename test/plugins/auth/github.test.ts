@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { github } from '../../../src/plugins/auth/index.ts';
 import { githubEngine } from '../../../src/plugins/engines/index.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
+import { outageLoginsOf } from '../../harness/outage.ts';
 import {
   type GithubUser,
   type GithubUsers,
@@ -66,6 +67,17 @@ describe('a login with a token of GitHub', () => {
     const others = Array.from({ length: 150 }, (_, at) => 100 + at);
     const teams = [...others.map((of) => ({ ...ops, of })), ops];
     expect(await policiesOf({ organizations: [...others, SHOP], teams })).toContain('ops');
+  });
+
+  it('works in an outage for a listed user', async () => {
+    const { listed, unlisted } = await outageLoginsOf(http.vault, at, 'ana', () =>
+      login(tokenOf({ teams: [ops] })),
+    );
+    expect(listed.json.auth).toMatchObject({
+      token_type: 'batch',
+      policies: expect.arrayContaining(['ops']),
+    });
+    expect(unlisted.status).toBe(503);
   });
 
   it('works with a fine-grained token', async () => {

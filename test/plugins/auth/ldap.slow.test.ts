@@ -5,6 +5,7 @@ import { ldap } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault, warningOf } from '../../api/http/http-vault.ts';
 import { activeDirectory } from '../../harness/active-directory.ts';
 import { type Directory, hasDirectory, startDirectory } from '../../harness/directory.ts';
+import { outageLoginsOf } from '../../harness/outage.ts';
 import { startSilentFront } from '../../harness/silent-front.ts';
 
 describe.skipIf(!hasDirectory)('a login with a directory', () => {
@@ -73,6 +74,17 @@ describe.skipIf(!hasDirectory)('a login with a directory', () => {
     const { json } = await login('ana', 'right');
     expect(json.auth.policies).toEqual(['admins', 'default', 'own', 'people']);
     expect((await login('bob', 'right')).json.auth.policies).toEqual(['default', 'people']);
+  });
+
+  it('works in an outage for a listed user', async () => {
+    const { listed, unlisted } = await outageLoginsOf(http.vault, 'auth/ldap', 'ana', () =>
+      login(' Ana', 'right'),
+    );
+    expect(listed.json.auth).toMatchObject({
+      token_type: 'batch',
+      policies: expect.arrayContaining(['admins']),
+    });
+    expect(unlisted.status).toBe(503);
   });
 
   it('knows one person by one name, however it was typed', async () => {

@@ -47,3 +47,13 @@ it('a node that became the leader meanwhile answers by itself', async () => {
   });
   expect(answer).toBeUndefined();
 });
+
+it('a refused retry goes on to the next node, although its first attempt has an unknown outcome', async () => {
+  const details = { mayBeApplied: true };
+  const response = forwardToLeader({ anotherWay: () => 2 }, { first: 1, self: 3 }, async (node) => {
+    if (node === 1)
+      throw new StrongroomError('replication.outcome-unknown', 'Cut off', { details });
+    return node;
+  });
+  expect(await response).toBe(2);
+});

@@ -28,6 +28,10 @@ test('only these operations may run on older state', () => {
   );
   expect(local.map(({ name }) => name).sort()).toMatchInlineSnapshot(`
     [
+      "audit.hash",
+      "audit.heads",
+      "audit.list",
+      "audit.search",
       "awscredentials.staticCredentials",
       "consistency.get",
       "database.staticLogin",

@@ -172,6 +172,10 @@ export const auditSearchResponse = {
     about:
       'Whether the names of all secrets were known. If not, as just after a start, names and the contents of folders may be missing',
   },
+  missingNodes: {
+    type: { list: 'uint64' },
+    about: 'With `everywhere`: the nodes that were not searched',
+  },
 } as const satisfies MessageSpec;
 
 export const auditHeadsRequest = {

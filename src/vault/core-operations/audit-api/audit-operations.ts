@@ -16,6 +16,8 @@ import { entitiesCalled, nameInRecord } from './people.ts';
 const FOUND_MAX = 500;
 /** Timeout for other nodes, each of which searches its files for up to two seconds. */
 const SEARCHED_MS = 5_000;
+/** While a node that is cut off serves anything, operators can see what it has served. */
+const DURING_OUTAGES = { by: 'caller' } as const;
 
 interface AuditDeps {
   readonly audit: AuditControls;
@@ -43,6 +45,7 @@ function auditOperations(audit: AuditControls): readonly Operation[] {
       capability: 'read',
       needsSudo: () => true,
       rootNamespaceOnly: true,
+      local: DURING_OUTAGES,
       request: messages.auditListRequest,
       response: messages.auditListResponse,
       run: { kind: 'node', at: 'here', handle: (context) => audit.list(context) },
@@ -90,6 +93,7 @@ function auditOperations(audit: AuditControls): readonly Operation[] {
       rootNamespaceOnly: true,
       repeat: 'always',
       http: { alsoAt: ['sys/audit-hash/{sink}'], responseForm: 'twice' },
+      local: DURING_OUTAGES,
       request: messages.auditHashRequest,
       response: messages.auditHashResponse,
       run: { kind: 'node', at: 'here', handle: (context, request) => audit.hash(context, request) },
@@ -102,6 +106,7 @@ function auditOperations(audit: AuditControls): readonly Operation[] {
       capability: 'read',
       needsSudo: () => true,
       rootNamespaceOnly: true,
+      local: DURING_OUTAGES,
       request: messages.auditHeadsRequest,
       response: messages.auditHeadsResponse,
       run: {
@@ -129,6 +134,7 @@ function searchOperation(deps: AuditDeps): Operation {
     capability: 'read',
     needsSudo: () => true,
     rootNamespaceOnly: true,
+    local: DURING_OUTAGES,
     request: messages.auditSearchRequest,
     response: messages.auditSearchResponse,
     run: {
@@ -143,7 +149,8 @@ function searchOperation(deps: AuditDeps): Operation {
         const [here, remote] = await Promise.all([own, others]);
         const responses = [here, ...[...remote.values()].map((response) => response?.payload)];
         const found = responses as readonly (Found | undefined)[];
-        return withNames(newestOf(found, request.limit || FOUND_MAX), storage);
+        const missingNodes = [...remote.keys()].filter((node) => remote.get(node) === undefined);
+        return { ...withNames(newestOf(found, request.limit || FOUND_MAX), storage), missingNodes };
       },
     },
   });

@@ -32,16 +32,14 @@ interface Failures {
 export class OutageLockout {
   readonly #storage: StorageAccess;
   readonly #clock: Clock;
-  readonly #namesMax: number;
   readonly #failures = new Map<string, Failures>();
   /** A name's attempts run one at a time, so guessing in parallel has no advantage. */
   readonly #attempts = new KeyedMutex();
   readonly #digestKey = randomBytes(32);
 
-  constructor(storage: StorageAccess, clock: Clock, namesMax = NAMES_MAX) {
+  constructor(storage: StorageAccess, clock: Clock) {
     this.#storage = storage;
     this.#clock = clock;
-    this.#namesMax = namesMax;
   }
 
   /** Runs `login` unless the name is locked. @throws StrongroomError `auth.wrong-credentials`, and what `login` throws. */
@@ -84,10 +82,10 @@ export class OutageLockout {
   }
 
   #hasCapacity(nowMs: number): boolean {
-    if (this.#failures.size < this.#namesMax) return true;
+    if (this.#failures.size < NAMES_MAX) return true;
     for (const [key, { untilMs }] of this.#failures)
       if (untilMs <= nowMs) this.#failures.delete(key);
-    return this.#failures.size < this.#namesMax;
+    return this.#failures.size < NAMES_MAX;
   }
 }
 
