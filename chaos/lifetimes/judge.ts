@@ -135,7 +135,7 @@ function noticeMs(
 
 /** What a consumer needs that uses everything to its last moment, and loses it in each fault that can end it. */
 function requiredCounts(history: History): ReadonlyMap<Counted, number> {
-  const { lifetimes, durationMs, faults, outages, counts } = history;
+  const { name, lifetimes, durationMs, faults, outages, counts } = history;
   const expiries = (seconds: number) => Math.floor(durationMs / 1_000 / seconds);
   const times = (...kinds: readonly ConsumerFault[]) =>
     faults.filter(({ kind }) => kinds.includes(kind)).length;
@@ -146,10 +146,15 @@ function requiredCounts(history: History): ReadonlyMap<Counted, number> {
     Math.min(outages.length, expiries(unattendedSeconds(lifetimes, credential)));
   const tokenMax = tokenSpan(lifetimes).max;
   const logins = expiries(tokenMax) + times('revoke-token');
-  const ends = (lease: LeaseName) =>
-    (lifetimes[lease].max < tokenMax ? expiries(lifetimes[lease].max) : 0) +
-    times(`revoke-${lease}`);
-  const certificates = counts.certificate > 0 ? expiries(lifetimes.certificate) : 0;
+  // Vault's programs replace the lease of a batch token before that token, and again with the next one.
+  const isReplacedTwice = isOfVault(name) && lifetimes.token.type === 'batch';
+  const ends = (lease: LeaseName) => {
+    const max = Math.min(lifetimes[lease].max, tokenMax);
+    return (max < tokenMax || isReplacedTwice ? expiries(max) : 0) + times(`revoke-${lease}`);
+  };
+  // Vault's agent renders all templates again after each login.
+  const reissued = name === 'vault-agent' ? counts.token - 1 : 0;
+  const certificates = counts.certificate > 0 ? expiries(lifetimes.certificate) + reissued : 0;
   const rotations = expiries(lifetimes.static.period) + times('rotate');
   return new Map<Counted, number>([
     ['token', first('token') + logins],

@@ -19,4 +19,15 @@ export const plantedBugs: ReadonlyMap<string, readonly Patch[]> = new Map([
       },
     ],
   ],
+  [
+    'dead-login',
+    [
+      // The client and `run` don't know that a lease ends with its token.
+      {
+        file: 'client/cache/renewed-login',
+        search: 'new Lifetime(issued.life, ports, endsWith)',
+        replacement: 'new Lifetime(issued.life, ports)',
+      },
+    ],
+  ],
 ]);

@@ -77,6 +77,7 @@ it.each<Case>([
   ['new logins with a periodic token', token('periodic'), caused({ token: 3 })],
   ['a flood on a stalled machine', stalls(...Array(40).keys()), caused({ lease: 40 })],
   ['a refusal that outlasts several stalls', stalls(29, 35, 41, 47), refused('lease', 30, 50)],
+  ['two accounts for each batch token', token('batch'), caused({ lease: 14 })],
   ['a leftover', { leftOver: ['a token'] }],
   ['a consumer that exits', { hasExited: true }],
 ])('the judge rejects %s', (_, ...changes) => {
@@ -109,6 +110,12 @@ it.each<Case>([
     { name: 'vault-agent' },
     fault('revoke-long-lease', 10),
     refused('long-lease', 10, 80),
+  ],
+  [
+    "two accounts for each batch token of Vault's proxy",
+    { name: 'vault-proxy' },
+    token('batch'),
+    caused({ lease: 14 }),
   ],
   ['a stall without an effect', stalls(29)],
 ])('the judge accepts %s', (_, ...changes) => {
