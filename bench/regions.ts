@@ -221,9 +221,15 @@ async function snapshotsReceived(): Promise<number> {
   return Number(/^strongroom_replication_snapshots_total (\d+)$/m.exec(await metrics.text())?.[1]);
 }
 
-/** Times a node from the link's return to its first linearizable read. Only the secrets' own bytes count. */
-async function timeCatchUp(what: string, name: NodeName, bytes: number): Promise<void> {
-  const seconds = (await timed(() => untilCurrent(name))) / 1000;
+/**
+ * Times a region from the link's return until each node has served a linearizable read. Only one copy of the secrets'
+ * own bytes counts. The proxies give a second node a megabit of its own, so the time of its traffic is added.
+ */
+async function timeCatchUp(what: string, names: readonly NodeName[], bytes: number): Promise<void> {
+  const extraBytes = () => names.slice(1).reduce((sum, name) => sum + regions.remoteBytes(name), 0);
+  const bytesBefore = extraBytes();
+  const tookMs = await timed(() => Promise.all(names.map(untilCurrent)));
+  const seconds = tookMs / 1000 + (extraBytes() - bytesBefore) / SLOW_BYTES_PER_SECOND;
   const ratio = seconds / (bytes / SLOW_BYTES_PER_SECOND);
   report(
     `${bytes / 1e6} MB at 1 Mbit/s: ${what}`,
@@ -234,15 +240,14 @@ async function timeCatchUp(what: string, name: NodeName, bytes: number): Promise
 }
 
 async function catchUp(): Promise<void> {
-  // The proxies would give it a megabit of its own.
-  await regions.node('west-2').stop('SIGKILL');
+  const west = ['west-1', 'west-2'] as const;
   const snapshots = await snapshotsReceived();
   for (const region of ['west', 'asia'] as const) regions.disconnect(region, 'cut');
-  await writeBacklog(0);
+  await Promise.all([writeBacklog(0), sleep(OUTAGE_MS)]);
   for (const region of ['west', 'asia'] as const) regions.connect(region, SLOW_BYTES_PER_SECOND);
   await Promise.all([
-    timeCatchUp('replica, by the log', 'west-1', BACKLOG_BYTES),
-    timeCatchUp('voter, by the log', 'asia-1', BACKLOG_BYTES),
+    timeCatchUp('two replicas, by the log', west, BACKLOG_BYTES),
+    timeCatchUp('voter, by the log', ['asia-1'], BACKLOG_BYTES),
   ]);
 
   regions.connect('asia');
@@ -252,8 +257,8 @@ async function catchUp(): Promise<void> {
   regions.connect('west', SLOW_BYTES_PER_SECOND);
   using _breaks = setInterval(() => regions.resetConnections('west'), BREAK_EVERY_MS);
   await timeCatchUp(
-    `replica, by a snapshot, a break every ${BREAK_EVERY_MS / 1000} s`,
-    'west-1',
+    `two replicas, by a snapshot, a break every ${BREAK_EVERY_MS / 1000} s`,
+    west,
     2 * BACKLOG_BYTES,
   );
   const received = (await snapshotsReceived()) - snapshots;

@@ -94,6 +94,14 @@ export class ThreeRegions implements AsyncDisposable {
     for (const link of this.#linksOf(region)) link.set({ kind });
   }
 
+  /** The bytes that a node has exchanged with other regions. */
+  remoteBytes(name: NodeName): number {
+    const remote = NAMES.filter((other) => other.split('-')[0] !== name.split('-')[0]);
+    return remote
+      .flatMap((other) => [this.#site.proxy(name, other), this.#site.proxy(other, name)])
+      .reduce((sum, { traffic }) => sum + traffic.bytes, 0);
+  }
+
   resetConnections(region: Region): void {
     for (const link of this.#linksOf(region)) link.resetConnections();
   }

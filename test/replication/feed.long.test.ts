@@ -754,3 +754,51 @@ describe('a read on a replica', () => {
     await replica.gate.ready({ kind: 'eventual' }, never);
   });
 });
+
+describe('the second replica of a region', () => {
+  /** Each replica has its own link to the leader, which is cut at first. */
+  async function startRegion(stack: AsyncDisposableStack, leader: Leader) {
+    const limits = { idleMs: 3_000, stalenessMaxMs: 4_000 };
+    const firstLink = stack.use(await TcpProxy.listen(leader.server));
+    const secondLink = stack.use(await TcpProxy.listen(leader.server));
+    for (const link of [firstLink, secondLink]) link.set({ kind: 'cut' });
+    const { store, follower } = stack.use(
+      await startReplica(8, () => [sourceAt(1, firstLink.port)], 60_000, limits),
+    );
+    const feed = stack.use(
+      feedOf(8, store, follower.recent, (signal) => follower.readIndex(signal)),
+    );
+    const relay = stack.use(
+      await listen([feed, { register: (port) => serveSource(port, follower) }]),
+    );
+    const sources = () => [
+      { ...sourceAt(8, relay.port), isRelay: true },
+      sourceAt(1, secondLink.port),
+    ];
+    const second = stack.use(await startReplica(9, sources, 60_000, limits));
+    return { firstLink, secondLink, second: second.follower };
+  }
+
+  it.each(['entries', 'a snapshot'])('gets a backlog of %s from the first', async (kind) => {
+    await using leader = await startLeader(1);
+    if (kind === 'entries') commitTo(leader, ['huge', 'x'.repeat(900_000)]);
+    else fillAndCompact(leader);
+    await using stack = new AsyncDisposableStack();
+    const { firstLink, secondLink, second } = await startRegion(stack, leader);
+    for (const link of [firstLink, secondLink]) link.set(slowLink(125_000));
+    await expect.poll(() => second.lag().fresh, poll).toBe(true);
+    expect(secondLink.traffic.bytes).toBeLessThan(20_000);
+  });
+
+  it('passes the first while only that is cut off, and returns when it fetches the same backlog', async () => {
+    await using leader = await startLeader(1);
+    commitTo(leader, ['huge', 'x'.repeat(900_000)]);
+    await using stack = new AsyncDisposableStack();
+    const { firstLink, secondLink, second } = await startRegion(stack, leader);
+    secondLink.set(slowLink(30_000));
+    await expect.poll(() => second.status(), poll).toMatchObject({ state: 'following', source: 1 });
+    firstLink.set(slowLink(125_000));
+    await expect.poll(() => second.status(), poll).toMatchObject({ source: 8, appliedIndex: 0 });
+    await expect.poll(() => second.lag().fresh, poll).toBe(true);
+  });
+});

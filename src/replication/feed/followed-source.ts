@@ -185,6 +185,13 @@ export class FollowedSource {
     return this.#deliveredAtMs;
   }
 
+  /** The highest index that the source has shown, while data arrives and this replica waits for more; otherwise 0. */
+  get backlogIndex(): number {
+    const { clock, idleMs } = this.#options;
+    const isDelivering = clock.monotonicMs() - this.#deliveredAtMs < idleMs;
+    return isDelivering && this.#awaitsSinceMs !== undefined ? this.#sourceCommit : 0;
+  }
+
   /** Whether this replica itself closed the stream while it was running. */
   get wasLeft(): boolean {
     return this.#left;
@@ -300,6 +307,7 @@ export class FollowedSource {
       this.#receiveSmall(value);
       if (value.snapshotEnd === true) return;
       if (value.snapshotChunk && value.snapshotChunk.length > 0) {
+        this.#delivered();
         await this.#options.snapshot.add(value.snapshotChunk, value.chunkContinues === true);
       }
     }

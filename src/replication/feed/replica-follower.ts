@@ -15,7 +15,7 @@ import {
   spreadBackoffMs,
   type Timer,
 } from '../../lib/index.ts';
-import { runGuarded } from '../../lib/jobs/index.ts';
+import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import type { Counter, Logger, Metrics } from '../../lib/telemetry/index.ts';
 import type { NodeId, SelfIdentity } from '../../raft/index.ts';
 import type { Store } from '../../store/index.ts';
@@ -25,12 +25,8 @@ import { FollowedSource, type ProvenSource } from './followed-source.ts';
 import { IncomingSnapshot } from './incoming-snapshot.ts';
 import { exportLag } from './lag-metrics.ts';
 import { RecentEntries } from './recent-entries.ts';
-
-export interface Source {
-  readonly node: NodeId;
-  /** The "host:port" of the source's server for other nodes. */
-  readonly address: string;
-}
+import { SharedBacklog, type Source } from './shared-backlog.ts';
+import { type Feeding, queryFeeding } from './source-query.ts';
 
 export interface ReplicaFollowerOptions {
   readonly self: SelfIdentity;
@@ -92,6 +88,10 @@ const BACKOFF = { minMs: 100, maxMs: 1_000 };
 const SOURCE_BACKOFF = { minMs: 5_000, maxMs: 300_000 };
 /** How often a replica that follows a worse source looks for a better one. */
 const BETTER_MS = 10_000;
+/** How often a stale replica queries its relays. */
+const RELAY_LOOK_MS = 500;
+/** A snapshot that has been arriving for longer is not given up for a relay's. */
+const YOUNG_SNAPSHOT_MS = 10_000;
 const CHALLENGE_BYTES = 16;
 
 /** Feeds a replica's store from one source at a time, and changes to the next one if it is lost. */
@@ -102,6 +102,7 @@ export class ReplicaFollower implements AsyncDisposable {
   readonly #options: ReplicaFollowerOptions;
   readonly #stop = new AbortController();
   readonly #snapshot: IncomingSnapshot;
+  readonly #backlog: SharedBacklog;
   readonly #stopExporting: () => void;
   readonly #reconnects: Counter;
   readonly #snapshots: Counter;
@@ -112,6 +113,9 @@ export class ReplicaFollower implements AsyncDisposable {
   #failure: StrongroomError | undefined;
   #running: Promise<void> | undefined;
   #connectingSinceMs = 0;
+  #snapshotSinceMs = 0;
+  /** The relay to follow next. */
+  #joining: NodeId | undefined;
   /** Ends the current pause. */
   #wake: () => void = () => undefined;
   readonly #onBack = new Map<NodeId, OnBack>();
@@ -128,6 +132,11 @@ export class ReplicaFollower implements AsyncDisposable {
       probeIntervalMs: options.probeIntervalMs ?? PROBE_INTERVAL_MS,
     });
     this.#snapshot = new IncomingSnapshot(store);
+    this.#backlog = new SharedBacklog({
+      store,
+      sources: options.sources,
+      query: ({ node, address }) => queryFeeding(address, options.credentials(node), clock),
+    });
     const startedAtMs = clock.monotonicMs();
     this.#stopExporting = exportLag(metrics, () => {
       const { entries, ms } = this.lag();
@@ -155,6 +164,14 @@ export class ReplicaFollower implements AsyncDisposable {
       source: this.#source,
       appliedIndex: this.#options.store.revision,
       sourceCommit: this.#sourceCommit,
+    };
+  }
+
+  feeding(): Feeding {
+    return {
+      source: this.#state === 'connecting' ? 0 : (this.#source ?? 0),
+      appliedIndex: this.#options.store.revision,
+      backlogIndex: this.#isBehind ? (this.#session?.backlogIndex ?? 0) : 0,
     };
   }
 
@@ -196,6 +213,10 @@ export class ReplicaFollower implements AsyncDisposable {
     await this.freshness[Symbol.asyncDispose]();
   }
 
+  get #isBehind(): boolean {
+    return this.freshness.stalenessMs() > Math.min(this.#options.stalenessMaxMs / 2, CAUGHT_UP_MS);
+  }
+
   async #run(): Promise<void> {
     let failures = 0;
     let retry: Source | undefined;
@@ -203,8 +224,10 @@ export class ReplicaFollower implements AsyncDisposable {
       const source = retry ?? this.#inOrder()[0];
       if (source !== undefined && (await this.#follow(source, failures))) failures = 0;
       else failures++;
-      const retaining = this.#snapshot.takeRetry();
-      retry = this.#inOrder().find(({ node }) => node === retaining);
+      if (this.#joining !== undefined) await this.#snapshot.abandon();
+      const wanted = this.#joining ?? this.#snapshot.takeRetry();
+      this.#joining = undefined;
+      retry = this.#inOrder().find(({ node }) => node === wanted);
       if (retry !== undefined) continue;
       // Every source is tried once before the first pause.
       const [next] = this.#inOrder();
@@ -241,7 +264,7 @@ export class ReplicaFollower implements AsyncDisposable {
   /**
    * Ends the session if its source cannot prove that it is fresh, because others may be able to, or if a better source
    * may be available again. The next session continues exactly where the state is. A source that is delivering a
-   * backlog is never left.
+   * backlog is left only for a relay that fetches the same.
    */
   #watchSource(source: Source, session: FollowedSource): Timer {
     const { clock, log, stalenessMaxMs, idleMs = IDLE_MS } = this.#options;
@@ -253,8 +276,10 @@ export class ReplicaFollower implements AsyncDisposable {
     let followingMs: number | undefined;
     let timer: Timer | undefined;
     let isOver = false;
+    const relays = this.#watchRelays(source, session);
     const cancel = () => {
       isOver = true;
+      relays.stop();
       timer?.cancel();
     };
     const check = () => {
@@ -266,7 +291,10 @@ export class ReplicaFollower implements AsyncDisposable {
       const isLate = nowMs - this.#connectingSinceMs >= idleMs;
       if (this.#state === 'connecting' && isLate) this.#silent(source);
       const isDelivering = nowMs - session.deliveredAtMs < idleMs;
-      if (isDelivering && this.freshness.stalenessMs() > Math.min(staleMs, CAUGHT_UP_MS)) return;
+      // After an outage, the relay needs a moment to reconnect.
+      const awaitsRelay =
+        source.isRelay === true && relays.bypassableForMs() < Math.min(idleMs, staleMs);
+      if ((isDelivering || awaitsRelay) && this.#isBehind) return;
       const hadTime = followingMs !== undefined && nowMs - followingMs > staleMs;
       if (isFollowing && hadTime && this.freshness.stalenessMs() > staleMs) {
         log.warn(
@@ -295,6 +323,44 @@ export class ReplicaFollower implements AsyncDisposable {
     };
     round();
     return { cancel };
+  }
+
+  /** While this replica is behind, finds out whether it could pass the relay that it follows, or should join one. */
+  #watchRelays(source: Source, session: FollowedSource) {
+    const { clock, log } = this.#options;
+    let bypassable: { readonly sinceMs: number; readonly untilMs: number } | undefined;
+    const job = new BackgroundJob(this.#options, {
+      name: 'replica-relays',
+      everyMs: RELAY_LOOK_MS,
+      first: 'again',
+      run: async () => {
+        if (!this.#isBehind) this.#backlog.caughtUp();
+        if (source.isRelay === true) {
+          const isWaiting = this.#isBehind && this.#state === 'following';
+          const canBypass = isWaiting && (await this.#backlog.canBypass(source));
+          const untilMs = clock.monotonicMs();
+          bypassable = canBypass ? { sinceMs: bypassable?.sinceMs ?? untilMs, untilMs } : undefined;
+          return;
+        }
+        const snapshotMs =
+          this.#state === 'snapshot' ? clock.monotonicMs() - this.#snapshotSinceMs : 0;
+        if (this.feeding().backlogIndex === 0 || snapshotMs > YOUNG_SNAPSHOT_MS) return;
+        const relay = await this.#backlog.relayToJoin(source);
+        if (relay === undefined || this.#session !== session) return;
+        log.info(
+          { source: source.node, better: relay.node },
+          'Switching to a replica that fetches the same backlog',
+        );
+        this.#avoided.delete(relay.node);
+        this.#joining = relay.node;
+        session.close();
+      },
+    });
+    return {
+      stop: () => job.stop(),
+      bypassableForMs: () =>
+        bypassable === undefined ? 0 : bypassable.untilMs - bypassable.sinceMs,
+    };
   }
 
   /** Follows one source until its stream ends. @returns whether the source sent anything */
@@ -375,7 +441,9 @@ export class ReplicaFollower implements AsyncDisposable {
       },
       onSnapshot: (phase) => {
         this.#state = phase === 'installed' ? 'following' : 'snapshot';
-        if (phase === 'started') this.#snapshots.add();
+        if (phase !== 'started') return;
+        this.#snapshots.add();
+        this.#snapshotSinceMs = clock.monotonicMs();
       },
     });
   }

@@ -9,7 +9,6 @@ import type { Clock } from '../../lib/index.ts';
 import { internal } from '../../lib/wire/index.ts';
 import { ConnectionCredentials } from '../../raft/index.ts';
 import { duplex, openStream } from '../peer-channel.ts';
-import type { ReplicaFollower } from './replica-follower.ts';
 
 type Response = internal.internal.v1.GetSourceResponse.$Properties;
 
@@ -21,12 +20,21 @@ const getSource = duplex<object, Response>(
 
 const QUERY_MS_MAX = 5_000;
 
-/** Lets previous sources find out which node feeds this replica. */
-export function serveSource(port: Pick<Server, 'addService'>, follower: ReplicaFollower): void {
+/** How a replica is fed: see `GetSourceResponse`. */
+export interface Feeding {
+  readonly source: number;
+  readonly appliedIndex: number;
+  readonly backlogIndex: number;
+}
+
+/** Lets other nodes find out how this replica is fed. */
+export function serveSource(
+  port: Pick<Server, 'addService'>,
+  follower: { feeding(): Feeding },
+): void {
   const respond = (call: ServerDuplexStream<object, Response>): void => {
-    const { state, source = 0 } = follower.status();
     call.on('error', () => undefined);
-    call.write({ source: state === 'connecting' ? 0 : source });
+    call.write(follower.feeding());
     call.end();
   };
   port.addService({ getSource }, { getSource: respond });
@@ -39,18 +47,37 @@ export async function followsAnother(
   credentials: ChannelCredentials,
   clock: Clock,
 ): Promise<boolean> {
+  const feeding = await queryFeeding(address, credentials, clock);
+  // An earlier release cannot say. But it is reachable, so it is not cut off.
+  if (typeof feeding === 'string') return feeding === 'reachable';
+  return feeding.source !== 0 && feeding.source !== self;
+}
+
+/** Voters and earlier releases lack the service, so they only show that they are `reachable`. */
+export async function queryFeeding(
+  address: string,
+  credentials: ChannelCredentials,
+  clock: Clock,
+): Promise<Feeding | 'reachable' | 'silent'> {
   const connection = new ConnectionCredentials(credentials);
   const { client, stream } = openStream(address, connection, getSource);
   const timer = clock.after(QUERY_MS_MAX, () => stream.cancel());
-  const hasMoved = await new Promise<boolean>((resolve) => {
-    stream.on('data', ({ source }: Response) => resolve(source !== 0 && source !== self));
-    // An earlier release cannot say. But it is reachable, so it is not cut off.
-    stream.on('error', ({ code }: ServiceError) => resolve(code === status.UNIMPLEMENTED));
+  const feeding = await new Promise<Feeding | 'reachable' | 'silent'>((resolve) => {
+    stream.on('data', ({ source, appliedIndex, backlogIndex }: Response) =>
+      resolve({
+        source: source ?? 0,
+        appliedIndex: appliedIndex ?? 0,
+        backlogIndex: backlogIndex ?? 0,
+      }),
+    );
+    stream.on('error', ({ code }: ServiceError) =>
+      resolve(code === status.UNIMPLEMENTED ? 'reachable' : 'silent'),
+    );
     stream.end({});
-    stream.on('end', () => resolve(false));
+    stream.on('end', () => resolve('silent'));
   });
   timer.cancel();
   client.close();
   connection.end();
-  return hasMoved;
+  return feeding;
 }

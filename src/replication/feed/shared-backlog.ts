@@ -1,0 +1,84 @@
+/**
+ * Lets a region fetch one copy of a backlog. A relay is a replica that may feed this one. Both share their link to the
+ * voters, so a stale replica gains nothing by passing a relay that is cut off with it, or is catching up.
+ *
+ * This only chooses among the allowed sources, and proves nothing about freshness. So a wrong response can cost time,
+ * but no read gets older state than it accepts.
+ */
+import type { NodeId } from '../../raft/index.ts';
+import type { queryFeeding } from './source-query.ts';
+
+export interface Source {
+  readonly node: NodeId;
+  /** The "host:port" of the source's server for other nodes. */
+  readonly address: string;
+  /** Whether it is a read replica itself. */
+  readonly isRelay?: boolean;
+}
+
+interface SharedBacklogOptions {
+  readonly store: { readonly revision: number };
+  /** The best first. */
+  readonly sources: () => readonly Source[];
+  readonly query: (source: Source) => ReturnType<typeof queryFeeding>;
+}
+
+export class SharedBacklog {
+  readonly #options: SharedBacklogOptions;
+  /** Each relay gets one chance for a backlog, because it may turn out to be sealed, or to lie. */
+  readonly #joined = new Set<NodeId>();
+
+  constructor(options: SharedBacklogOptions) {
+    this.#options = options;
+  }
+
+  /** Whether the relay fetches nothing for this replica, although another source is within reach. */
+  async canBypass(relay: Source): Promise<boolean> {
+    const { sources, query } = this.#options;
+    if (await this.#isFetching(relay)) return false;
+    const others = sources().filter(({ node }) => node !== relay.node);
+    const found = await findFirst(others, async (other) => {
+      const feeding = await query(other);
+      if (typeof feeding === 'string') return feeding === 'reachable';
+      return feeding.source !== 0 && feeding.source !== relay.node;
+    });
+    return found !== undefined;
+  }
+
+  /** A relay that is preferred to `source`, and is fetching the same backlog. */
+  async relayToJoin(source: Source): Promise<Source | undefined> {
+    const sources = this.#options.sources();
+    const rank = sources.findIndex(({ node }) => node === source.node);
+    const relays = sources.filter(
+      ({ node, isRelay }, at) => at < rank && isRelay === true && !this.#joined.has(node),
+    );
+    const relay = await findFirst(relays, (one) => this.#isFetching(one));
+    if (relay !== undefined) this.#joined.add(relay.node);
+    return relay;
+  }
+
+  caughtUp(): void {
+    this.#joined.clear();
+  }
+
+  async #isFetching(relay: Source): Promise<boolean> {
+    const feeding = await this.#options.query(relay);
+    if (typeof feeding === 'string' || feeding.backlogIndex === 0) return false;
+    const { revision } = this.#options.store;
+    // A second copy is quicker if the relay is further behind this replica than this one is behind the voters.
+    return revision - feeding.appliedIndex <= Math.max(0, feeding.backlogIndex - revision);
+  }
+}
+
+/** The first source that passes the test, without waiting for silent ones. */
+function findFirst(
+  sources: readonly Source[],
+  test: (source: Source) => Promise<boolean>,
+): Promise<Source | undefined> {
+  return new Promise((resolve, reject) => {
+    const tests = sources.map(async (source) => {
+      if (await test(source)) resolve(source);
+    });
+    Promise.all(tests).then(() => resolve(undefined), reject);
+  });
+}
