@@ -421,7 +421,12 @@ const ABOUT_NODES = /^(?:audit|cluster|damage|hsm|recovery|seal)\./;
 /** Operations on the node that receives them. They go only to addresses that the program has named. */
 const NODE_LOCAL =
   /^(?:recovery\.\w+|seal\.(?:init|seal|status|unseal)|cluster\.(?:configuration|host|inFlight|join|loggers|metrics|readLog|resetLogger|setLogger))$/;
-const WAITING_FOR_NODES = new Set(['cluster.promote', 'recovery.survey', 'recovery.writeOff']);
+const WAITING_FOR_NODES = new Set([
+  'cluster.promote',
+  'recovery.declareGone',
+  'recovery.survey',
+  'recovery.writeOff',
+]);
 
 /** How long one attempt may take, if `leftMs` is left for it and all later ones. */
 function attemptTimeoutMs({ call, repeat, options }: Attempts, leftMs: number): number {

@@ -116,7 +116,8 @@ export class Nodes {
   identify(node: Node, { region, kind }: Pick<KnownMember, 'region' | 'kind'>): void {
     node.region = region;
     const [first] = this.#configured;
-    if (kind === 'replica' && node.target === first) this.#region ??= region;
+    const isNonVoter = kind === 'replica' || kind === 'learner';
+    if (isNonVoter && node.target === first) this.#region ??= region;
   }
 
   /** Updates the known nodes from a node's list of members, and turns to the leader. */

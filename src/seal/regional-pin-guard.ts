@@ -3,6 +3,7 @@
  * the PIN that the token accepted last, so the remaining risk is a PIN that was changed in the token. That costs the
  * region one try: a replica shows its claim to the others before it reads theirs, so of two simultaneous attempts at
  * least one sees the other. All replicas of the region must respond, because a silent one may know of a refusal.
+ * For one that an operator has declared gone, the failures that it last reported count as its response.
  *
  * An attempt is on disk before the login, so a crash cannot hide it. A replica with a lost disk knows no accepted PIN,
  * and presents none; only the token's counter then shows its earlier refusal. No leader and no clock takes part, and a
@@ -218,7 +219,7 @@ function query(replicas: readonly OtherReplica[]): Promise<readonly ReplicaRespo
 function obstacleIn(responses: readonly ReplicaResponse[], token: TokenFacts): string | undefined {
   for (const { replica, attempts } of responses) {
     if (attempts === undefined && replica.isInRegion)
-      return `replica ${replica.name} of its region does not respond`;
+      return `replica ${replica.name} of its region does not respond. Start it, or if it is lost, run "strongroom operator declare-gone ${replica.name} -c CONFIG" on this node's machine`;
     const state = attempts?.[idOf(token)]?.state ?? 'idle';
     if (state !== 'idle') return `the last login of replica ${replica.name} ${OBSTACLES[state]}`;
   }

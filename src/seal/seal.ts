@@ -77,6 +77,8 @@ export interface SealOptions {
   readonly pinGuard: PinGuard;
   /** Guards logins while the node is cut off from the leader. */
   readonly regionalPins?: RegionalPinGuard;
+  /** Why the node would serve nothing after a restart, even if a slot opens. */
+  readonly restartObstacle?: () => string | undefined;
   /** A secret of this node that survives restarts, so that the node knows which PIN it presented last. */
   readonly nodeSecret?: Uint8Array;
   readonly deadlines?: Partial<TokenDeadlines>;

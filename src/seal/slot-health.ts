@@ -43,6 +43,13 @@ export function healthOf(error: unknown): SlotHealth {
   }
 }
 
+/** Whether a slot may open later without any repair, such as after an election or another node's login. */
+export function mayPass(error: unknown): boolean {
+  const health = healthOf(error);
+  if (health !== 'unknown') return health === 'unreachable';
+  return !(error instanceof StrongroomError) || error.traits.retry !== 'never';
+}
+
 /** Whether only the envelope is damaged, so that it can be written again from the root. Its key may well work. */
 export function isRepairable(error: unknown): boolean {
   return (

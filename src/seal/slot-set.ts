@@ -6,7 +6,7 @@ import { LAYOUT_RECORD, type SealLayout, slotRecord, writeUnchanged } from './re
 import { openSlot, type Root, readEnvelope, readLayout, sealForKey } from './root.ts';
 import type { SealOptions } from './seal.ts';
 import type { SlotConfig } from './slot-config.ts';
-import { healthOf, isRepairable, type SlotFinding } from './slot-health.ts';
+import { healthOf, isRepairable, mayPass, type SlotFinding } from './slot-health.ts';
 import { DevSlot } from './slots/dev-slot.ts';
 import { KmsSlot } from './slots/kms-slot.ts';
 import { Pkcs11Slot } from './slots/pkcs11-slot.ts';
@@ -128,10 +128,10 @@ export class SlotSet implements AsyncDisposable {
     });
   }
 
-  /** Whether a slot has recently opened here, and would also open with a new login. */
+  /** Whether a slot has recently opened here, would also open with a new login, and the node would then serve. */
   isRestartReady(layout: SealLayout): boolean {
     const slots = layout.slots.filter(({ name }) => this.outageObstacle(name) === undefined);
-    return this.isProven({ ...layout, slots });
+    return this.isProven({ ...layout, slots }) && this.#options.restartObstacle?.() === undefined;
   }
 
   /** Why an outage prevents a new login to the slot's token. */
@@ -236,9 +236,11 @@ export class SlotSet implements AsyncDisposable {
     const before = this.#findings.get(key.name);
     this.#findings.set(key.name, { ...before, health, reason });
     this.#slotOk.set(0, { slot: key.name });
-    if (before?.health === health) return;
+    // In an outage, the reason names the replica that this node waits for.
+    const isNewWait = hasCode(error, 'replication.unreachable') && before?.reason !== reason;
+    if (before?.health === health && !isNewWait) return;
     const line = { slot: key.name, health, reason };
-    if (health === 'unreachable') log.warn(line, 'A seal slot does not open');
+    if (mayPass(error)) log.warn(line, 'A seal slot does not open');
     else log.error(line, 'A seal slot does not open, and waiting will not help');
   }
 

@@ -53,13 +53,14 @@ export function describeSeal(facts: Facts): SealStatus {
   const manuallySealed = records.read(MANUAL_RECORD) !== undefined;
   const bySelf = slots.reachable(layout).length > 0 && !manuallySealed;
   const restartReady = slots.isRestartReady(layout);
+  const obstacle = restartReady ? undefined : options.restartObstacle?.();
   const problems = slotStatuses.flatMap((slot) => problemOf(slot, slots) ?? []).join('; ');
   return {
     ...blank,
     state: unsealed ? 'unsealed' : bySelf ? 'waiting' : 'sealed',
     initialized: true,
     sealed: !unsealed,
-    reason: reasonOf({ unsealed, manuallySealed, bySelf, restartReady, problems }),
+    reason: reasonOf({ unsealed, manuallySealed, bySelf, restartReady, problems, obstacle }),
     slots: slotStatuses,
     ...sharesOf(options, layout),
     rootId: layout.rootId,
@@ -157,10 +158,13 @@ function reasonOf(facts: {
   readonly bySelf: boolean;
   readonly restartReady: boolean;
   readonly problems: string;
+  readonly obstacle: string | undefined;
 }): string {
   const { problems } = facts;
   if (facts.unsealed) {
     if (facts.restartReady) return '';
+    if (problems === '' && facts.obstacle !== undefined)
+      return `after a restart, this node would serve nothing, because ${facts.obstacle}`;
     return problems === ''
       ? 'a restart of this node will need shares'
       : `a restart of this node would not unseal: ${problems}`;

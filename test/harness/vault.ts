@@ -306,6 +306,7 @@ export async function startVault(
       generateRoot: () => Promise.resolve({}),
       giveShare: () => Promise.resolve({}),
       survey: () => Promise.resolve({}),
+      declareGone: () => Promise.resolve({}),
       writeOff: () => Promise.resolve({}),
     },
     sinks: Array.from({ length: options.sinks ?? 1 }, (_, at) => sink(at, audit, set)),

@@ -76,14 +76,24 @@ test('no suspension or step of the clock makes the state younger than it is', ()
   );
 });
 
-test('the age is unknown while the clock is set back, or an acknowledged write is missing', () => {
+test('the age is unknown while the time has not followed a jump, or an acknowledged write is missing', () => {
   const { age, clock, store, run, prove } = start();
   run(5_000);
-  clock.wallErrorMs = -60_000;
+  clock.wallErrorMs = 60_000;
+  clock.undecided = { aheadMs: 60_000, sinceMs: 0 };
   expect(age.state().ageMs).toBe(Infinity);
   prove();
   age.requireRevision(2);
   expect(age.state().ageMs).toBe(Infinity);
   store.revision = 2;
   expect(age.state().ageMs).toBe(0);
+});
+
+test('a jump between the start and the unsealing counts once', () => {
+  const { age, clock, freshness, run } = start();
+  freshness.stalenessMs = () => Infinity;
+  clock.wallErrorMs = 45_000;
+  run(5_000);
+  age.resume(60_000);
+  expect(age.state().ageMs).toBe(60_000);
 });

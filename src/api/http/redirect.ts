@@ -19,10 +19,10 @@ export function redirectOf(
 ): HttpResponse | undefined {
   const isForwarded = (onlyHeader(request, 'x-vault-no-request-forwarding') ?? '') === '';
   if (!isOfLeader && (isForwarded || isOfNode(location.path))) return undefined;
-  const { isLeader, isReplica, leaderAddress } = facts();
+  const { isLeader, isReplica, isLoneLearner = false, leaderAddress } = facts();
   const { verb } = content;
   const isRead = verb === 'read' || verb === 'list' || verb === 'scan';
-  if (isLeader || (isReplica && isRead && !isOfLeader)) return undefined;
+  if (isLeader || ((isReplica || isLoneLearner) && isRead && !isOfLeader)) return undefined;
   if (leaderAddress === undefined)
     return responseOf({ status: 503, body: { errors: ['no active Vault instance found'] } });
   return { status: 307, headers: { location: `${leaderAddress}${request.target}` } };

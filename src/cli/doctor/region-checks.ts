@@ -80,6 +80,27 @@ export const regionChecks: readonly Check[] = [
   },
   {
     ...outageAdvice,
+    id: 'outage-restarts',
+    subject: 'restarts during an outage',
+    about: 'Each region has a read replica, a learner or a majority of the voters',
+    problem: 'A region cannot restart during an outage',
+    why: 'A voter that restarts serves nothing until it reaches a majority',
+    async look(facts) {
+      const { members } = await facts.query('cluster.status', {});
+      const voters = members.filter(({ kind }) => kind === 'voter');
+      return [...new Set(voters.map(({ region }) => region))]
+        .filter((name) => {
+          const local = members.filter(({ region }) => region === name);
+          return local.every((one) => voters.includes(one)) && local.length <= voters.length / 2;
+        })
+        .map((name) => ({
+          found: `Region ${name} has only voters, and no majority of them`,
+          mend: 'add a read replica there, or finish an interrupted "strongroom operator switch-region"',
+        }));
+    },
+  },
+  {
+    ...outageAdvice,
     id: 'regional-hsms',
     subject: 'the HSMs of regions',
     about: 'No replica reports the HSM token of another region',

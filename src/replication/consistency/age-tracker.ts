@@ -6,13 +6,15 @@ export interface AgeTrackerOptions {
   readonly freshness: Pick<Freshness, 'stalenessMs' | 'failures'>;
   readonly store: { readonly revision: number };
   readonly clock: Clock;
-  /** The machine's time without corrections, which also advances while the machine is suspended. */
+  /** A time that also advances while the machine is suspended. */
   readonly machineMs: () => number;
   readonly electionMs: number;
   /** Whether any read may rely on the age instead of a read index. */
   readonly readsLocally: () => boolean;
   /** Whether nothing may be served from the state, such as after it has diverged. */
   readonly isVoid?: () => boolean;
+  /** Called before each result, so that the node's time can cover the same gaps as the age. */
+  readonly onState?: (inOutage: boolean) => void;
 }
 
 const TICK_MS = 250;
@@ -23,8 +25,6 @@ const LATE_TICKS = OUTAGE_MS / 2 / TICK_MS;
 const CUT_OFF_ELECTIONS = 4;
 /** Smaller differences between the clocks are rounding. */
 const JUMP_MS_MIN = 50;
-/** How far the node's time may fall back in an outage. Beyond that, expired tokens would work again. */
-const BEHIND_MS_MAX = 30_000;
 
 /**
  * Knows the age of the state over hours and days, and whether the node is in an outage. It adds what the monotonic
@@ -40,8 +40,6 @@ export class AgeTracker implements Disposable {
   #offsetMs: number;
   /** How far the machine's time has jumped ahead since the last proof, and when that was noticed. */
   #jump = { ms: 0, atMs: Number.NEGATIVE_INFINITY };
-  /** The last proof, in monotonic time and in the node's time. */
-  #proof = { atMs: Number.NEGATIVE_INFINITY, wallMs: 0 };
   /** The monotonic time of an earlier process's proof. */
   #resumedAtMs = Number.NEGATIVE_INFINITY;
   #acknowledged = { revision: 0, atMs: 0 };
@@ -61,10 +59,11 @@ export class AgeTracker implements Disposable {
       freshness.failures > 0 && this.#failingTicks * TICK_MS >= CUT_OFF_ELECTIONS * electionMs;
     // The proof of an earlier process counts only in an outage, so a connected node catches up first.
     const atMs = Math.max(nowMs - provenMs, inOutage ? this.#resumedAtMs : -Infinity);
-    const ageMs = nowMs - atMs + this.#jumpedSince(atMs, nowMs);
-    if (atMs > this.#proof.atMs + JUMP_MS_MIN)
-      this.#proof = { atMs, wallMs: clock.wallMs() - ageMs };
-    const isClockBehind = clock.wallMs() < this.#proof.wallMs + ageMs - BEHIND_MS_MAX;
+    const jumpedMs = this.#jumpedSince(atMs, nowMs);
+    const ageMs = nowMs - atMs + jumpedMs;
+    this.#options.onState?.(inOutage);
+    // Until the node's time has followed a jump, tokens that expired during a suspension would look valid.
+    const isClockBehind = jumpedMs > 0 && clock.undecidedJump?.() !== undefined;
     const lacksWrite =
       store.revision < this.#acknowledged.revision &&
       atMs <= this.#acknowledged.atMs &&
@@ -79,7 +78,13 @@ export class AgeTracker implements Disposable {
 
   /** Continues with the age that an earlier process has recorded, including the downtime. */
   resume(ageMs: number): void {
-    this.#resumedAtMs = this.#options.clock.monotonicMs() - ageMs;
+    const { clock, freshness } = this.#options;
+    if (Number.isFinite(freshness.stalenessMs())) return;
+    const nowMs = clock.monotonicMs();
+    this.#resumedAtMs = nowMs - ageMs;
+    // The downtime includes the jumps since this process started.
+    this.#jumpedSince(nowMs, nowMs);
+    this.#jump.ms = 0;
   }
 
   /** Makes the age unknown until the state has a write that this node is about to acknowledge. */

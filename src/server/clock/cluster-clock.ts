@@ -12,6 +12,8 @@ const APART_MS = 30_000;
 export const DOUBT_MS = 15 * 60_000;
 /** A start this long after the node last noted the time counts as a jump. */
 const OFF_MS = 3_600_000;
+/** Smaller changes between the machine's two clocks are rounding. */
+const STEP_MS_MIN = 50;
 
 /**
  * The standing of a clock as a witness. `steady`: the voters have confirmed it, and it has not jumped since. `started`:
@@ -43,7 +45,8 @@ interface Doubt {
 /**
  * The time that a node acts on. It is the machine's, unless that has jumped or the voters contradict it. Then it is
  * counted on with the monotonic clock, from the last time that held. Each reading checks this, so no code ever sees a
- * jump before the voters have confirmed it. `docs/design/cluster-time.md` has the rules and their reasons.
+ * jump before the voters have confirmed it, unless the node is isolated from them.
+ * `docs/design/cluster-time.md` has the rules and their reasons.
  */
 export class ClusterClock implements Clock {
   /** The voters that can confirm a jump. Undefined while they are unknown, and in a worker, which follows its main process. */
@@ -53,6 +56,13 @@ export class ClusterClock implements Clock {
   #leadMs: number;
   /** The lead of the machine's clock when it was last in use, or judged by the voters. */
   #judgedLeadMs: number;
+  /** The lead of the machine's clock after its last step. */
+  #seenLeadMs: number;
+  /** The sum of the steps that may have been suspensions. */
+  #skippedMs = 0;
+  #isIsolated = false;
+  /** The lead of an earlier process's time, without `#skippedMs`, until it is used or the voters decide. */
+  #resumedLeadMs: number | undefined;
   #undecidedSinceMs: number | undefined;
   #doubt: Doubt | undefined;
   #isConfirmed = false;
@@ -67,6 +77,7 @@ export class ClusterClock implements Clock {
     const [wallMs, monotonicMs] = [machine.wallMs(), machine.monotonicMs()];
     this.#leadMs = wallMs - monotonicMs;
     this.#judgedLeadMs = this.#leadMs;
+    this.#seenLeadMs = this.#leadMs;
     if (notedMs === undefined || Math.abs(wallMs - notedMs) < OFF_MS) return;
     this.#doubt = {
       steadyLeadMs: notedMs - monotonicMs,
@@ -88,6 +99,8 @@ export class ClusterClock implements Clock {
     const wallMs = this.#machine.wallMs();
     const monotonicMs = this.#machine.monotonicMs();
     const leadMs = wallMs - monotonicMs;
+    if (Math.abs(leadMs - this.#seenLeadMs) >= STEP_MS_MIN) this.#stepTo(leadMs);
+    if (this.#isIsolated) return Math.round(monotonicMs + this.#leadMs);
     if (agree(leadMs, this.#leadMs)) this.#leadMs = leadMs;
     else if (isAlone(this.voters())) this.#moveTo(leadMs);
     else return Math.round(monotonicMs + this.#leadMs);
@@ -114,6 +127,43 @@ export class ClusterClock implements Clock {
   /** The time of this machine, right or wrong. */
   machineMs(): number {
     return this.#machine.wallMs();
+  }
+
+  /** The monotonic time plus every step that may have been a suspension. */
+  elapsedMs(): number {
+    this.wallMs();
+    return this.monotonicMs() + this.#skippedMs;
+  }
+
+  get isIsolated(): boolean {
+    return this.#isIsolated;
+  }
+
+  /**
+   * Call it when the node begins or ends to serve without the voters. Meanwhile nobody can judge a step, so the time in
+   * use is the latest that it may be: it follows each step ahead at once, and none back.
+   */
+  setIsolated(isIsolated: boolean): void {
+    if (isIsolated === this.#isIsolated) return;
+    this.wallMs();
+    this.#isIsolated = isIsolated;
+    if (!isIsolated) return;
+    this.#moveTo(this.#leadMs + skippedBy(this.#judgedLeadMs, this.#seenLeadMs, this.#leadMs));
+    this.#noteJudged(this.#seenLeadMs);
+    this.#useResumed();
+  }
+
+  /** Continues the time of an earlier process if this one is isolated before the voters have confirmed its time. */
+  resume(wallMs: number): void {
+    if (this.#isConfirmed) return;
+    this.#resumedLeadMs = wallMs - this.elapsedMs();
+    if (this.#isIsolated) this.#useResumed();
+  }
+
+  /** The argument of a worker's `follow`. An isolated node ignores small steps back, too, so they count here. */
+  offsetMs(): number {
+    const errorMs = this.errorMs();
+    return this.#isIsolated ? Math.round(this.#seenLeadMs - this.#leadMs) : errorMs;
   }
 
   /** How far the machine's clock is ahead of the time in use, in whole seconds; 0 while it is in use itself. */
@@ -144,11 +194,12 @@ export class ClusterClock implements Clock {
     const own = { leadMs: this.#machineLeadMs(), standing: this.standing() };
     const chosen = chosenAmong(own, others, voters);
     if (chosen === undefined) {
-      if (!leads) this.#followIfUnwitnessed(others);
+      if (!leads && !this.#isIsolated) this.#followIfUnwitnessed(others);
       this.#keepDoubtIfContradicted(others);
       return false;
     }
     this.#unwitnessedSinceMs = undefined;
+    this.#resumedLeadMs = undefined;
     this.#noteJudged(own.leadMs);
     this.#moveTo(chosen.leadMs);
     const witnesses = others.filter(({ leadMs }) => agree(leadMs, chosen.leadMs));
@@ -171,10 +222,13 @@ export class ClusterClock implements Clock {
   /**
    * In a worker: uses the time of the main process. A worker has no doubt, because it deletes nothing, and passes a
    * token that it refuses on to that process.
-   * @param errorMs the `errorMs` of that process.
+   * @param offsetMs the `offsetMs` of that process.
    */
-  follow(errorMs: number): void {
-    this.#leadMs = this.#machineLeadMs() - errorMs;
+  follow(offsetMs: number, isIsolated = false): void {
+    this.#isIsolated = isIsolated;
+    this.#seenLeadMs = this.#machineLeadMs();
+    this.#leadMs = this.#seenLeadMs - offsetMs;
+    if (isIsolated) this.#noteJudged(this.#seenLeadMs);
   }
 
   /** Resolves once the other voters were asked for their time, so that a clock that is wrong at the start is known. */
@@ -184,6 +238,22 @@ export class ClusterClock implements Clock {
 
   noteCompared(): void {
     this.#compared.resolve();
+  }
+
+  #stepTo(leadMs: number): void {
+    // A process that was paused between its readings of the two clocks has seen no step.
+    if (Math.abs(this.#machineLeadMs() - leadMs) >= STEP_MS_MIN) return;
+    const skippedMs = skippedBy(this.#seenLeadMs, leadMs, this.#leadMs);
+    this.#seenLeadMs = leadMs;
+    this.#skippedMs += skippedMs;
+    if (!this.#isIsolated) return;
+    this.#moveTo(this.#leadMs + skippedMs);
+    this.#noteJudged(leadMs);
+  }
+
+  #useResumed(): void {
+    if (this.#resumedLeadMs !== undefined) this.#moveTo(this.#resumedLeadMs + this.#skippedMs);
+    this.#resumedLeadMs = undefined;
   }
 
   /** Without any witness for a long time, the machine's clock is the better guess, because the machine may have slept. */
@@ -235,6 +305,14 @@ export class ClusterClock implements Clock {
   #machineLeadMs(): number {
     return this.#machine.wallMs() - this.#machine.monotonicMs();
   }
+}
+
+/**
+ * How much time may have passed unnoticed when the machine's clock stepped. A step ahead looks like a suspension, unless
+ * it returns a clock that was behind to the time in use.
+ */
+export function skippedBy(fromMs: number, toMs: number, inUseMs: number): number {
+  return Math.max(0, toMs - (agree(toMs, inUseMs) ? Math.max(fromMs, inUseMs) : fromMs));
 }
 
 /** The clock that a majority of the voters agrees with. Without one, a steady clock beats one that is not. */

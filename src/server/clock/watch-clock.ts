@@ -40,7 +40,7 @@ export function watchClock(deps: ClockWatchDeps): AsyncDisposable {
     name: 'clock',
     everyMs: LOOK_MS,
     async run(signal) {
-      const state = `${clock.standing()} ${clockFault(clock)} ${clock.undecidedJump()?.sinceMs}`;
+      const state = `${clock.standing()} ${clockFault(clock)} ${clock.undecidedJump()?.sinceMs} ${clock.isIsolated}`;
       if (state !== known) [known, compareAtMs, pauseMs] = [state, 0, LOOK_MS];
       if (waitsUntilMs !== undefined || clock.monotonicMs() >= compareAtMs) {
         const { isDecided, isAnswered } = await compare(deps, signal);

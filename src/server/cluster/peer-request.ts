@@ -21,6 +21,8 @@ const reportDetailsSchema = z.object({
   logIndex: z.number().optional(),
   /** When the node last had every committed entry, in wall time; 0 if it never did since it started. */
   completeAtMs: z.number().optional(),
+  /** The same from before its start, if it has a record of that. */
+  recordedCompleteAtMs: z.number().optional(),
   /** Whether the node was unsealed with shares although the cluster has HSMs: see `BreakGlass`. */
   isGlassBroken: z.boolean().optional(),
   /** Whether the node's seal-wrapped mounts are closed. */

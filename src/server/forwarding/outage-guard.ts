@@ -13,7 +13,10 @@ import type { RunningVault, VaultRequest, VaultResponse } from '../../vault/inde
 import type { Participation } from '../participation/participation.ts';
 
 interface GuardedNode {
-  readonly participation: Pick<Participation, 'stateAge' | 'age' | 'leader' | 'freshen' | 'raft'>;
+  readonly participation: Pick<
+    Participation,
+    'stateAge' | 'age' | 'leader' | 'freshen' | 'isNonVoter'
+  >;
   readonly store: Pick<Store, 'revision' | 'whenApplied' | 'persist'>;
   readonly identity: { readonly region: string };
 }
@@ -92,8 +95,8 @@ export class OutageGuard {
     }
     // This also covers a rule that has not arrived here yet.
     if (store.revision < revision) participation.age.requireRevision(revision);
-    // A replica has no log, and may have to restart without the others.
-    else if (this.#allowsOutages && participation.raft === undefined)
+    // A node without a vote may have to restart without the others.
+    else if (this.#allowsOutages && participation.isNonVoter())
       await store.persist(revision as LogIndex).catch((cause: unknown) => {
         throw notApplied(cause);
       });
@@ -116,7 +119,7 @@ export class OutageGuard {
   get #isCutOff(): boolean {
     const { participation } = this.#node;
     return (
-      participation.leader() === 0 &&
+      (participation.leader() === 0 || participation.isNonVoter()) &&
       this.#allowsOutages &&
       participation.stateAge().isCutOff === true
     );

@@ -90,7 +90,7 @@ function surveyed(
     logTerm: report?.details.logTerm ?? 0,
     // A read replica has no log, and everything that it has is committed.
     logIndex: Math.max(report?.details.logIndex ?? 0, report?.applied ?? 0),
-    completeAtMs: report?.details.completeAtMs ?? 0,
+    completeAtMs: report?.details.recordedCompleteAtMs ?? report?.details.completeAtMs ?? 0,
     follows: isFresh && report.applied >= firstRevision,
     sealed: report !== undefined && report.seal.state !== 'unsealed',
   };

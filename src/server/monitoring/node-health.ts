@@ -71,7 +71,9 @@ export class NodeHealth implements Disposable {
     if (!this.#isBootstrapped) return 'its initialisation has not finished';
     // Within the operator's limits, a node needs neither a leader nor a recent proof.
     if (this.#outageLeftMs() === 0) return this.fault();
-    return clockFault(this.#foundation.clock) || auditFailure(this.#parts.sinks);
+    const { clock } = this.#foundation;
+    // A region's machines share their time service, so a step would take all its nodes out of the load balancer.
+    return (clock.isIsolated ? '' : clockFault(clock)) || auditFailure(this.#parts.sinks);
   }
 
   /**

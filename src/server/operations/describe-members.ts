@@ -58,7 +58,7 @@ export function describeRegions(
     const local = members.filter(({ region }) => region === name);
     const serves = BEST_FIRST.find((level) => local.some((one) => one.serves === level));
     const best = local.filter((member) => member.serves === serves);
-    const tokens = new Set(local.filter(({ kind }) => kind === 'replica').flatMap(tokensOf));
+    const tokens = new Set(local.filter(({ kind }) => kind !== 'voter').flatMap(tokensOf));
     const sharing = members.filter(
       (one) => one.region !== name && tokensOf(one).some((id) => tokens.has(id)),
     );

@@ -2,8 +2,10 @@ import { type Clock, type Random, type SecretBytes, StrongroomError } from '../.
 import { type Agreement, checkRootProof, rootChallenge, type Seal } from '../../seal/index.ts';
 import { permits, type RecoveryControls } from '../../vault/index.ts';
 import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
+import type { Neighbours } from '../cluster/neighbours.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 import { type DualControl, notAllowed, ROOT_BY_SHARES } from '../dual-control/dual-control.ts';
+import type { ControlKey } from '../lost-majority/control-key.ts';
 import type { Survivors } from '../lost-majority/survivors.ts';
 
 const SEAL_PREFIX = 'seal/';
@@ -23,6 +25,8 @@ export function createRecoveryControls(deps: {
   readonly agreement: Agreement;
   readonly dualControl: Pick<DualControl, 'isDualControlOn'>;
   readonly survivors: Survivors;
+  readonly controlKey: ControlKey;
+  readonly neighbours: Pick<Neighbours, 'declareGone'>;
   readonly rootAttempt: RecoveryControls['rootAttempt'];
 }): RecoveryControls {
   const { seal, records, clusterId, clock, random } = deps;
@@ -101,6 +105,15 @@ export function createRecoveryControls(deps: {
         refusal,
         restoring,
       };
+    },
+    async declareGone({ log, remoteAddress }, { controlKey, name }) {
+      deps.controlKey.require(controlKey);
+      await deps.neighbours.declareGone(name);
+      log.warn(
+        { replica: name, remoteAddress },
+        'A replica was declared gone, so this node logs in to its HSM without that response',
+      );
+      return {};
     },
     async writeOff({ signal }, { controlKey, nodes }) {
       await deps.survivors.writeOff(controlKey, nodes, signal);

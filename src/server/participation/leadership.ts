@@ -12,10 +12,13 @@ import type { LeaderFallback } from './participation.ts';
 
 const CONFIRM_MS = 10_000;
 const AGAIN_MS = 100;
+const CUT_OFF_LOOK_MS = 500;
 
 interface LeadershipDeps extends JobDeps {
   /** Resolves when this node may act as a leader, which is once it has checked its clock. */
   readonly beforeLeading: () => Promise<void>;
+  /** Whether a learner is cut off. Raft cannot notice that, because a learner never campaigns. */
+  readonly isCutOff?: () => boolean;
 }
 
 function cutOff(): StrongroomError {
@@ -79,7 +82,8 @@ export class Leadership implements Disposable {
       if (role === 'leader') return this.isReady ? leader : undefined;
       return leader;
     };
-    const isHopeless = () => fallback === 'others' && this.#raft.status().isCutOff;
+    const isHopeless = () =>
+      fallback === 'others' && (this.#raft.status().isCutOff || this.#deps.isCutOff?.() === true);
     const now = known();
     if (now !== undefined) return now;
     if (isHopeless()) throw cutOff();
@@ -98,7 +102,12 @@ export class Leadership implements Disposable {
             ),
           ),
         );
-      const stops = [this.#raft.onStatusChange(check), this.onChange(check)];
+      const poll = () => {
+        timer = this.#clock.after(CUT_OFF_LOOK_MS, poll);
+        check();
+      };
+      let timer = this.#clock.after(CUT_OFF_LOOK_MS, poll);
+      const stops = [this.#raft.onStatusChange(check), this.onChange(check), () => timer.cancel()];
       const done = (end: () => void) => {
         for (const stop of stops) stop();
         signal.removeEventListener('abort', abandon);

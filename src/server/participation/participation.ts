@@ -34,6 +34,8 @@ export interface Participation extends AsyncDisposable {
   readonly self: SelfIdentity;
   /** This node's Raft instance; undefined on a read replica. */
   readonly raft: RaftNode | undefined;
+  /** Whether this is a read replica or a demoted voter. Both may restart and serve in an outage. */
+  isNonVoter(): boolean;
   /** Whether this node leads and has applied everything that was acknowledged before. */
   isLeader(): boolean;
   /** The leader's id; 0 while none is known. */

@@ -87,6 +87,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     self,
     raft: undefined,
     readIndex,
+    isNonVoter: () => true,
     isLeader: () => false,
     leader: () => 0,
     whenLeaderKnown(_signal, fallback) {
@@ -133,9 +134,10 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
 function sourcesOf({ config, identity, members, records }: ParticipationOptions) {
   const { upstreams } = config.replica;
   return sourceOrder(identity, members.all(), upstreams, preferredRegion(records)).flatMap(
-    ({ node }) => {
+    ({ node, kind }) => {
+      const isRelay = kind === 'replica';
       const address = members.peerAddressOf(node);
-      return address === undefined ? [] : [{ node: node as NodeId, address }];
+      return address === undefined ? [] : [{ node: node as NodeId, address, isRelay }];
     },
   );
 }

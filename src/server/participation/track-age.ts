@@ -18,14 +18,21 @@ export function trackAge(
   freshness: Freshness,
   hasFailed?: () => boolean,
 ): AgeTracker {
-  const { config, store, clock, recoveries } = node;
+  const { config, store, records, clock, recoveries } = node;
+  let readsLocally = false;
+  const look = () => {
+    readsLocally = records.get(CONSISTENCY_RECORD) !== undefined;
+  };
+  records.onChange(CONSISTENCY_RECORD, look);
+  look();
   return new AgeTracker({
     freshness,
     store,
     clock,
-    machineMs: () => clock.machineMs(),
+    machineMs: () => clock.elapsedMs(),
     electionMs: config.raft.electionTicks * config.raft.tickMs,
-    readsLocally: () => node.records.get(CONSISTENCY_RECORD) !== undefined,
+    readsLocally: () => readsLocally,
+    onState: (inOutage) => clock.setIsolated(inOutage && readsLocally),
     isVoid: () => recoveries.isPending || hasFailed?.() === true,
   });
 }

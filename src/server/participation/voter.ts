@@ -121,7 +121,11 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
   });
   if (identity.founder) await noteFounded(config.dataDir);
   if (lately !== undefined && !isLogReplaced) void recallRequests(raft, store, lately, log);
-  const leadership = new Leadership(raft, store, clock, options);
+  const isNonVoter = () => options.members.get(id)?.kind === 'learner';
+  const leadership = new Leadership(raft, store, clock, {
+    ...options,
+    isCutOff: (): boolean => isNonVoter() && clock.isIsolated && age.state().isCutOff === true,
+  });
   const fence = new RestoreFence({
     store,
     propose: guardedByDualControl(store, (transaction, signal) =>
@@ -161,6 +165,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     self,
     raft,
     readIndex,
+    isNonVoter,
     isLeader: () => leadership.isReady,
     leader: () => leadership.leader,
     whenLeaderKnown: (signal, fallback) => leadership.whenKnown(signal, fallback),

@@ -206,6 +206,7 @@ export function openApi(
       clusterId: identity.clusterId,
       isLeader: participation.isLeader(),
       isReplica,
+      isLoneLearner: !isReplica && leader === undefined && participation.isNonVoter(),
       isAlone: config.standalone,
       leaderAddress: isReplica ? undefined : leaderAddress,
       reportedLeaderAddress: leaderAddress,

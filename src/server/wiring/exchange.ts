@@ -138,8 +138,8 @@ function handlersOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers {
     async confirm() {
       const { store } = foundation;
       const { index } = store.applied();
-      // A replica has no log, and may restart without the others. A restarted voter needs a majority first.
-      if (foundation.participation.raft === undefined) await store.persist(index);
+      // A node without a vote may restart without the others. A restarted voter needs a majority first.
+      if (foundation.participation.isNonVoter()) await store.persist(index);
       return index;
     },
     async logins(from, { reports, cut }) {

@@ -1,18 +1,12 @@
-import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { RunningVault } from '../../vault/index.ts';
 import { CONSISTENCY } from '../cluster/formats-in-use.ts';
 import { UnconfirmedRegions } from '../cluster/unconfirmed-regions.ts';
 import { OutageGuard } from '../forwarding/outage-guard.ts';
 import type { PeerCalls } from '../forwarding/peer-exchange.ts';
-import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
-import { AgeRecord } from '../participation/age-record.ts';
 import type { Closers } from './closers.ts';
 import type { Foundation } from './foundation.ts';
 
-const AGE_LOOK_MS = 500;
-
 interface LocalReadDeps {
-  readonly keyring: KeyringKeeper;
   readonly calls: Pick<PeerCalls, 'confirm'>;
   readonly vault: () => RunningVault | undefined;
 }
@@ -36,21 +30,5 @@ export function openLocalReads(foundation: Foundation, deps: LocalReadDeps, clos
     others: () => members.all().filter(({ node }) => node !== identity.node),
     appliedAt: (node, signal) => deps.calls.confirm(node, signal),
   });
-  if (participation.raft === undefined) closers.own('age record', recordAge(foundation, deps));
   return { regions: closers.own('unconfirmed regions', regions) };
-}
-
-function recordAge(foundation: Foundation, { keyring, vault }: LocalReadDeps): BackgroundJob {
-  const record = new AgeRecord(foundation);
-  keyring.onBarrier((barrier) => barrier && record.load(barrier));
-  return new BackgroundJob(foundation, {
-    name: 'state-age',
-    everyMs: AGE_LOOK_MS,
-    async run() {
-      const barrier = keyring.barrier();
-      const limits = vault()?.ageLimits();
-      if (barrier !== undefined && limits !== undefined)
-        await record.update(barrier, limits.outageMs);
-    },
-  });
 }

@@ -6,12 +6,14 @@ import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { RegionalPinGuard } from '../../seal/index.ts';
 import { writeAtomically } from '../certificates/index.ts';
 import type { LastContacts } from '../cluster/last-contacts.ts';
+import { Neighbours } from '../cluster/neighbours.ts';
 import { pinAttemptSchema } from '../cluster/peer-request.ts';
 import type { Closers } from './closers.ts';
 import type { Foundation } from './foundation.ts';
 
 const CHECK_MS = 500;
 const RESPONSE_MS = 2_000;
+const VOTER = 'only read replicas and learners log in without a majority';
 
 /** A damaged file counts as a lost disk: the node knows no accepted PIN. */
 const fileSchema = z
@@ -19,7 +21,8 @@ const fileSchema = z
   .catch({});
 
 /**
- * Connects the guard for HSM logins during an outage to the data directory and the other replicas.
+ * Connects the guard for HSM logins during an outage to the data directory and the other replicas. Demoted voters
+ * count as replicas.
  * @param outageMs the greatest outage limit; undefined while the node is sealed.
  */
 export async function openRegionalPins(
@@ -27,8 +30,8 @@ export async function openRegionalPins(
   contacts: Pick<LastContacts, 'query'>,
   outageMs: () => number | undefined,
   closers: Closers,
-): Promise<RegionalPinGuard> {
-  const { config, identity, participation, members } = foundation;
+): Promise<{ readonly regionalPins: RegionalPinGuard; readonly neighbours: Neighbours }> {
+  const { config, identity, participation } = foundation;
   const file = join(config.dataDir, 'pin-attempts.json');
   const text = await readFile(file, 'utf8').catch(() => '{}');
   const stored = fileSchema.parse(jsonObjectIn(text));
@@ -37,11 +40,11 @@ export async function openRegionalPins(
   let obstacle: string | undefined = hasTag
     ? undefined
     : 'it has no record that the token accepted this PIN';
+  const neighbours = await openNeighbours(foundation, contacts);
   const guard = new RegionalPinGuard({
-    // A voter that knows a leader is only slow. Replicas never know one.
-    isCutOff: () => participation.stateAge().inOutage && participation.leader() === 0,
+    isCutOff: () => isCutOff(foundation),
     whyNotAllowed() {
-      if (participation.raft !== undefined) return 'only read replicas log in without a majority';
+      if (!participation.isNonVoter()) return VOTER;
       const limitMs = outageMs();
       if (limitMs !== undefined)
         obstacle =
@@ -49,25 +52,56 @@ export async function openRegionalPins(
       return obstacle;
     },
     otherReplicas: () =>
-      members
-        .all()
-        .filter(({ kind, node }) => kind === 'replica' && node !== identity.node)
-        .map(({ node, name, region }) => ({
-          name,
-          isInRegion: region === identity.region,
-          async attempts() {
-            const { details } = await contacts.query(node, AbortSignal.timeout(RESPONSE_MS));
-            return details.pinAttempts;
-          },
-        })),
+      otherNonVoters(foundation).map((member) => ({
+        name: member.name,
+        isInRegion: member.region === identity.region,
+        attempts: () => neighbours.attemptsOf(member),
+      })),
     stored,
     store: (attempts) => writeAtomically(file, `${JSON.stringify(attempts)}\n`, 0o600),
   });
   const job = new BackgroundJob(foundation, {
     name: 'restart-readiness',
     everyMs: CHECK_MS,
-    run: () => guard.check(),
+    async run() {
+      await guard.check();
+      const { ageMs, inOutage } = participation.stateAge();
+      if (!inOutage && Number.isFinite(ageMs)) await neighbours.forget();
+    },
   });
   closers.own('restart readiness', job);
-  return guard;
+  return { regionalPins: guard, neighbours };
+}
+
+function openNeighbours(
+  foundation: Foundation,
+  contacts: Pick<LastContacts, 'query'>,
+): Promise<Neighbours> {
+  const { config, identity, participation, log } = foundation;
+  return Neighbours.open({
+    dataDir: config.dataDir,
+    members: () => otherNonVoters(foundation).filter(({ region }) => region === identity.region),
+    query: (node) =>
+      contacts.query(node, AbortSignal.timeout(RESPONSE_MS)).then(
+        ({ details }) => details.pinAttempts,
+        () => undefined,
+      ),
+    refusal() {
+      if (!participation.isNonVoter()) return VOTER;
+      return isCutOff(foundation)
+        ? undefined
+        : 'this node is not cut off, or has only just started. With a leader, use "strongroom operator members remove"';
+    },
+    log,
+  });
+}
+
+/** A voter that knows a leader is only slow. */
+function isCutOff({ participation }: Foundation): boolean {
+  const mayBeCutOff = participation.isNonVoter() || participation.leader() === 0;
+  return mayBeCutOff && participation.stateAge().inOutage;
+}
+
+function otherNonVoters({ members, identity }: Foundation) {
+  return members.all().filter(({ kind, node }) => kind !== 'voter' && node !== identity.node);
 }

@@ -9,6 +9,7 @@ import { DATA_FORMAT } from '../data-directory/format.ts';
 import { noSpaceReason } from '../leader-fitness/fitness.ts';
 import type { NodeHealth } from '../monitoring/node-health.ts';
 import type { Foundation } from './foundation.ts';
+import type { OutageRestarts } from './outage-restarts.ts';
 
 const REPORT_MS = 1_000;
 const CONTACTS_MS = 5_000;
@@ -16,6 +17,7 @@ const CONTACTS_MS = 5_000;
 interface ReportParts {
   readonly seal: Seal;
   readonly regionalPins: Pick<RegionalPinGuard, 'report'>;
+  readonly restarts: Pick<OutageRestarts, 'completeAtMs'>;
   readonly health: Pick<NodeHealth, 'fault' | 'healthy'>;
   /** Undefined while the node starts. */
   readonly vault: Pick<RunningVault, 'serves' | 'outageLeftMs'> | undefined;
@@ -37,6 +39,9 @@ export function reportOf(foundation: Foundation, parts: ReportParts): NodeReport
   const crowds = [...foundation.gates].flatMap(({ crowd }) => crowd || []).join(', ');
   const log = participation.raft?.status();
   const { ageMs, inOutage } = participation.stateAge();
+  const isProven = Number.isFinite(position.completeAgoMs);
+  // The age includes the steps of the clock since the proof.
+  const completeAgoMs = Number.isFinite(ageMs) ? ageMs : position.completeAgoMs;
   const serving = health.healthy() ? vault : undefined;
   return {
     node: identity.node,
@@ -58,9 +63,8 @@ export function reportOf(foundation: Foundation, parts: ReportParts): NodeReport
       isSealWrapClosed: seal.sealWrapState() === 'closed',
       logTerm: log?.lastTerm ?? foundation.store.applied().term,
       logIndex: log?.lastIndex ?? 0,
-      completeAtMs: Number.isFinite(position.completeAgoMs)
-        ? Math.round(clock.wallMs() - position.completeAgoMs)
-        : 0,
+      completeAtMs: isProven ? Math.round(clock.wallMs() - completeAgoMs) : 0,
+      recordedCompleteAtMs: isProven ? undefined : parts.restarts.completeAtMs(),
       source: position.source,
       ...(Number.isFinite(ageMs) ? { stateAgeMs: Math.round(ageMs) } : {}),
       inOutage,

@@ -82,6 +82,7 @@ import { openMemberSearch } from './member-search.ts';
 import { forgetCaKey, readCaKey } from './open-identity.ts';
 import { openVault, type ProcessDeps } from './open-vault.ts';
 import { otherNodes } from './other-nodes.ts';
+import { openOutageRestarts } from './outage-restarts.ts';
 import { openRegionalPins } from './regional-pins.ts';
 import { retireIfRemoved } from './removal-watch.ts';
 import { collectReports, reportOf } from './reports.ts';
@@ -158,10 +159,23 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     return late.exchange.calls.report(node, signal);
   });
   const outageMs = () => keyring.barrier() && vaultOf()?.ageLimits().outageMs;
-  const regionalPins = await openRegionalPins(foundation, contacts, outageMs, closers);
+  const restarts = openOutageRestarts(foundation, keyring, outageMs, closers);
+  const { regionalPins, neighbours } = await openRegionalPins(
+    foundation,
+    contacts,
+    outageMs,
+    closers,
+  );
   const seal = openSeal(
     foundation,
-    { keyring, records: sealRecords, pinGuard, regionalPins, late },
+    {
+      keyring,
+      records: sealRecords,
+      pinGuard,
+      regionalPins,
+      restartObstacle: restarts.obstacle,
+      late,
+    },
     closers,
   );
   late.seal = seal;
@@ -190,6 +204,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     reportOf(foundation, {
       seal,
       regionalPins,
+      restarts,
       health,
       vault: vaultOf(),
       isSealing: late.workers?.isSealing === true,
@@ -226,7 +241,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     keyring,
     exchange.calls,
     {
-      ...openLocalReads(foundation, { keyring, calls: exchange.calls, vault: vaultOf }, closers),
+      ...openLocalReads(foundation, { calls: exchange.calls, vault: vaultOf }, closers),
       prepareConsistency: (signal) => allowFormat(CONSISTENCY, signal),
       prepareSealWrap: (signal) => prepareSealWrap({ records, seal, keyring, reports }, signal),
       requireSealWrapLost: (epoch, signal) => requireSealWrapLost({ seal, reports }, epoch, signal),
@@ -351,6 +366,8 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
           newRootToken: (text) => permits.run(ROOT_BY_SHARES, () => vault.makeRootToken(0, text)),
         }),
       ),
+      controlKey,
+      neighbours,
       survivors: openSurvivors(foundation, { key: controlKey, reports }),
     }),
     backups: openBackups(foundation, { keyring, foreignSeals, seal, vault: () => vault }, closers),
@@ -463,6 +480,7 @@ function openSeal(
     readonly pinGuard: PinGuard;
     readonly late: { readonly exchange?: Exchange };
     readonly regionalPins: RegionalPinGuard;
+    readonly restartObstacle: () => string | undefined;
   },
   closers: Closers,
 ): Seal {
@@ -480,6 +498,7 @@ function openSeal(
     metrics,
     pinGuard,
     regionalPins,
+    restartObstacle: deps.restartObstacle,
     nodeSecret: utf8Bytes(foundation.peers.tls().privateKeyPem),
     retainedRoot: foundation.retainedRoot,
     prestarted: foundation.prestarted,

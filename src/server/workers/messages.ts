@@ -29,8 +29,9 @@ export interface WorkerFacts {
   readonly kind: 'facts';
   readonly facts: NodeFacts & { readonly clusterId: string };
   readonly healthy: boolean;
-  /** The `errorMs` of the main process's clock. */
+  /** The `offsetMs` of the main process's clock. */
   readonly clockErrorMs: number;
+  readonly isClockIsolated: boolean;
 }
 
 /** The certificates that clients see; without any, they speak plain text. */

@@ -177,7 +177,7 @@ export class Worker {
     });
     const shown = { facts: first.facts };
     const healthListeners = new Set<() => void>();
-    const followClock = () => clock.follow(shown.facts.clockErrorMs);
+    const followClock = () => clock.follow(shown.facts.clockErrorMs, shown.facts.isClockIsolated);
     healthListeners.add(followClock);
     followClock();
     const api = createApiServer({

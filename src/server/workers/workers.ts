@@ -67,7 +67,7 @@ export interface WorkersDeps extends Pick<MainPortDeps, 'vault' | 'deliveries' |
   readonly keyRandom: Pick<MixedRandom, 'isMixed' | 'bytes'>;
   readonly identity: PortIdentity | undefined;
   readonly clientCa: string | undefined;
-  readonly facts: () => Omit<WorkerFacts, 'kind' | 'clockErrorMs'>;
+  readonly facts: () => Omit<WorkerFacts, 'kind' | 'clockErrorMs' | 'isClockIsolated'>;
   /** Calls the listener when important facts have changed. Others are reported within a second. */
   readonly onFacts: (listener: () => void) => () => void;
   readonly api: () => Pick<ApiServer, 'shed'>;
@@ -97,6 +97,7 @@ export class Workers implements AsyncDisposable {
   #lacksSpace = false;
   /** The numbers of the workers that should run. */
   readonly #wanted = new Set<number>();
+  #sentClockMoves = 0;
   #facts = '';
   /** The final metrics of workers that have exited. */
   #countedBefore: readonly object[] = [];
@@ -305,7 +306,13 @@ export class Workers implements AsyncDisposable {
         guard.requireLeader();
         return participation.readIndex(this.#signal);
       },
-      state: () => ({ ...participation.stateAge(), revision: this.#foundation.store.revision }),
+      state: () => {
+        const { clock, store } = this.#foundation;
+        const age = participation.stateAge();
+        // A worker must not check tokens against an earlier time than the one that goes with this age.
+        if (clock.moves !== this.#sentClockMoves) this.#broadcastFacts();
+        return { ...age, revision: store.revision };
+      },
       feed: (port) => participation.feedWorkers(port),
       clock,
       log: log.child({ part: 'workers' }),
@@ -380,7 +387,8 @@ export class Workers implements AsyncDisposable {
     return {
       kind: 'facts',
       ...this.#deps.facts(),
-      clockErrorMs: this.#foundation.clock.errorMs(),
+      clockErrorMs: this.#foundation.clock.offsetMs(),
+      isClockIsolated: this.#foundation.clock.isIsolated,
     };
   }
 
@@ -388,12 +396,14 @@ export class Workers implements AsyncDisposable {
   #broadcastFacts(): void {
     if (this.#processes.size === 0) return;
     const now = this.#factsNow();
+    this.#sentClockMoves = this.#foundation.clock.moves;
     const { committed: _, applied: __, ...facts } = now.facts;
     const text = JSON.stringify([
       facts,
       now.healthy,
       now.clockErrorMs,
-      this.#foundation.clock.moves,
+      now.isClockIsolated,
+      this.#sentClockMoves,
     ]);
     if (text === this.#facts) return;
     this.#facts = text;

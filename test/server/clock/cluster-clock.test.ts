@@ -243,3 +243,47 @@ it('the clock of an earlier release follows from when it was last up to date', (
     standing: 'started',
   });
 });
+
+describe('an isolated node', () => {
+  it.each([
+    [[45_000], 45_000],
+    [[-20_000], 0],
+    [[-FAR_MS], 0],
+    [[-FAR_MS, 0], 0],
+    [[DAY_MS, 0, DAY_MS, 0], DAY_MS],
+    [[-DAY_MS, -DAY_MS + 60_000], 60_000],
+  ])('whose clock is off by %j in turn adds %d ms to its time and its age', (errorsMs, addedMs) => {
+    const [a, b, c] = three();
+    a.clock.setIsolated(true);
+    for (const errorMs of errorsMs) {
+      a.machine.wallErrorMs = errorMs;
+      compare(a);
+      for (const one of [a, b, c]) one.machine.advance(2 * DOUBT_MS);
+      compare(a);
+    }
+    expect(a.clock.wallMs() - a.machine.nowMs).toBe(addedMs);
+    expect(a.clock.elapsedMs() - a.machine.nowMs).toBe(addedMs);
+    expect(a.clock.undecidedJump()).toBeUndefined();
+    a.machine.wallErrorMs = 0;
+    a.clock.setIsolated(false);
+    compare(a, b, c);
+    expect(a.errors()).toEqual([0, 0]);
+  });
+
+  it('follows a step from just before the outage, but not one that the voters have contradicted', () => {
+    const [a, b, c] = three();
+    a.machine.wallErrorMs = FAR_MS;
+    compare(a, b, c);
+    a.machine.wallErrorMs += 45_000;
+    a.clock.setIsolated(true);
+    expect(a.errors()).toEqual([45_000, 0]);
+  });
+
+  it('continues the time of its previous process, unless the voters have decided', () => {
+    const [a, b] = [voter(3), voter(3)];
+    for (const { clock, machine } of [a, b]) clock.resume(machine.nowMs + DAY_MS);
+    compare(b, voter(3));
+    for (const { clock } of [a, b]) clock.setIsolated(true);
+    expect([a.errors()[0], b.errors()[0]]).toEqual([DAY_MS, 0]);
+  });
+});

@@ -42,6 +42,7 @@ const triesWith = (holders: readonly object[]): readonly Try[] => [
   ['seal.startRekey', { shares: 3, threshold: 2, requireVerification: true }, NEVER],
   ['seal.forgetRejectedPins', { slot: 'hsm' }, 'ok'],
   ['recovery.generateRoot', {}, NEVER],
+  ['recovery.declareGone', { name: 'n1' }, DENIED],
   ['recovery.writeOff', { nodes: [1] }, DENIED],
   ['token.create', {}, ASKS],
   ['token.create', { policies: ['ROOT'], noParent: true }, ASKS],

@@ -15,7 +15,7 @@ function withoutFeed(outageMs: number) {
         whenApplied: (_, signal) => Promise.reject(signal.reason),
       },
       participation: {
-        raft: undefined,
+        isNonVoter: () => true,
         leader: () => 0,
         freshen: async () => {},
         stateAge: () => ({ ageMs: 60_000, inOutage: true, isCutOff: true }),

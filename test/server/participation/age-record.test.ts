@@ -8,20 +8,32 @@ import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
 const keys = { deriveSecret: () => SecretBytes.take(new Uint8Array(32).fill(1)) };
 
-function start(dataDir: string, { node = 4, revision = 10, nowMs = 100_000 } = {}) {
+function start(
+  dataDir: string,
+  { node = 4, revision = 10, nowMs = 100_000, boot = { id: '', uptimeMs: 0 }, ageMs = 7_000 } = {},
+) {
+  const machine = { nowMs };
   const resumed: number[] = [];
-  const record = new AgeRecord({
-    config: { dataDir },
-    identity: { clusterId: 'c', node },
-    store: { revision: revision as Revision, persist: async () => {} },
-    clock: { machineMs: () => nowMs, monotonicMs: () => 0 },
-    participation: {
-      stateAge: () => ({ ageMs: 7_000, inOutage: true }),
-      age: { resume: (ageMs) => void resumed.push(ageMs), requireRevision() {} },
+  const record = new AgeRecord(
+    {
+      config: { dataDir },
+      identity: { clusterId: 'c', node },
+      store: { revision: revision as Revision, persist: async () => {} },
+      clock: {
+        machineMs: () => machine.nowMs,
+        wallMs: () => machine.nowMs,
+        monotonicMs: () => 0,
+        resume() {},
+      },
+      participation: {
+        stateAge: () => ({ ageMs, inOutage: true }),
+        age: { resume: (ms) => void resumed.push(ms), requireRevision() {} },
+      },
     },
-  });
+    () => boot,
+  );
   record.load(keys);
-  return { record, resumed };
+  return { record, resumed, machine };
 }
 
 test('a restart adds the downtime to the age, until the outage limit is removed', async () => {
@@ -39,8 +51,44 @@ test('the record is void for an older state, an earlier time, another node, and 
   for (const change of [{ revision: 9 }, { nowMs: 90_000 }, { node: 5 }])
     expect(start(folder, change).resumed).toEqual([]);
   const file = join(folder, 'state-age.json');
-  for (const text of [readFileSync(file, 'utf8').replace('7000', '1'), '{']) {
+  const valid = readFileSync(file, 'utf8');
+  for (const text of [valid.replace('7000', '1'), valid.replace('"wallMs":1', '"wallMs":2'), '{']) {
     writeFileSync(file, text);
+    expect(start(folder).record.obstacle(keys)).toContain('no valid record');
     expect(start(folder).resumed).toEqual([]);
   }
+});
+
+test('the uptime measures the downtime if the clock was set back, and a step ahead adds to it', async () => {
+  const folder = temporaryFolder();
+  await start(folder, { boot: { id: 'a', uptimeMs: 1_000 } }).record.update(keys, 1);
+  const boot = { id: 'a', uptimeMs: 21_000 };
+  expect(start(folder, { boot, nowMs: 5 }).resumed).toEqual([27_000]);
+  expect(start(folder, { boot, nowMs: 165_000 }).resumed).toEqual([72_000]);
+});
+
+test('after a reboot with an earlier time, the record waits until the clock is corrected', async () => {
+  const folder = temporaryFolder();
+  await start(folder, { boot: { id: 'a', uptimeMs: 1_000 } }).record.update(keys, 1);
+  const boot = { id: 'b', uptimeMs: 21_000 };
+  const { record, resumed, machine } = start(folder, { boot, nowMs: 5, ageMs: Infinity });
+  await record.update(keys, 1);
+  expect(record.obstacle(keys)).toContain('its clock is behind');
+  expect(resumed).toEqual([]);
+  machine.nowMs = 160_000;
+  record.load(keys);
+  expect(resumed).toEqual([67_000]);
+});
+
+test('the record of an earlier release is used, and says when the state was complete', async () => {
+  const folder = temporaryFolder();
+  await start(folder).record.update(keys, 1);
+  const file = join(folder, 'state-age.json');
+  writeFileSync(
+    file,
+    JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), clocks: undefined }),
+  );
+  const { record, resumed } = start(folder, { nowMs: 160_000 });
+  expect(resumed).toEqual([67_000]);
+  expect(record.completeAtMs()).toBe(93_000);
 });

@@ -27,7 +27,7 @@ const ANONYMOUS = `
   pki.findEstLabel pki.scepGet pki.scepPost
   plugin.open
   provider.describeLogin provider.discovery provider.keys provider.redeem provider.userInfo
-  recovery.agreeToRoot recovery.begin recovery.cancelRoot recovery.generateRoot recovery.giveShare
+  recovery.agreeToRoot recovery.begin recovery.declareGone recovery.cancelRoot recovery.generateRoot recovery.giveShare
   recovery.rootStatus recovery.startRoot recovery.survey recovery.writeOff
   seal.cancelRekey seal.init seal.proveRekey seal.rekey seal.rekeyProof seal.rekeyStatus
   seal.restartRekeyProof seal.startRekey seal.status seal.unseal

@@ -32,10 +32,14 @@ function hostOf(address: string): string {
  */
 export async function reportServing(
   call: HttpCall,
-  { leaderAddress, isReplica }: Pick<NodeFacts, 'leaderAddress' | 'isReplica'>,
+  {
+    leaderAddress,
+    isReplica,
+    isLoneLearner,
+  }: Pick<NodeFacts, 'leaderAddress' | 'isReplica' | 'isLoneLearner'>,
 ): Promise<HttpResponse> {
   const { sealed, refusal = '' } = await call.invoke('seal.status');
-  const lacksLeader = leaderAddress === undefined && !isReplica;
+  const lacksLeader = leaderAddress === undefined && !isReplica && isLoneLearner !== true;
   const status = sealed === true || refusal !== '' || lacksLeader ? 503 : 204;
   return {
     status,

@@ -21,6 +21,8 @@ export interface NodeFacts {
   readonly isLeader: boolean;
   /** Whether the node is a read replica, which answers reads and never leads. */
   readonly isReplica: boolean;
+  /** Whether it is a demoted voter that has lost its leader, and so responds like a read replica. */
+  readonly isLoneLearner?: boolean;
   /** Where clients reach the leader; undefined while nobody knows one. */
   readonly leaderAddress: string | undefined;
   /** A replica only has this from the voters' reports, which may be too old for a redirect. */

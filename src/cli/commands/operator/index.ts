@@ -10,6 +10,7 @@ import { checkHsmCommand } from './check-hsm.ts';
 import { consentCommand } from './consent.ts';
 import { consistencyCommands } from './consistency.ts';
 import { damagedCommands } from './damaged.ts';
+import { declareGoneCommand } from './declare-gone.ts';
 import { dualControlCommands } from './dual-control.ts';
 import { generateRootCommand } from './generate-root.ts';
 import { membersCommands, raftCommands } from './members.ts';
@@ -35,6 +36,7 @@ export const operatorCommands: CommandTable = {
   ...dualControlCommands,
   ...consentCommand,
   ...recoverCommand,
+  ...declareGoneCommand,
   ...regionsCommands,
   ...checkHsmCommand,
   ...switchRegionCommand,

@@ -4,12 +4,9 @@ import type { messages, ResponseOf } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
-import { flag } from '../../input/flag.ts';
-import { readLines } from '../../input/secret-text.ts';
-import type { ApiClient } from '../../io.ts';
 import { renderTable } from '../../output/table.ts';
 import { timeText } from '../../output/times.ts';
-import { resolveTarget } from '../../requests/target.ts';
+import { ownNodeFlags, withOwnNode } from './own-node.ts';
 
 const LOOK_MS = 300;
 /** Timeout for the node's restart as the only voter. */
@@ -32,9 +29,7 @@ export const recoverCommand: CommandTable = {
   'operator recover': {
     about: 'recover from the permanent loss of most voters; run it on a remaining node',
     flags: {
-      '-c, --config <file>': flag.text('configuration of the node on this machine', {
-        isRequired: true,
-      }),
+      ...ownNodeFlags,
       '--yes': "don't ask for confirmation; data that only the lost voters had is lost",
     },
     run: recover,
@@ -145,31 +140,6 @@ function outcomeText(found: Survey): string {
     'replica, and "members join-token" adds a new node. Wipe the disks of the lost nodes before they return.',
   ];
   return `${lines.filter((line) => line !== false).join('\n')}\n`;
-}
-
-/** Connects to this machine's node, with the key that proves access to its data directory. */
-async function withOwnNode<T>(
-  { io, options }: Cli,
-  use: (node: ApiClient, controlKey: string) => Promise<T>,
-): Promise<T> {
-  const { localNode } = await import('../../../server/index.ts');
-  const own = localNode(String(options.text('config')));
-  const controlKey = await own.controlKey();
-  const target = resolveTarget(io, options);
-  // Only `--address` overrides the node's configuration, because the environment may name any node of the cluster.
-  const isNamed = options.has('address');
-  await using client = await io.connect({
-    ...target,
-    addresses: isNamed ? target.addresses : [own.address],
-    caPem: own.insecurePlaintext
-      ? undefined
-      : options.has('ca-cert')
-        ? target.caPem
-        : readLines(own.caFile),
-    insecurePlaintext: options.flag('insecure-plaintext') || own.insecurePlaintext,
-    token: undefined,
-  });
-  return await use(client, controlKey);
 }
 
 /** Asks for the names of all lost nodes, so that nobody removes one that is only cut off. */

@@ -110,3 +110,10 @@ export const recoveryWriteOffResponse = {
     about: 'The remaining voters; none: this node continues as the only voter',
   },
 } as const satisfies MessageSpec;
+
+export const recoveryDeclareGoneRequest = {
+  controlKey,
+  name: { type: 'string', max: 256, about: 'The name of a silent replica in the same region' },
+} as const satisfies MessageSpec;
+
+export const recoveryDeclareGoneResponse = { revision } as const satisfies MessageSpec;

@@ -44,6 +44,14 @@ export interface RecoveryControls {
   ): Promise<
     ResponseFields<typeof messages.recoveryWriteOffResponse> & { readonly revision?: number }
   >;
+  /**
+   * Lets this cut-off node log in to its HSM although a replica of its region is silent.
+   * @throws StrongroomError `auth.permission-denied`, `cluster.change-refused`
+   */
+  declareGone(
+    context: CallContext,
+    request: MessageOf<typeof messages.recoveryDeclareGoneRequest>,
+  ): Promise<ResponseFields<typeof messages.recoveryDeclareGoneResponse>>;
 }
 
 /**
@@ -134,6 +142,22 @@ function recoveryOperations(recovery: RecoveryControls): readonly Operation[] {
         at: 'here',
         answersWhenCutOff: true,
         handle: (context, request) => recovery.writeOff(context, request),
+      },
+    }),
+    defineOperation({
+      name: 'recovery.declareGone',
+      summary: 'Lets a cut-off replica unseal without a lost replica of its region',
+      pathTemplate: 'sys/recovery/declare-gone',
+      capability: 'update',
+      access: 'anonymous',
+      repeat: 'never',
+      request: messages.recoveryDeclareGoneRequest,
+      response: messages.recoveryDeclareGoneResponse,
+      run: {
+        kind: 'node',
+        at: 'here',
+        answersWhenCutOff: true,
+        handle: (context, request) => recovery.declareGone(context, request),
       },
     }),
   ];
