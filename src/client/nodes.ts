@@ -127,7 +127,13 @@ export class Nodes {
     for (const { apiAddress, kind } of usable) this.at(apiAddress).isReplica = kind === 'replica';
     // The leader with the highest term counts, because a node that was cut off may still report itself as leader.
     const [leader] = usable.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term);
-    if (leader !== undefined) this.#prefer(leader.apiAddress);
+    if (leader !== undefined) return this.#prefer(leader.apiAddress);
+    // The client is probably cut off with the node that has responded, and would wait for each voter beyond the cut.
+    for (const { apiAddress, role } of usable) {
+      const node = this.at(apiAddress);
+      if (role === 'unreachable' && !this.isConfigured(node))
+        this.failed(node, { lacksLeader: true });
+    }
   }
 
   #usable(members: readonly KnownMember[]): readonly KnownMember[] {

@@ -249,6 +249,7 @@ describe.skipIf(!hasHashicorpVault || !hasHvac())('a region that is cut off', ()
     const operator = async (line: string) => {
       const { status, out, err } = await strongroom(cluster, line.split(' '), env);
       expect(status, `${line}: ${err}`).toBe(0);
+      expect(err).not.toContain(`Cannot reach the node: ${east.ready.apiAddress}`);
       return `${out}${err}`;
     };
     const login = 'login --method userpass username=ana password=-'.split(' ');
