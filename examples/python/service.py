@@ -1,4 +1,4 @@
-"""Watches secret/orders, and writes each new order exactly once to secret/receipts/python."""
+"""Watches secret/orders, and copies each order exactly once to secret/receipts/python."""
 
 import os
 import secrets
@@ -8,9 +8,9 @@ import time
 from pathlib import Path
 
 import grpc
-from strongroom.v1 import approle_pb2, approle_pb2_grpc, kv_pb2, kv_pb2_grpc, watch_pb2, watch_pb2_grpc
+from strongroom.v1 import approle_pb2, approle_pb2_grpc, common_pb2, kv_pb2, kv_pb2_grpc, watch_pb2, watch_pb2_grpc
 
-BROKEN = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.CANCELLED, grpc.StatusCode.INTERNAL, grpc.StatusCode.UNKNOWN)
+BROKEN = ("UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "INTERNAL", "UNKNOWN")
 
 
 def connect() -> grpc.Channel:
@@ -35,12 +35,27 @@ def request_id() -> tuple[str, str]:
     return ("x-strongroom-request-id", secrets.token_hex(16))
 
 
+def at_least(revision: int) -> tuple[str, str]:
+    """Any node that has this revision can respond without the leader."""
+    return ("x-strongroom-consistency", f"revision:{revision}")
+
+
+def detail_of(error: grpc.RpcError) -> common_pb2.ErrorDetail:
+    """Decodes the vault's error. One from the library, such as a broken connection, has only a status."""
+    for key, value in error.trailing_metadata() or ():
+        if key == "strongroom-error-bin":
+            return common_pb2.ErrorDetail.FromString(value)
+    code = error.code().name
+    return common_pb2.ErrorDetail(code=code, message=error.details(), retry="other-node" if code in BROKEN else "never")
+
+
 class Service:
     def __init__(self) -> None:
         self.channel = connect()
+        self.kv = kv_pb2_grpc.KvServiceStub(self.channel)
         self.token = ""
         self.login_at = 0.0
-        self.done = 0  # The revision up to which all orders have a receipt.
+        self.done = 0  # The revision up to which all orders have a receipt; 0 if unknown.
 
     def logged_in(self) -> tuple[str, str]:
         """Returns the token's metadata, and logs in again after half of its lifetime."""
@@ -53,43 +68,61 @@ class Service:
             self.login_at = time.time() + auth.ttl_ms / 2_000
         return ("x-strongroom-token", self.token)
 
-    def events(self):
-        """Yields each change once, over as many streams as it takes."""
-        watches = watch_pb2_grpc.WatchServiceStub(self.channel)
+    def run(self) -> None:
         while True:
-            request = watch_pb2.WatchRequest(mount="secret", path="orders", after_revision=self.done)
-            stream = watches.Watch(request, metadata=[self.logged_in()])
-            events = []
             try:
-                for batch in stream:
-                    if self.done == 0:
-                        print("watching", flush=True)
-                    # Events of an incomplete revision wait, because a resumed watch repeats them.
-                    events += batch.events
-                    while events and events[0].revision <= batch.revision:
-                        yield events.pop(0)
-                    self.done = max(self.done, batch.revision)
+                self.watch()
             except grpc.RpcError as error:
-                if error.code() == grpc.StatusCode.PERMISSION_DENIED:
+                detail = detail_of(error)
+                if detail.code in ("store.compacted", "replication.unknown-revision"):
+                    self.done = 0
+                elif detail.details.get("because") == "bad-token":
                     self.login_at = 0.0  # The token has expired or was revoked.
-                elif error.code() not in BROKEN:
-                    raise
-                print("resuming after:", error.details(), file=sys.stderr)
+                elif detail.retry == "never":
+                    sys.exit(f"{detail.code}: {detail.message}")
+                print(f"resuming after {detail.code}: {detail.message}", file=sys.stderr)
             time.sleep(1)
 
-    def write_receipt(self, event: watch_pb2.WatchEvent) -> None:
-        kv = kv_pb2_grpc.KvServiceStub(self.channel)
-        # Any node that has the event's revision can respond without the leader.
-        fresh = ("x-strongroom-consistency", f"revision:{event.revision}")
-        read = kv_pb2.KvGetRequest(mount="secret", path=event.path, version=event.version)
-        order = kv.Get(read, metadata=[self.logged_in(), fresh])
-        # If all attempts fail, the outcome is unknown, so the write is not simply repeated.
-        write = kv_pb2.KvPutRequest(mount="secret", path="receipts/python", data=order.data)
-        receipt = kv.Put(write, metadata=[self.logged_in(), request_id()])
-        print(event.path, "has receipt", receipt.version.version, flush=True)
+    def watch(self) -> None:
+        request = watch_pb2.WatchRequest(mount="secret", path="orders", after_revision=self.done)
+        stream = watch_pb2_grpc.WatchServiceStub(self.channel).Watch(request, metadata=[self.logged_in()])
+        try:
+            for batch in stream:
+                if self.done == 0:
+                    self.catch_up(batch.revision)
+                for event in batch.events:
+                    if event.kind == "put":
+                        self.write_receipt(event.path, event.revision)
+                self.done = max(self.done, batch.revision)
+        finally:
+            stream.cancel()
+
+    def catch_up(self, revision: int) -> None:
+        """Handles the orders from before the watch."""
+        request = kv_pb2.KvScanRequest(mount="secret", path="orders")
+        while True:
+            page = self.kv.Scan(request, metadata=[self.logged_in(), at_least(revision)])
+            for name in page.names:
+                self.write_receipt(f"orders/{name}", revision)
+                request.after = name
+            if not page.more:
+                break
+        print("watching", flush=True)
+
+    def write_receipt(self, path: str, revision: int) -> None:
+        try:
+            read = kv_pb2.KvGetRequest(mount="secret", path=path)
+            order = self.kv.Get(read, metadata=[self.logged_in(), at_least(revision)])
+            if not order.HasField("data"):
+                return
+            # A request id lasts for a minute and one token. After that, check-and-set prevents a second write.
+            write = kv_pb2.KvPutRequest(mount="secret", path=f"receipts/python/{path}", data=order.data, cas=0)
+            self.kv.Put(write, metadata=[self.logged_in(), request_id()])
+            print(path, "has a receipt", flush=True)
+        except grpc.RpcError as error:
+            # The order was deleted, or already has its receipt.
+            if detail_of(error).code not in ("kv.not-found", "kv.check-and-set-mismatch"):
+                raise
 
 
-service = Service()
-for change in service.events():
-    if change.kind == "put":
-        service.write_receipt(change)
+Service().run()
