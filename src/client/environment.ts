@@ -1,11 +1,9 @@
-import { readFileSync } from 'node:fs';
 import {
   consistencyIn,
   durationMs,
   errorMessage,
   invalidRequest,
   readCaFile,
-  savedLines,
 } from '../lib/index.ts';
 import type { ClientOptions, ConnectOptions } from './options.ts';
 

@@ -253,12 +253,12 @@ export class SupervisedToken implements Token {
   }
 
   /** Neither this class nor a client retries a generation, because each try may leave a key in the token. */
-  async #generate<Method extends 'generateKek' | 'generateKeyPair'>(
+  #generate<Method extends 'generateKek' | 'generateKeyPair'>(
     method: Method,
     args: Parameters<HsmCalls[Method]>,
     label: string,
   ): Promise<HsmResult<Method>> {
-    return await this.#generating.use(undefined, async () => {
+    return this.#generating.use(undefined, async (): Promise<HsmResult<Method>> => {
       // If no new process can log in, the present one stays, and may still have enough memory.
       await this.#freeLeakedKeys().catch(() => {});
       this.#generator = await this.#ready();

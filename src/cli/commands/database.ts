@@ -5,7 +5,7 @@ import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 import { trimSlashes } from '../input/secret-path.ts';
-import { readLines, readRequiredLines, readSecretText } from '../input/secret-text.ts';
+import { readRequiredLines, readSecretText } from '../input/secret-text.ts';
 import { durationText } from '../output/times.ts';
 
 const mountFlag = {

@@ -4,7 +4,7 @@ import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
-import { readLines, readRequiredLines, readSecretText } from '../input/secret-text.ts';
+import { readRequiredLines, readSecretText } from '../input/secret-text.ts';
 import type { ImportOptions, ImportOutcome, Proof, Tally } from '../migration/index.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 import { httpAddresses, resolveTarget } from '../requests/target.ts';

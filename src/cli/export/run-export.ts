@@ -3,7 +3,7 @@ import type { RequestOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
-import { readLines, readRequiredLines, readSecretText } from '../input/secret-text.ts';
+import { readRequiredLines, readSecretText } from '../input/secret-text.ts';
 import {
   archiveOf,
   type ExportOptions,

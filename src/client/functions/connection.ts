@@ -1,11 +1,4 @@
-import { readFileSync } from 'node:fs';
-import {
-  consistencyIn,
-  errorMessage,
-  readCaFile,
-  StrongroomError,
-  savedLines,
-} from '../../lib/index.ts';
+import { consistencyIn, errorMessage, readCaFile, StrongroomError } from '../../lib/index.ts';
 import type { SessionOptions } from './vault-session.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

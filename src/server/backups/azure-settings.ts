@@ -1,7 +1,7 @@
 import { type AzureCredentials, azureCredentialsIn } from '../../outbound/azure/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 import { readNamedCa } from '../config/index.ts';
-import { folderIn, readSetting, tokenEndpoint, unusable } from './store-settings.ts';
+import { folderIn, tokenEndpoint, unusable } from './store-settings.ts';
 
 /** The settings to reach one container. The process that proves a backup gets them through a pipe. */
 export interface AzureStorageSettings {

@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { VaultHttpOptions } from '../../../client/vault-http/index.ts';
 import { readCaFile } from '../../../lib/index.ts';
