@@ -5,11 +5,6 @@ export const plantedBugs: ReadonlyMap<string, readonly Patch[]> = new Map([
   [
     'account-flood',
     [
-      {
-        file: 'vault/leases/operations/renew',
-        search: 'import { notEnded }',
-        replacement: "import { endOfLease } from '../describe-lease.ts';\nimport { notEnded }",
-      },
       // A renewal reports the time that is left to the lease's token.
       {
         file: 'vault/leases/operations/renew',

@@ -144,7 +144,8 @@ export class Lifetime {
   /** Delays the next attempt to replace it. Renewals continue, and one that is overdue is tried first. */
   postpone(ms: number): void {
     this.#postponedUntilMs = this.#ports.clock.monotonicMs() + ms;
-    if (this.isRenewable && this.#replaceAtMs === 0) this.#renewAtMs = this.#elapsedMs() + ms / 2;
+    if (this.isRenewable && this.#replaceAtMs === 0)
+      this.#renewAtMs = Math.min(this.#renewAtMs, this.#elapsedMs() + ms / 2);
   }
 
   /** Returns the pause after a failed replacement. It stays short in an outage, so that programs recover with the vault. */

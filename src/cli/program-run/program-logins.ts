@@ -33,8 +33,8 @@ export class ProgramLogins implements AsyncDisposable {
     }
     this.#logins.set(path, login);
     return {
-      // The program would otherwise be restarted with an expired login, right after an outage.
-      fields: { ...(await login.get({ retries: true })) },
+      // The program is restarted once for all logins of a token, and not with one that has expired in an outage.
+      fields: { ...(await login.get({ waits: true })) },
       place: secret,
       revision: 0,
       copyMs: 0,

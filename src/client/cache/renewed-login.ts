@@ -44,7 +44,7 @@ type TypedParts = Omit<RenewedLoginParts, 'call'> & { readonly call: Call };
 interface Held extends IssuedLogin {
   readonly lifetime: Lifetime;
   /** Why the last attempt to replace it failed, and the token of that time. */
-  failure?: { readonly error: unknown; readonly token: HeldToken | undefined };
+  failure?: { readonly error: unknown; readonly token: HeldToken | undefined } | undefined;
   /** Fires when another login has replaced this one. */
   readonly over: CancelSource;
 }
@@ -91,22 +91,24 @@ export class KeptLogin {
 
   /**
    * Returns the login to connect with now.
-   * @param retries tries to replace an expired login even if that has just failed, which can take until the timeout.
+   * @param waits waits for the replacement of a login that has expired or belongs to a previous token, even if that
+   *   has just failed.
    * @throws StrongroomError if there is no usable one.
    */
-  async get({ retries = false }: { readonly retries?: boolean } = {}): Promise<Login> {
+  async get({ waits = false }: { readonly waits?: boolean } = {}): Promise<Login> {
     this.#wasUsed = true;
     const held = this.#held;
     if (held === undefined) return (await this.#request()).login;
     const { login, lifetime, failure } = held;
-    if (lifetime.isValid) return login;
+    if (!lifetime.isDue) held.failure = undefined;
+    if (lifetime.isValid && !(waits && lifetime.isReplaced)) return login;
     // A new token is a sign that the vault is back.
-    const isStillAway = !retries && failure?.token === this.#parts.tokens?.current;
+    const isStillAway = !waits && failure?.token === this.#parts.tokens?.current;
     if (isStillAway && mayStillWork(held, failure?.error)) return login;
     try {
       return (await this.#request()).login;
     } catch (error) {
-      if (mayStillWork(held, error)) return login;
+      if (lifetime.isValid || mayStillWork(held, error)) return login;
       throw error;
     }
   }
@@ -135,8 +137,10 @@ export class KeptLogin {
     held?.over.abort('nobody needs it');
     if (held?.leaseId === undefined) return;
     const request = { leaseId: held.leaseId, inBackground: true };
+    // With an explicit token, the call waits for no login.
+    const token = this.#parts.tokens?.current?.login.token;
     await this.#parts
-      .call('lease.revoke', request, { timeoutMs: REVOKE_MS })
+      .call('lease.revoke', request, { timeoutMs: REVOKE_MS, ...(token && { token }) })
       .catch(() => undefined);
   }
 
@@ -179,7 +183,7 @@ export class KeptLogin {
     const call: Call = (operation, request, options) =>
       this.#parts.call(operation, request, { ...options, ...asHolder });
     const issued = await source.issue(call, clock.wallMs());
-    const ports = { ...upkeepOf(issued, call), clock, random };
+    const ports = { ...upkeepOf(issued, call, token), clock, random };
     const endsWith = issued.leaseId === undefined ? undefined : token?.lifetime;
     return {
       ...issued,
@@ -240,15 +244,21 @@ export class KeptLogin {
 }
 
 function upkeepOf(
-  { leaseId = '', isLookupFree }: IssuedLogin,
+  { leaseId = '', isLookupFree, life }: IssuedLogin,
   call: Call,
+  token: HeldToken | undefined,
 ): Pick<LifetimePorts, 'renew' | 'check'> {
-  const check = async (timeoutMs: number) =>
-    (await call('lease.lookup', { leaseId }, { timeoutMs })).ttlMs > 0;
+  const check = async (timeoutMs: number) => {
+    const { ttlMs, renewable } = await call('lease.lookup', { leaseId }, { timeoutMs });
+    // A lease whose revocation is still running is no longer renewable.
+    return ttlMs > 0 && (renewable || !life.isRenewable);
+  };
   return {
     async renew(timeoutMs) {
       const renewed = await call('lease.renew', { leaseId, incrementMs: 0 }, { timeoutMs });
-      return { ttlMs: renewed.leaseTtlMs, isRenewable: renewed.leaseRenewable };
+      // Only the vault knows when a token from another program expires.
+      const ttlMs = (token && renewed.leaseOwnTtlMs) || renewed.leaseTtlMs;
+      return { ttlMs, isRenewable: renewed.leaseRenewable };
     },
     check: isLookupFree === true ? check : undefined,
   };
@@ -260,5 +270,6 @@ function upkeepOf(
  */
 function mayStillWork({ leaseId, lifetime }: Held, error: unknown): boolean {
   if (!isUnanswered(error) || lifetime.isRevoked) return false;
-  return leaseId === undefined || lifetime.leftMs > 0 || isOutage(error);
+  if (leaseId === undefined || isOutage(error)) return true;
+  return lifetime.leftMs > 0 && error instanceof StrongroomError && error.traits.http > 500;
 }

@@ -7,6 +7,7 @@ import {
 import {
   backoffMs,
   type Clock,
+  type HeldToken,
   type IssuedToken,
   isSameToken,
   type Life,
@@ -53,7 +54,7 @@ export interface LoginSessionOptions {
   readonly log: Logger;
 }
 
-type OnLogin = (login: Login, previous: Login | undefined) => void;
+type OnLogin = (login: Login, previous: HeldToken | undefined) => void;
 
 /** How often the method is checked for new credentials. */
 const CREDENTIALS_CHECK_MS = 2_000;
@@ -90,7 +91,7 @@ export class LoginSession {
       }),
       isInUse: () => true,
       onLogin: (login, previous) => {
-        for (const listener of this.#listeners) listener(login, previous?.login);
+        for (const listener of this.#listeners) listener(login, previous);
       },
       onFailure: (error) => this.#failed(error),
       clock,

@@ -52,7 +52,8 @@ export const renewRequest = {
 export const renewResponse = {
   revision,
   leaseId,
-  leaseTtlMs: { type: 'uint64', about: 'Time left' },
+  leaseTtlMs: { type: 'uint64', about: 'Time left, at most until the maximum TTL of its token' },
+  leaseOwnTtlMs: { type: 'uint64', about: 'Time left, without regard to its token' },
   leaseRenewable: { type: 'bool', about: 'Whether it can be renewed again' },
   warnings: { type: { list: 'string' }, about: 'Warnings, if the result differs from the request' },
   data: {

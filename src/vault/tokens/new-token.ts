@@ -280,16 +280,19 @@ export function renewedUntil(record: TokenRecord, incrementMs: number, nowMs: nu
     throw new StrongroomError('token.not-renewable', 'Cannot renew the token: it is not renewable');
   }
   const wanted = record.periodMs || incrementMs || record.creationTtlMs;
-  const bounds = [nowMs + wanted];
-  if (record.periodMs === 0)
-    bounds.push(record.createdAtMs + (record.maxTtlMs ?? TOKEN_TTL_MAX_MS));
-  if (record.explicitMaxTtlMs > 0) bounds.push(record.createdAtMs + record.explicitMaxTtlMs);
-  const until = Math.min(...bounds);
+  const until = Math.min(nowMs + wanted, latestExpiryOf(record));
   if (until > nowMs) return until;
   throw new StrongroomError(
     'token.not-renewable',
     'Cannot renew the token: it has reached its max TTL',
   );
+}
+
+/** The time beyond which no renewal extends a token; Infinity if there is none. */
+export function latestExpiryOf(record: TokenRecord): number {
+  if (!record.renewable || record.expiresAtMs === 0) return record.expiresAtMs || Infinity;
+  const maxTtlMs = record.periodMs === 0 ? (record.maxTtlMs ?? TOKEN_TTL_MAX_MS) : Infinity;
+  return record.createdAtMs + Math.min(maxTtlMs, record.explicitMaxTtlMs || Infinity);
 }
 
 function refused(why: string): StrongroomError {

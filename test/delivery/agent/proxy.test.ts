@@ -4,7 +4,9 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, assert, beforeAll, describe, expect, it } from 'vitest';
+import { VaultHttp } from '../../../src/client/vault-http/index.ts';
+import { hasLease, leaseIn, renewLease } from '../../../src/delivery/agent/reads/renew-lease.ts';
 import { AccountFolder, accounts } from '../../harness/accounts.ts';
 import { AgentGround, newText, startAgent, type TestAgent } from './agent-ground.ts';
 
@@ -159,6 +161,36 @@ describe('a proxy', () => {
       ground.vault.vault.set.sealed = false;
     }
     expect(await account()).not.toBe(first);
+  });
+
+  it.each([
+    ['team/accounts/creds/app', undefined],
+    ['accounts/creds/app', 'team'],
+  ])('finds and renews the lease of %s in its namespace', async (path, namespace) => {
+    await ground.vault.ask('POST sys/namespaces/team', {});
+    await ground.vault.ask('POST team/sys/mounts/accounts', { type: 'accounts' });
+    const { address, identity, vault } = ground.vault;
+    using http = new VaultHttp({ addresses: [`https://${address}`], ca: identity.ca });
+    const asked = { path, namespace, token: vault.rootToken };
+    const lease = leaseIn((await http.send({ method: 'GET', ...asked })).body, asked);
+    assert(lease !== undefined);
+    expect(await hasLease(http, lease, {})).toBe(true);
+    expect(await renewLease(http, lease)).toEqual({ ttlMs: 3_600_000, isRenewable: true });
+  });
+
+  it('passes on the whole TTL of a renewed lease, although its token expires sooner', async () => {
+    const { socket } = await proxy('cache {}');
+    const limits = { policies: ['accounts'], explicit_max_ttl: '10m' };
+    const { json: made } = await ground.vault.ask('POST auth/token/create', limits);
+    const headers = { 'x-vault-token': made.auth.client_token };
+    const { lease_id } = (await ask(socket, 'GET /v1/accounts/creds/app', headers)).body;
+    const { body } = await ask(
+      socket,
+      'PUT /v1/sys/leases/renew',
+      headers,
+      JSON.stringify({ lease_id }),
+    );
+    expect(body).toMatchObject({ lease_duration: 3_600, warnings: null });
   });
 
   it('reports to the vault which program got which version from its cache', async () => {

@@ -90,13 +90,18 @@ describe('a lease', () => {
     await until(async () => (await found(leaseId)) === 'lease.not-found');
   });
 
-  it.each([{}, { renewable: false }, { explicitMaxTtlMs: HOUR / 20 }])(
+  it.each([
+    [{}, HOUR],
+    [{ renewable: false }, HOUR / 30],
+    [{ explicitMaxTtlMs: HOUR / 20 }, HOUR / 20],
+  ])(
     'is renewed for as long as it was issued, although its token expires sooner: %o',
-    async (limits) => {
+    async (limits, possibleMs) => {
       const token = await v.tokenWith(MAY_ASK, { ttlMs: HOUR / 30, ...limits });
       const { leaseId, leaseTtlMs } = await give(token);
       const renewed = await v.call('lease.renew', { leaseId }, { token });
-      expect([leaseTtlMs, renewed.leaseTtlMs, renewed.warnings]).toEqual([HOUR, HOUR, []]);
+      expect(renewed.leaseTtlMs).toBe(possibleMs);
+      expect([leaseTtlMs, renewed.leaseOwnTtlMs, renewed.warnings]).toEqual([HOUR, HOUR, []]);
       expect(await v.call('lease.lookup', { leaseId })).toMatchObject({ ttlMs: HOUR / 30 });
     },
   );

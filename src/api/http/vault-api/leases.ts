@@ -51,7 +51,9 @@ async function renew(c: RouteCall): Promise<Reply> {
   return {
     leaseId: renewed.leaseId ?? '',
     isRenewable: renewed.leaseRenewable === true,
-    leaseSeconds: seconds(renewed.leaseTtlMs),
+    // Vault's clients renew a new lease at once, and request another if that reports much less than the first response.
+    // A leader of an earlier release has only the second field.
+    leaseSeconds: seconds(renewed.leaseOwnTtlMs || renewed.leaseTtlMs),
     warnings: renewed.warnings ?? [],
     ...(renewed.data ? { data: new JsonText(renewed.data) } : {}),
   };

@@ -5,6 +5,7 @@ import { isRefusal, type VaultHttp, type VaultResponse } from '../../../client/v
 import {
   type Clock,
   faultOfConsumer,
+  type HeldToken,
   hasCode,
   isSameToken,
   Lifetime,
@@ -17,7 +18,7 @@ import { offlineTtlIn } from '../cache/offline-ttl.ts';
 import type { FollowedChanges, FollowedSecret } from '../changes/followed-changes.ts';
 import { type Answer, deletionMsOf, type Lease } from '../reads/found.ts';
 import { MountLookup } from '../reads/mount-lookup.ts';
-import { isLeaseAlive, renewLease } from '../reads/renew-lease.ts';
+import { isLeaseAlive, leaseIn, renewLease } from '../reads/renew-lease.ts';
 import { revisionIn } from '../reads/revision.ts';
 
 export interface ResponseCacheOptions {
@@ -127,8 +128,12 @@ export class ResponseCache {
   }
 
   /** Forgets the responses for the agent's previous token, apart from leases, which programs still use. */
-  replaceToken(previous: string, token: string): void {
-    this.clear((entry) => entry.lease === undefined && isSameToken(entry.token, previous));
+  replaceToken({ login, lifetime }: HeldToken, token: string): void {
+    const previous = login.token;
+    this.clear(
+      (entry) =>
+        (entry.lease === undefined || lifetime.isRevoked) && isSameToken(entry.token, previous),
+    );
     const inUse = new Set([...this.#entries.values()].map((entry) => entry.token));
     this.#own = {
       token,
@@ -219,7 +224,8 @@ export class ResponseCache {
     }
     this.#forget(key);
     if (answer.status !== 200 || this.#entries.size >= SIZE_MAX) return;
-    const lease = leaseIn(answer.body, token);
+    const namespace = bareNamespace(request.headers['x-vault-namespace']);
+    const lease = leaseIn(answer.body, { token, namespace, path: request.path });
     const isFollowed = lease === undefined && request.query['list'] === undefined;
     const place = isFollowed ? await this.#locationOf(request, token, answer) : undefined;
     const issued = { answer, token, path: request.path, lease, place };
@@ -325,11 +331,17 @@ export class ResponseCache {
     const { http, clock, random, diskCache } = this.#options;
     const { lease } = issued;
     const renew = async (timeoutMs: number) => {
-      const life = await renewLease(http, lease, { timeoutMs, retriesMax: 0 });
+      const life = await renewLease(http, lease, { timeoutMs, retriesMax: 0 }).catch(
+        (error: unknown) => {
+          // Vault responds with 500 if the account is gone.
+          if (hasCode(error, 'node.internal') && error.details['status'] === 500) lifetime.retire();
+          throw error;
+        },
+      );
       diskCache?.store(key, { ...issued, lease: { ...lease, ...life } });
       return life;
     };
-    const lifetime = new Lifetime({ ...lease, ttlMs: leftMs }, { renew, clock, random });
+    const lifetime: Lifetime = new Lifetime({ ...lease, ttlMs: leftMs }, { renew, clock, random });
     // While the vault is unavailable, the lease is used until it expires.
     do {
       await lifetime.untilDue(signal);
@@ -347,12 +359,6 @@ export class ResponseCache {
   }
 }
 
-interface ResponseBody {
-  readonly lease_id?: unknown;
-  readonly lease_duration?: unknown;
-  readonly renewable?: unknown;
-}
-
 /** Returns a request's cache key. It includes the body, because one path can issue different certificates. */
 function keyOf({ method, path, query, body, headers }: ProxiedRequest, token: string): string {
   const { 'x-vault-namespace': namespace } = headers;
@@ -362,12 +368,6 @@ function keyOf({ method, path, query, body, headers }: ProxiedRequest, token: st
 
 function bare(path: string): string {
   return path.replace(/\/(?:data|metadata|delete|undelete|destroy)\//, '/');
-}
-
-function leaseIn(body: unknown, token: string): Lease | undefined {
-  const { lease_id: id, lease_duration: seconds, renewable } = (body ?? {}) as ResponseBody;
-  if (typeof id !== 'string' || id === '') return undefined;
-  return { id, ttlMs: Number(seconds ?? 0) * 1_000, isRenewable: renewable === true, token };
 }
 
 /** Returns how long a copy may be used offline, which the secret's owner can limit. */

@@ -39,9 +39,7 @@ export async function startListeners(
   const cache = config.hasCache
     ? new ResponseCache({ ...options, diskCache, reports, namespace })
     : undefined;
-  session?.onLogin(
-    (login, previous) => previous && cache?.replaceToken(previous.token, login.token),
-  );
+  session?.onLogin((login, previous) => previous && cache?.replaceToken(previous, login.token));
   const vaultAddress = addresses.find((address) => /^https?:/i.test(address));
   const responses = new Proxy({ ...options, vaultAddress, config, cache });
   const open: AsyncDisposable[] = [];

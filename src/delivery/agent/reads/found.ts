@@ -33,6 +33,10 @@ export class AbsentSecret extends StrongroomError {
 export interface Lease extends Life {
   readonly id: string;
   readonly token: string;
+  /** The namespace in its request's header, if that was not the agent's. */
+  readonly namespace?: string | undefined;
+  /** The namespaces at the start of its request's path, such as "team/". */
+  readonly prefix?: string;
 }
 
 /** When the version in a response of KV 2 is deleted; Infinity: never. Watches don't report this, because nothing is written. */

@@ -10,15 +10,14 @@ import {
 import { consistencyHeader, StrongroomError } from '../../../lib/index.ts';
 import { type Need, requestOf } from '../../templates/index.ts';
 import { certificateIn } from './certificate.ts';
-import { AbsentSecret, type Answer, deletionMsOf, type Lease } from './found.ts';
+import { AbsentSecret, type Answer, deletionMsOf } from './found.ts';
 import { type Mount, MountLookup } from './mount-lookup.ts';
+import { leaseIn } from './renew-lease.ts';
 import { revisionIn } from './revision.ts';
 
 /** The fields of a response that matter here. */
 interface VaultSecret {
-  readonly lease_id?: string;
   readonly lease_duration?: number;
-  readonly renewable?: boolean;
   readonly data?: Readonly<Record<string, unknown>> | null;
 }
 
@@ -72,7 +71,7 @@ export class SecretReader {
     if (need.kind === 'list' && response.status === 404) return { found: {} };
     const followed = followedBy(request, mount, response);
     const secret = secretIn(response, `Cannot ${verbOf(request)} ${request.path}`, followed);
-    const lease = leaseOf(secret, token);
+    const lease = leaseIn(secret, { token, path: request.path });
     if (need.kind === 'certificate') {
       // Its start doesn't count, because a role may backdate certificates by more than their TTL.
       const leftMs = expiryMsOf(secret, request.path) - serverTimeMs(response);
@@ -139,12 +138,6 @@ function secretIn(
   const hasValue = (secret.data?.['data'] ?? secret.data?.['subkeys'] ?? null) !== null;
   if (hasValue || deletionMsOf(secret) === Infinity) return secret;
   throw new AbsentSecret(`${what}: its newest version was deleted`, followed);
-}
-
-function leaseOf(secret: VaultSecret, token: string): Lease | undefined {
-  const { lease_id: id = '', lease_duration: seconds = 0, renewable } = secret;
-  if (id === '') return undefined;
-  return { id, ttlMs: seconds * SECOND_MS, isRenewable: renewable === true, token };
 }
 
 /** Returns how long a secret is valid. One without a lease can still contain its expiry. */

@@ -66,6 +66,8 @@ export class TransitSession implements AsyncDisposable {
     if (token === undefined)
       throw new StrongroomError('client.unreachable', 'The vault has not responded to the login');
     let response = await this.#http.send({ ...request, token });
+    // A renewal may have saved the token after a failed login.
+    if (response.status < 400) this.#loginFailure = undefined;
     if (response.status === 403) {
       await this.#session.recheck(token);
       const next = await this.#tokenAfter(token);

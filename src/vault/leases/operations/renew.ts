@@ -8,6 +8,8 @@ import { type LeaseKind, type RenewedLease } from '../../plugin/lease-kind.ts';
 import type { LeaseRecord } from '../../records/lease-record.ts';
 import { TOKEN_TTL_MAX_MS } from '../../records/token-record.ts';
 import { type StorageTransaction } from '../../storage/storage.ts';
+import { latestExpiryOf } from '../../tokens/new-token.ts';
+import { endOfLease } from '../describe-lease.ts';
 import { notEnded } from '../end-many.ts';
 import { findLease, leaseNotFound, type MountedLease } from '../find-leases.ts';
 import { holderOf } from '../issue-lease.ts';
@@ -44,7 +46,16 @@ async function renew(
     if (found.kind === 'lost') throw notEnded({ failed: 0, lost: 1 });
     requireRenewable(found.record, c.nowMs);
     const kind = deps.ender.kindOf(found.at.mount.type, found.record.kind);
-    return { at: found.at, engine: kind, record: withCurrentLimits(storage, kind, found) };
+    const tokenEndsAtMs = Math.max(
+      c.nowMs,
+      endOfLease(storage, { endOf: latestExpiryOf }, { ...found.record, endsAtMs: Infinity }),
+    );
+    return {
+      at: found.at,
+      engine: kind,
+      record: withCurrentLimits(storage, kind, found),
+      tokenEndsAtMs,
+    };
   });
   const { at, engine, record } = plan;
   const endsAtMs = renewedUntil(record, incrementMs, c.nowMs);
@@ -65,12 +76,12 @@ async function renew(
     endsAtMs: Math.min(changed.endsAtMs, endsAtMs, c.nowMs + wantedMs),
   };
   if (granted.endsAtMs <= c.nowMs) throw notRenewable('it is past the max TTL');
-  // The TTL is the lease's own, as when it was issued, even if its token expires sooner. Clients take a shorter one for
-  // the maximum, and would request new credentials after every renewal.
   const grantedMs = granted.endsAtMs - c.nowMs;
   const response = {
     leaseId,
-    leaseTtlMs: grantedMs,
+    // The token's current expiry doesn't count, because clients take a shorter TTL for the maximum, and replace the lease.
+    leaseTtlMs: Math.min(grantedMs, plan.tokenEndsAtMs - c.nowMs),
+    leaseOwnTtlMs: grantedMs,
     leaseRenewable: true,
     ...(changed.responseJson ? { data: changed.responseJson } : {}),
     warnings:
