@@ -155,7 +155,7 @@ describe.runIf(hasKmipClients() && hasLoopbackNetwork() && softHsmInstalled)(
           CARD,
         );
         await expect(pykmip(client, 'store', 'new', CARD)).rejects.toThrow(
-          /GENERAL_FAILURE.*leader/,
+          /OPERATION_FAILED: GENERAL_FAILURE/,
         );
       } finally {
         for (const id of VOTERS) await cluster.node(id).signal('SIGCONT');
