@@ -1,6 +1,7 @@
 import { isSealWrapped, sealedRange, type Uuid } from '../../barrier/index.ts';
 import { type Cancellation, fromHex, hasCode, hex, StrongroomError } from '../../lib/index.ts';
 import { type EntityRecord, identityArea, identityKind } from '../identity/identity-records.ts';
+import { endLeasesOf } from '../leases/lease-store.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
@@ -10,6 +11,7 @@ import type { RecordArea, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
+import { readSoundToken } from '../tokens/damaged-token.ts';
 import type { TokenSurvival } from '../tokens/token-survival.ts';
 
 /** Where a plug-in stores records that can be used up or ended. */
@@ -27,6 +29,7 @@ interface MountedPlugin {
 
 /** The most changes that are reported, because nobody would read more. */
 const REPORTED_MAX = 1_000;
+const ENTRIES_A_STEP = 64;
 
 /** Decides which records may remain when an older state is restored, so that nothing revoked comes back. */
 export class Survival {
@@ -118,6 +121,37 @@ export class Survival {
     }
   }
 
+  /**
+   * Ends the leases and cubbyholes that a restore has brought back without their tokens. Only another restore can bring
+   * such a token back, so this is safe beside requests. @throws StrongroomError
+   */
+  async endOrphanedLeases(signal: Cancellation): Promise<void> {
+    using view = this.#storage.view();
+    for (const namespace of await this.#namespaces(view)) {
+      // The number of entries that the next transaction ends, by the hash of their token.
+      const counts = new Map<string, number>();
+      const endStep = async () => {
+        await this.#runner.run(
+          async (storage) => {
+            for (const [hash, count] of counts)
+              await endLeasesOf(storage, { namespace, hash }, count);
+          },
+          { signal },
+        );
+        counts.clear();
+      };
+      let found = 0;
+      for await (const { path } of recordsIn(view, systemArea(namespace, systemKind.ofToken))) {
+        signal.throwIfAborted();
+        const [hash = ''] = path;
+        if (readSoundToken(view, { namespace, hash }) !== undefined) continue;
+        counts.set(hash, (counts.get(hash) ?? 0) + 1);
+        if (++found % ENTRIES_A_STEP === 0) await endStep();
+      }
+      if (counts.size > 0) await endStep();
+    }
+  }
+
   async #counted() {
     using view = this.#storage.view();
     const found = [];
@@ -160,9 +194,9 @@ export class Survival {
    */
   survives(key: Uint8Array, type: string | undefined, nowMs: number): boolean | 'unreadable' {
     try {
-      if (type === undefined) return this.#tokens.survives(key, nowMs);
-      const { path, ...area } = this.#storage.locationOf(key);
       using view = this.#storage.view();
+      if (type === undefined) return this.#tokens.survives(view, key, nowMs);
+      const { path, ...area } = this.#storage.locationOf(key);
       const value = view.get(area, path);
       const mount = { area: (kind: number) => ({ ...area, kind }) };
       const kind = this.#kindOf(type, area.kind);

@@ -3,8 +3,10 @@ import { equalBytes } from '../../lib/index.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import { systemKind } from '../records/record-areas.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
+import type { StorageView } from '../storage/storage.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { Authenticator } from './authenticator.ts';
+import { readToken } from './token-store.ts';
 
 /** Decides which tokens may remain when an older state replaces this one. */
 export class TokenSurvival {
@@ -33,10 +35,11 @@ export class TokenSurvival {
 
   /**
    * Whether the token under this store key is valid and has unlimited uses. An older record of a token with limited
-   * uses would restore those that were already taken.
+   * uses would restore those that were already taken. An expired token whose leases wait for their region stays, too,
+   * because it limits them, and revocations find them through it.
    * @throws StrongroomError if a record cannot be decrypted
    */
-  survives(key: Uint8Array, nowMs: number): boolean {
+  survives(storage: StorageView, key: Uint8Array, nowMs: number): boolean {
     const barrier = this.#records.barrier();
     // The namespace is being deleted.
     if (!barrier.hasNamespace(ownerOfKey(key).namespace)) return false;
@@ -49,6 +52,11 @@ export class TokenSurvival {
     if (!isToken) return false;
     const namespace = this.#namespaces.byUuid(location.namespace);
     if (namespace === undefined) return false;
-    return this.#authenticator.validRecord(hash, namespace, nowMs)?.usesLeft === 0;
+    const valid = this.#authenticator.validRecord(hash, namespace, nowMs);
+    if (valid !== undefined) return valid.usesLeft === 0;
+    const record = readToken(storage, { namespace: namespace.uuid, hash });
+    return (
+      record?.deferredUntilMs !== undefined && record.revoked === undefined && record.usesLeft === 0
+    );
   }
 }

@@ -17,6 +17,7 @@ import {
   type TransactionResult,
 } from '../../../../src/store/index.ts';
 import type { SpendableRange } from '../../../../src/vault/index.ts';
+import { AccountFolder, accounts } from '../../../harness/accounts.ts';
 import { damageLast } from '../../../harness/damage-last.ts';
 import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 import { startVault, type VaultFixture } from '../../../harness/vault.ts';
@@ -27,6 +28,7 @@ const clusterId = '00112233445566778899aabbccddeeff';
 const AS_IT_WAS = { foreign: false, shares: [], reviveTokens: false };
 
 let fixture: VaultFixture;
+let folder: AccountFolder;
 let keeper: SnapshotKeeper;
 /** Transactions of a restore until one is refused, as if the leader were lost. */
 let writesLeft = Number.POSITIVE_INFINITY;
@@ -35,7 +37,10 @@ let roomBytes = Number.POSITIVE_INFINITY;
 let emptyRanges: readonly SpendableRange[] = [];
 
 beforeEach(async () => {
-  fixture = await startVault({ plugins: [approle(), pkiEngine(), sshEngine({} as never)] });
+  folder = new AccountFolder(temporaryFolder());
+  fixture = await startVault({
+    plugins: [accounts(folder), approle(), pkiEngine(), sshEngine({} as never)],
+  });
   writesLeft = Number.POSITIVE_INFINITY;
   roomBytes = Number.POSITIVE_INFINITY;
   emptyRanges = [];
@@ -76,6 +81,7 @@ beforeEach(async () => {
       endedSince: (ms) => vault.survival.endedSince(ms),
       counters: () => vault.survival.counters(),
       continueCounters: (...parts) => vault.survival.continueCounters(...parts),
+      endOrphanedLeases: (signal) => vault.survival.endOrphanedLeases(signal),
       spendable: async () => [...emptyRanges, ...(await vault.survival.spendable())],
     },
     requireSpace(bytes) {
@@ -506,5 +512,49 @@ describe('the repeat of an interrupted restore', () => {
     expect(keeper.mayContinue('control', { ...AS_IT_WAS, reviveTokens: true })).toBe(true);
     await restore(file, { reviveTokens: true });
     await restore(await interrupt());
+  });
+});
+
+describe('a restored lease', () => {
+  const issue = (token: string) =>
+    fixture.call('accounts.give', { mount: 'accounts', role: 'app' }, { token, region: 'west' });
+  const accountsAfter = async (ms: number) => {
+    const { clock, store } = fixture;
+    clock.advance(ms);
+    await vi.waitFor(async () => {
+      clock.advance(500);
+      expect(await store.expired(clock.wallMs() - 499, 1, {})).toEqual([]);
+    }, 20_000);
+    return (await folder.names()).length;
+  };
+  beforeEach(async () => {
+    await fixture.call('namespace.mount', { path: 'accounts', type: 'accounts' });
+  });
+
+  it("is revoked if its token doesn't come back", async () => {
+    const revoked = await made();
+    // They need several steps.
+    for (let count = 0; count < 66; count++) await issue(revoked);
+    for (const payload of [{}, { numUses: 9 }, { ttlMs: 60_000 }]) await issue(await made(payload));
+    const file = await saved();
+    await revoke(revoked);
+    fixture.clock.advance(60_000);
+    await restore(file);
+    fixture.vault.start();
+    expect(await accountsAfter(0)).toBe(1);
+  });
+
+  it('still waits for its region, until its expired token is revoked', async () => {
+    await fixture.call('consistency.set', { outageMs: 3_600_000, outageLeaseGraceMs: 60_000 });
+    fixture.set.linkTo = () => ({ silentMs: Number.POSITIVE_INFINITY, connectedMs: undefined });
+    const token = await made({ ttlMs: 60_000 });
+    await issue(token);
+    const file = await saved();
+    fixture.vault.start();
+    await accountsAfter(120_000);
+    await restore(file);
+    expect([await isAlive(token), await accountsAfter(300_000)]).toEqual([false, 1]);
+    await fixture.call('token.revoke', { token });
+    expect(await accountsAfter(0)).toBe(0);
   });
 });
