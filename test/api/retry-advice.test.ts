@@ -1,10 +1,15 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { grpcPushbackMs, httpStatusOf } from '../../src/api/calls/retry-advice.ts';
+import {
+  grpcPushbackMs,
+  httpStatusOf,
+  isHarmlessToRepeat,
+} from '../../src/api/calls/retry-advice.ts';
 import { hintFor } from '../../src/cli/errors/hints.ts';
 import { type ErrorCode, errorTable, StrongroomError } from '../../src/lib/index.ts';
 import { userpass } from '../../src/plugins/auth/index.ts';
+import { rabbitmqEngine } from '../../src/plugins/engines/index.ts';
 import { withoutLeader } from '../harness/outage.ts';
 import { type HttpVault, startHttpVault } from './http/http-vault.ts';
 
@@ -19,7 +24,7 @@ const failing = (code: ErrorCode, ...request: Parameters<HttpVault['ask']>) =>
   });
 
 beforeAll(async () => {
-  http = await startHttpVault([userpass()]);
+  http = await startHttpVault([userpass(), rabbitmqEngine()]);
   await http.ask('POST /v1/sys/auth/userpass', { type: 'userpass' });
 });
 afterAll(() => http[Symbol.asyncDispose]());
@@ -34,6 +39,25 @@ it.each<[string, ErrorCode, number, object]>([
   [put, 'replication.unreachable', 503, secret],
 ])('%s that fails with %s has status %i', async (line, code, status, body) => {
   expect((await failing(code, line, body)).status).toBe(status);
+});
+
+it('creating an account is not harmless, although the operation is called a login', () => {
+  const { operations } = http.vault.vault;
+  expect(operations.has('rabbitmq.login')).toBe(true);
+  expect(isHarmlessToRepeat('rabbitmq.login', operations)).toBe(false);
+});
+
+it('a login that has spent a code is not retried if a later step fails', async () => {
+  const { status, json } = await withoutLeader(http.vault, () => {
+    http.vault.set.forward = async ({ operation }) => {
+      if (operation === 'userpass.login') return { payload: { mfaRequestId: 'waiting' } };
+      if (operation === 'mfa.validate') return { payload: { token: http.vault.rootToken } };
+      throw new StrongroomError('replication.unreachable', 'Cut off');
+    };
+    const headers = { 'x-vault-mfa': 'totp:123456', 'x-vault-wrap-ttl': '60' };
+    return http.ask('POST /v1/auth/userpass/login/ana', { password: 'a' }, headers);
+  });
+  expect([status, json.errors[0]]).toEqual([409, expect.stringContaining('already been executed')]);
 });
 
 it('a write that times out may be retried if it has a request id', async () => {

@@ -112,6 +112,8 @@ export interface VaultFixture extends AsyncDisposable {
     /** The node can't prove that its state is fresh enough. */
     cutOff: boolean;
     stateAge: StateAge;
+    /** Whether a lost leader is back before an outage begins. */
+    reconnects: boolean;
     /** The leader's links to regions. */
     linkTo: (region: string) => RegionLink | undefined;
     /** Runs when the state is refreshed, to simulate changes by another node. */
@@ -208,6 +210,7 @@ export async function startVault(
     hasRoom: true,
     cutOff: false,
     stateAge: { ageMs: 0, inOutage: false },
+    reconnects: false,
     linkTo: () => undefined,
     onFreshen: undefined,
     beforeCommit: undefined,
@@ -261,6 +264,7 @@ export async function startVault(
     async prepareSealWrap() {
       set.sealWrapsPrepared++;
     },
+    reconnects: async () => set.reconnects,
     forward(request) {
       forwarded.push(request);
       if (set.forward !== undefined) return set.forward(request);

@@ -5,16 +5,18 @@
 
 import { mayBeApplied, type StrongroomError } from '../../lib/index.ts';
 import { anyMethods } from '../../lib/wire/index.ts';
+import type { Vault } from '../../vault/index.ts';
 
 /** What repeating an HTTP request would do if it had been executed. Undefined: the error's usual status applies. */
 export type Repetition = 'harmless' | 'writes-twice' | undefined;
 
 /** A second renewal extends no further than one, and a token that nobody has received expires unused. */
-const HARMLESS_WRITES = /^(?:\w+\.login|(?:token|lease)\.renew\w*|wrapping\.wrap)$/;
+const HARMLESS_WRITES = /^(?:(?:token|lease)\.renew\w*|wrapping\.wrap)$/;
 /** The longest pause of the service config. A library would wait any time, also for a call without a deadline. */
 const PUSHBACK_MS_MAX = 8_000;
 
-export function isHarmlessToRepeat(operation: string): boolean {
+export function isHarmlessToRepeat(operation: string, declared: Vault['operations']): boolean {
+  if (declared.get(operation)?.isRepeatableLogin === true) return true;
   return anyMethods.get(operation)?.repeat === 'always' || HARMLESS_WRITES.test(operation);
 }
 

@@ -154,7 +154,7 @@ export class HttpCall implements RouteCall {
     if (this.checkFields !== undefined && !isLookup(runner.parts.vault.operations.get(operation)))
       this.finishFields();
     this.#operationCount++;
-    const isWrite = !isHarmlessToRepeat(operation);
+    const isWrite = !isHarmlessToRepeat(operation, runner.parts.vault.operations);
     if (isWrite && this.#writes === 'none') this.#writes = 'started';
     try {
       let response = await runner.invoke(operation, payload, caller, this.scope);
@@ -164,8 +164,9 @@ export class HttpCall implements RouteCall {
         const codes = codesSentWith(request);
         if (codes !== undefined) {
           // A code works once, so a retry would count as a wrong one.
-          this.#writes = 'started';
+          if (this.#writes === 'none') this.#writes = 'started';
           response = await runner.invoke('mfa.validate', { requestId, codes }, by, this.scope);
+          this.#writes = 'executed';
         }
       }
       if (typeof response['revision'] === 'number') this.revision = response['revision'];

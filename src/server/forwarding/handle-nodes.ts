@@ -76,7 +76,13 @@ function accept(
     challenge,
     requireMember: () => requireMember(node, isMember),
     knowsClients: (call) => hasRight(members.get(node), 'client-facts', hasKeys(call)),
-    vault: { handle: (request) => vault().handle(request) },
+    vault: {
+      handle(request) {
+        // Earlier releases don't send their client's region.
+        if (request.region !== undefined) return vault().handle(request);
+        return vault().handle({ ...request, region: members.get(node)?.region });
+      },
+    },
     answer: (call) =>
       answerItself({ handlers, members, log }, { ...from, hasKeys: hasKeys(call) }, call),
   };

@@ -205,8 +205,14 @@ function cutWarnings(wantedMs = 0, grantedMs: number): readonly string[] {
   return wantedMs > grantedMs ? [cutWarning(wantedMs, grantedMs)] : [];
 }
 
+/** Batch tokens without a parent can only be told apart by their entity. */
+export function isHolderOf(caller: Caller, { token, entityId }: LeaseRecord): boolean {
+  if (token !== undefined) return holderOf(caller)?.hash === token.hash;
+  return entityId !== undefined && entityId === caller.record.entityId;
+}
+
 /** The token that a lease ends with. Batch tokens aren't stored, so their parent is used, if there is one. */
-export function holderOf({ record, namespace, hash }: Caller): LeaseRecord['token'] {
+function holderOf({ record, namespace, hash }: Caller): LeaseRecord['token'] {
   return record.type === 'batch' ? record.parent : { namespace: hex(namespace.uuid), hash };
 }
 

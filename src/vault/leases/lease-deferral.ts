@@ -6,6 +6,8 @@ import type { FreshnessRules } from '../request/freshness-rules.ts';
 
 /** A connected region confirms its state within about this time. */
 const CONFIRMATION_MS = 2_000;
+/** A change of the rule reaches waiting leases within this time. Each check costs a write. */
+const CHECK_MS_MAX = 180_000;
 
 type Mount = Pick<MountRef, 'uuid'>;
 type Rules = Pick<FreshnessRules, 'ruleOf' | 'defersLeases' | 'widest'>;
@@ -28,7 +30,7 @@ export class LeaseDeferral {
     return this.#rules.defersLeases ? this.#rules.widest().outageMs : 0;
   }
 
-  /** Whether a lease would wait if its region were cut off. */
+  /** Whether the rule lets a lease wait for its region. `LeaseEnder` still excludes kinds with a fixed expiry. */
   covers(mount: Mount, lease: LeaseRecord): lease is LeaseRecord & { readonly region: string } {
     const isLive = lease.state === 'live' && lease.waitsFor === undefined;
     return (
@@ -49,6 +51,7 @@ export class LeaseDeferral {
     const waitMs = Math.min(
       Math.max(graceLeftMs, unconfirmedMs),
       lease.endsAtMs + outageMs - nowMs,
+      CHECK_MS_MAX,
     );
     return waitMs > 0 ? Math.ceil(nowMs + waitMs) : undefined;
   }

@@ -119,12 +119,16 @@ export class LeaseEnder {
     }
     if (record === DAMAGED || how !== 'when-due') return { record };
     if (record.state === 'live' && record.endsAtMs > c.nowMs) return { outcome: 'not-due' };
-    const deferredUntilMs = this.#deferral.nextCheckMs(at.mount, record, c.nowMs);
+    const kind = this.#find(c.mount.type, record.kind);
+    const deferredUntilMs =
+      kind?.expiresByItself === undefined
+        ? this.#deferral.nextCheckMs(at.mount, record, c.nowMs)
+        : undefined;
     if (deferredUntilMs !== undefined) {
       putLease(storage, at, { ...record, deferredUntilMs }, deferredUntilMs);
       return { outcome: 'not-due' };
     }
-    const server = this.#find(c.mount.type, record.kind)?.server?.(record.data);
+    const server = kind?.server?.(record.data);
     if (server === undefined || readUnreachable(storage, at.mount, server) === undefined)
       return { record };
     waitForServer(storage, at, record, { server, nowMs: c.nowMs });

@@ -288,6 +288,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     capability: options.capability,
     access: options.run.kind === 'login' ? 'anonymous' : (options.access ?? 'token'),
     effect,
+    isRepeatableLogin: run.kind === 'login' && run.onAnyNode !== undefined,
     ...(options.streams === undefined ? {} : { streams: options.streams }),
     ...(options.http === undefined ? {} : { http: options.http }),
     repeat: options.repeat ?? (effect === 'read' ? 'always' : 'by-id'),

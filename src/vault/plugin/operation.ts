@@ -127,6 +127,8 @@ export interface OperationFace {
   /** Whether the operation needs a token; an `anonymous` one doesn't. */
   readonly access: 'token' | 'anonymous';
   readonly effect: 'read' | 'write';
+  /** Whether it is a login that any node may check, so that its proof can normally be presented again. */
+  readonly isRepeatableLogin?: boolean;
   readonly request: MessageSpec;
   readonly response: MessageSpec;
   readonly http?: HttpForm;

@@ -1,4 +1,4 @@
-import { hasCode, type StrongroomError } from '../../lib/index.ts';
+import { hasCode, mayBeApplied, type StrongroomError } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { Operation } from '../plugin/define-operation.ts';
 import { isUnproven } from './freshness-rules.ts';
@@ -8,7 +8,7 @@ import { resolveRequest } from './resolve-request.ts';
 
 /**
  * Prepares a login that a node may decide without the leader. If the leader is lost on the way, the node decides again.
- * That is safe even if the leader has executed the login, because nobody has received its token.
+ * That is safe even if the leader has executed the login, because this node writes nothing, and nobody has the first token.
  */
 export function prepareLogin(
   deps: RequestDeps,
@@ -32,7 +32,9 @@ export function prepareLogin(
         if (isTriedHere || !isLeaderLost(error) || backend.forwardsAfter?.(error)) throw error;
         const { stalenessMs, outageMs } = freshness.limitsOf(operation, request, payload);
         if (outageMs <= stalenessMs && !backend.stateAge().inOutage) throw error;
-        if ((await backend.reconnects?.(request.signal)) === true && !isRepeat) continue;
+        const isBack = (await backend.reconnects?.(request.signal)) === true;
+        // The leader may have spent a secret id or counted a wrong password. A request id only covers the former.
+        if (isBack && !isRepeat && !mayBeApplied(error)) continue;
         const mayDecide =
           backend.stateAge().inOutage && freshness.allowsHere(operation, request, payload);
         if (!mayDecide || clock.undecidedJump?.() !== undefined) throw error;

@@ -14,6 +14,7 @@ import type { NodeReport } from '../../../src/server/cluster/peer-request.ts';
 import { PeerCalls } from '../../../src/server/forwarding/peer-exchange.ts';
 import type { KeyProof } from '../../../src/server/peers/key-proof.ts';
 import { PeerPort } from '../../../src/server/peers/peer-port.ts';
+import type { VaultRequest } from '../../../src/vault/index.ts';
 import { startSilentFront } from '../../harness/silent-front.ts';
 import {
   answering,
@@ -61,6 +62,11 @@ describe.each<Release>(['this', 'former'])('a request to a node of %s release', 
     const bug = await failureOf(ask(links, 'bug'));
     expect(bug).toMatchObject({ code: 'node.internal' });
     expect(String(bug)).not.toContain('secret');
+  });
+
+  it("has its sender's region if it names none", async () => {
+    const handle = (request: VaultRequest) => answering(() => String(request.region))(request);
+    expect(await ask(linksTo(await answeringNode({ handle }, release)), 'where')).toBe('west');
   });
 
   it('may be for the node itself', async () => {

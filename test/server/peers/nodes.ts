@@ -94,7 +94,9 @@ export async function answeringNode(
     self: { clusterId, node: 1 as NodeId, incarnation: 1 },
     vault: () => ({ handle }),
     handlers: parts.handlers as PeerHandlers,
-    members: { get: () => (isMember?.() === false ? undefined : ({ kind } as Member)) },
+    members: {
+      get: () => (isMember?.() === false ? undefined : ({ kind, region: 'west' } as Member)),
+    },
     keys: unsealed(),
     clock: systemClock,
     log: quietLogger,

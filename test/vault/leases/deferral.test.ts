@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { sshEngine } from '../../../src/plugins/engines/index.ts';
 import { RegionLinks } from '../../../src/server/cluster/region-links.ts';
 import { systemArea, systemKind } from '../../../src/vault/records/record-areas.ts';
 import { AccountFolder, accounts } from '../../harness/accounts.ts';
@@ -15,7 +16,7 @@ let folder: AccountFolder;
 
 beforeEach(async () => {
   folder = new AccountFolder(join(temporaryFolder(), 'accounts'));
-  v = await startVault({ plugins: [accounts(folder)] });
+  v = await startVault({ plugins: [accounts(folder), sshEngine({} as never)] });
   for (const path of ['accounts', 'strict'])
     await v.call('namespace.mount', { path, type: 'accounts' });
   await v.call('consistency.set', { outageMs: 5 * HOUR });
@@ -85,6 +86,34 @@ test("only its holder's renewal moves a lease to another region", async () => {
   expect(await accountsAfter(2 * HOUR)).toBe(1);
 });
 
+test("another batch token without a parent doesn't move a lease", async () => {
+  const batch = { policies: ['app'], type: 'batch', noParent: true, ttlMs: 9 * HOUR };
+  const lease = await issue(await v.call('token.create', batch));
+  const { token } = await v.call('token.create', batch);
+  await v.call('lease.renew', lease, { token, region: 'east' });
+  expect(await accountsAfter(2 * HOUR)).toBe(1);
+});
+
+test("credentials with a fixed expiry don't wait", async () => {
+  const role = { mount: 'ssh', role: 'otp' };
+  await v.call('namespace.mount', { path: 'ssh', type: 'ssh' });
+  await v.call('consistency.set', { mount: 'ssh', outageLeaseGraceMs: 10 * MINUTE });
+  await v.call('ssh.putRole', {
+    ...role,
+    keyType: 'otp',
+    defaultUser: 'root',
+    cidrList: '127.0.0.0/8',
+  });
+  const { token } = await newToken(MINUTE);
+  const { leaseId } = await v.call(
+    'ssh.createPassword',
+    { ...role, ip: '127.0.0.1' },
+    { token, region: 'west' },
+  );
+  await accountsAfter(2 * MINUTE);
+  expect(await v.codeOf('lease.lookup', { leaseId })).toBe('lease.not-found');
+});
+
 test('the leases of an expired tree of tokens wait at most for the outage limit, and nothing is left', async () => {
   const { token } = await newToken(MINUTE);
   await issue({ token, mount: 'strict' });
@@ -129,12 +158,13 @@ test.each<[string, (held: Held) => Promise<unknown>]>([
 
 test.each<[string, () => unknown]>([
   ['rule', () => v.call('consistency.delete', {})],
+  ['grace', () => v.call('consistency.set', { mount: 'accounts', outageLeaseGraceMs: 0 })],
   ['region', () => Object.assign(v.set, { linkTo: () => undefined })],
-])('removing the %s ends the wait within the grace', async (_, remove) => {
+])('removing the %s ends the wait within three minutes', async (_, remove) => {
   await issue();
   expect(await accountsAfter(HOUR)).toBe(1);
   await remove();
-  expect(await accountsAfter(10 * MINUTE)).toBe(0);
+  expect(await accountsAfter(3 * MINUTE)).toBe(0);
 });
 
 test("a silence and a new leader count as healing, but the first rule doesn't", () => {

@@ -12,7 +12,7 @@ import { latestExpiryOf } from '../../tokens/new-token.ts';
 import { endOfLease } from '../describe-lease.ts';
 import { notEnded } from '../end-many.ts';
 import { findLease, leaseNotFound, type MountedLease } from '../find-leases.ts';
-import { holderOf } from '../issue-lease.ts';
+import { isHolderOf } from '../issue-lease.ts';
 import type { LeaseDeps } from '../lease-deps.ts';
 import * as messages from '../lease-messages.ts';
 import { idOf, putLease, readLease } from '../lease-store.ts';
@@ -69,7 +69,7 @@ async function renew(
     (await engine.renew?.(asDuty(c, at.mount), lease, incrementMs)) ?? lease;
   const wantedMs = incrementMs || Math.min(record.ttlMs, changed.ttlMs || record.ttlMs);
   // An operator who renews a program's lease from another region doesn't move it there.
-  const isHolder = holderOf(c.caller)?.hash === record.token?.hash;
+  const isHolder = isHolderOf(c.caller, record);
   const granted = {
     region: isHolder ? c.region : record.region,
     data: changed.data,
