@@ -133,6 +133,7 @@ export class ReplicaFollower implements AsyncDisposable {
     });
     this.#snapshot = new IncomingSnapshot(store);
     this.#backlog = new SharedBacklog({
+      clock,
       store,
       sources: options.sources,
       query: ({ node, address }) => queryFeeding(address, options.credentials(node), clock),

@@ -5,8 +5,14 @@
  * This only chooses among the allowed sources, and proves nothing about freshness. So a wrong response can cost time,
  * but no read gets older state than it accepts.
  */
+import type { Clock } from '../../lib/index.ts';
 import type { NodeId } from '../../raft/index.ts';
-import type { queryFeeding } from './source-query.ts';
+import type { Feeding, queryFeeding } from './source-query.ts';
+
+/** How long a relay may apply entries without shrinking its backlog. */
+const LOSING_MS_MAX = 30_000;
+/** How long it may apply nothing, because a snapshot shows no progress until it is complete. */
+const SNAPSHOT_MS_MAX = 600_000;
 
 export interface Source {
   readonly node: NodeId;
@@ -16,7 +22,14 @@ export interface Source {
   readonly isRelay?: boolean;
 }
 
+interface SmallestBacklog {
+  readonly entries: number;
+  readonly appliedIndex: number;
+  readonly atMs: number;
+}
+
 interface SharedBacklogOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly store: { readonly revision: number };
   /** The best first. */
   readonly sources: () => readonly Source[];
@@ -27,12 +40,13 @@ export class SharedBacklog {
   readonly #options: SharedBacklogOptions;
   /** Each relay gets one chance for a backlog, because it may turn out to be sealed, or to lie. */
   readonly #joined = new Set<NodeId>();
+  readonly #smallest = new Map<NodeId, SmallestBacklog>();
 
   constructor(options: SharedBacklogOptions) {
     this.#options = options;
   }
 
-  /** Whether the relay fetches nothing for this replica, although another source is within reach. */
+  /** Whether the relay is not catching up for this replica, although another source is within reach. */
   async canBypass(relay: Source): Promise<boolean> {
     const { sources, query } = this.#options;
     if (await this.#isFetching(relay)) return false;
@@ -42,6 +56,8 @@ export class SharedBacklog {
       if (typeof feeding === 'string') return feeding === 'reachable';
       return feeding.source !== 0 && feeding.source !== relay.node;
     });
+    // A backlog that grows during a cut is not the relay's fault.
+    if (found === undefined) this.#smallest.delete(relay.node);
     return found !== undefined;
   }
 
@@ -59,14 +75,29 @@ export class SharedBacklog {
 
   caughtUp(): void {
     this.#joined.clear();
+    this.#smallest.clear();
   }
 
   async #isFetching(relay: Source): Promise<boolean> {
     const feeding = await this.#options.query(relay);
     if (typeof feeding === 'string' || feeding.backlogIndex === 0) return false;
+    if (!this.#isGaining(relay.node, feeding)) return false;
     const { revision } = this.#options.store;
     // A second copy is quicker if the relay is further behind this replica than this one is behind the voters.
     return revision - feeding.appliedIndex <= Math.max(0, feeding.backlogIndex - revision);
+  }
+
+  #isGaining(relay: NodeId, { backlogIndex, appliedIndex }: Feeding): boolean {
+    const atMs = this.#options.clock.monotonicMs();
+    // A saturated stream carries no newer commit index, so entries beyond the known one prove no gain.
+    const entries = Math.max(0, backlogIndex - appliedIndex);
+    const smallest = this.#smallest.get(relay);
+    if (smallest === undefined || entries < smallest.entries) {
+      this.#smallest.set(relay, { entries, appliedIndex, atMs });
+      return true;
+    }
+    const limitMs = appliedIndex === smallest.appliedIndex ? SNAPSHOT_MS_MAX : LOSING_MS_MAX;
+    return atMs - smallest.atMs < limitMs;
   }
 }
 

@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+import type { NodeId } from '../../src/raft/index.ts';
+import { SharedBacklog } from '../../src/replication/feed/shared-backlog.ts';
+import { SteppedClock } from '../harness/stepped-clock.ts';
+
+const relay = { node: 2 as NodeId, address: 'relay', isRelay: true };
+const voter = { node: 1 as NodeId, address: 'voter' };
+
+test.each([
+  ['is slower than the writes is bypassed after 30 seconds', 9, 10, 30],
+  ['stays behind after its known backlog is bypassed, too', 100, 0, 80],
+  ['loads a snapshot gets ten minutes', 0, 10, 600],
+  ['is faster than the writes is never bypassed', 11, 10, undefined],
+])('a relay that %s', async (_, appliedPerSecond, shownPerSecond, expected) => {
+  const clock = new SteppedClock();
+  const feeding = { source: 1, appliedIndex: 1, backlogIndex: 5_000 };
+  const backlog = new SharedBacklog({
+    clock,
+    store: { revision: 1 },
+    sources: () => [relay, voter],
+    query: async (source) => (source === relay ? feeding : 'reachable'),
+  });
+  let bypassedAt: number | undefined;
+  for (let second = 0; second < 700; second++) {
+    if (await backlog.canBypass(relay)) bypassedAt ??= second;
+    clock.advance(1_000);
+    feeding.backlogIndex += shownPerSecond;
+    feeding.appliedIndex += appliedPerSecond;
+  }
+  expect(bypassedAt).toBe(expected);
+  expect(await backlog.relayToJoin(voter)).toBe(expected === undefined ? relay : undefined);
+});
