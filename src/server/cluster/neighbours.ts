@@ -19,13 +19,28 @@ type Neighbour = Pick<Member, 'node' | 'name'>;
 
 interface NeighboursOptions {
   readonly dataDir: string;
-  /** The other nodes without a vote in this region. */
+  /** The other `outageLoginMembers` of this region. */
   readonly members: () => readonly Neighbour[];
   /** A node's last HSM logins; undefined if it does not report them. */
   readonly query: (node: number) => Promise<Attempts | undefined>;
   /** Why this node does not log in to an HSM without the leader now. */
   readonly refusal: () => string | undefined;
   readonly log: Logger;
+}
+
+const INTERRUPTED: Attempts[string] = { state: 'open' };
+
+/**
+ * The members that may log in to an HSM without the leader: replicas, and learners in a region without any. So no
+ * replica has to wait for a learner, which those of release 0.2.0 don't even query.
+ */
+export function outageLoginMembers<T extends Pick<Member, 'kind' | 'region'>>(
+  members: readonly T[],
+): readonly T[] {
+  const replicas = members.filter(({ kind }) => kind === 'replica');
+  const regions = new Set(replicas.map(({ region }) => region));
+  const learners = members.filter(({ kind, region }) => kind === 'learner' && !regions.has(region));
+  return [...replicas, ...learners];
 }
 
 const fileIn = (dataDir: string) => join(dataDir, 'neighbours.json');
@@ -55,9 +70,10 @@ export class Neighbours {
     const attempts = await this.#options.query(node);
     const note = this.#notes[node];
     if (attempts === undefined) return note?.isGone === true ? note.failures : undefined;
-    const failed = Object.entries(attempts).filter(
-      ([, { state }]) => state === 'open' || state === 'refused',
-    );
+    // If this report is the node's last, a login in progress was interrupted.
+    const failed = Object.entries(attempts)
+      .filter(([, { state }]) => state !== 'idle')
+      .map(([id, attempt]) => [id, attempt.state === 'claimed' ? INTERRUPTED : attempt] as const);
     if (note === undefined && failed.length === 0) return attempts;
     const failures = Object.fromEntries(failed);
     await this.#change((notes) => ({ ...notes, [node]: { isGone: false, failures } }));

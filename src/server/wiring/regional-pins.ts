@@ -6,14 +6,15 @@ import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { RegionalPinGuard } from '../../seal/index.ts';
 import { writeAtomically } from '../certificates/index.ts';
 import type { LastContacts } from '../cluster/last-contacts.ts';
-import { Neighbours } from '../cluster/neighbours.ts';
+import { Neighbours, outageLoginMembers } from '../cluster/neighbours.ts';
 import { pinAttemptSchema } from '../cluster/peer-request.ts';
 import type { Closers } from './closers.ts';
 import type { Foundation } from './foundation.ts';
 
 const CHECK_MS = 500;
 const RESPONSE_MS = 2_000;
-const VOTER = 'only read replicas and learners log in without a majority';
+const NOT_ALLOWED =
+  'only read replicas log in without a majority, and learners in a region that has none';
 
 /** A damaged file counts as a lost disk: the node knows no accepted PIN. */
 const fileSchema = z
@@ -22,7 +23,7 @@ const fileSchema = z
 
 /**
  * Connects the guard for HSM logins during an outage to the data directory and the other replicas. Demoted voters
- * count as replicas.
+ * count as replicas in a region that has none.
  * @param outageMs the greatest outage limit; undefined while the node is sealed.
  */
 export async function openRegionalPins(
@@ -44,7 +45,7 @@ export async function openRegionalPins(
   const guard = new RegionalPinGuard({
     isCutOff: () => isCutOff(foundation),
     whyNotAllowed() {
-      if (!participation.isNonVoter()) return VOTER;
+      if (!mayLogIn(foundation)) return NOT_ALLOWED;
       const limitMs = outageMs();
       if (limitMs !== undefined)
         obstacle =
@@ -52,7 +53,7 @@ export async function openRegionalPins(
       return obstacle;
     },
     otherReplicas: () =>
-      otherNonVoters(foundation).map((member) => ({
+      otherLoginMembers(foundation).map((member) => ({
         name: member.name,
         isInRegion: member.region === identity.region,
         attempts: () => neighbours.attemptsOf(member),
@@ -77,17 +78,17 @@ function openNeighbours(
   foundation: Foundation,
   contacts: Pick<LastContacts, 'query'>,
 ): Promise<Neighbours> {
-  const { config, identity, participation, log } = foundation;
+  const { config, identity, log } = foundation;
   return Neighbours.open({
     dataDir: config.dataDir,
-    members: () => otherNonVoters(foundation).filter(({ region }) => region === identity.region),
+    members: () => otherLoginMembers(foundation).filter(({ region }) => region === identity.region),
     query: (node) =>
       contacts.query(node, AbortSignal.timeout(RESPONSE_MS)).then(
         ({ details }) => details.pinAttempts,
         () => undefined,
       ),
     refusal() {
-      if (!participation.isNonVoter()) return VOTER;
+      if (!mayLogIn(foundation)) return NOT_ALLOWED;
       return isCutOff(foundation)
         ? undefined
         : 'this node is not cut off, or has only just started. With a leader, use "strongroom operator members remove"';
@@ -102,6 +103,11 @@ function isCutOff({ participation }: Foundation): boolean {
   return mayBeCutOff && participation.stateAge().inOutage;
 }
 
-function otherNonVoters({ members, identity }: Foundation) {
-  return members.all().filter(({ kind, node }) => kind !== 'voter' && node !== identity.node);
+function mayLogIn({ members, identity, participation }: Foundation): boolean {
+  if (participation.raft === undefined) return true;
+  return outageLoginMembers(members.all()).some(({ node }) => node === identity.node);
+}
+
+function otherLoginMembers({ members, identity }: Foundation) {
+  return outageLoginMembers(members.all()).filter(({ node }) => node !== identity.node);
 }
