@@ -11,8 +11,9 @@ export interface ClockJump {
   readonly landedAtMs: number;
 }
 
-/** A forward jump of the machine's clock that `wallMs` does not follow yet, because the voters have not judged it. */
+/** A forward jump of the machine's clock that the voters have not judged. */
 export interface UndecidedJump {
+  /** The part that `wallMs` does not follow yet. */
   readonly aheadMs: number;
   /** The monotonic time at which it was noticed. */
   readonly sinceMs: number;

@@ -1,18 +1,23 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { AgeTracker } from '../../src/replication/index.ts';
+import { ClusterClock } from '../../src/server/clock/cluster-clock.ts';
 import { SteppedClock } from '../harness/stepped-clock.ts';
 
-function start() {
+/** @param kind makes the tracker use a node's time instead of the machine's. */
+function start(kind?: 'voter' | 'replica') {
   const clock = new SteppedClock();
+  const time = new ClusterClock(clock);
+  time.voters = () => ({ count: 3, includesSelf: kind === 'voter' });
   const store = { revision: 1 };
   let provenAtMs = clock.nowMs;
   const freshness = { failures: 0, stalenessMs: () => clock.nowMs - provenAtMs };
-  const machineMs = () => clock.wallMs();
+  const machineMs = () => (kind === undefined ? clock.wallMs() : time.elapsedMs());
   const age = new AgeTracker({
     freshness,
     store,
-    clock,
+    clock: kind === undefined ? clock : time,
+    onState: (inOutage) => time.setIsolated(inOutage),
     machineMs,
     electionMs: 600,
     readsLocally: () => true,
@@ -26,7 +31,7 @@ function start() {
     freshness.failures = 0;
   };
   prove();
-  return { clock, store, freshness, age, run, prove };
+  return { clock, time, store, freshness, age, run, prove };
 }
 
 test('neither an election nor a stalled process is an outage', () => {
@@ -76,11 +81,10 @@ test('no suspension or step of the clock makes the state younger than it is', ()
   );
 });
 
-test('the age is unknown while the time has not followed a jump, or an acknowledged write is missing', () => {
+test('the age is unknown while the clock is set back, or an acknowledged write is missing', () => {
   const { age, clock, store, run, prove } = start();
   run(5_000);
-  clock.wallErrorMs = 60_000;
-  clock.undecided = { aheadMs: 60_000, sinceMs: 0 };
+  clock.wallErrorMs = -60_000;
   expect(age.state().ageMs).toBe(Infinity);
   prove();
   age.requireRevision(2);
@@ -96,4 +100,34 @@ test('a jump between the start and the unsealing counts once', () => {
   run(5_000);
   age.resume(60_000);
   expect(age.state().ageMs).toBe(60_000);
+});
+
+test('a step that a replica has followed stays in its age until the voters judge it', () => {
+  const { age, clock, time, run, prove } = start('replica');
+  const stepMs = 400 * 86_400_000;
+  run(5_000);
+  clock.wallErrorMs = stepMs;
+  run(250);
+  clock.wallErrorMs = 0;
+  prove();
+  expect(age.state()).toMatchObject({ ageMs: stepMs, inOutage: false });
+  expect(time.undecidedJump()).toBeDefined();
+  run(5_000);
+  expect(age.state()).toMatchObject({ ageMs: stepMs, inOutage: true });
+  time.compare([{ leadMs: 0, standing: 'steady' }]);
+  prove();
+  expect([age.state().ageMs, time.wallMs(), time.undecidedJump()]).toEqual([
+    0,
+    clock.nowMs,
+    undefined,
+  ]);
+});
+
+test('a voter follows no step in an outage, and its age is then unknown', () => {
+  const { age, clock, time, run } = start('voter');
+  run(5_000);
+  clock.wallErrorMs = 86_400_000;
+  expect(age.state().ageMs).toBe(Infinity);
+  expect(time.wallMs()).toBe(clock.nowMs);
+  expect(time.undecidedJump()).toMatchObject({ aheadMs: 86_400_000 });
 });

@@ -5,7 +5,8 @@ export interface AgeTrackerOptions {
   /** Its owner must request proofs regularly, also while the node is idle. */
   readonly freshness: Pick<Freshness, 'stalenessMs' | 'failures'>;
   readonly store: { readonly revision: number };
-  readonly clock: Clock;
+  /** See `ClusterClock` for the two properties. */
+  readonly clock: Clock & { readonly isIsolated?: boolean; readonly unjudgedMs?: number };
   /** A time that also advances while the machine is suspended. */
   readonly machineMs: () => number;
   readonly electionMs: number;
@@ -25,6 +26,8 @@ const LATE_TICKS = OUTAGE_MS / 2 / TICK_MS;
 const CUT_OFF_ELECTIONS = 4;
 /** Smaller differences between the clocks are rounding. */
 const JUMP_MS_MIN = 50;
+/** How far the node's time may fall back in an outage. Beyond that, expired tokens would work again. */
+const BEHIND_MS_MAX = 30_000;
 
 /**
  * Knows the age of the state over hours and days, and whether the node is in an outage. It adds what the monotonic
@@ -40,6 +43,8 @@ export class AgeTracker implements Disposable {
   #offsetMs: number;
   /** How far the machine's time has jumped ahead since the last proof, and when that was noticed. */
   #jump = { ms: 0, atMs: Number.NEGATIVE_INFINITY };
+  /** The last proof, in monotonic time and in the node's time. */
+  #proof = { atMs: Number.NEGATIVE_INFINITY, wallMs: 0 };
   /** The monotonic time of an earlier process's proof. */
   #resumedAtMs = Number.NEGATIVE_INFINITY;
   #acknowledged = { revision: 0, atMs: 0 };
@@ -59,18 +64,21 @@ export class AgeTracker implements Disposable {
       freshness.failures > 0 && this.#failingTicks * TICK_MS >= CUT_OFF_ELECTIONS * electionMs;
     // The proof of an earlier process counts only in an outage, so a connected node catches up first.
     const atMs = Math.max(nowMs - provenMs, inOutage ? this.#resumedAtMs : -Infinity);
-    const jumpedMs = this.#jumpedSince(atMs, nowMs);
-    const ageMs = nowMs - atMs + jumpedMs;
+    const ageMs = nowMs - atMs + this.#jumpedSince(atMs, nowMs);
     this.#options.onState?.(inOutage);
-    // Until the node's time has followed a jump, tokens that expired during a suspension would look valid.
-    const isClockBehind = jumpedMs > 0 && clock.undecidedJump?.() !== undefined;
+    if (atMs > this.#proof.atMs + JUMP_MS_MIN)
+      this.#proof = { atMs, wallMs: clock.wallMs() - ageMs };
+    // An isolated clock follows every step ahead, so only the voters can set it back.
+    const isClockBehind =
+      clock.isIsolated !== true && clock.wallMs() < this.#proof.wallMs + ageMs - BEHIND_MS_MAX;
     const lacksWrite =
       store.revision < this.#acknowledged.revision &&
       atMs <= this.#acknowledged.atMs &&
       this.#options.readsLocally();
     const isUnknown = isClockBehind || lacksWrite || isVoid?.() === true;
     return {
-      ageMs: isUnknown ? Number.POSITIVE_INFINITY : ageMs,
+      // A proof says nothing about the time, so the limits also bound how far that may be ahead.
+      ageMs: isUnknown ? Number.POSITIVE_INFINITY : Math.max(ageMs, clock.unjudgedMs ?? 0),
       inOutage,
       isCutOff: inOutage && isFailing,
     };

@@ -61,8 +61,9 @@ export class ClusterClock implements Clock {
   /** The sum of the steps that may have been suspensions. */
   #skippedMs = 0;
   #isIsolated = false;
-  /** The lead of an earlier process's time, without `#skippedMs`, until it is used or the voters decide. */
-  #resumedLeadMs: number | undefined;
+  #unjudgedMs = 0;
+  /** The values of an earlier process, without `#skippedMs`, until they are used or the voters decide. */
+  #resumed: { readonly leadMs: number; readonly unjudgedMs: number } | undefined;
   #undecidedSinceMs: number | undefined;
   #doubt: Doubt | undefined;
   #isConfirmed = false;
@@ -111,9 +112,12 @@ export class ClusterClock implements Clock {
   undecidedJump(): UndecidedJump | undefined {
     this.wallMs();
     const aheadMs = Math.round(this.#machineLeadMs() - this.#judgedLeadMs);
-    if (aheadMs <= APART_MS) return undefined;
+    // A worker learns late that the isolation has ended, so it leaves issuing to its main process.
+    const awaitsVoters =
+      this.unjudgedMs > 0 && (!this.#isIsolated || this.voters()?.includesSelf !== false);
+    if (aheadMs <= APART_MS && !awaitsVoters) return undefined;
     this.#undecidedSinceMs ??= this.monotonicMs();
-    return { aheadMs, sinceMs: this.#undecidedSinceMs };
+    return { aheadMs: Math.max(0, aheadMs), sinceMs: this.#undecidedSinceMs };
   }
 
   jump(): ClockJump | undefined {
@@ -135,28 +139,36 @@ export class ClusterClock implements Clock {
     return this.monotonicMs() + this.#skippedMs;
   }
 
+  /** How far the time in use may be ahead, because of steps that it followed in isolation; 0 up to 30 seconds. */
+  get unjudgedMs(): number {
+    return agree(this.#unjudgedMs, 0) ? 0 : Math.round(this.#unjudgedMs);
+  }
+
   get isIsolated(): boolean {
     return this.#isIsolated;
   }
 
   /**
    * Call it when the node begins or ends to serve without the voters. Meanwhile nobody can judge a step, so the time in
-   * use is the latest that it may be: it follows each step ahead at once, and none back.
+   * use is the latest that it may be: it follows each step ahead at once, and none back. A voter is never isolated,
+   * because it may lead next, and would then write by that time.
    */
-  setIsolated(isIsolated: boolean): void {
+  setIsolated(lacksVoters: boolean): void {
+    const isIsolated = lacksVoters && this.voters()?.includesSelf !== true;
     if (isIsolated === this.#isIsolated) return;
     this.wallMs();
     this.#isIsolated = isIsolated;
     if (!isIsolated) return;
-    this.#moveTo(this.#leadMs + skippedBy(this.#judgedLeadMs, this.#seenLeadMs, this.#leadMs));
-    this.#noteJudged(this.#seenLeadMs);
+    this.#unwitnessedSinceMs = undefined;
+    this.#undecidedSinceMs = undefined;
+    this.#skip(skippedBy(this.#judgedLeadMs, this.#seenLeadMs, this.#leadMs));
     this.#useResumed();
   }
 
   /** Continues the time of an earlier process if this one is isolated before the voters have confirmed its time. */
-  resume(wallMs: number): void {
+  resume(wallMs: number, unjudgedMs: number): void {
     if (this.#isConfirmed) return;
-    this.#resumedLeadMs = wallMs - this.elapsedMs();
+    this.#resumed = { leadMs: wallMs - this.elapsedMs(), unjudgedMs: unjudgedMs - this.#skippedMs };
     if (this.#isIsolated) this.#useResumed();
   }
 
@@ -199,9 +211,10 @@ export class ClusterClock implements Clock {
       return false;
     }
     this.#unwitnessedSinceMs = undefined;
-    this.#resumedLeadMs = undefined;
-    this.#noteJudged(own.leadMs);
+    this.#resumed = undefined;
     this.#moveTo(chosen.leadMs);
+    this.#unjudgedMs = 0;
+    this.#noteJudged(own.leadMs);
     const witnesses = others.filter(({ leadMs }) => agree(leadMs, chosen.leadMs));
     const has = (wanted: ClockStanding) => witnesses.some(({ standing }) => standing === wanted);
     // Clocks that jumped together may have one wrong source, so they do not end each other's doubt.
@@ -224,7 +237,8 @@ export class ClusterClock implements Clock {
    * token that it refuses on to that process.
    * @param offsetMs the `offsetMs` of that process.
    */
-  follow(offsetMs: number, isIsolated = false): void {
+  follow(offsetMs: number, isIsolated = false, unjudgedMs = 0): void {
+    this.#unjudgedMs = unjudgedMs;
     this.#isIsolated = isIsolated;
     this.#seenLeadMs = this.#machineLeadMs();
     this.#leadMs = this.#seenLeadMs - offsetMs;
@@ -246,25 +260,33 @@ export class ClusterClock implements Clock {
     const skippedMs = skippedBy(this.#seenLeadMs, leadMs, this.#leadMs);
     this.#seenLeadMs = leadMs;
     this.#skippedMs += skippedMs;
-    if (!this.#isIsolated) return;
+    if (this.#isIsolated) this.#skip(skippedMs);
+  }
+
+  #skip(skippedMs: number): void {
     this.#moveTo(this.#leadMs + skippedMs);
-    this.#noteJudged(leadMs);
+    this.#unjudgedMs += skippedMs;
+    this.#noteJudged(this.#seenLeadMs);
   }
 
   #useResumed(): void {
-    if (this.#resumedLeadMs !== undefined) this.#moveTo(this.#resumedLeadMs + this.#skippedMs);
-    this.#resumedLeadMs = undefined;
+    if (this.#resumed === undefined) return;
+    this.#moveTo(this.#resumed.leadMs + this.#skippedMs);
+    this.#unjudgedMs = this.#resumed.unjudgedMs + this.#skippedMs;
+    this.#resumed = undefined;
   }
 
   /** Without any witness for a long time, the machine's clock is the better guess, because the machine may have slept. */
   #followIfUnwitnessed(others: readonly ClockReading[]): void {
-    if (this.errorMs() === 0 || others.some(({ leadMs }) => agree(leadMs, this.#leadMs))) {
+    const isSettled = this.errorMs() === 0 && this.unjudgedMs === 0;
+    if (isSettled || others.some(({ leadMs }) => agree(leadMs, this.#leadMs))) {
       this.#unwitnessedSinceMs = undefined;
       return;
     }
     this.#unwitnessedSinceMs ??= this.monotonicMs();
-    if (this.monotonicMs() - this.#unwitnessedSinceMs >= DOUBT_MS)
-      this.#moveTo(this.#machineLeadMs());
+    if (this.monotonicMs() - this.#unwitnessedSinceMs < DOUBT_MS) return;
+    this.#moveTo(this.#machineLeadMs());
+    this.#unjudgedMs = 0;
   }
 
   /** A doubt lasts while a voter's clock is nearer to the time before the jump, and no majority decides. */
@@ -279,7 +301,7 @@ export class ClusterClock implements Clock {
 
   #noteJudged(leadMs: number): void {
     this.#judgedLeadMs = leadMs;
-    this.#undecidedSinceMs = undefined;
+    if (this.unjudgedMs === 0) this.#undecidedSinceMs = undefined;
   }
 
   #moveTo(leadMs: number): void {
@@ -297,8 +319,8 @@ export class ClusterClock implements Clock {
   }
 
   #openDoubt(): Doubt | undefined {
-    if (this.#doubt !== undefined && this.monotonicMs() >= this.#doubt.untilMs)
-      this.#doubt = undefined;
+    if (this.#doubt === undefined || this.unjudgedMs > 0) return this.#doubt;
+    if (this.monotonicMs() >= this.#doubt.untilMs) this.#doubt = undefined;
     return this.#doubt;
   }
 

@@ -15,7 +15,10 @@ interface RecordingNode {
   readonly config: { readonly dataDir: string };
   readonly identity: { readonly clusterId: string; readonly node: number };
   readonly store: Pick<Store, 'revision' | 'persist'>;
-  readonly clock: Pick<ClusterClock, 'machineMs' | 'monotonicMs' | 'wallMs' | 'resume'>;
+  readonly clock: Pick<
+    ClusterClock,
+    'machineMs' | 'monotonicMs' | 'wallMs' | 'unjudgedMs' | 'resume'
+  >;
   readonly participation: Pick<Participation, 'stateAge' | 'age'>;
 }
 
@@ -32,11 +35,23 @@ const schema = z.object({
   mac: z.string(),
   /** The node's time and the machine's uptime at `atMs`. Earlier releases lack them, so they have their own MAC. */
   clocks: z
-    .object({ wallMs: z.number(), bootId: z.string(), uptimeMs: z.number(), mac: z.string() })
+    .object({
+      wallMs: z.number(),
+      unjudgedMs: z.number(),
+      bootId: z.string(),
+      uptimeMs: z.number(),
+      mac: z.string(),
+    })
     .optional(),
 });
 
 type StoredAge = z.infer<typeof schema>;
+
+interface Downtime {
+  readonly certainMs: number;
+  /** How much more may have passed, according to the machine's clock. */
+  readonly skippedMs: number;
+}
 
 /**
  * Stores the age of the state of a node without a vote, so that a restart neither resets nor loses it. The record says
@@ -68,10 +83,11 @@ export class AgeRecord {
     if (record === undefined) return;
     const { clock, participation } = this.#node;
     if (this.#isValid(keys, record)) {
-      const downMs = this.#timeSince(record, clock.monotonicMs() - this.#startedAtMs);
+      const since = this.#timeSince(record, clock.monotonicMs() - this.#startedAtMs);
       // The record waits until the clock is corrected.
-      if (downMs === undefined) return;
-      clock.resume(timeOf(record) + downMs);
+      if (since === undefined) return;
+      const downMs = since.certainMs + since.skippedMs;
+      clock.resume(timeOf(record) + downMs, (record.clocks?.unjudgedMs ?? 0) + since.skippedMs);
       participation.age.resume(record.ageMs + downMs);
     }
     this.#previous = undefined;
@@ -116,17 +132,21 @@ export class AgeRecord {
   }
 
   /** @returns undefined if only the machine's clock can say, and it shows less than `certainMs`. */
-  #timeSince(record: StoredAge, certainMs: number): number | undefined {
+  #timeSince(record: StoredAge, certainMs: number): Downtime | undefined {
     const { atMs, clocks } = record;
     const machineMs = this.#node.clock.machineMs();
     const { id, uptimeMs } = this.#boot();
     if (id !== '' && id === clocks?.bootId && uptimeMs >= clocks.uptimeMs) {
       const ranMs = uptimeMs - clocks.uptimeMs;
       // The uptime misses the pause of a virtual machine.
-      return ranMs + skippedBy(atMs + ranMs, machineMs, clocks.wallMs + ranMs);
+      const skippedMs = skippedBy(atMs + ranMs, machineMs, clocks.wallMs + ranMs);
+      return { certainMs: ranMs, skippedMs };
     }
-    const shownMs = machineMs - atMs;
-    return shownMs < certainMs - STEP_MS_MIN ? undefined : Math.max(certainMs, shownMs);
+    // The reboot may have kept the clock's error, corrected it, or undone steps that the record already counts.
+    const earliestMs = Math.min(atMs, timeOf(record) - (clocks?.unjudgedMs ?? 0));
+    if (machineMs - earliestMs < certainMs - STEP_MS_MIN) return undefined;
+    const shownMs = machineMs - Math.min(atMs, timeOf(record));
+    return { certainMs, skippedMs: Math.max(0, shownMs - certainMs) };
   }
 
   async #write(keys: Keys, ageMs: number): Promise<void> {
@@ -134,13 +154,15 @@ export class AgeRecord {
     const { revision } = store;
     const atMs = clock.machineMs();
     const wallMs = clock.wallMs();
+    const { unjudgedMs } = clock;
     const { id: bootId, uptimeMs } = this.#boot();
     const mac = this.#mac(keys, revision, atMs, ageMs);
     const clocks = {
       wallMs,
+      unjudgedMs,
       bootId,
       uptimeMs,
-      mac: this.#mac(keys, mac, wallMs, bootId, uptimeMs),
+      mac: this.#mac(keys, mac, wallMs, unjudgedMs, bootId, uptimeMs),
     };
     const record: StoredAge = { revision, atMs, ageMs, mac, clocks };
     await store.persist(revision as number as LogIndex);
@@ -159,7 +181,8 @@ export class AgeRecord {
     if (this.#node.store.revision < revision) return false;
     if (mac !== this.#mac(keys, revision, atMs, ageMs)) return false;
     if (clocks === undefined) return true;
-    return clocks.mac === this.#mac(keys, mac, clocks.wallMs, clocks.bootId, clocks.uptimeMs);
+    const { wallMs, unjudgedMs, bootId, uptimeMs } = clocks;
+    return clocks.mac === this.#mac(keys, mac, wallMs, unjudgedMs, bootId, uptimeMs);
   }
 
   #mac(keys: Keys, ...fields: readonly (number | string)[]): string {

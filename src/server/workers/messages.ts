@@ -32,6 +32,7 @@ export interface WorkerFacts {
   /** The `offsetMs` of the main process's clock. */
   readonly clockErrorMs: number;
   readonly isClockIsolated: boolean;
+  readonly clockUnjudgedMs: number;
 }
 
 /** The certificates that clients see; without any, they speak plain text. */

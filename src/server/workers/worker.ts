@@ -177,7 +177,12 @@ export class Worker {
     });
     const shown = { facts: first.facts };
     const healthListeners = new Set<() => void>();
-    const followClock = () => clock.follow(shown.facts.clockErrorMs, shown.facts.isClockIsolated);
+    const followClock = () =>
+      clock.follow(
+        shown.facts.clockErrorMs,
+        shown.facts.isClockIsolated,
+        shown.facts.clockUnjudgedMs,
+      );
     healthListeners.add(followClock);
     followClock();
     const api = createApiServer({

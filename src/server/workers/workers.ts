@@ -67,7 +67,10 @@ export interface WorkersDeps extends Pick<MainPortDeps, 'vault' | 'deliveries' |
   readonly keyRandom: Pick<MixedRandom, 'isMixed' | 'bytes'>;
   readonly identity: PortIdentity | undefined;
   readonly clientCa: string | undefined;
-  readonly facts: () => Omit<WorkerFacts, 'kind' | 'clockErrorMs' | 'isClockIsolated'>;
+  readonly facts: () => Omit<
+    WorkerFacts,
+    'kind' | 'clockErrorMs' | 'isClockIsolated' | 'clockUnjudgedMs'
+  >;
   /** Calls the listener when important facts have changed. Others are reported within a second. */
   readonly onFacts: (listener: () => void) => () => void;
   readonly api: () => Pick<ApiServer, 'shed'>;
@@ -389,6 +392,7 @@ export class Workers implements AsyncDisposable {
       ...this.#deps.facts(),
       clockErrorMs: this.#foundation.clock.offsetMs(),
       isClockIsolated: this.#foundation.clock.isIsolated,
+      clockUnjudgedMs: this.#foundation.clock.unjudgedMs,
     };
   }
 
@@ -403,6 +407,7 @@ export class Workers implements AsyncDisposable {
       now.healthy,
       now.clockErrorMs,
       now.isClockIsolated,
+      now.clockUnjudgedMs,
       this.#sentClockMoves,
     ]);
     if (text === this.#facts) return;

@@ -73,6 +73,8 @@ export class LocalLogins {
     try {
       const admitted = await freshness.admit(operation, request, payload);
       // The namespace and the time may have changed during the wait.
+      if (clock.undecidedJump?.() !== undefined)
+        throw new NeedsLeader('The voters have not judged a jump of the clock');
       const resolved = resolveRequest(this.#deps, operation, request, payload);
       const mount = mountOf(resolved);
       const isPerson = operation.local?.needsOwnRoles === true;

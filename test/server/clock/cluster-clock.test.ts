@@ -245,6 +245,10 @@ it('the clock of an earlier release follows from when it was last up to date', (
 });
 
 describe('an isolated node', () => {
+  function demote({ clock }: Voter): void {
+    clock.voters = () => ({ count: 2, includesSelf: false });
+  }
+
   it.each([
     [[45_000], 45_000],
     [[-20_000], 0],
@@ -254,6 +258,7 @@ describe('an isolated node', () => {
     [[-DAY_MS, -DAY_MS + 60_000], 60_000],
   ])('whose clock is off by %j in turn adds %d ms to its time and its age', (errorsMs, addedMs) => {
     const [a, b, c] = three();
+    demote(a);
     a.clock.setIsolated(true);
     for (const errorMs of errorsMs) {
       a.machine.wallErrorMs = errorMs;
@@ -272,6 +277,7 @@ describe('an isolated node', () => {
 
   it('follows a step from just before the outage, but not one that the voters have contradicted', () => {
     const [a, b, c] = three();
+    demote(a);
     a.machine.wallErrorMs = FAR_MS;
     compare(a, b, c);
     a.machine.wallErrorMs += 45_000;
@@ -281,9 +287,53 @@ describe('an isolated node', () => {
 
   it('continues the time of its previous process, unless the voters have decided', () => {
     const [a, b] = [voter(3), voter(3)];
-    for (const { clock, machine } of [a, b]) clock.resume(machine.nowMs + DAY_MS);
+    for (const { clock, machine } of [a, b]) clock.resume(machine.nowMs + DAY_MS, DAY_MS);
     compare(b, voter(3));
+    for (const one of [a, b]) demote(one);
     for (const { clock } of [a, b]) clock.setIsolated(true);
     expect([a.errors()[0], b.errors()[0]]).toEqual([DAY_MS, 0]);
+    expect([a.clock.unjudgedMs, b.clock.unjudgedMs]).toEqual([DAY_MS, 0]);
+  });
+
+  function afterStep() {
+    const [a, b, c] = three();
+    demote(a);
+    a.clock.setIsolated(true);
+    a.machine.wallErrorMs = DAY_MS;
+    a.clock.wallMs();
+    for (const { machine } of [a, b, c]) machine.advance(2 * DOUBT_MS);
+    return [a, b, c] as const;
+  }
+
+  it('holds writes and deletes nothing by its step once it votes, until the voters decide', () => {
+    const [a, b, c] = afterStep();
+    a.clock.voters = b.clock.voters;
+    const jump = { aheadMs: 0, sinceMs: a.machine.nowMs };
+    expect(a.clock.undecidedJump()).toEqual(jump);
+    a.clock.setIsolated(false);
+    for (const { machine } of [a, b, c]) machine.advance(1_000);
+    expect(a.clock.undecidedJump()).toEqual(jump);
+    expect(a.errors()).toEqual([DAY_MS, 0]);
+    compare(a, b, c);
+    expect(a.clock.undecidedJump()).toBeUndefined();
+    expect(a.errors()).toEqual([0, 0]);
+  });
+
+  it("returns to its machine's clock if no voter responds after healing", () => {
+    const [a] = afterStep();
+    a.clock.setIsolated(false);
+    compare(a);
+    expect(a.clock.undecidedJump()).toBeDefined();
+    a.machine.advance(DOUBT_MS);
+    compare(a);
+    expect(a.clock.undecidedJump()).toBeUndefined();
+  });
+
+  it('lets no worker issue anything by an unjudged step', () => {
+    const [{ clock, machine }] = afterStep();
+    const worker = new ClusterClock(machine);
+    worker.follow(clock.offsetMs(), clock.isIsolated, clock.unjudgedMs);
+    expect(worker.wallMs()).toBe(clock.wallMs());
+    expect(worker.undecidedJump()).toBeDefined();
   });
 });

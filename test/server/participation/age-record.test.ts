@@ -10,10 +10,19 @@ const keys = { deriveSecret: () => SecretBytes.take(new Uint8Array(32).fill(1)) 
 
 function start(
   dataDir: string,
-  { node = 4, revision = 10, nowMs = 100_000, boot = { id: '', uptimeMs: 0 }, ageMs = 7_000 } = {},
+  {
+    node = 4,
+    revision = 10,
+    nowMs = 100_000,
+    boot = { id: '', uptimeMs: 0 },
+    ageMs = 7_000,
+    errorMs = 0,
+    unjudgedMs = 0,
+  } = {},
 ) {
   const machine = { nowMs };
   const resumed: number[] = [];
+  const times: number[] = [];
   const record = new AgeRecord(
     {
       config: { dataDir },
@@ -21,9 +30,10 @@ function start(
       store: { revision: revision as Revision, persist: async () => {} },
       clock: {
         machineMs: () => machine.nowMs,
-        wallMs: () => machine.nowMs,
+        wallMs: () => machine.nowMs - errorMs,
+        unjudgedMs,
         monotonicMs: () => 0,
-        resume() {},
+        resume: (...values) => void times.push(...values),
       },
       participation: {
         stateAge: () => ({ ageMs, inOutage: true }),
@@ -33,7 +43,7 @@ function start(
     () => boot,
   );
   record.load(keys);
-  return { record, resumed, machine };
+  return { record, resumed, times, machine };
 }
 
 test('a restart adds the downtime to the age, until the outage limit is removed', async () => {
@@ -91,4 +101,19 @@ test('the record of an earlier release is used, and says when the state was comp
   const { record, resumed } = start(folder, { nowMs: 160_000 });
   expect(resumed).toEqual([67_000]);
   expect(record.completeAtMs()).toBe(93_000);
+});
+
+test.each([
+  // In hours: the machine's time, its known error, unjudged steps, the time after the reboot, and what is resumed.
+  ['corrects an overruled clock counts the whole downtime', 102, 2, 0, 103, [103, 3]],
+  ['corrects it to before the record counts the downtime, too', 102, 2, 0, 101, [101, 1]],
+  ['undoes a followed step continues the later time', 102, 0, 2, 101, [102, 2]],
+  ['goes back further than that step resumes nothing', 102, 0, 2, 99, []],
+  ['may have kept a slow clock counts the longer downtime', 52, -48, 0, 101, [149, 49]],
+])('a reboot that %s', async (_, machine, error, unjudged, after, expected) => {
+  const ms = (hours: number) => hours * 3_600_000;
+  const folder = temporaryFolder();
+  const before = { nowMs: ms(machine), errorMs: ms(error), unjudgedMs: ms(unjudged) };
+  await start(folder, before).record.update(keys, 1);
+  expect(start(folder, { nowMs: ms(after) }).times).toEqual(expected.map(ms));
 });
