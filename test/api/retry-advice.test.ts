@@ -35,7 +35,7 @@ it.each<[string, ErrorCode, number, object]>([
   ['POST /v1/auth/token/renew-self', 'raft.outcome-unknown', 503, {}],
   ['POST /v1/auth/token/create', 'raft.outcome-unknown', 409, {}],
   [put, 'replication.outcome-unknown', 409, secret],
-  [put, 'request.deadline-exceeded', 409, secret],
+  [put, 'request.deadline-exceeded', 504, secret],
   [put, 'replication.unreachable', 503, secret],
 ])('%s that fails with %s has status %i', async (line, code, status, body) => {
   expect((await failing(code, line, body)).status).toBe(status);
@@ -47,7 +47,7 @@ it('creating an account is not harmless, although the operation is called a logi
   expect(isHarmlessToRepeat('rabbitmq.login', operations)).toBe(false);
 });
 
-it('a login that has spent a code is not retried if a later step fails', async () => {
+it('a login that has spent a code says so if a later step fails', async () => {
   const { status, json } = await withoutLeader(http.vault, () => {
     http.vault.set.forward = async ({ operation }) => {
       if (operation === 'userpass.login') return { payload: { mfaRequestId: 'waiting' } };
@@ -57,14 +57,10 @@ it('a login that has spent a code is not retried if a later step fails', async (
     const headers = { 'x-vault-mfa': 'totp:123456', 'x-vault-wrap-ttl': '60' };
     return http.ask('POST /v1/auth/userpass/login/ana', { password: 'a' }, headers);
   });
-  expect([status, json.errors[0]]).toEqual([409, expect.stringContaining('already been executed')]);
+  expect([status, json.errors[0]]).toEqual([503, expect.stringContaining('already been executed')]);
 });
 
-it('a write that times out may be retried if it has a request id', async () => {
-  expect((await failing('request.deadline-exceeded', put, secret, newId())).status).toBe(504);
-});
-
-it('a write whose response cannot be audited is not retried', async () => {
+it('a write whose response cannot be audited says that it was executed', async () => {
   const { set } = http.vault;
   set.beforeCommit = async () => {
     set.auditFails = true;
@@ -72,11 +68,11 @@ it('a write whose response cannot be audited is not retried', async () => {
   const executed = await http.ask(put, secret);
   const refused = await http.ask(put, secret);
   set.auditFails = false;
-  expect([executed.status, refused.status]).toEqual([409, 503]);
+  expect([executed.status, refused.status]).toEqual([503, 503]);
   expect(executed.json.errors[0]).toContain('already been executed');
 });
 
-it('a write whose response cannot be wrapped is not retried', async () => {
+it('a write whose response cannot be wrapped says that it was executed', async () => {
   const { status, json } = await withoutLeader(http.vault, () => {
     http.vault.set.forward = async ({ operation }) => {
       if (operation === 'kv.put') return { payload: { version: 1, createdAtMs: 1 } };
@@ -84,7 +80,7 @@ it('a write whose response cannot be wrapped is not retried', async () => {
     };
     return http.ask(put, secret, { 'x-vault-wrap-ttl': '60' });
   });
-  expect([status, json.errors[0]]).toEqual([409, expect.stringContaining('already been executed')]);
+  expect([status, json.errors[0]]).toEqual([503, expect.stringContaining('already been executed')]);
 });
 
 it.each<[first: ErrorCode | undefined, ageMs: number, status: number, isMarked: boolean]>([
@@ -125,7 +121,7 @@ it('stock clients retry every temporary failure of a harmless request', () => {
     if (grpc === 'FAILED_PRECONDITION' || grpc === 'DEADLINE_EXCEEDED') continue;
     expect(isRetried, code).toBe(retry !== 'never' || grpc === 'UNAVAILABLE');
     if (retry !== 'never')
-      expect([412, 429, 500, 502, 503], code).toContain(httpStatusOf(failure, 'harmless'));
+      expect([412, 429, 500, 502, 503], code).toContain(httpStatusOf(failure, true));
   }
 });
 

@@ -3,12 +3,9 @@
  * and most of 5xx, without a request id, and gRPC libraries follow our service config.
  */
 
-import { mayBeApplied, type StrongroomError } from '../../lib/index.ts';
+import type { StrongroomError } from '../../lib/index.ts';
 import { anyMethods } from '../../lib/wire/index.ts';
 import type { Vault } from '../../vault/index.ts';
-
-/** What repeating an HTTP request would do if it had been executed. Undefined: the error's usual status applies. */
-export type Repetition = 'harmless' | 'writes-twice' | undefined;
 
 /** A second renewal extends no further than one, and a token that nobody has received expires unused. */
 const HARMLESS_WRITES = /^(?:(?:token|lease)\.renew\w*|wrapping\.wrap)$/;
@@ -20,15 +17,16 @@ export function isHarmlessToRepeat(operation: string, declared: Vault['operation
   return anyMethods.get(operation)?.repeat === 'always' || HARMLESS_WRITES.test(operation);
 }
 
-export function httpStatusOf(failure: StrongroomError, repetition: Repetition): number {
+/** @param isHarmless whether the request may run twice. */
+export function httpStatusOf(failure: StrongroomError, isHarmless: boolean): number {
   const { code, traits } = failure;
-  if (repetition === 'writes-twice' && mayBeApplied(failure)) return 409;
   // This status means that the requested state hasn't reached the node yet.
   if (code === 'replication.behind') return 412;
+  // An unknown outcome is no 5xx, because a write that may have succeeded must not run twice.
   const isUnknown = code === 'raft.outcome-unknown' || code === 'replication.outcome-unknown';
   const status = isUnknown ? 409 : traits.http;
   const isTemporary = traits.retry !== 'never' && !isFinal(failure);
-  return status === 409 && isTemporary && repetition === 'harmless' ? 503 : status;
+  return status === 409 && isTemporary && isHarmless ? 503 : status;
 }
 
 /** How long a gRPC library waits before its retry (gRFC A6); -1: it doesn't retry; undefined: as it is configured. */

@@ -214,7 +214,7 @@ export class HttpDispatcher implements HttpResponder {
       // A cancelled call can fail in many ways. Only the reason for the cancellation counts.
       const failure: unknown = call.signal.aborted ? call.signal.reason : error;
       if (hasCode(failure, 'mount.not-found', 'auth.permission-denied')) requireLookedUp(location);
-      return this.#failed(failure, request, { requestId, peer }, call.repetition);
+      return this.#failed(failure, request, { requestId, peer }, call.isHarmlessToRepeat);
     } finally {
       call.end();
       added.notes = call.scope.notes;
@@ -406,13 +406,13 @@ export class HttpDispatcher implements HttpResponder {
     error: unknown,
     request: HttpRequest,
     { requestId, peer }: Pick<Origin, 'requestId' | 'peer'>,
-    repetition?: HttpCall['repetition'],
+    isHarmless = false,
   ): HttpResponse {
     const { runner } = this.#deps;
     const { method, target, headers } = request;
     if (!(error instanceof HttpFault)) {
       const failure = asFailure(error, runner.parts.log, requestId);
-      return responseOf(refusalOf(failure, pathOf(target), method, repetition));
+      return responseOf(refusalOf(failure, pathOf(target), method, isHarmless));
     }
     // Malformed requests are recorded in the audit log, as with gRPC.
     const token = headers.get('x-vault-token')?.[0];

@@ -1,6 +1,6 @@
 import { type ErrorCode, StrongroomError } from '../../lib/index.ts';
 import { defaultHttpName, type Vault } from '../../vault/index.ts';
-import { httpStatusOf, type Repetition } from '../calls/retry-advice.ts';
+import { httpStatusOf } from '../calls/retry-advice.ts';
 import type { Json } from './fields/json.ts';
 import { HttpFault } from './message.ts';
 
@@ -43,7 +43,7 @@ export function refusalOf(
   failure: StrongroomError | HttpFault,
   path: string,
   method = 'GET',
-  repetition?: Repetition,
+  isHarmless = false,
 ): Refusal {
   if (failure instanceof HttpFault)
     return {
@@ -51,7 +51,7 @@ export function refusalOf(
       body: (failure.body as Json | undefined) ?? { errors: [failure.message] },
     };
   return {
-    ...describeRefusal(failure, path, method, repetition),
+    ...describeRefusal(failure, path, method, isHarmless),
     code: failure.code,
   };
 }
@@ -98,7 +98,7 @@ function describeRefusal(
   failure: StrongroomError,
   path: string,
   method: string,
-  repetition: Repetition,
+  isHarmless: boolean,
 ): Refusal {
   const { code, traits, message, details } = failure;
   if (code === 'request.rate-limited' && 'quota' in details) return overQuota(failure, path);
@@ -119,7 +119,7 @@ function describeRefusal(
       body: { errors: lines(`path is already in use at ${at}/`, message) },
     };
   }
-  const status = Number(details['pluginStatus'] ?? httpStatusOf(failure, repetition));
+  const status = Number(details['pluginStatus'] ?? httpStatusOf(failure, isHarmless));
   const text = textOf(failure, path);
   const { refusal } = details;
   if (typeof refusal !== 'string') return { status, body: { errors: [text] } };

@@ -4,7 +4,7 @@ import type { OperationFace, Vault } from '../../vault/index.ts';
 import type { CallHeaders } from '../calls/call-headers.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
 import { CallScope } from '../calls/call-scope.ts';
-import { isHarmlessToRepeat, type Repetition } from '../calls/retry-advice.ts';
+import { isHarmlessToRepeat } from '../calls/retry-advice.ts';
 import type { Fields } from './fields/fields.ts';
 import { unusedWarning } from './fields/unused-settings.ts';
 import { basicOf, codesSentWith } from './headers.ts';
@@ -134,13 +134,10 @@ export class HttpCall implements RouteCall {
     return this.scope.signal;
   }
 
-  /** What a client's retry would do. A request id prevents a second write, and the lease of a lost GET expires unused. */
-  get repetition(): Repetition {
-    const { route, caller } = this.parts;
-    // Such a route may write without `invoke`.
-    if (route === undefined || 'respond' in route) return undefined;
-    if (this.#writes === 'none') return 'harmless';
-    return caller.requestId === undefined && this.method !== 'GET' ? 'writes-twice' : undefined;
+  get isHarmlessToRepeat(): boolean {
+    const { route } = this.parts;
+    // A route that responds by itself may write without `invoke`.
+    return route !== undefined && !('respond' in route) && this.#writes === 'none';
   }
 
   invoke<Name extends string>(

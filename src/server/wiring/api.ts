@@ -114,7 +114,6 @@ export function openApi(
       spendable: () => vault.survival.spendable(),
       counters: () => gate.duringRestore(() => vault.survival.counters()),
       continueCounters: (...parts) => vault.survival.continueCounters(...parts),
-      endOrphanedLeases: (signal) => vault.survival.endOrphanedLeases(signal),
     },
     requireSpace: (snapshotBytes) => foundation.space.requireForRestore(snapshotBytes),
     takeOver: (foreign, shares) => deps.foreignSeals.takeOver(foreign, shares),

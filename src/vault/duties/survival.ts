@@ -1,7 +1,6 @@
 import { isSealWrapped, sealedRange, type Uuid } from '../../barrier/index.ts';
 import { type Cancellation, fromHex, hasCode, hex, StrongroomError } from '../../lib/index.ts';
 import { type EntityRecord, identityArea, identityKind } from '../identity/identity-records.ts';
-import { endLeasesOf } from '../leases/lease-store.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
@@ -11,7 +10,6 @@ import type { RecordArea, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
-import { readSoundToken } from '../tokens/damaged-token.ts';
 import type { TokenSurvival } from '../tokens/token-survival.ts';
 
 /** Where a plug-in stores records that can be used up or ended. */
@@ -29,7 +27,6 @@ interface MountedPlugin {
 
 /** The most changes that are reported, because nobody would read more. */
 const REPORTED_MAX = 1_000;
-const ENTRIES_A_STEP = 64;
 
 /** Decides which records may remain when an older state is restored, so that nothing revoked comes back. */
 export class Survival {
@@ -118,37 +115,6 @@ export class Survival {
         (storage) => kind.restored?.({ storage, mount, nowMs }, path, replaced.get(id)),
         { signal },
       );
-    }
-  }
-
-  /**
-   * Ends the leases and cubbyholes that a restore has brought back without their tokens. Only another restore can bring
-   * such a token back, so this is safe beside requests. @throws StrongroomError
-   */
-  async endOrphanedLeases(signal: Cancellation): Promise<void> {
-    using view = this.#storage.view();
-    for (const namespace of await this.#namespaces(view)) {
-      // The number of entries that the next transaction ends, by the hash of their token.
-      const counts = new Map<string, number>();
-      const endStep = async () => {
-        await this.#runner.run(
-          async (storage) => {
-            for (const [hash, count] of counts)
-              await endLeasesOf(storage, { namespace, hash }, count);
-          },
-          { signal },
-        );
-        counts.clear();
-      };
-      let found = 0;
-      for await (const { path } of recordsIn(view, systemArea(namespace, systemKind.ofToken))) {
-        signal.throwIfAborted();
-        const [hash = ''] = path;
-        if (readSoundToken(view, { namespace, hash }) !== undefined) continue;
-        counts.set(hash, (counts.get(hash) ?? 0) + 1);
-        if (++found % ENTRIES_A_STEP === 0) await endStep();
-      }
-      if (counts.size > 0) await endStep();
     }
   }
 

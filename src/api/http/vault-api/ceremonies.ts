@@ -1,4 +1,4 @@
-import { invalidRequest, shareIn } from '../../../lib/index.ts';
+import { shareIn, utf8Bytes } from '../../../lib/index.ts';
 import type { HandlerResponseOf, http } from '../../../lib/wire/index.ts';
 import type { JsonObject, JsonOf } from '../fields/json.ts';
 import { numberOf, textOf } from '../fields/text-of.ts';
@@ -124,10 +124,8 @@ export function pgpKeys(c: RouteCall, name: string): readonly Uint8Array[] {
 
 export function pgpKey(base64: string): Uint8Array {
   const key = new Uint8Array(Buffer.from(base64, 'base64'));
-  // Without a key, the result would not be encrypted. Vault's clients send "" for that.
-  if (key.length === 0 && base64 !== '')
-    throw invalidRequest('The PGP key is blank, or not in base64');
-  return key;
+  // Only "" means that the result is not encrypted. Any other text without content is refused as an invalid key.
+  return key.length === 0 ? utf8Bytes(base64) : key;
 }
 
 function rekeyOf(status: HandlerResponseOf<'seal.rekey'>): JsonOf<http.Ceremony> {

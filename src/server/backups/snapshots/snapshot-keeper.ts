@@ -75,13 +75,7 @@ export interface SnapshotKeeperOptions extends ReplacementDeps {
   ) => Promise<ReadonlyMap<string, Uint8Array>>;
   readonly survival: Pick<
     Survival,
-    | 'keyOf'
-    | 'survives'
-    | 'spendable'
-    | 'endedSince'
-    | 'counters'
-    | 'continueCounters'
-    | 'endOrphanedLeases'
+    'keyOf' | 'survives' | 'spendable' | 'endedSince' | 'counters' | 'continueCounters'
   >;
   /** @throws StrongroomError `store.disk-full` if the voters have no space for a snapshot of this size. */
   readonly requireSpace?: (snapshotBytes: number) => void;
@@ -202,9 +196,6 @@ export class SnapshotKeeper {
       }
       for (const warning of [...undone, ...(await this.#continue(counters))])
         options.onWarning?.(warning);
-      // A revocation can't be undone, and the operator may still want to revive unreadable tokens.
-      if (!reviveTokens && clusterId === this.#options.clusterId && replacement.unreadable === 0)
-        await this.#endOrphanedLeases(options);
       return revision;
     } finally {
       this.#busy = false;
@@ -272,18 +263,6 @@ export class SnapshotKeeper {
       return [
         'The numbers of revocation lists may have gone back, so clients may ignore new lists until their own copy expires',
       ];
-    }
-  }
-
-  async #endOrphanedLeases({ onWarning }: RestoreRequest): Promise<void> {
-    const { survival, log } = this.#options;
-    try {
-      await runTask(() => survival.endOrphanedLeases(AbortSignal.timeout(WRITE_MS)));
-    } catch (error) {
-      log.warn({ error: String(error) }, 'Cannot end the leases of tokens that were not restored');
-      onWarning?.(
-        'Leases of tokens that were not restored may last until they expire. To end them sooner, revoke them by id or prefix',
-      );
     }
   }
 

@@ -137,7 +137,6 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
       spendable: () => Promise.resolve([]),
       counters: () => Promise.resolve(new Map()),
       continueCounters: () => Promise.resolve(),
-      endOrphanedLeases: () => Promise.resolve(),
     },
     clock,
     log,

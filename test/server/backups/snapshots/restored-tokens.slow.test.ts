@@ -81,7 +81,6 @@ beforeEach(async () => {
       endedSince: (ms) => vault.survival.endedSince(ms),
       counters: () => vault.survival.counters(),
       continueCounters: (...parts) => vault.survival.continueCounters(...parts),
-      endOrphanedLeases: (signal) => vault.survival.endOrphanedLeases(signal),
       spendable: async () => [...emptyRanges, ...(await vault.survival.spendable())],
     },
     requireSpace(bytes) {
@@ -529,19 +528,6 @@ describe('a restored lease', () => {
   };
   beforeEach(async () => {
     await fixture.call('namespace.mount', { path: 'accounts', type: 'accounts' });
-  });
-
-  it("is revoked if its token doesn't come back", async () => {
-    const revoked = await made();
-    // They need several steps.
-    for (let count = 0; count < 66; count++) await issue(revoked);
-    for (const payload of [{}, { numUses: 9 }, { ttlMs: 60_000 }]) await issue(await made(payload));
-    const file = await saved();
-    await revoke(revoked);
-    fixture.clock.advance(60_000);
-    await restore(file);
-    fixture.vault.start();
-    expect(await accountsAfter(0)).toBe(1);
   });
 
   it('still waits for its region, until its expired token is revoked', async () => {
