@@ -56,7 +56,12 @@ const RESERVE_PART = 0.1;
 
 /** Checks both rules. What only a stall explains is `undecided`; what it cannot explain is still a violation. */
 export function judge(history: History): Verdict {
-  const certain = findingsOf({ ...history, outages: [...history.outages, ...history.stalls] });
+  const certain = findingsOf({
+    ...history,
+    outages: [...history.outages, ...history.stalls],
+    // A database that hardly answered has failed the vault's removals, too, and their retries may take minutes.
+    leftOver: history.unproven.length > 0 ? [] : history.leftOver,
+  });
   if (certain.length > 0) return { kind: 'violation', findings: certain };
   const findings = [
     ...findingsOf(history),

@@ -17,11 +17,11 @@ export const plantedBugs: ReadonlyMap<string, readonly Patch[]> = new Map([
   [
     'dead-login',
     [
-      // The client and `run` don't know that a lease ends with its token.
+      // The client and `run` don't know that a lease ends with its token, and don't look it up.
       {
         file: 'client/cache/renewed-login',
         search: 'new Lifetime(issued.life, ports, endsWith)',
-        replacement: 'new Lifetime(issued.life, ports)',
+        replacement: 'new Lifetime(issued.life, { ...ports, check: undefined })',
       },
     ],
   ],

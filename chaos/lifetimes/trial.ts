@@ -17,8 +17,8 @@ import type { Timeline } from './timeline.ts';
 const PROBE_EVERY_MS = 500;
 /** A consumer that has held this many values of a credential is stopped, so that its flood spares the others. */
 const VALUES_MAX = 40;
-/** Looks for leftovers after their end. They are counted instead of timed, so a slow machine gets longer. */
-const CLEANUP = { looks: 30, pauseMs: 1_000 };
+/** The vault removes a half-created account after a minute, and retries a failed removal after growing pauses. */
+const CLEANUP = { looks: 120, pauseMs: 1_000 };
 /** What would take longer to expire is revoked at the end. */
 const EXPIRY_SECONDS_MAX = 20;
 

@@ -126,6 +126,10 @@ it('a credential that was hardly tried is undecided', () => {
   expect(kindOf([{ unproven: ['lease'] }])).toBe('undecided');
 });
 
+it('a leftover in a database that hardly answered is undecided', () => {
+  expect(kindOf([{ unproven: ['lease'], leftOver: ['an account'] }])).toBe('undecided');
+});
+
 it('a refusal that only a stall explains is undecided', () => {
   expect(kindOf([stalls(29), refused('lease', 30, 32)])).toBe('undecided');
 });
