@@ -8,6 +8,7 @@ import type { Foundation } from './foundation.ts';
 
 interface LocalReadDeps {
   readonly calls: Pick<PeerCalls, 'confirm'>;
+  readonly keyring: { barrier(): unknown };
   readonly vault: () => RunningVault | undefined;
 }
 

@@ -241,7 +241,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     keyring,
     exchange.calls,
     {
-      ...openLocalReads(foundation, { calls: exchange.calls, vault: vaultOf }, closers),
+      ...openLocalReads(foundation, { calls: exchange.calls, keyring, vault: vaultOf }, closers),
       prepareConsistency: (signal) => allowFormat(CONSISTENCY, signal),
       prepareSealWrap: (signal) => prepareSealWrap({ records, seal, keyring, reports }, signal),
       requireSealWrapLost: (epoch, signal) => requireSealWrapLost({ seal, reports }, epoch, signal),
