@@ -6,6 +6,7 @@ export const plantedBugs: ReadonlyMap<string, readonly Patch[]> = new Map([
     'account-flood',
     [
       // A renewal reports the time that is left to the lease's token.
+      // A renewal reports the time that is left to the lease's token.
       {
         file: 'vault/leases/operations/renew',
         search: 'const grantedMs = granted.endsAtMs - c.nowMs;',
