@@ -81,7 +81,7 @@ it.each<Case>([
   ['a leftover', { leftOver: ['a token'] }],
   ['a consumer that exits', { hasExited: true }],
 ])('the judge rejects %s', (_, ...changes) => {
-  expect(kindOf(changes)).toBe('violation');
+  expect(kindOf(changes as Partial<History>[])).toBe('violation');
 });
 
 it.each<Case>([
@@ -119,7 +119,7 @@ it.each<Case>([
   ],
   ['a stall without an effect', stalls(29)],
 ])('the judge accepts %s', (_, ...changes) => {
-  expect(kindOf(changes)).toBe('passed');
+  expect(kindOf(changes as Partial<History>[])).toBe('passed');
 });
 
 it('a credential that was hardly tried is undecided', () => {

@@ -65,7 +65,8 @@ describe.each<Release>(['this', 'former'])('a request to a node of %s release', 
   });
 
   it("has its sender's region if it names none", async () => {
-    const handle = (request: VaultRequest) => answering(() => String(request.region))(request);
+    const handle = (request: VaultRequest) =>
+      answering(async () => String(request.region))(request);
     expect(await ask(linksTo(await answeringNode({ handle }, release)), 'where')).toBe('west');
   });
 
