@@ -174,7 +174,11 @@ async function inject(stage: Stage, fault: PlannedFault<ClusterFault>): Promise<
     fault.kind === 'cut-database'
       ? await database.cutOff().then(() => () => database.connect())
       : await server.inject(fault);
-  await timeline.wait(fault.lastsMs).finally(heal);
+  try {
+    await timeline.wait(fault.lastsMs);
+  } finally {
+    await heal();
+  }
   const dueMs = timeline.nowMs + SETTLE_MS;
   await timeline.repeat(() => write(stage));
   timeline.outages.push({ fromMs, toMs: Math.min(timeline.nowMs, dueMs) });

@@ -119,9 +119,12 @@ it('stock clients retry every temporary failure of a harmless request', () => {
     const isRetried = retried.includes(grpc) && grpcPushbackMs(failure) !== -1;
     // Only another node cures a failed precondition, and libraries stay with theirs.
     if (grpc === 'FAILED_PRECONDITION' || grpc === 'DEADLINE_EXCEEDED') continue;
-    expect(isRetried, code).toBe(retry !== 'never' || grpc === 'UNAVAILABLE');
-    if (retry !== 'never')
-      expect([412, 429, 500, 502, 503], code).toContain(httpStatusOf(failure, true));
+    expect([code, isRetried]).toEqual([code, retry !== 'never' || grpc === 'UNAVAILABLE']);
+    if (retry === 'never') continue;
+    expect([code, httpStatusOf(failure, true)]).toEqual([
+      code,
+      expect.toBeOneOf([412, 429, 500, 502, 503]),
+    ]);
   }
 });
 

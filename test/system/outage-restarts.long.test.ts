@@ -44,7 +44,7 @@ async function startRegions() {
   const west = [cluster.node(2), cluster.node(3)] as const;
   const post = async (path: string, body: object) => {
     const { status, json } = await sendOnce(cluster, east, `POST ${path}`, body);
-    expect(status, JSON.stringify(json)).toBeLessThan(300);
+    if (status >= 300) throw new Error(`POST ${path}: ${JSON.stringify(json)}`);
     return json;
   };
   await post('secret/data/app', { data: { n: 1 } });
@@ -70,7 +70,7 @@ async function startRegions() {
     post,
     read,
     heal: () => links('pass'),
-    async cut() {
+    cut: async () => {
       for (const node of west) {
         await poll(() => read(node)).toMatchObject({ status: 200 });
         await poll(() => fileOf(node, 'pin-attempts.json')).toContain('acceptedTag');
@@ -80,26 +80,26 @@ async function startRegions() {
       for (const node of west)
         await poll(async () => (await read(node)).headers).toHaveProperty('x-strongroom-outage');
     },
-    async run(node: NodeProcess, line: string) {
+    run: async (node: NodeProcess, line: string) => {
       const address = { STRONGROOM_ADDR: node.ready.apiAddress };
       const { out, err } = await strongroom(cluster, line.split(' '), address);
       return `${out}${err}`;
     },
     setClock: (offsetMs: number) =>
       shim.set({ offsetMs, drift: 0, syncFails: false, syncDelayMs: 0, audit: 'well' }),
-    changePin(from: string, to: string) {
+    changePin: (from: string, to: string) => {
       const args = ['--module', module, '--token-label', label, '--change-pin', '--pin', from];
       const env = { ...process.env, ...environment };
       execFileSync('pkcs11-tool', [...args, '--new-pin', to], { env, stdio: 'pipe' });
     },
-    async restart(whileDown?: () => Promise<void>) {
+    restart: async (whileDown?: () => Promise<void>) => {
       await Promise.all(west.map((node) => node.stop('SIGKILL')));
       await whileDown?.();
       await Promise.all(west.map((node) => node.start()));
       for (const node of west) await poll(() => read(node)).toMatchObject({ status: 200 });
     },
     /** Checks the node's health, logs in and reads. @returns the age of the state */
-    async startProgram(node: NodeProcess) {
+    startProgram: async (node: NodeProcess) => {
       const health = await sendOnce(
         cluster,
         node,

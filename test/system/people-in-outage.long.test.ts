@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, assert, beforeAll, describe, expect, test } from 'vitest';
 import { Loopback, type NodeProcess } from '../../chaos/index.ts';
 import { failureOfCall } from '../../src/client/failures.ts';
 import { encodeMessage, methods } from '../../src/lib/wire/index.ts';
@@ -120,7 +120,7 @@ describe.skipIf(!hasHashicorpVault || !hasHvac())('a region that is cut off', ()
       ['sys/config/consistency', { outage: '1h', outage_roles: ['web'] }],
       ['sys/config/consistency', { mount: 'auth/userpass', outage_roles: ['ana', 'bob'] }],
     ] as const)
-      expect((await send(east, `POST ${path}`, body)).status, path).toBeLessThan(300);
+      assert((await send(east, `POST ${path}`, body)).status < 300, path);
     secretId = (await send(east, 'POST auth/approle/role/web/secret-id', {})).json.data.secret_id;
     expired = await newToken({ ttl: '1s' });
   });
@@ -167,7 +167,7 @@ describe.skipIf(!hasHashicorpVault || !hasHvac())('a region that is cut off', ()
         vault(west[0], line),
         passwordLogin(west[1], 'right'),
       ]))
-        expect(status, stderr).toBe(0);
+        expect({ status, stderr }).toMatchObject({ status: 0 });
   });
 
   test('reports an unknown outcome for every retry of a write that has reached the leader', async () => {

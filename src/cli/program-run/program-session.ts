@@ -176,7 +176,10 @@ export class ProgramSession implements AsyncDisposable {
         if (previous.lifetime.isValid && !previous.lifetime.hasLeases)
           void this.#revoke(previous.login);
       },
-      onFailure: (error) => void this.#staying?.onTrouble(error),
+      onFailure: (error) => {
+        this.#staying?.onTrouble(error);
+        return undefined;
+      },
       clock: systemClock,
       random: new SystemRandom(),
     });

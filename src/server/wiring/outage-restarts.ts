@@ -9,7 +9,7 @@ const AGE_LOOK_MS = 500;
 
 export interface OutageRestarts extends Pick<AgeRecord, 'completeAtMs'> {
   /** Why the node would serve nothing after a restart in the present outage, apart from its seal. */
-  obstacle(): string | undefined;
+  readonly obstacle: () => string | undefined;
 }
 
 /**
