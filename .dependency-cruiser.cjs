@@ -127,6 +127,7 @@ const mayImport = {
     'outbound/aws',
     'outbound/azure',
     'formats/cms',
+    'formats/kmip-clients',
     'outbound/egress',
     'formats/go-template',
     'outbound/google',
@@ -266,7 +267,7 @@ const exceptions = [
   { from: '^src/cli/commands/operator/generate-root\\.ts$', to: '^src/server/index\\.ts$' },
   { from: '^src/cli/backups/open-backup\\.ts$', to: '^src/server/index\\.ts$' },
   // The node of this machine is found by its configuration and data directory.
-  { from: '^src/cli/commands/operator/recover\\.ts$', to: '^src/server/index\\.ts$' },
+  { from: '^src/cli/commands/operator/own-node\\.ts$', to: '^src/server/index\\.ts$' },
   // A snapshot file is checked by the code that writes it.
   { from: '^src/cli/commands/operator/snapshot\\.ts$', to: '^src/server/index\\.ts$' },
   // The policy that a command needs is that of the operations, as a node declares them.

@@ -4,6 +4,7 @@
 export { aptSource } from './environments/containers/image.ts';
 export { AccountServer } from './environments/processes/account-server.ts';
 export { DiskSpace, missingForFullDisk } from './environments/processes/disk-space.ts';
+export { buildShim, NodeShim } from './environments/processes/fault-shim.ts';
 export { type HsmLink, HsmServer, missingForHsmLink } from './environments/processes/hsm-link.ts';
 export { LocalCluster, type LocalClusterOptions } from './environments/processes/local-cluster.ts';
 export { Loopback } from './environments/processes/loopback.ts';

@@ -43,8 +43,8 @@ type TypedParts = Omit<RenewedLoginParts, 'call'> & { readonly call: Call };
 
 interface Held extends IssuedLogin {
   readonly lifetime: Lifetime;
-  /** Why the last attempt to replace it failed, and the token of that time. */
-  failure?: { readonly error: unknown; readonly token: HeldToken | undefined } | undefined;
+  /** Why the last attempt to replace it failed, and the program's login to the vault at that time. */
+  failure?: { readonly error: unknown; readonly session: HeldToken | undefined } | undefined;
   /** Fires when another login has replaced this one. */
   readonly over: CancelSource;
 }
@@ -103,7 +103,7 @@ export class KeptLogin {
     if (!lifetime.isDue) held.failure = undefined;
     if (lifetime.isValid && !(waits && lifetime.isReplaced)) return login;
     // A new token is a sign that the vault is back.
-    const isStillAway = !waits && failure?.token === this.#parts.tokens?.current;
+    const isStillAway = !waits && failure?.session === this.#parts.tokens?.current;
     if (isStillAway && mayStillWork(held, failure?.error)) return login;
     try {
       return (await this.#request()).login;
@@ -162,7 +162,7 @@ export class KeptLogin {
     if (previous?.leaseId !== undefined) await tokens?.prepareLease(previous.lifetime);
     const issue = (token?: HeldToken) => this.#issue(source, token);
     const held = await (tokens?.use(issue) ?? issue()).catch((error: unknown) => {
-      if (previous !== undefined) previous.failure = { error, token: tokens?.current };
+      if (previous !== undefined) previous.failure = { error, session: tokens?.current };
       throw error;
     });
     if (this.#isClosed) return held;

@@ -1,8 +1,7 @@
 import type { VaultBackend } from '../contract/vault-backend.ts';
-import { leaseDeferralMsMax } from '../records/consistency-record.ts';
+import { type ConsistencyRule, leaseDeferralMsMax } from '../records/consistency-record.ts';
 import type { LeaseRecord } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
-import type { FreshnessRules } from '../request/freshness-rules.ts';
 
 /** A connected region confirms its state within about this time. */
 const CONFIRMATION_MS = 2_000;
@@ -10,7 +9,12 @@ const CONFIRMATION_MS = 2_000;
 const CHECK_MS_MAX = 180_000;
 
 type Mount = Pick<MountRef, 'uuid'>;
-type Rules = Pick<FreshnessRules, 'ruleOf' | 'defersLeases' | 'widest'>;
+
+interface Rules {
+  ruleOf(mount: Mount): Required<ConsistencyRule>;
+  readonly defersLeases: boolean;
+  widest(): { readonly outageMs: number };
+}
 
 /**
  * Decides which expired leases wait for their region, whose programs could neither renew nor replace them. A revoked

@@ -1,10 +1,9 @@
-import { isInMount, kindOfKey } from '../../barrier/index.ts';
+import { isInMount, kindOfKey, type Uuid } from '../../barrier/index.ts';
 import { latin1Text, RecentCache } from '../../lib/index.ts';
 import { historyLimits, type Revision, type Store } from '../../store/index.ts';
 import { systemKind } from '../records/record-areas.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
-import type { TokenLocation } from './token-store.ts';
 
 const TOKENS_MAX = 200_000;
 
@@ -25,7 +24,7 @@ export class RemovedTokens {
   }
 
   /** Whether a token without a record is known to have had one. */
-  has({ namespace, hash }: TokenLocation): boolean {
+  has({ namespace, hash }: { readonly namespace: Uuid; readonly hash: string }): boolean {
     for (const { keys } of this.#newChanges())
       for (const key of keys)
         if (kindOfKey(key) === systemKind.token && isInMount(key, SYSTEM_MOUNT))
