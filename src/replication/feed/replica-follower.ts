@@ -176,6 +176,11 @@ export class ReplicaFollower implements AsyncDisposable {
     };
   }
 
+  /** Whether a backlog is arriving, here or at the relay. */
+  get isCatchingUp(): boolean {
+    return this.feeding().backlogIndex > 0 || this.#backlog.isRelayFetching;
+  }
+
   lag(): ReplicaLag {
     const ms = this.freshness.stalenessMs();
     const entries = Math.max(0, this.#sourceCommit - this.#options.store.revision);

@@ -13,6 +13,8 @@ import type { Feeding, queryFeeding } from './source-query.ts';
 const LOSING_MS_MAX = 30_000;
 /** How long it may apply nothing, because a snapshot shows no progress until it is complete. */
 const SNAPSHOT_MS_MAX = 600_000;
+/** How long it gets to continue after a break. */
+const BREAK_MS = 3_000;
 
 export interface Source {
   readonly node: NodeId;
@@ -41,15 +43,22 @@ export class SharedBacklog {
   /** Each relay gets one chance for a backlog, because it may turn out to be sealed, or to lie. */
   readonly #joined = new Set<NodeId>();
   readonly #smallest = new Map<NodeId, SmallestBacklog>();
+  #fetchingAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: SharedBacklogOptions) {
     this.#options = options;
   }
 
+  /** Whether the relay that this replica follows was fetching its backlog a moment ago. */
+  get isRelayFetching(): boolean {
+    return this.#options.clock.monotonicMs() - this.#fetchingAtMs < BREAK_MS;
+  }
+
   /** Whether the relay is not catching up for this replica, although another source is within reach. */
   async canBypass(relay: Source): Promise<boolean> {
-    const { sources, query } = this.#options;
-    if (await this.#isFetching(relay)) return false;
+    const { sources, query, clock } = this.#options;
+    if (await this.#isFetching(relay)) this.#fetchingAtMs = clock.monotonicMs();
+    if (this.isRelayFetching) return false;
     const others = sources().filter(({ node }) => node !== relay.node);
     const found = await findFirst(others, async (other) => {
       const feeding = await query(other);

@@ -117,7 +117,8 @@ export function exchangeRecoveryNotices(
     first: FOUNDING_MS,
     async run() {
       if (participation.isLeader()) await notices.announce();
-      if (identity.kind === 'replica') await notices.query(participation.position().completeAgoMs);
+      const { completeAgoMs, isCatchingUp = false } = participation.position();
+      if (identity.kind === 'replica' && !isCatchingUp) await notices.query(completeAgoMs);
     },
   });
 }
@@ -141,7 +142,11 @@ export function watchOwnRemoval(foundation: Foundation, { exchange }: Service): 
         because = await retireIfRemoved(foundation, exchange, signal);
       }
       if (because !== undefined) foundation.end(because);
-      else if (!isNoted && !seemsRemoved(foundation)) {
+      else if (
+        !isNoted &&
+        foundation.participation.position().healthy &&
+        !seemsRemoved(foundation)
+      ) {
         await noteInstance(foundation.config);
         isNoted = true;
       }

@@ -18,6 +18,8 @@ export interface Position {
   /** How long ago this node had everything that was committed anywhere; infinite if never in this process. */
   readonly completeAgoMs: number;
   readonly healthy: boolean;
+  /** Whether a read replica's backlog is arriving. It has found its cluster then, and searching would slow the link. */
+  readonly isCatchingUp?: boolean;
   /** Why no other voter should be stopped now: this one is unhealthy, or may still lack data. Otherwise empty. */
   readonly reason: string;
 }

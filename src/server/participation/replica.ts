@@ -117,6 +117,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
         lagMs: Number.isFinite(lag.ms) ? Math.round(lag.ms) : 0,
         completeAgoMs: lag.ms,
         healthy: lag.fresh,
+        isCatchingUp: follower.isCatchingUp,
         reason: lag.fresh ? '' : `it is ${state}, and may be staler than its bound`,
       };
     },

@@ -24,7 +24,10 @@ export function openMemberSearch(foundation: Foundation): Search {
   return new Search({
     self,
     members,
-    isWell: () => participation.position().healthy,
+    isWell() {
+      const { healthy, isCatchingUp = false } = participation.position();
+      return healthy || isCatchingUp;
+    },
     announce: (contact) => report(foundation, contact, self.peerAddress),
     contacts: config.join?.addresses ?? [],
     locate: (address) => locate(foundation, address),

@@ -52,5 +52,6 @@ export async function retireIfWrittenOff(
 
 /** Whether this node may have been removed, because the other nodes have stopped contacting it. */
 export function seemsRemoved({ records, identity, participation }: Foundation): boolean {
-  return wasRemoved(records, identity.node) || !participation.position().healthy;
+  const { healthy, isCatchingUp = false } = participation.position();
+  return wasRemoved(records, identity.node) || !(healthy || isCatchingUp);
 }
