@@ -30,3 +30,21 @@ test.each([
   expect(bypassedAt).toBe(expected);
   expect(await backlog.relayToJoin(voter)).toBe(expected === undefined ? relay : undefined);
 });
+
+test('after a cut of the whole region, the relay gets time to reconnect', async () => {
+  const clock = new SteppedClock();
+  let link: 'silent' | 'reachable' = 'silent';
+  const connecting = { source: 0, appliedIndex: 1, backlogIndex: 0 };
+  const backlog = new SharedBacklog({
+    clock,
+    store: { revision: 1 },
+    sources: () => [relay, voter],
+    query: async (source) => (source === relay ? connecting : link),
+  });
+  expect(await backlog.canBypass(relay)).toBe(false);
+  link = 'reachable';
+  for (const expected of [false, false, true]) {
+    expect(await backlog.canBypass(relay)).toBe(expected);
+    clock.advance(5_000);
+  }
+});

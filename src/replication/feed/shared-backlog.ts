@@ -15,6 +15,8 @@ const LOSING_MS_MAX = 30_000;
 const SNAPSHOT_MS_MAX = 600_000;
 /** How long it gets to continue after a break. */
 const BREAK_MS = 3_000;
+/** How long it gets to reconnect after both were cut off, which takes a pause and several handshakes. */
+const RECONNECT_MS = 7_000;
 
 export interface Source {
   readonly node: NodeId;
@@ -44,6 +46,8 @@ export class SharedBacklog {
   readonly #joined = new Set<NodeId>();
   readonly #smallest = new Map<NodeId, SmallestBacklog>();
   #fetchingAtMs = Number.NEGATIVE_INFINITY;
+  #healedAtMs = Number.NEGATIVE_INFINITY;
+  #isCutOff = false;
 
   constructor(options: SharedBacklogOptions) {
     this.#options = options;
@@ -59,6 +63,7 @@ export class SharedBacklog {
     const { sources, query, clock } = this.#options;
     if (await this.#isFetching(relay)) this.#fetchingAtMs = clock.monotonicMs();
     if (this.isRelayFetching) return false;
+    if (clock.monotonicMs() - this.#healedAtMs < RECONNECT_MS) return false;
     const others = sources().filter(({ node }) => node !== relay.node);
     const found = await findFirst(others, async (other) => {
       const feeding = await query(other);
@@ -67,7 +72,10 @@ export class SharedBacklog {
     });
     // A backlog that grows during a cut is not the relay's fault.
     if (found === undefined) this.#smallest.delete(relay.node);
-    return found !== undefined;
+    const hasHealed = this.#isCutOff && found !== undefined;
+    if (hasHealed) this.#healedAtMs = clock.monotonicMs();
+    this.#isCutOff = found === undefined;
+    return found !== undefined && !hasHealed;
   }
 
   /** A relay that is preferred to `source`, and is fetching the same backlog. */
@@ -83,6 +91,7 @@ export class SharedBacklog {
   }
 
   caughtUp(): void {
+    this.#isCutOff = false;
     this.#joined.clear();
     this.#smallest.clear();
   }
