@@ -57,7 +57,7 @@ it('a login that has spent a code says so if a later step fails', async () => {
     const headers = { 'x-vault-mfa': 'totp:123456', 'x-vault-wrap-ttl': '60' };
     return http.ask('POST /v1/auth/userpass/login/ana', { password: 'a' }, headers);
   });
-  expect([status, json.errors[0]]).toEqual([503, expect.stringContaining('already been executed')]);
+  expect([status, json.errors[0]]).toEqual([409, expect.stringContaining('already been executed')]);
 });
 
 it('a write whose response cannot be audited says that it was executed', async () => {
@@ -80,7 +80,7 @@ it('a write whose response cannot be wrapped says that it was executed', async (
     };
     return http.ask(put, secret, { 'x-vault-wrap-ttl': '60' });
   });
-  expect([status, json.errors[0]]).toEqual([503, expect.stringContaining('already been executed')]);
+  expect([status, json.errors[0]]).toEqual([409, expect.stringContaining('already been executed')]);
 });
 
 it.each<[first: ErrorCode | undefined, ageMs: number, status: number, isMarked: boolean]>([

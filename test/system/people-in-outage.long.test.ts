@@ -167,7 +167,7 @@ describe.skipIf(!hasHashicorpVault || !hasHvac())('a region that is cut off', ()
         vault(west[0], line),
         passwordLogin(west[1], 'right'),
       ]))
-        expect({ status, stderr }).toMatchObject({ status: 0 });
+        expect(status, `${stderr}`).toBe(0);
   });
 
   test('reports an unknown outcome for every retry of a write that has reached the leader', async () => {

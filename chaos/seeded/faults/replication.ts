@@ -62,7 +62,7 @@ export const replicationFaults: readonly SeededFault[] = [
     patches: [
       {
         file: 'server/participation/age-record',
-        search: 'record.ageMs + Math.max(0, downMs)',
+        search: 'record.ageMs + downMs',
         replacement: 'record.ageMs',
       },
     ],

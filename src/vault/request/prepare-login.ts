@@ -24,17 +24,24 @@ export function prepareLogin(
   const route: RunRequest = (request, payload) =>
     (backend.isLeader() ? onLeader : onFollower)(request, payload);
   const withFallback: RunRequest = async (request, payload) => {
-    for (let isRepeat = false; ; isRepeat = true) {
+    let firstFailure: StrongroomError | undefined;
+    for (;;) {
       const isTriedHere = !isForPeople && !backend.isLeader() && backend.stateAge().inOutage;
       try {
         return await route(request, payload);
       } catch (error) {
+        // The first attempt may have spent a secret id, so a refusal of the second proves nothing.
+        if (firstFailure !== undefined && mayBeApplied(firstFailure) && !isLeaderLost(error))
+          throw firstFailure;
         if (isTriedHere || !isLeaderLost(error) || backend.forwardsAfter?.(error)) throw error;
         const { stalenessMs, outageMs } = freshness.limitsOf(operation, request, payload);
         if (outageMs <= stalenessMs && !backend.stateAge().inOutage) throw error;
         const isBack = (await backend.reconnects?.(request.signal)) === true;
-        // The leader may have spent a secret id or counted a wrong password. A request id only covers the former.
-        if (isBack && !isRepeat && !mayBeApplied(error)) continue;
+        // Vault's command line does not retry by itself.
+        if (isBack && firstFailure === undefined) {
+          firstFailure = error;
+          continue;
+        }
         const mayDecide =
           backend.stateAge().inOutage && freshness.allowsHere(operation, request, payload);
         if (!mayDecide || clock.undecidedJump?.() !== undefined) throw error;

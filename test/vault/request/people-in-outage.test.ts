@@ -165,18 +165,23 @@ it.each(['replication.outcome-unknown', 'replication.unreachable', 'raft.no-lead
 );
 
 it.each([
-  ['replication.unreachable', 2],
-  ['replication.outcome-unknown', 1],
-  ['raft.outcome-unknown', 1],
-] as const)('a login that meets %s in a short cut is sent %i times', async (code, count) => {
-  const { set, forwarded } = http.vault;
-  const before = forwarded.length;
-  const interrupted = () => {
-    set.forward = () => Promise.reject(new StrongroomError(code, 'The link is silent'));
-    return login('wrong');
-  };
-  set.reconnects = true;
-  await withoutLeader(http.vault, interrupted, 100);
-  set.reconnects = false;
-  expect(forwarded.length - before).toBe(count);
-});
+  ['replication.unreachable', 400],
+  ['replication.outcome-unknown', 503],
+] as const)(
+  'after %s, a login is sent again, and its refusal has status %i',
+  async (code, status) => {
+    const { set } = http.vault;
+    const failures = [
+      new StrongroomError(code, 'The link is silent'),
+      new StrongroomError('auth.wrong-credentials', 'Spent'),
+    ];
+    const interrupted = () => {
+      set.forward = () => Promise.reject(failures.shift());
+      return login('wrong');
+    };
+    set.reconnects = true;
+    const response = await withoutLeader(http.vault, interrupted, 100);
+    set.reconnects = false;
+    expect([failures, response.status]).toEqual([[], status]);
+  },
+);
