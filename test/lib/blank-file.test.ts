@@ -8,6 +8,7 @@ import { connectionIn } from '../../src/client/functions/connection.ts';
 import { caAt } from '../../src/delivery/agent/config/connection-config.ts';
 import { blankFault } from '../../src/lib/index.ts';
 import { addressOf } from '../../src/server/audit-devices/audit-targets.ts';
+import { readerOf } from '../../src/server/keys/rekey/pgp.ts';
 import { run } from '../cli/fake-io.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
@@ -59,8 +60,9 @@ it('a file may have comments beside its content', () => {
   expect(blankFault('# Root\r-----BEGIN CERTIFICATE-----')).toBeUndefined();
 });
 
-it('the HTTP API refuses a blank PGP key, but takes "" for none', () => {
-  expect(() => pgpKey('\n')).toThrow('blank');
+it('the HTTP API refuses a blank PGP key, but takes "" for none', async () => {
+  expect(pgpKey('\n')).not.toHaveLength(0);
+  await expect(readerOf(pgpKey('\n'))).rejects.toThrow('not an OpenPGP public key');
   expect(pgpKey('')).toHaveLength(0);
 });
 

@@ -17,7 +17,7 @@ const pages = [
 ];
 
 /** Names that look like settings but aren't: of a device, Kubernetes, the log, or the details of an error. */
-const others = ['fsGroup', 'newSlots', 'isFinal', 'nShield'];
+const others = ['fsGroup', 'newSlots', 'isFinal', 'mayBeApplied', 'nShield'];
 
 /** Names with a capital letter inside, which English words don't have. */
 const NAME = /(?<![\w.$/-])[a-z]+(?:[A-Z][a-z]+)+(?![\w(])/g;
