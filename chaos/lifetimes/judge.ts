@@ -24,7 +24,7 @@ export interface Refusal extends Period {
 
 type Counted = LeaseName | 'token' | 'certificate' | 'start';
 
-/** What one consumer went through. */
+/** The history of one consumer. */
 export interface History {
   readonly name: ConsumerName;
   readonly lifetimes: Lifetimes;

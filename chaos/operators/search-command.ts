@@ -1,4 +1,4 @@
-/** What the commands of the searches over real processes share. */
+/** Flags and helpers for the searches over real processes. */
 import { wrongFlag } from '../../scripts/run-script.ts';
 import { MutatedCopy } from '../seeded/mutated-copy.ts';
 import type { Patch } from '../seeded/seeded-fault.ts';

@@ -62,7 +62,7 @@ export function requireFinal(
   if (admitted.mayRecheck) throw new Recheck();
   if (!namesNoLevel({ consistency }) || error.details['because'] !== 'bad-token') return;
   const doubt = doubtAbout(authenticator, token, { nowMs: clock.wallMs(), ageMs: admitted.ageMs });
-  // The refusal stands, because the region's programs log in again only after it.
+  // The token is still refused, because the region's programs log in again only after a 403.
   if (doubt === 'may-be-renewed' && notes !== undefined)
     notes.warning =
       'This node cannot reach the leader. If the token was renewed in another region, it still works there';
