@@ -18,6 +18,9 @@ import { restartWith } from './restart-with.ts';
 const present = programIn('.');
 /** The last release with the keys of namespaces in its keyring. */
 const BEFORE_KEY_RECORDS = '7405ab97';
+/** The last release with an older data format, so that an upgrade from it has something to finish. */
+const BEFORE_THIS_FORMAT = '0b370333e';
+const LAST = releases.at(-1) ?? '';
 
 /** Starts a cluster of a release, with a load from its client and this one. */
 async function startRelease(release: string, config: Partial<NodeConfigInput> = {}) {
@@ -89,13 +92,14 @@ async function expectUpdate(running: Running): Promise<void> {
     .toEqual([]);
 }
 
-test.each(releases.slice(0, -1))(
+test.each(releases.filter((release) => release !== BEFORE_THIS_FORMAT && release !== LAST))(
   'a cluster of release %s is updated node by node under load, without a failed request or a lost write',
   async (release) => expectUpdate(await startRelease(release)),
 );
 
-test('a cluster of the last release goes up, down and up again under load, and loses nothing that a new leader did', async () => {
-  const running = await startRelease(releases.at(-1) ?? '', { backups: { to: temporaryFolder() } });
+/** Updates a cluster, has its new leader rotate keys and restore a snapshot, and goes back. */
+async function expectUpdateAndRollback(release: string) {
+  const running = await startRelease(release, { backups: { to: temporaryFolder() } });
   const { cluster, client, load, program } = running;
   const operator = async (...args: readonly string[]) => {
     const { status, err } = await strongroom(cluster, ['operator', ...args]);
@@ -118,10 +122,20 @@ test('a cluster of the last release goes up, down and up again under load, and l
     await operator('rotate', 'keyring');
     await moveTo(running, program);
   });
-  // Without the load, because that release verifies a backup only with processor time that is left over.
+  // Without the load, because 0b370333e verifies a backup only with processor time that is left over.
   await operator('backup');
   await expectAllWrites(running);
+  await expect(client.kv.get('undone')).rejects.toMatchObject({ code: 'kv.not-found' });
+  return { running, operator };
+}
 
+test('a cluster of the last release goes up and down under load, and loses nothing that a new leader did', async () => {
+  await expectUpdateAndRollback(LAST);
+}, 1_200_000);
+
+test('a cluster of the previous data format goes up, down and up again under load, and finishes its upgrade', async () => {
+  const { running, operator } = await expectUpdateAndRollback(BEFORE_THIS_FORMAT);
+  const { client, load } = running;
   await load.during(async () => {
     await moveTo(running, present);
     await operator('finish-upgrade', '--yes');

@@ -6,13 +6,15 @@ import { softHsmInstalled } from '../harness/softhsm.ts';
 import { withoutExceptions } from './exceptions.ts';
 import { inProcess } from './in-process.ts';
 import { factsOf, nodeBreaks, nodeFacts } from './interfaces/index.ts';
+import { runWithConsent } from './recording/dual-control.ts';
+import { readKmipObjects } from './recording/kmip-objects.ts';
 import { RecordedNode, type RecordedNodeOptions } from './recording/recorded-node.ts';
 import { LAST_WRITE, recordingOf, replay } from './recording/recording.ts';
 import { command, nameOf } from './recording/steps.ts';
 import { releases, unpacked } from './releases.ts';
 
 describe.each(releases)('what a node of release %s stored', (release) => {
-  const { atMs, kept, hsm, shares, backups, read } = recordingOf(release);
+  const { atMs, kept, hsm, shares, backups, read, kmip, hasDualControl } = recordingOf(release);
   const lastWrite = command(`kv get -f a ${LAST_WRITE}`);
 
   async function open(use: RecordedNodeOptions['hsm']): Promise<RecordedNode> {
@@ -21,6 +23,11 @@ describe.each(releases)('what a node of release %s stored', (release) => {
     const node = await RecordedNode.prepare(options);
     await node.start();
     return node;
+  }
+
+  async function restore(node: RecordedNode, backup: string | undefined): Promise<void> {
+    const step = command(`operator snapshot restore --yes {folder}/${backup}`);
+    await (hasDualControl ? runWithConsent(node, shares, step) : node.must(step));
   }
 
   test('is unsealed by its key shares', async () => {
@@ -41,6 +48,11 @@ describe.each(releases)('what a node of release %s stored', (release) => {
     test('is complete after a crash, and commands, HTTP and gRPC answer as they did', async () => {
       expect(await node.run(lastWrite)).toMatchObject({ status: 0, out: 'last' });
       expect(withoutExceptions(release, await replay(read, node))).toEqual([]);
+    });
+
+    test.runIf(kmip)('reaches a KMIP client with a certificate of that release', async () => {
+      expect(Object.keys(kmip ?? {})).toHaveLength(3);
+      expect(await readKmipObjects(node)).toEqual(kmip);
     });
 
     test('is served with all routes and metrics of that release', async () => {
@@ -67,8 +79,8 @@ describe.each(releases)('what a node of release %s stored', (release) => {
       await node.must(command('namespace create later'));
       const note = join(node.folder, 'data/format.json');
       await expect
-        .poll(async () => JSON.parse(await readFile(note, 'utf8')) as unknown)
-        .toMatchObject({ version: KEY_RECORDS_FORMAT });
+        .poll(async () => (JSON.parse(await readFile(note, 'utf8')) as { version: number }).version)
+        .toBeGreaterThanOrEqual(KEY_RECORDS_FORMAT);
       await node.must(command('operator rotate root'));
       await node.process.stop('SIGKILL');
       await node.start();
@@ -76,7 +88,7 @@ describe.each(releases)('what a node of release %s stored', (release) => {
       expect(withoutExceptions(release, await replay(inTenants, node))).toEqual([]);
 
       // Its own backup brings back a keyring that holds the keys, and the next change moves them again.
-      await node.must(command(`operator snapshot restore --yes {folder}/${backups[0]}`));
+      await restore(node, backups[0]);
       await node.must(command('namespace create later'));
       expect(withoutExceptions(release, await replay(inTenants, node))).toEqual([]);
     },
@@ -86,12 +98,12 @@ describe.each(releases)('what a node of release %s stored', (release) => {
     await using node = await open(hsm);
     await node.untilUnsealed();
     await node.must(command('kv put secret/team/db since=then'));
-    const restore = command(`operator snapshot restore --yes {folder}/${backup}`);
-    expect(await node.run(restore)).toMatchObject({ status: 0 });
+    await restore(node, backup);
     expect(await node.run(lastWrite)).not.toMatchObject({ status: 0 });
     // This secret id has a number of uses. A restore drops it, because it may have been used up since.
     const dropped = /^approle\.(?:list|lookup)SecretId|approle\/role\/mine\/secret-id\//;
     const lasting = read.filter(({ step }) => !dropped.test(nameOf(step)));
     expect(withoutExceptions(release, await replay(lasting, node))).toEqual([]);
+    expect(kmip && (await readKmipObjects(node))).toEqual(kmip);
   });
 });

@@ -4,7 +4,7 @@ import type * as clientModule from '../../../src/client/index.ts';
 import type { TestCluster } from '../../harness/cluster.ts';
 import { importFrom, releases } from '../releases.ts';
 import { firstProgram } from './first-program.ts';
-import { fourthProgram, secondProgram, thirdProgram } from './later-programs.ts';
+import { fifthProgram, fourthProgram, secondProgram, thirdProgram } from './later-programs.ts';
 
 /**
  * Runs the programs for a release and for all before it, and checks their results.
@@ -50,4 +50,6 @@ export async function expectOldPrograms(
     expect(
       await fourthProgram(module, await importFrom(root, 'dist/functions/index.js'), options),
     ).toEqual({ password: 'one' });
+  if (has('322c15bc7'))
+    expect(await fifthProgram(module, options)).toEqual({ data: { password: 'one' } });
 }

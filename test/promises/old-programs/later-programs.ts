@@ -90,3 +90,23 @@ export async function fourthProgram(
   using secrets = openSecrets({ addresses, ca, token, paths: ['secret/data/fourth/db'] });
   return await secrets.get('secret/data/fourth/db');
 }
+
+/** A login by AppRole, and a consistency for the whole client. */
+export async function fifthProgram({ connect }: Module, options: ClientOptions): Promise<Message> {
+  await using admin = await connect(options);
+  await admin.kv.put('fifth/db', { password: 'one' });
+  const policy = 'path "secret/data/fifth/*" { capabilities = ["read"] }';
+  await admin.call('policy.put', { name: 'fifth', policy });
+  await admin.call('namespace.enableAuth', { path: 'approle', type: 'approle' });
+  const role = { mount: 'approle', role: 'fifth' };
+  await admin.call('approle.putRole', { ...role, tokenPolicies: { items: ['fifth'] } });
+  const { roleId } = await admin.call('approle.getRoleId', role);
+  const { secretId } = await admin.call('approle.createSecretId', role);
+  const { token: _, ...target } = options;
+  await using client = await connect({
+    ...target,
+    login: { method: 'approle', roleId, secretId },
+    consistency: { kind: 'linearizable' },
+  });
+  return { data: (await client.kv.get('fifth/db')).data };
+}

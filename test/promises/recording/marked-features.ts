@@ -42,10 +42,22 @@ export async function storeMarkedFeatures(
     ...(await orderCertificate(node, knot, pebble)),
     ...(await exchangeTenants(node, shares, options)),
     ...(await importTenants(node)),
+    ...(await setConsistencyRules(node)),
   ];
   // A read that fails would be left out of the recording unnoticed.
   for (const step of reads) await node.must(step);
   return reads;
+}
+
+async function setConsistencyRules(node: RecordedNode) {
+  for (const rule of [
+    '--staleness 5s',
+    '--mount secret --outage 24h',
+    '--mount acme/kv --staleness 0 --outage 0',
+    '--mount auth/apps --outage 12h --outage-roles web',
+  ])
+    await node.must(command(`operator consistency set ${rule}`));
+  return [command('operator consistency show'), http('GET sys/config/consistency')];
 }
 
 async function orderCertificate(node: RecordedNode, knot: Knot, pebble: Pebble) {

@@ -9,6 +9,8 @@ import { inProcess, type RunOne } from '../in-process.ts';
 import { type Facts, nodeFacts } from '../interfaces/index.ts';
 import { importFrom } from '../releases.ts';
 import { fillingCommands, readingCommands } from './commands.ts';
+import { enableDualControl } from './dual-control.ts';
+import { readKmipObjects, storeKmipObjects } from './kmip-objects.ts';
 import { installPlugin, storeMarkedFeatures } from './marked-features.ts';
 import { storeObjects } from './objects.ts';
 import { RecordedNode } from './recorded-node.ts';
@@ -64,6 +66,9 @@ export async function record(root: string, offered: Facts): Promise<Recorded> {
   const reads = await storeObjects(new Map(outside.places), node.kept, fill);
   await fill(...fillingRequestsWithServers);
   const marked = await storeMarkedFeatures(node, shares, { options, knot, pebble });
+  await storeKmipObjects(node);
+  const kmip = await readKmipObjects(node);
+  const guarded = await enableDualControl(node, shares);
   const backups = await backUp(node, offered);
   await node.process.stop('SIGKILL');
 
@@ -74,7 +79,7 @@ export async function record(root: string, offered: Facts): Promise<Recorded> {
     maxBuffer: 2 ** 28,
   });
   const atMs = Date.now();
-  const steps = [...readingCommands, ...reads, ...marked, ...usingRequests].filter(
+  const steps = [...readingCommands, ...reads, ...marked, ...guarded, ...usingRequests].filter(
     (step) => !('http' in step) || hasHttp(offered),
   );
   const read = async (startMs: number) => {
@@ -91,7 +96,17 @@ export async function record(root: string, offered: Facts): Promise<Recorded> {
     if (answer === undefined || hasSucceeded(answer) === (step.isRefused === true)) return [];
     return { step, answer: inCommon(answer, second.answers[at]) as Answer };
   });
-  const recording = { atMs, hsm, shares, kept, backups, filled, read: exchanges } as const;
+  const recording = {
+    atMs,
+    hsm,
+    shares,
+    kept,
+    backups,
+    filled,
+    read: exchanges,
+    kmip,
+    hasDualControl: true,
+  } as const;
   const statuses = await recordStatuses({ ...options, hsm: 'seal' }, filled, first.facts);
   return { recording, statuses, files, facts: first.facts, refused };
 }

@@ -36,6 +36,9 @@ export interface RecordedNodeOptions {
 
 const PIN = '271828';
 
+/** What the KMIP port serves. A node opens it once a step has kept `kmipCertificate`. */
+export const KMIP_PORT = { mount: 'storage', listener: 'arrays' } as const;
+
 /** The one node of a recording, in a temporary folder. Its configuration is valid for every release. */
 export class RecordedNode implements AsyncDisposable {
   readonly folder = realpathSync(mkdtempSync(join(tmpdir(), 'strongroom-recorded-')));
@@ -78,6 +81,11 @@ export class RecordedNode implements AsyncDisposable {
   async start(): Promise<void> {
     const plugins = { folder: join(this.folder, 'plugins') };
     if (existsSync(plugins.folder)) this.process.configure({ ...this.process.config, plugins });
+    if (this.kept.has('kmipCertificate')) {
+      const [port] = await freePorts(1);
+      const kmip = { ...KMIP_PORT, listen: `127.0.0.1:${port}` };
+      this.process.configure({ ...this.process.config, kmip });
+    }
     await this.process.start();
     if (this.#ways !== undefined) return;
     const { root, runOne } = this.#options;

@@ -22,6 +22,9 @@ export interface Recording {
   readonly filled: readonly Exchange[];
   /** Steps that read and use the stored data. */
   readonly read: readonly Exchange[];
+  /** What `readKmipObjects` returned, if the release serves KMIP. */
+  readonly kmip?: Readonly<Record<string, string>>;
+  readonly hasDualControl?: boolean;
 }
 
 /** The secret that was written after the backups, just before the node was killed. No step reads its mount. */
