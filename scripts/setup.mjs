@@ -83,8 +83,16 @@ if (existsSync('chaos') && !isCurrent('dist-chaos')) {
   markCurrent('dist-chaos', startedAt);
 }
 
+/** Ignores the project's own version, because installing again would also delete the servers in `node_modules/`. */
+function lockDigest() {
+  const ownVersion = /(?<="name": "strongroom",\s+"version": ")[^"]+/g;
+  // Any constant would do. With this one, the stamps of existing checkouts stay valid.
+  const lock = readFileSync('package-lock.json', 'utf8').replace(ownVersion, '0.2.0');
+  return createHash('sha256').update(lock).digest('hex');
+}
+
 function installPackages() {
-  const lock = createHash('sha256').update(readFileSync('package-lock.json')).digest('hex');
+  const lock = lockDigest();
   const stamp = 'node_modules/.strongroom-lock';
   const [present, presentTests] = existsSync(stamp) ? readFileSync(stamp, 'utf8').split(' ') : [];
   // If packages for tests were installed before, they stay.

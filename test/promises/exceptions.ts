@@ -64,6 +64,19 @@ const CORRECTIONS: readonly Difference[] = [
   ].map((what) => ({ releases: ['5e6bb191'], what })),
 ];
 
+export type UpgradeStep = {
+  /** The number of the release, such as `0.3.0`. */
+  readonly version: string;
+  /** The bold words with which the step begins in the changelog, without the full stop. */
+  readonly title: string;
+} & ({ readonly wrongResult: string } | { readonly hole: string });
+
+/**
+ * The reason for each upgrade step from 0.3.0 on: the wrong result that earlier releases gave, or the security hole that
+ * they had. Any other change must work without a step.
+ */
+export const UPGRADE_STEPS: readonly UpgradeStep[] = [];
+
 export function withoutExceptions(release: string, breaks: readonly string[]): readonly string[] {
   const known = [...EXCEPTIONS, ...CORRECTIONS].filter(({ releases }) =>
     releases.includes(release),

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { programVersion } from '../../src/lib/index.ts';
 import {
   expectHealedWithoutRunner,
   expectHsmOutageSurvivesRestart,
@@ -14,6 +15,7 @@ import { hasRoot } from '../harness/requirements.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { buildRelease } from '../promises/build-release.ts';
 
+const [VERSION = ''] = programVersion().split('+');
 const HOSTS = [1, 2, 3].map((at) => `vault-${at}.example.org`);
 const ADDRESSES = HOSTS.map((host) => `${host}:8200`).join();
 const MODULE = '/usr/lib/softhsm/libsofthsm2.so';
@@ -69,7 +71,7 @@ async function installCluster(first: Machine, others: readonly Machine[]) {
   expect(printed[0]).toBe(joins.replace(/\\\n */g, ''));
   for (const [at, { sh }] of others.entries())
     expect(await sh(withPin(printed[at] ?? ''))).toContain('is unsealed');
-  await untilVoters(first, ['0.2.0', '0.2.0', '0.2.0']);
+  await untilVoters(first, [VERSION, VERSION, VERSION]);
   return { install, setUp: withPin(found) };
 }
 
@@ -97,7 +99,7 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
     await first.sh('mv /usr/bin/kept /usr/bin/strongroom');
 
     await Promise.all(all.map(({ sh }) => sh('systemctl restart strongroom')));
-    await untilVoters(first, ['0.2.0', '0.2.0', '0.2.0']);
+    await untilVoters(first, [VERSION, VERSION, VERSION]);
     expect(await first.sh(`${AS_OPERATOR} strongroom kv get --field password secret/db`)).toMatch(
       /^s3cret/,
     );
@@ -184,7 +186,7 @@ describe.runIf(hasRoot())('on a Debian without Node', () => {
         steps.replaceAll('sudo ', '').replace('apt install ./', 'apt-get install -y /release/'),
       );
       versions.splice(0, 1);
-      versions.push('0.2.0');
+      versions.push(VERSION);
       await untilVoters(first, versions);
       await write(host);
     }
