@@ -6,6 +6,7 @@ const LONGEST = [
   'test/promises/rolling-update.long.test.ts',
   'test/api/request-cost.long.test.ts',
   'test/cli/docs-samples.long.test.ts',
+  'test/promises/comparison/comparison.long.test.ts',
   'chaos/test/system/everything.long.test.ts',
   'chaos/test/system/keys.long.test.ts',
   'test/scripts/site.long.test.ts',

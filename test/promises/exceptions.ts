@@ -24,6 +24,16 @@ const EXCEPTIONS: readonly Difference[] = [
     releases: ['e124c21'],
     what: /^command strongroom operator members join-token --ttl: lost default:3600000$/,
   },
+  {
+    // 322c15bc7 gave parameter rules and an AppRole's networks the meaning that they have in Vault.
+    releases: ['0b370333e'],
+    what: /^upgraded, \w+ (?:\S+ with \w+_parameters|AppRole .*token_bound_cidrs)/,
+  },
+  {
+    // 322c15bc7 changed these results.
+    releases: ['0b370333e'],
+    what: /\| (?:kv diff|kv rollback|vault list .*-detailed|vault .*--field=(?:token_duration|wrapping_token_ttl)|POST codes\/code)/,
+  },
 ];
 
 /** Differences that are no breaks, mostly wrong results that later releases have corrected. */
@@ -41,7 +51,7 @@ const CORRECTIONS: readonly Difference[] = [
     what: /^(?:awscredentials\.getRoot|GET awscredentials\/config\/root) \S*\.username_?[tT]emplate: was "", is/,
   },
   // Vault and all other releases answer 204, which some clients require.
-  { releases: ['0b370333e'], what: /^DELETE plain\/\S+ as root: status was 200, is 204$/ },
+  { releases: ['0b370333e'], what: /\bDELETE plain\/\S+ (?:as root:|\|) status was 200, is 204$/ },
   // The facts of a union are merged. Only the login by AppRole needs this field, and these releases don't have it.
   {
     releases: ['7405ab97', '0b370333e'],

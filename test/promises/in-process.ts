@@ -1,6 +1,7 @@
 import { type CliIo, runCli } from '../../src/cli/index.ts';
 import { processIo } from '../../src/cli/process-io.ts';
 import { runVault } from '../../src/cli/vault-compat/run-vault.ts';
+import { importFrom } from './releases.ts';
 
 /**
  * Runs one command line of a release.
@@ -43,4 +44,13 @@ export function inProcess(
       : cli.runCli(args, io));
     return { status, text: out === '' ? failure : out };
   };
+}
+
+/** The command line of a release, in this process, because starting it for each step takes minutes. */
+export async function commandLineOf(root: string): Promise<RunOne> {
+  type Cli = NonNullable<Parameters<typeof inProcess>[1]>;
+  const { runCli } = await importFrom<Cli>(root, 'src/cli/index.ts');
+  const { runVault } = await importFrom<Cli>(root, 'src/cli/vault-compat/run-vault.ts');
+  const { processIo } = await importFrom<Cli>(root, 'src/cli/process-io.ts');
+  return inProcess({}, { runCli, runVault, processIo });
 }

@@ -50,6 +50,7 @@ export class Reader implements AsyncDisposable {
   readonly #startCommand: string;
   /** It starts with the first command, because some pages only show files. */
   #cluster: Promise<void> | undefined;
+  #isEarlierPage = false;
   #site: ExampleSite | undefined;
   /** The certificate of all servers, so that a page needs only one `ca.pem`. */
   #identity: Promise<TestIdentity> | undefined;
@@ -107,9 +108,11 @@ export class Reader implements AsyncDisposable {
 
   /**
    * Runs all samples of a page.
+   * @param options.isEarlier whether the page is from an earlier release. The output may then have more lines and warnings.
    * @returns where the output differs from the page.
    */
-  async follow(page: string): Promise<readonly string[]> {
+  async follow(page: string, { isEarlier = false } = {}): Promise<readonly string[]> {
+    this.#isEarlierPage = isEarlier;
     if (page.includes(`https://${EXAMPLE_API}/`)) await this.#startSite();
     const samples = samplesOf(page).filter(
       ({ notRun, needs }) => notRun === undefined && pageServers[needs ?? ''] !== false,
@@ -170,6 +173,7 @@ export class Reader implements AsyncDisposable {
       const outcome = await this.#run(command, person, sample.typed);
       if (!this.#isAsShown(outcome, prints))
         surprises.push(`${command}\n${outcome.out}${outcome.err}`);
+      if (this.#isEarlierPage) continue;
       for (const warning of unexpectedWarnings(outcome, prints, sample.warns))
         surprises.push(`${command}\nwarns, which the page doesn't expect: ${warning}`);
     }
@@ -190,6 +194,7 @@ export class Reader implements AsyncDisposable {
       .replace(/^\\\.\\\.\\\.$/gm, '[^]*?')
       .replaceAll('\\.\\.\\.', '.*')
       .replace(/ +/g, ' +');
+    if (this.#isEarlierPage) pattern = `${pattern.replace(/^/gm, '(?:.*\\n)*?')}(?:\\n.*)*`;
     // A terminal shows messages before or after the output.
     const found = [out + err, err + out]
       .map((text) => new RegExp(`^${pattern}$`).exec(text.replace(/[ \r]+$/gm, '').trimEnd()))

@@ -5,9 +5,8 @@ import { eventually } from '../../../src/cli/local-cluster/index.ts';
 import { startOutside } from '../../harness/outside.ts';
 import { startKnot } from '../../harness/servers/knot.ts';
 import { startPebble } from '../../harness/servers/pebble.ts';
-import { inProcess, type RunOne } from '../in-process.ts';
+import { commandLineOf } from '../in-process.ts';
 import { type Facts, nodeFacts } from '../interfaces/index.ts';
-import { importFrom } from '../releases.ts';
 import { fillingCommands, readingCommands } from './commands.ts';
 import { enableDualControl } from './dual-control.ts';
 import { readKmipObjects, storeKmipObjects } from './kmip-objects.ts';
@@ -133,13 +132,4 @@ async function backUp(node: RecordedNode, offered: Facts): Promise<readonly stri
   await node.must(command('operator snapshot save {folder}/backup.snap'));
   await node.must(command(`kv put ${LAST_WRITE} a=last`));
   return ['backup.snap', ...(isScheduled ? ['backups'] : [])];
-}
-
-/** The command line of a release, in this process, because starting it for each step takes minutes. */
-async function commandLineOf(root: string): Promise<RunOne> {
-  type Cli = NonNullable<Parameters<typeof inProcess>[1]>;
-  const { runCli } = await importFrom<Cli>(root, 'src/cli/index.ts');
-  const { runVault } = await importFrom<Cli>(root, 'src/cli/vault-compat/run-vault.ts');
-  const { processIo } = await importFrom<Cli>(root, 'src/cli/process-io.ts');
-  return inProcess({}, { runCli, runVault, processIo });
 }
