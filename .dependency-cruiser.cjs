@@ -228,7 +228,7 @@ const mayImport = {
     'lib/wire',
   ],
   'server/config': ['lib'],
-  'server/certificates': ['formats/x509', 'formats/key-pairs', 'lib'],
+  'server/cluster/certificates': ['formats/x509', 'formats/key-pairs', 'lib'],
   server: [
     'api',
     'plugins/audit-sinks',
@@ -255,7 +255,7 @@ const mayImport = {
     'vault',
     'lib/wire',
     'server/config',
-    'server/certificates',
+    'server/cluster/certificates',
   ],
 };
 

@@ -8,7 +8,7 @@ import { quietLogger, quietMetrics } from '../../src/lib/telemetry/index.ts';
 import type { SlotConfig } from '../../src/seal/index.ts';
 import { contextOf } from '../../src/server/keys/keyring-keeper.ts';
 import { externalRecords, openRoot } from '../../src/server/keys/open-root.ts';
-import { tuneHeapGrowth } from '../../src/server/memory/heap-growth.ts';
+import { tuneHeapGrowth } from '../../src/server/machine/memory/heap-growth.ts';
 import { LevelDisk, tableOptions } from '../../src/store/disk/level-disk.ts';
 import { StateDirectory } from '../../src/store/disk/state-directory.ts';
 import { openStore } from '../../src/store/index.ts';

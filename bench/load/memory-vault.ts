@@ -3,7 +3,7 @@ import { addNamespaceKey, createBarrier, loadSodium, newKeyring } from '../../sr
 import { SystemRandom, systemClock } from '../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../src/lib/telemetry/index.ts';
 import { openFileSink } from '../../src/plugins/audit-sinks/index.ts';
-import { KeyedDigest } from '../../src/server/audit-devices/keyed-digest.ts';
+import { KeyedDigest } from '../../src/server/audit/keyed-digest.ts';
 import type { Tracing } from '../../src/server/monitoring/tracing.ts';
 import { features } from '../../src/server/plugins.ts';
 import {

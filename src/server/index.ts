@@ -6,6 +6,8 @@ export { searchSnapshot } from './backups/secret-restore/search-snapshot.ts';
 export { takeSecretsBack } from './backups/secret-restore/take-secrets-back.ts';
 export { checkedSnapshot } from './backups/snapshots/checked-snapshot.ts';
 export { describeSnapshot } from './backups/snapshots/describe-snapshot.ts';
+export { PlannedRestart, shouldRestart } from './cluster/consensus/kind-change.ts';
+export { type LocalNode, localNode } from './cluster/lost-majority/local-node.ts';
 export {
   LiveConfig,
   type NodeConfig,
@@ -13,18 +15,16 @@ export {
   parseNodeConfig,
   readNodeConfig,
 } from './config/index.ts';
-export { removeAbandoned } from './data-directory/remove-abandoned.ts';
 export { openForeignKey } from './keys/foreign-key.ts';
 export { holdRoot } from './keys/root-holder.ts';
 export { engineHsmOf, slotConfigOf } from './keys/slots.ts';
-export { type LocalNode, localNode } from './lost-majority/local-node.ts';
-export { MemoryKeeper } from './memory/memory-keeper.ts';
-export { type RunningNode, startNode } from './node.ts';
-export { PlannedRestart, shouldRestart } from './participation/kind-change.ts';
+export { removeAbandoned } from './machine/data-directory/remove-abandoned.ts';
+export { MemoryKeeper } from './machine/memory/memory-keeper.ts';
+export { surviveLostConnections } from './machine/process/lost-connections.ts';
+export { type RunningNode, startNode } from './node/start-node.ts';
 export { plugins } from './plugins.ts';
-export { needsSudoAt, policyRuleFor, testedRequest } from './policies/policy-rule-for.ts';
-export { policyWarnings } from './policies/policy-warnings.ts';
-export { surviveLostConnections } from './process/lost-connections.ts';
+export { needsSudoAt, policyRuleFor, testedRequest } from './serving/policies/policy-rule-for.ts';
+export { policyWarnings } from './serving/policies/policy-warnings.ts';
 
 /** Loaded on demand, because no node needs it. */
-export const loadHsmCheck = () => import('./hsm-check/check-hsm.ts');
+export const loadHsmCheck = () => import('./keys/hsm-check/check-hsm.ts');

@@ -77,7 +77,7 @@ import {
   type VaultCore,
   type VaultFeatures,
 } from '../vault/index.ts';
-import { certificateReader } from './certificates/index.ts';
+import { certificateReader } from './cluster/certificates/index.ts';
 
 /** The configuration for changing secrets and passwords. */
 export interface RotationOptions extends KvOptions {

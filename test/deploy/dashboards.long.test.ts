@@ -24,7 +24,7 @@ const shownElsewhere: Readonly<Record<string, string>> = {
   strongroom_backup_proved_timestamp_seconds: 'src/server/backups/backup-metrics.ts',
   strongroom_backup_proved_age_max_seconds: 'src/server/backups/backup-metrics.ts',
   strongroom_backup_unreadable_records: 'src/server/backups/backup-metrics.ts',
-  strongroom_api_certificate_end_timestamp_seconds: 'src/server/api-certificate.ts',
+  strongroom_api_certificate_end_timestamp_seconds: 'src/server/serving/ports/api-certificate.ts',
   strongroom_barrier_epoch_records: 'src/server/keys/epoch-sweep.ts',
 };
 

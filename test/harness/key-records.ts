@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StrongroomClient } from '../../src/client/index.ts';
-import { KEY_RECORDS_FORMAT } from '../../src/server/data-directory/format.ts';
+import { KEY_RECORDS_FORMAT } from '../../src/server/machine/data-directory/format.ts';
 import { eventually, type TestCluster } from './cluster.ts';
 
 /** Changes namespaces until every node has key records, because a leader that was refused waits before it asks again. */

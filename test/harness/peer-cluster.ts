@@ -21,9 +21,9 @@ import {
   type ClusterCa,
   createClusterCa,
   issueNodeCertificate,
-} from '../../src/server/certificates/authority.ts';
-import { createCertificateRequest } from '../../src/server/certificates/request.ts';
-import { takesPart } from '../../src/server/participation/takes-part.ts';
+} from '../../src/server/cluster/certificates/authority.ts';
+import { createCertificateRequest } from '../../src/server/cluster/certificates/request.ts';
+import { takesPart } from '../../src/server/cluster/consensus/takes-part.ts';
 
 const random = new SystemRandom();
 

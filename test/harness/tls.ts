@@ -4,7 +4,7 @@ import {
   createClusterCa,
   hostNamesOf,
   issueNodeCertificate,
-} from '../../src/server/certificates/index.ts';
+} from '../../src/server/cluster/certificates/index.ts';
 
 export interface TestIdentity {
   readonly ca: string;

@@ -7,7 +7,7 @@ import { withEnvironment } from '../../src/client/environment.ts';
 import { connectionIn } from '../../src/client/functions/connection.ts';
 import { caAt } from '../../src/delivery/agent/config/connection-config.ts';
 import { blankFault } from '../../src/lib/index.ts';
-import { addressOf } from '../../src/server/audit-devices/audit-targets.ts';
+import { addressOf } from '../../src/server/audit/audit-targets.ts';
 import { readerOf } from '../../src/server/keys/rekey/pgp.ts';
 import { run } from '../cli/fake-io.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';

@@ -2,7 +2,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { otherBuild } from '../../chaos/index.ts';
-import { DATA_FORMAT } from '../../src/server/data-directory/format.ts';
+import { DATA_FORMAT } from '../../src/server/machine/data-directory/format.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';

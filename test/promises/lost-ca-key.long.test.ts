@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { connect } from '../../src/client/index.ts';
-import { certificatesIn } from '../../src/server/cluster/trusted.ts';
+import { certificatesIn } from '../../src/server/cluster/certificates/trusted.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 import { buildRelease, programIn } from './build-release.ts';
 

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { KEY_RECORDS_FORMAT } from '../../src/server/data-directory/format.ts';
+import { KEY_RECORDS_FORMAT } from '../../src/server/machine/data-directory/format.ts';
 import { softHsmInstalled } from '../harness/softhsm.ts';
 import { withoutExceptions } from './exceptions.ts';
 import { inProcess } from './in-process.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { AgeTracker } from '../../src/replication/index.ts';
-import { ClusterClock } from '../../src/server/clock/cluster-clock.ts';
+import { ClusterClock } from '../../src/server/cluster/clock/cluster-clock.ts';
 import { SteppedClock } from '../harness/stepped-clock.ts';
 
 /** @param kind makes the tracker use a node's time instead of the machine's. */

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connect, type StrongroomClient } from '../../src/client/index.ts';
-import { certificatesIn, issuerAmong } from '../../src/server/cluster/trusted.ts';
+import { certificatesIn, issuerAmong } from '../../src/server/cluster/certificates/trusted.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 
 const place = { mount: 'secret', path: 'team/db' };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { freePorts } from '../../src/cli/local-cluster/index.ts';
 import { connect } from '../../src/client/index.ts';
-import { chainOf } from '../../src/server/certificates/index.ts';
+import { chainOf } from '../../src/server/cluster/certificates/index.ts';
 import { Strongroom } from '../harness/strongroom-process.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 

@@ -11,12 +11,12 @@ import { systemClock } from '../../src/lib/index.ts';
 import { quietLogger } from '../../src/lib/telemetry/index.ts';
 import { internal, methods } from '../../src/lib/wire/index.ts';
 import { helloMessage, type NodeId } from '../../src/raft/index.ts';
-import { chainOf, createCertificateRequest } from '../../src/server/certificates/index.ts';
-import { DATA_FORMAT } from '../../src/server/data-directory/format.ts';
-import { PeerCalls } from '../../src/server/forwarding/peer-exchange.ts';
-import { HELLO_HEADER } from '../../src/server/forwarding/peer-link.ts';
-import { PeerLinks } from '../../src/server/forwarding/peer-links.ts';
-import { peerChannelCredentials } from '../../src/server/peers/peer-credentials.ts';
+import { chainOf, createCertificateRequest } from '../../src/server/cluster/certificates/index.ts';
+import { peerChannelCredentials } from '../../src/server/cluster/peers/peer-credentials.ts';
+import { PeerCalls } from '../../src/server/cluster/peers/peer-exchange.ts';
+import { HELLO_HEADER } from '../../src/server/cluster/peers/peer-link.ts';
+import { PeerLinks } from '../../src/server/cluster/peers/peer-links.ts';
+import { DATA_FORMAT } from '../../src/server/machine/data-directory/format.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 
 const place = { mount: 'secret', path: 'team/db' };

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
-import { KEY_RECORDS } from '../../src/server/cluster/formats-in-use.ts';
+import { KEY_RECORDS } from '../../src/server/cluster/upgrades/formats-in-use.ts';
 import { searchSnapshot, takeSecretsBack } from '../../src/server/index.ts';
 import { insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { hasCode } from '../../src/lib/index.ts';
-import { readControlKey } from '../../src/server/lost-majority/control-key.ts';
+import { readControlKey } from '../../src/server/cluster/lost-majority/control-key.ts';
 import { insist, TestCluster } from '../harness/cluster.ts';
 
 const HOUR_MS = 3_600_000;

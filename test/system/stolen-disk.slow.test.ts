@@ -12,10 +12,10 @@ import {
   identityInAltNames,
   loadNodeTls,
   type NodeTls,
-} from '../../src/server/certificates/index.ts';
-import { PeerCalls } from '../../src/server/forwarding/peer-exchange.ts';
-import { PeerLinks } from '../../src/server/forwarding/peer-links.ts';
-import { peerChannelCredentials } from '../../src/server/peers/peer-credentials.ts';
+} from '../../src/server/cluster/certificates/index.ts';
+import { peerChannelCredentials } from '../../src/server/cluster/peers/peer-credentials.ts';
+import { PeerCalls } from '../../src/server/cluster/peers/peer-exchange.ts';
+import { PeerLinks } from '../../src/server/cluster/peers/peer-links.ts';
 import type { VaultRequest } from '../../src/vault/index.ts';
 import { type Issued, issue } from '../harness/certificates.ts';
 import { TestCluster } from '../harness/cluster.ts';

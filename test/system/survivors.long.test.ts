@@ -2,9 +2,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Consistency } from '../../src/lib/index.ts';
-import { type Identity, readIdentity } from '../../src/server/cluster/identity.ts';
-import { wantSoleVoter } from '../../src/server/lost-majority/sole-voter.ts';
-import { changeKindTo } from '../../src/server/participation/kind-change.ts';
+import { changeKindTo } from '../../src/server/cluster/consensus/kind-change.ts';
+import { wantSoleVoter } from '../../src/server/cluster/lost-majority/sole-voter.ts';
+import { type Identity, readIdentity } from '../../src/server/cluster/records/identity.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { recover, writeOff } from '../harness/recover.ts';
 

@@ -32,7 +32,7 @@ export const operationsFaults: readonly SeededFault[] = [
     what: 'after a backup that failed none is made any more',
     patches: [
       {
-        file: 'server/backups/backup-record',
+        file: 'server/cluster/records/backup-record',
         search: 'state.askedAfterTurn === state.turns) return true;\n',
         replacement:
           'state.askedAfterTurn === state.turns) return true;\n  if (failures > 0) return false;\n',
@@ -45,7 +45,7 @@ export const operationsFaults: readonly SeededFault[] = [
     what: 'a clock that is ahead for a moment ends every token',
     patches: [
       {
-        file: 'server/clock/cluster-clock',
+        file: 'server/cluster/clock/cluster-clock',
         search: 'export const DOUBT_MS = 15 * 60_000;',
         replacement: 'export const DOUBT_MS = 0;',
       },

@@ -61,7 +61,7 @@ export const replicationFaults: readonly SeededFault[] = [
     what: 'a replica that restarts in an outage reports too low an age',
     patches: [
       {
-        file: 'server/participation/age-record',
+        file: 'server/regions/age-record',
         search: 'record.ageMs + downMs',
         replacement: 'record.ageMs',
       },

@@ -10,13 +10,18 @@ import {
 import { runGuarded } from '../../lib/jobs/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import type { Store } from '../../store/index.ts';
-import type { PeerRequest } from '../cluster/peer-request.ts';
-import type { SystemRecords } from '../cluster/system-records.ts';
+import type { PeerRequest } from '../cluster/peers/peer-request.ts';
+import {
+  BACKUP_RECORD,
+  type BackupOutcome,
+  decodeBackupState,
+  isDue,
+} from '../cluster/records/backup-record.ts';
+import type { SystemRecords } from '../cluster/records/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { Root } from '../keys/keyring-keeper.ts';
 import { backupMetrics } from './backup-metrics.ts';
 import { damageName, proofName } from './backup-name.ts';
-import { BACKUP_RECORD, type BackupOutcome, decodeBackupState, isDue } from './backup-record.ts';
 import { type BackupStorage, once } from './backup-storage.ts';
 import { TURN_LOST_MS } from './backup-turns.ts';
 import { openBackupStorage, storageConfigOf, variablesForStores } from './open-backup-storage.ts';

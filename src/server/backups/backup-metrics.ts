@@ -1,6 +1,6 @@
 import type { Metrics } from '../../lib/telemetry/index.ts';
+import type { BackupState } from '../cluster/records/backup-record.ts';
 import type { NodeConfig } from '../config/index.ts';
-import type { BackupState } from './backup-record.ts';
 import { provedAgeMaxMs } from './backup-status.ts';
 
 /** Metrics about the cluster's backups, on every node that may make them. */

@@ -1,7 +1,11 @@
 import type { BackupControls } from '../../vault/index.ts';
-import type { SystemRecords } from '../cluster/system-records.ts';
+import {
+  BACKUP_RECORD,
+  type BackupOutcome,
+  decodeBackupState,
+} from '../cluster/records/backup-record.ts';
+import type { SystemRecords } from '../cluster/records/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
-import { BACKUP_RECORD, type BackupOutcome, decodeBackupState } from './backup-record.ts';
 
 type Config = NonNullable<NodeConfig['backups']>;
 

@@ -1,6 +1,5 @@
 import { type Clock, StrongroomError } from '../../lib/index.ts';
 import type { Revision } from '../../store/index.ts';
-import type { SystemRecords } from '../cluster/system-records.ts';
 import {
   BACKUP_RECORD,
   type BackupOutcome,
@@ -8,7 +7,8 @@ import {
   decodeBackupState,
   encodeBackupState,
   isDue,
-} from './backup-record.ts';
+} from '../cluster/records/backup-record.ts';
+import type { SystemRecords } from '../cluster/records/system-records.ts';
 
 /** A node that is silent for this long loses the right to make the backup. It gives up by itself well before. */
 export const TURN_LOST_MS = 60_000;

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Cancellation, forkProgram } from '../../lib/index.ts';
-import { refusesBelow, spaceAt } from '../data-directory/space.ts';
+import { refusesBelow, spaceAt } from '../machine/data-directory/space.ts';
 import { PROOF_HEAP_MIB, type ProofOrder, type ProofResponse } from './proof.ts';
 
 /** Disk space that a proof needs, as a multiple of the backup: for the records, and a copy while LevelDB sorts them. */

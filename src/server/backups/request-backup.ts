@@ -1,7 +1,11 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { Revision } from '../../store/index.ts';
-import type { SystemRecords } from '../cluster/system-records.ts';
-import { BACKUP_RECORD, decodeBackupState, encodeBackupState } from './backup-record.ts';
+import {
+  BACKUP_RECORD,
+  decodeBackupState,
+  encodeBackupState,
+} from '../cluster/records/backup-record.ts';
+import type { SystemRecords } from '../cluster/records/system-records.ts';
 
 const WRITE_MS = 15_000;
 const TRIES_MAX = 5;

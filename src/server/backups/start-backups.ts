@@ -1,9 +1,9 @@
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { Seal } from '../../seal/index.ts';
-import type { PeerRequest } from '../cluster/peer-request.ts';
+import type { PeerRequest } from '../cluster/peers/peer-request.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
-import type { Exchange } from '../wiring/exchange.ts';
-import type { Foundation } from '../wiring/foundation.ts';
+import type { Exchange } from '../node/exchange.ts';
+import type { Foundation } from '../node/foundation.ts';
 import type { BackupJob } from './backup-job.ts';
 
 const LOOK_MS = 1_000;

@@ -1,6 +1,6 @@
 import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
-import { isCaKeyLost } from '../cluster/ca-key.ts';
-import type { Foundation } from '../wiring/foundation.ts';
+import { isCaKeyLost } from '../cluster/records/ca-key.ts';
+import type { Foundation } from '../node/foundation.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { type Cancellation, invalidRequest, utf8Bytes, utf8Text } from '../../lib/index.ts';
 import { CEREMONIES_RECORD } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
-import type { SystemRecords } from '../cluster/system-records.ts';
+import type { SystemRecords } from '../cluster/records/system-records.ts';
 
 /** Limit for recorded ceremonies: enough for a few a year over decades. */
 const CEREMONIES_MAX = 500;

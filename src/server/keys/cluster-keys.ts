@@ -9,12 +9,12 @@ import {
   sealKeysOf,
 } from '../../seal/index.ts';
 import type { DeclaredKey, UnseenKeys } from '../../vault/index.ts';
-import { RENEWAL_MS_MAX } from '../certificates/index.ts';
-import { readAuthority } from '../cluster/authority.ts';
-import { knownVersions } from '../cluster/known-versions.ts';
-import type { NodeReport } from '../cluster/peer-request.ts';
+import { RENEWAL_MS_MAX } from '../cluster/certificates/index.ts';
+import type { NodeReport } from '../cluster/peers/peer-request.ts';
+import { readAuthority } from '../cluster/records/authority.ts';
+import { knownVersions } from '../cluster/upgrades/known-versions.ts';
 import type { NodeConfig } from '../config/index.ts';
-import type { Foundation } from '../wiring/foundation.ts';
+import type { Foundation } from '../node/foundation.ts';
 import { epochSince } from './epoch-times.ts';
 import { keySince } from './key-times.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';

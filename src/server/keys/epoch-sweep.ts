@@ -2,8 +2,8 @@ import { systemKey } from '../../barrier/index.ts';
 import { type Cancellation, type Clock } from '../../lib/index.ts';
 import type { Gauge, Metrics } from '../../lib/telemetry/index.ts';
 import { type Census, isUnused, KEYRING_RECORD, rewrapSweeper } from '../../vault/index.ts';
-import { unchanged } from '../cluster/system-records.ts';
-import type { Foundation } from '../wiring/foundation.ts';
+import { unchanged } from '../cluster/records/system-records.ts';
+import type { Foundation } from '../node/foundation.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
 import { sealedRecords } from './sealed-records.ts';
 

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { utf8Bytes, utf8Text } from '../../lib/index.ts';
-import { knownVersions } from '../cluster/known-versions.ts';
-import type { SystemRecords } from '../cluster/system-records.ts';
+import type { SystemRecords } from '../cluster/records/system-records.ts';
+import { knownVersions } from '../cluster/upgrades/known-versions.ts';
 
 const EPOCH_RECORD = 'rotations/keyring';
 const WRITE_MS = 15_000;

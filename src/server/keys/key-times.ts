@@ -6,8 +6,8 @@
 import { errorMessage, hasCode, hex, utf8Bytes, utf8Text } from '../../lib/index.ts';
 import { type SealRecords, sealKeysOf } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
-import type { SystemRecords } from '../cluster/system-records.ts';
-import type { Foundation } from '../wiring/foundation.ts';
+import type { SystemRecords } from '../cluster/records/system-records.ts';
+import type { Foundation } from '../node/foundation.ts';
 
 const WRITE_MS = 15_000;
 const recordOf = (id: string) => `cluster/key-times/${id}`;

@@ -31,8 +31,8 @@ import { decodeLayout, type KeyringEpochs, LAYOUT_RECORD } from '../../seal/inde
 import type { Revision } from '../../store/index.ts';
 import { type Census, KEYRING_RECORD } from '../../vault/index.ts';
 import { RESTORED_RECORD } from '../backups/snapshots/retained-records.ts';
-import { opens } from '../cluster/ca-key.ts';
-import type { SystemRecords } from '../cluster/system-records.ts';
+import { opens } from '../cluster/records/ca-key.ts';
+import type { SystemRecords } from '../cluster/records/system-records.ts';
 import { NamespaceKeys, type NamespaceKeysDeps } from './namespace-keys.ts';
 import { sealedRecords } from './sealed-records.ts';
 

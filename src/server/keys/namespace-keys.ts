@@ -52,7 +52,7 @@ import { taskGeneration } from '../../lib/jobs/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { Revision } from '../../store/index.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../vault/index.ts';
-import type { SystemRecords } from '../cluster/system-records.ts';
+import type { SystemRecords } from '../cluster/records/system-records.ts';
 
 const CONFLICTS_MAX = 20;
 const WRITE_MS = 30_000;

@@ -1,7 +1,7 @@
 import { type Clock, StrongroomError, utf8Text } from '../../lib/index.ts';
 import type { CeremonyRecord } from '../../seal/ceremony/transcript/index.ts';
 import { CEREMONIES_RECORD, sealFactsOf } from '../../seal/index.ts';
-import type { SystemRecords } from '../cluster/system-records.ts';
+import type { SystemRecords } from '../cluster/records/system-records.ts';
 
 /** Maximum age of a ceremony's signatures. People who sign on their own machines may take a while. */
 const SIGNED_WITHIN_MS = 24 * 3_600_000;

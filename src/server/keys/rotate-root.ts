@@ -2,7 +2,7 @@ import type { Cancellation } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import { isProtected, type RootRotation, type Seal } from '../../seal/index.ts';
 import { KEYRING_RECORD } from '../../vault/index.ts';
-import type { NodeReport } from '../cluster/peer-request.ts';
+import type { NodeReport } from '../cluster/peers/peer-request.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
 
 /** Creates a new root key, and seals the keyring under it in the same step. */

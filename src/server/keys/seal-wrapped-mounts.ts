@@ -10,8 +10,12 @@ import type { Seal } from '../../seal/index.ts';
 import type { Revision, View } from '../../store/index.ts';
 import { DAMAGED, unlessDamaged } from '../../vault/index.ts';
 import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
-import { type FormatDeps, requireAllNodesKnow, SEAL_WRAPPED } from '../cluster/formats-in-use.ts';
-import type { Foundation } from '../wiring/foundation.ts';
+import {
+  type FormatDeps,
+  requireAllNodesKnow,
+  SEAL_WRAPPED,
+} from '../cluster/upgrades/formats-in-use.ts';
+import type { Foundation } from '../node/foundation.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
 
 const CATCH_UP_MS = 15_000;

@@ -1,5 +1,5 @@
 import type { Location } from '../../barrier/index.ts';
-import { caKey, nextCaKey } from '../cluster/ca-key.ts';
+import { caKey, nextCaKey } from '../cluster/records/ca-key.ts';
 
 /**
  * The cluster's own records that are sealed under the keyring. Add each new one here, because a rotation drops the keys

@@ -7,11 +7,11 @@ import {
   quantileOf,
   secretAges,
 } from '../../plugins/features/index.ts';
-import { addressOf } from '../audit-devices/audit-targets.ts';
-import { signatureOf, signingKeyOf } from '../webhooks/signed-webhooks.ts';
-import type { Foundation } from '../wiring/foundation.ts';
-import type { Service } from '../wiring/service.ts';
+import { addressOf } from '../audit/audit-targets.ts';
+import type { Foundation } from '../node/foundation.ts';
+import type { Service } from '../node/service.ts';
 import { leaderGauge } from './leader-gauge.ts';
+import { signatureOf, signingKeyOf } from './webhooks/signed-webhooks.ts';
 
 const LOOK_MS = 60_000;
 /** The pause after an inventory, as a multiple of its duration, because each run reads the names of all secrets. */

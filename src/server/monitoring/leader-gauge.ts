@@ -1,5 +1,5 @@
 import type { Gauge, Metrics } from '../../lib/telemetry/index.ts';
-import type { Foundation } from '../wiring/foundation.ts';
+import type { Foundation } from '../node/foundation.ts';
 
 /**
  * A gauge for values that only the leader determines. Other nodes report none, and neither does a new leader before its

@@ -3,12 +3,12 @@ import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { FileSink } from '../../plugins/audit-sinks/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import type { RunningVault } from '../../vault/index.ts';
-import { clockFault } from '../clock/clock-fault.ts';
-import { ageText } from '../forwarding/outage-guard.ts';
-import { auditFailure, noSpaceReason, SEAL_WRAP_CLOSED } from '../leader-fitness/fitness.ts';
-import { onHealthOf } from '../wiring/audit-log.ts';
-import type { Foundation } from '../wiring/foundation.ts';
-import type { Gate } from '../wiring/gate.ts';
+import { onHealthOf } from '../audit/audit-log.ts';
+import { clockFault } from '../cluster/clock/clock-fault.ts';
+import { auditFailure, noSpaceReason, SEAL_WRAP_CLOSED } from '../cluster/leadership/fitness.ts';
+import type { Foundation } from '../node/foundation.ts';
+import { ageText } from '../regions/outage-guard.ts';
+import type { Gate } from '../serving/gate.ts';
 
 const LOOK_MS = 500;
 

@@ -1,5 +1,5 @@
-import type { Foundation } from '../wiring/foundation.ts';
-import type { Service } from '../wiring/service.ts';
+import type { Foundation } from '../node/foundation.ts';
+import type { Service } from '../node/service.ts';
 
 /** Timeout of the probe. Clients wait longer than this for a read, but would call it an outage. */
 const PROBE_MS = 2_000;

@@ -1,5 +1,5 @@
 import { type Clock, hasCode, type Timer } from '../../lib/index.ts';
-import { TRACES_AT_ONCE } from '../cluster/peer-request.ts';
+import { TRACES_AT_ONCE } from '../cluster/peers/peer-request.ts';
 
 /** Traces are collected for this long and sent together. The other node still has its parts then. */
 const GATHER_MS = 200;

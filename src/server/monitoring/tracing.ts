@@ -9,7 +9,7 @@ import {
 } from '../../lib/telemetry/index.ts';
 import { sendByPost } from '../../plugins/audit-sinks/index.ts';
 import type { RunningVault, VaultBackend, VaultRequest } from '../../vault/index.ts';
-import { addressOf } from '../audit-devices/audit-targets.ts';
+import { addressOf } from '../audit/audit-targets.ts';
 import type { NodeConfig } from '../config/index.ts';
 import { type NotifyNode, TraceNotifier } from './trace-notifier.ts';
 

@@ -1,6 +1,6 @@
 import { availableParallelism, cpus, freemem } from 'node:os';
 import { performance } from 'node:perf_hooks';
-import { unusedBytes } from '../memory/memory-metrics.ts';
+import { unusedBytes } from '../machine/memory/memory-metrics.ts';
 
 /** Above this share of its time, the main process is busy. */
 const BUSY = 0.75;

@@ -9,7 +9,7 @@ import type { Logger } from '../../lib/telemetry/index.ts';
 import { type messages, methods } from '../../lib/wire/index.ts';
 import type { Deliveries } from '../../plugins/features/index.ts';
 import type { RunningVault } from '../../vault/index.ts';
-import { CallPort } from '../peers/call-port.ts';
+import { CallPort } from '../cluster/peers/call-port.ts';
 import { copiesFolder } from './copies.ts';
 import { type AppliedState, handleReads } from './read-link.ts';
 import { handleSnapshots } from './snapshot-calls.ts';

@@ -5,7 +5,7 @@ import type { RestoreOptions, SnapshotControls, StreamCaller } from '../../api/i
 import { failureOfCall } from '../../client/index.ts';
 import { invariant } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
-import type { CallPort } from '../peers/call-port.ts';
+import type { CallPort } from '../cluster/peers/call-port.ts';
 import type { MainLink } from './main-link.ts';
 import { RESTORE_SNAPSHOT, SAVE_SNAPSHOT } from './messages.ts';
 import { handleStreams, openStream, sendOn } from './streams.ts';

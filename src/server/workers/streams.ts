@@ -3,7 +3,7 @@ import { Metadata } from '@grpc/grpc-js';
 import { asFailure, type StreamingCall } from '../../api/index.ts';
 import { type Cancellation, invariant } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
-import type { CallPort } from '../peers/call-port.ts';
+import type { CallPort } from '../cluster/peers/call-port.ts';
 import type { MainLink } from './main-link.ts';
 
 const asItIs = (bytes: Buffer) => bytes;

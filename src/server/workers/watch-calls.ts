@@ -3,7 +3,7 @@ import type { ServiceError } from '@grpc/grpc-js';
 import { failureOfCall } from '../../client/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { RunningVault } from '../../vault/index.ts';
-import type { CallPort } from '../peers/call-port.ts';
+import type { CallPort } from '../cluster/peers/call-port.ts';
 import type { MainLink } from './main-link.ts';
 import { WATCH } from './messages.ts';
 import { handleStreams, openStream, sendOn } from './streams.ts';

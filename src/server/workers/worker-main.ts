@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { PortIdentity } from '../../api/index.ts';
 import { memoryBudget } from '../../lib/index.ts';
 import { pinoLogger, promMetrics } from '../../lib/telemetry/index.ts';
-import { MemoryKeeper } from '../memory/memory-keeper.ts';
+import { MemoryKeeper } from '../machine/memory/memory-keeper.ts';
 import { Load } from './load.ts';
 import { type FromWorker, type ToWorker, type WorkerFacts, type WorkerStart } from './messages.ts';
 import { Worker } from './worker.ts';

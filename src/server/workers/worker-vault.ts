@@ -8,7 +8,7 @@ import {
 } from '../../lib/index.ts';
 import type { Counter, Metrics } from '../../lib/telemetry/index.ts';
 import { checkMessage, type RunningVault, type VaultRequest } from '../../vault/index.ts';
-import type { ClusterAccess } from '../wiring/open-vault.ts';
+import type { ClusterAccess } from '../serving/open-vault.ts';
 import type { MainLink } from './main-link.ts';
 import { RepeatedLogins } from './repeated-logins.ts';
 import { watchAtMain } from './watch-calls.ts';

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Payload, utf8Bytes } from '../../../src/lib/index.ts';
 import { plugins } from '../../../src/server/plugins.ts';
-import { testedRequest } from '../../../src/server/policies/policy-rule-for.ts';
+import { testedRequest } from '../../../src/server/serving/policies/policy-rule-for.ts';
 import { testPolicy } from '../../../src/vault/index.ts';
 import { type HttpVault, startHttpVault } from './http-vault.ts';
 

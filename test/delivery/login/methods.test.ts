@@ -2,7 +2,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { aws, azure, cert, gcp, userpass } from '../../../src/plugins/auth/index.ts';
-import { certificateReader } from '../../../src/server/certificates/index.ts';
+import { certificateReader } from '../../../src/server/cluster/certificates/index.ts';
 import { ACCOUNT, startAwsApi } from '../../harness/aws-api.ts';
 import { startAzureApi } from '../../harness/azure-api.ts';
 import { issue } from '../../harness/certificates.ts';

@@ -87,7 +87,7 @@ describe('a background job whose round fails', () => {
       import { BackgroundJob } from ${source('lib/jobs/index.ts')};
       import { invariant, systemClock } from ${source('lib/index.ts')};
       import { quietLogger, quietMetrics } from ${source('lib/telemetry/index.ts')};
-      import { surviveLostConnections } from ${source('server/process/lost-connections.ts')};
+      import { surviveLostConnections } from ${source('server/machine/process/lost-connections.ts')};
       surviveLostConnections(quietLogger);
       setTimeout(() => console.log('still running'), 60_000);
       const parts = { clock: systemClock, log: quietLogger, metrics: quietMetrics };

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { cert } from '../../../src/plugins/auth/index.ts';
-import { certificateReader } from '../../../src/server/certificates/index.ts';
+import { certificateReader } from '../../../src/server/cluster/certificates/index.ts';
 import { type CertificateOptions, type Issued, issue } from '../../harness/certificates.ts';
 import { hasOpenssl } from '../../harness/openssl.ts';
 import { type Responder, startResponder } from '../../harness/responder.ts';

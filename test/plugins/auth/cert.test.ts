@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { cert } from '../../../src/plugins/auth/index.ts';
-import { certificateReader } from '../../../src/server/certificates/index.ts';
+import { certificateReader } from '../../../src/server/cluster/certificates/index.ts';
 import { warningOf } from '../../api/http/http-vault.ts';
 import { type CertificateOptions, type Issued, issue, revoke } from '../../harness/certificates.ts';
 import { outageTokenLife } from '../../harness/outage.ts';

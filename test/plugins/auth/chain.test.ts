@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { readBundle } from '../../../src/plugins/auth/cert/certificate.ts';
 import { chainTo } from '../../../src/plugins/auth/cert/chain.ts';
-import { certificateReader } from '../../../src/server/certificates/index.ts';
+import { certificateReader } from '../../../src/server/cluster/certificates/index.ts';
 import { type CertificateOptions, type Issued, issue } from '../../harness/certificates.ts';
 import { x509 } from '../../harness/x509.ts';
 

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import { type EmergencyEvent, emergency, userpass } from '../../../src/plugins/auth/index.ts';
-import { openApprovalWebhooks } from '../../../src/server/webhooks/approval-webhooks.ts';
+import { openApprovalWebhooks } from '../../../src/server/monitoring/webhooks/approval-webhooks.ts';
 import type { Plugin, RecordKind } from '../../../src/vault/index.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
 

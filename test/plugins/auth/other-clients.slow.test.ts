@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { cert, jwt, kubernetes, ldap } from '../../../src/plugins/auth/index.ts';
-import { certificateReader } from '../../../src/server/certificates/index.ts';
+import { certificateReader } from '../../../src/server/cluster/certificates/index.ts';
 import { issue } from '../../harness/certificates.ts';
 import { startIdentityProvider } from '../../harness/identity-provider.ts';
 import { startKubernetesApi } from '../../harness/kubernetes-api.ts';

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { cert, jwt } from '../../../src/plugins/auth/index.ts';
-import { certificateReader } from '../../../src/server/certificates/index.ts';
+import { certificateReader } from '../../../src/server/cluster/certificates/index.ts';
 import { type CertificateOptions, issue } from '../../harness/certificates.ts';
 import { startTlsVault, type TlsVault } from '../../harness/tls-vault.ts';
 import { x509 } from '../../harness/x509.ts';

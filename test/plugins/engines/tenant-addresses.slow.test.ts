@@ -10,7 +10,7 @@ import {
   rabbitmqEngine,
   serviceAccountEngine,
 } from '../../../src/plugins/engines/index.ts';
-import { certificateReader } from '../../../src/server/certificates/index.ts';
+import { certificateReader } from '../../../src/server/cluster/certificates/index.ts';
 import { issue } from '../../harness/certificates.ts';
 import { hasDirectory, startDirectory } from '../../harness/directory.ts';
 import { freePort } from '../../harness/free-port.ts';

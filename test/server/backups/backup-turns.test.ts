@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../src/lib/index.ts';
+import { BackupTurns, TURN_LOST_MS } from '../../../src/server/backups/backup-turns.ts';
+import { requestBackup } from '../../../src/server/backups/request-backup.ts';
 import {
   BACKUP_RECORD,
   type BackupOutcome,
   decodeBackupState,
-} from '../../../src/server/backups/backup-record.ts';
-import { BackupTurns, TURN_LOST_MS } from '../../../src/server/backups/backup-turns.ts';
-import { requestBackup } from '../../../src/server/backups/request-backup.ts';
-import { SystemRecords } from '../../../src/server/cluster/system-records.ts';
+} from '../../../src/server/cluster/records/backup-record.ts';
+import { SystemRecords } from '../../../src/server/cluster/records/system-records.ts';
 import { commit, open, tempDirectory } from '../../store/harness.ts';
 
 const HOUR_MS = 3_600_000;

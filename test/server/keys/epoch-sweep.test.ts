@@ -7,14 +7,14 @@ import {
   createCertificateRequest,
   createClusterCa,
   describeCertificate,
-} from '../../../src/server/certificates/index.ts';
-import { Admission } from '../../../src/server/cluster/admission.ts';
-import { caKey, canSign } from '../../../src/server/cluster/ca-key.ts';
-import { Members } from '../../../src/server/cluster/members.ts';
-import { SystemRecords } from '../../../src/server/cluster/system-records.ts';
+} from '../../../src/server/cluster/certificates/index.ts';
+import type { Participation } from '../../../src/server/cluster/consensus/participation.ts';
+import { caKey, canSign } from '../../../src/server/cluster/records/ca-key.ts';
+import { Members } from '../../../src/server/cluster/records/members.ts';
+import { SystemRecords } from '../../../src/server/cluster/records/system-records.ts';
 import { EpochSweep } from '../../../src/server/keys/epoch-sweep.ts';
 import { KeyringKeeper } from '../../../src/server/keys/keyring-keeper.ts';
-import type { Participation } from '../../../src/server/participation/participation.ts';
+import { Admission } from '../../../src/server/members/joining/admission.ts';
 import {
   encodeTransaction,
   openStore,

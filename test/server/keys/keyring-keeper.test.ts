@@ -4,7 +4,7 @@ import { SecretBytes, SystemRandom, systemClock } from '../../../src/lib/index.t
 import { quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../src/raft/index.ts';
 import { encodeLayout, LAYOUT_RECORD } from '../../../src/seal/records.ts';
-import { SystemRecords } from '../../../src/server/cluster/system-records.ts';
+import { SystemRecords } from '../../../src/server/cluster/records/system-records.ts';
 import { KeyringKeeper } from '../../../src/server/keys/keyring-keeper.ts';
 import {
   encodeTransaction,

@@ -11,8 +11,11 @@ import {
 } from '../../../src/barrier/index.ts';
 import { hasCode, hex, SeededRandom, StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
 import { RESTORING_RECORD } from '../../../src/server/backups/snapshots/retained-records.ts';
-import { KEY_RECORDS, requireReadsAll } from '../../../src/server/cluster/formats-in-use.ts';
-import type { NodeReport } from '../../../src/server/cluster/peer-request.ts';
+import type { NodeReport } from '../../../src/server/cluster/peers/peer-request.ts';
+import {
+  KEY_RECORDS,
+  requireReadsAll,
+} from '../../../src/server/cluster/upgrades/formats-in-use.ts';
 import { contextOf, type KeyringKeeper } from '../../../src/server/keys/keyring-keeper.ts';
 import { rotateRoot } from '../../../src/server/keys/rotate-root.ts';
 import { encodeTransaction, type Transaction } from '../../../src/store/index.ts';

@@ -4,19 +4,19 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../src/raft/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../src/seal/index.ts';
+import type { NodeReport } from '../../../src/server/cluster/peers/peer-request.ts';
+import {
+  type Identity,
+  readIdentity,
+  writeIdentity,
+} from '../../../src/server/cluster/records/identity.ts';
+import { SystemRecords } from '../../../src/server/cluster/records/system-records.ts';
 import {
   LINKS,
   noteFormatsInUse,
   prepareFormat,
   requireReadsAll,
-} from '../../../src/server/cluster/formats-in-use.ts';
-import {
-  type Identity,
-  readIdentity,
-  writeIdentity,
-} from '../../../src/server/cluster/identity.ts';
-import type { NodeReport } from '../../../src/server/cluster/peer-request.ts';
-import { SystemRecords } from '../../../src/server/cluster/system-records.ts';
+} from '../../../src/server/cluster/upgrades/formats-in-use.ts';
 import type { NodeConfig } from '../../../src/server/config/index.ts';
 import {
   prepareSealWrap,

@@ -9,8 +9,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type PromMetrics, promMetrics, quietLogger } from '../../../src/lib/telemetry/index.ts';
 import { kmipEngine } from '../../../src/plugins/engines/index.ts';
 import { inventoryRun } from '../../../src/server/monitoring/inventory.ts';
-import type { Foundation } from '../../../src/server/wiring/foundation.ts';
-import type { Service } from '../../../src/server/wiring/service.ts';
+import type { Foundation } from '../../../src/server/node/foundation.ts';
+import type { Service } from '../../../src/server/node/service.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { factsAsText } from '../../../src/vault/consents/facts.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
-import { askedBy } from '../../server/dual-control/guarded-cluster.ts';
+import { askedBy } from '../../server/keys/dual-control/guarded-cluster.ts';
 
 const quorum = { shareSet: 'set', threshold: 2 };
 let v: VaultFixture;

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { cert } from '../../../src/plugins/auth/index.ts';
 import { totpEngine } from '../../../src/plugins/engines/index.ts';
-import { certificateReader } from '../../../src/server/certificates/index.ts';
+import { certificateReader } from '../../../src/server/cluster/certificates/index.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
 import { json } from '../../harness/vault.ts';
 

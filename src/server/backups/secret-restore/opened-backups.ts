@@ -3,7 +3,7 @@ import type { Barrier, SealWrapKey } from '../../../barrier/index.ts';
 import { type Clock, hex, StrongroomError, type Timer, utf8Bytes } from '../../../lib/index.ts';
 import { decodeLayout, LAYOUT_RECORD, SEAL_WRAP_RECORD, type Seal } from '../../../seal/index.ts';
 import { KEYRING_RECORD, type RestoreSecretsRequest } from '../../../vault/index.ts';
-import type { SystemRecords } from '../../cluster/system-records.ts';
+import type { SystemRecords } from '../../cluster/records/system-records.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
 import type { ForeignSeals } from '../snapshots/foreign-seal.ts';
 

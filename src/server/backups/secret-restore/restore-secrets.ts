@@ -28,7 +28,7 @@ import {
   unlessProvedDamaged,
   type Vault,
 } from '../../../vault/index.ts';
-import { KEY_RECORDS } from '../../cluster/formats-in-use.ts';
+import { KEY_RECORDS } from '../../cluster/upgrades/formats-in-use.ts';
 import type { OpenedBackups } from './opened-backups.ts';
 import { SecretLocator, type SecretMount, wantedSegments } from './secret-locator.ts';
 

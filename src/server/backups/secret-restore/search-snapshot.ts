@@ -2,8 +2,8 @@ import { NAMESPACE_KEY_RECORDS, systemKey } from '../../../barrier/index.ts';
 import { latin1Text } from '../../../lib/index.ts';
 import { SnapshotReader } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
-import { KEY_RECORDS } from '../../cluster/formats-in-use.ts';
-import { systemRange } from '../../cluster/system-records.ts';
+import { systemRange } from '../../cluster/records/system-records.ts';
+import { KEY_RECORDS } from '../../cluster/upgrades/formats-in-use.ts';
 import { failureOfFile, openSnapshotFile } from '../snapshots/snapshot-file.ts';
 
 export interface FoundRecord {

@@ -1,8 +1,8 @@
 import { systemKey } from '../../../barrier/index.ts';
 import { hex } from '../../../lib/index.ts';
 import { type DescribedSlot, describeSeal } from '../../../seal/index.ts';
-import { decodeMember, MEMBER_RECORDS } from '../../cluster/members.ts';
-import { systemRange } from '../../cluster/system-records.ts';
+import { decodeMember, MEMBER_RECORDS } from '../../cluster/records/members.ts';
+import { systemRange } from '../../cluster/records/system-records.ts';
 import { SNAPSHOT_FILE_FORMAT, type SnapshotHeader, verifySnapshotFile } from './snapshot-file.ts';
 
 /** The parts of a snapshot file that can be read without its seal. */

@@ -7,7 +7,7 @@ import { KEYRING_RECORD } from '../../../vault/index.ts';
 import type { KeyringKeeper, Root } from '../../keys/keyring-keeper.ts';
 import { externalRecords, openRoot } from '../../keys/open-root.ts';
 import { slotConfigOf } from '../../keys/slots.ts';
-import type { Foundation } from '../../wiring/foundation.ts';
+import type { Foundation } from '../../node/foundation.ts';
 import { Resealer } from './resealer.ts';
 import type { ForeignState } from './snapshot-keeper.ts';
 

@@ -32,7 +32,11 @@ import type {
   TransactionResult,
 } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
-import { type SystemCommit, SystemRecords, unchanged } from '../../cluster/system-records.ts';
+import {
+  type SystemCommit,
+  SystemRecords,
+  unchanged,
+} from '../../cluster/records/system-records.ts';
 import { isOperational, RESTORING_RECORD } from './retained-records.ts';
 
 const MARKER = systemKey(RESTORING_RECORD);

@@ -1,6 +1,6 @@
 import type { Write } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
-import { systemRange } from '../../cluster/system-records.ts';
+import { systemRange } from '../../cluster/records/system-records.ts';
 import type { StoreRange } from './token-fence.ts';
 
 /** The record that marks a restore in progress. No snapshot replaces it. */

@@ -22,13 +22,13 @@ import {
   permits,
   type Survival,
 } from '../../../vault/index.ts';
+import { hasRecord, type SystemCommit, unchanged } from '../../cluster/records/system-records.ts';
 import {
   ALLOWED_FORMAT_RECORD,
   type Feature,
   MARKED_FEATURES,
   requireRestorable,
-} from '../../cluster/formats-in-use.ts';
-import { hasRecord, type SystemCommit, unchanged } from '../../cluster/system-records.ts';
+} from '../../cluster/upgrades/formats-in-use.ts';
 import { sealedRecords } from '../../keys/sealed-records.ts';
 import { READ_ONCE } from './read-once.ts';
 import { RESTORING_RECORD } from './retained-records.ts';

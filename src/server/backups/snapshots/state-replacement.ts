@@ -10,7 +10,7 @@ import {
 } from '../../../lib/index.ts';
 import type { Read, Store, Write } from '../../../store/index.ts';
 import type { SpendableRange, Survival } from '../../../vault/index.ts';
-import { hasRecord, type SystemCommit, systemRange } from '../../cluster/system-records.ts';
+import { hasRecord, type SystemCommit, systemRange } from '../../cluster/records/system-records.ts';
 import type { Resealer } from './resealer.ts';
 import { batchesOf, type Put } from './restore-batches.ts';
 import {

@@ -8,11 +8,11 @@ import {
 } from '../../../lib/index.ts';
 import { type PreparedShares, requireFitCounts, type Seal } from '../../../seal/index.ts';
 import { permits, type SealControls } from '../../../vault/index.ts';
-import type { SystemRecords } from '../../cluster/system-records.ts';
+import type { SystemRecords } from '../../cluster/records/system-records.ts';
 import {
   type DualControl,
   notAllowed as notWithDualControl,
-} from '../../dual-control/dual-control.ts';
+} from '../dual-control/dual-control.ts';
 import {
   Attempt,
   type AttemptDeps,

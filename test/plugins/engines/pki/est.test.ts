@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { cert, userpass } from '../../../../src/plugins/auth/index.ts';
 import { pkiEngine } from '../../../../src/plugins/engines/index.ts';
-import { certificateReader } from '../../../../src/server/certificates/index.ts';
+import { certificateReader } from '../../../../src/server/cluster/certificates/index.ts';
 import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 import { startTlsVault, type TlsVault } from '../../../harness/tls-vault.ts';
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { userpass } from '../../../../src/plugins/auth/index.ts';
-import { reportRuleUses } from '../../../../src/server/background-jobs/rule-uses.ts';
+import { reportRuleUses } from '../../../../src/server/serving/usage-reports/rule-uses.ts';
 import { encodeRecord } from '../../../../src/vault/index.ts';
 import { namespaceRecords, readNamespace } from '../../../../src/vault/namespaces/index.ts';
 import { startVault, type VaultFixture } from '../../../harness/vault.ts';

@@ -13,7 +13,7 @@ import type { Seal } from '../../../../src/seal/index.ts';
 import { ForeignSeals } from '../../../../src/server/backups/snapshots/foreign-seal.ts';
 import type { ForeignState } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
 import type { KeyringKeeper } from '../../../../src/server/keys/keyring-keeper.ts';
-import type { Foundation } from '../../../../src/server/wiring/foundation.ts';
+import type { Foundation } from '../../../../src/server/node/foundation.ts';
 import { KEYRING_RECORD } from '../../../../src/vault/index.ts';
 import { CLUSTER_ID, nodeSeal } from '../../../harness/seal.ts';
 import { MemorySealRecords } from '../../../harness/seal-records.ts';

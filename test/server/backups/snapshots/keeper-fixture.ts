@@ -12,14 +12,17 @@ import { ForeignSeals } from '../../../../src/server/backups/snapshots/foreign-s
 import { RestoreFence } from '../../../../src/server/backups/snapshots/restore-fence.ts';
 import { SnapshotKeeper } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
 import {
+  type SystemCommit,
+  SystemRecords,
+} from '../../../../src/server/cluster/records/system-records.ts';
+import {
   type FormatDeps,
   KEY_RECORDS,
   prepareFormat,
-} from '../../../../src/server/cluster/formats-in-use.ts';
-import { ReplicatedSealRecords } from '../../../../src/server/cluster/seal-records.ts';
-import { type SystemCommit, SystemRecords } from '../../../../src/server/cluster/system-records.ts';
+} from '../../../../src/server/cluster/upgrades/formats-in-use.ts';
 import { KeyringKeeper, type Root } from '../../../../src/server/keys/keyring-keeper.ts';
-import type { Foundation } from '../../../../src/server/wiring/foundation.ts';
+import { ReplicatedSealRecords } from '../../../../src/server/keys/seal-records.ts';
+import type { Foundation } from '../../../../src/server/node/foundation.ts';
 import {
   encodeTransaction,
   openStore,

@@ -3,7 +3,7 @@ import { systemKey } from '../../../../src/barrier/index.ts';
 import { deferred, utf8Bytes, utf8Text } from '../../../../src/lib/index.ts';
 import { runTask } from '../../../../src/lib/jobs/index.ts';
 import { RESTORING_RECORD } from '../../../../src/server/backups/snapshots/retained-records.ts';
-import { caKey } from '../../../../src/server/cluster/ca-key.ts';
+import { caKey } from '../../../../src/server/cluster/records/ca-key.ts';
 import type { Transaction } from '../../../../src/store/index.ts';
 import { KEYRING_RECORD } from '../../../../src/vault/index.ts';
 import { signal, startKeeper } from './keeper-fixture.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { LINKS } from '../../../../src/server/cluster/formats-in-use.ts';
-import type { NodeReport } from '../../../../src/server/cluster/peer-request.ts';
+import type { NodeReport } from '../../../../src/server/cluster/peers/peer-request.ts';
+import { LINKS } from '../../../../src/server/cluster/upgrades/formats-in-use.ts';
 import { signal, startKeeper } from './keeper-fixture.ts';
 
 it('a snapshot with links is refused, and changes nothing, until every node knows links', async () => {

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { openFileSink } from '../../../../../src/plugins/audit-sinks/index.ts';
-import { findRecords } from '../../../../../src/server/audit-devices/audit-search.ts';
+import { findRecords } from '../../../../../src/server/audit/audit-search.ts';
 import type { TellingRecord } from '../../../../harness/vault.ts';
 import { sinkOptions } from '../../../audit-sinks/chain-fixture.ts';
 

@@ -3,7 +3,7 @@ import { request } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { cert, scep } from '../../../../../src/plugins/auth/index.ts';
 import { pkiEngine } from '../../../../../src/plugins/engines/index.ts';
-import { certificateReader } from '../../../../../src/server/certificates/index.ts';
+import { certificateReader } from '../../../../../src/server/cluster/certificates/index.ts';
 import { managedKeyPlugin, managedKeys } from '../../../../../src/vault/index.ts';
 import { type ConfiguredHsm, newManagedKey } from '../../../../harness/managed-keys.ts';
 import { startTlsVault, type TlsVault } from '../../../../harness/tls-vault.ts';

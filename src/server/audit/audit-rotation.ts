@@ -1,0 +1,115 @@
+/**
+ * Keeps an audit file from filling its volume. Records are only deleted when the volume needs their space, and when
+ * no target waits for them. Only sizes decide, so a wrong clock deletes nothing.
+ */
+import { rm, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { Counter, Logger, Metrics } from '../../lib/telemetry/index.ts';
+import { type FileSink, rotatedFiles, type Shipper } from '../../plugins/audit-sinks/index.ts';
+import { type Space, spaceAt } from '../machine/data-directory/space.ts';
+
+/** A file is rotated at this share of its volume, or at the maximum. The other limits are multiples of that size. */
+const FILE_SHARE = 1 / 100;
+const FILE_BYTES_MAX = 1024 ** 3;
+/** Free space for the state, for restores and for workers. It is more than the space at which a node warns. */
+const FREE_FILES = 25;
+/** The newest records always stay, so that a program that fills the volume cannot erase the log. */
+const RETAINED_FILES = 5;
+
+export interface AuditRotationOptions {
+  readonly sink: FileSink;
+  /** The targets that receive this sink's records. */
+  readonly targets: readonly Pick<Shipper, 'name' | 'arrived'>[];
+  readonly log: Logger;
+  readonly metrics: Metrics;
+  /** Measures the volume of a folder. The default asks the operating system. */
+  readonly spaceOf?: (folder: string) => Promise<Space>;
+}
+
+export class AuditRotation {
+  readonly #options: AuditRotationOptions;
+  readonly #deleted: Counter;
+  /** The reason why the last round could not delete a file. It is stored so that it is logged only once. */
+  #obstacle: string | undefined;
+  /** The sequence number in the last deletion record, so that a retry does not write it again. */
+  #recorded = 0;
+
+  constructor(options: AuditRotationOptions) {
+    this.#options = options;
+    this.#deleted = options.metrics.counter({
+      name: 'strongroom_audit_deleted_files_total',
+      help: 'Rotated audit files that the node deleted to free disk space',
+      labels: ['sink'],
+    });
+    this.#deleted.add(0, { sink: options.sink.name });
+  }
+
+  /** Deletes and rotates what is due. Deleting comes first, because a new file may need the space. */
+  async run(): Promise<void> {
+    const { sink, log, spaceOf = spaceAt } = this.#options;
+    const { freeBytes, sizeBytes } = await spaceOf(dirname(sink.target));
+    const fileBytes = Math.min(sizeBytes * FILE_SHARE, FILE_BYTES_MAX);
+    // Some network file systems report no size.
+    if (fileBytes === 0) return;
+    try {
+      const obstacle = await this.#free(
+        FREE_FILES * fileBytes - freeBytes,
+        RETAINED_FILES * fileBytes,
+      );
+      if (obstacle !== undefined && obstacle !== this.#obstacle)
+        log.error(
+          { sink: sink.name, obstacle },
+          'The disk is filling up, and the oldest audit file cannot be deleted',
+        );
+      this.#obstacle = obstacle;
+    } finally {
+      if (sink.fileBytes >= fileBytes) await sink.rotate();
+    }
+  }
+
+  /** Deletes the oldest files. Returns the reason if it cannot, and an operator can help. */
+  async #free(lackingBytes: number, retainedBytes: number): Promise<string | undefined> {
+    if (lackingBytes <= 0) return undefined;
+    const { sink, targets } = this.#options;
+    const files = await Promise.all(
+      (await rotatedFiles(sink.target)).map(async (file) => ({
+        ...file,
+        bytes: (await stat(file.path)).size,
+      })),
+    );
+    const storedBytes = files.reduce((sum, { bytes }) => sum + bytes, sink.fileBytes);
+    let freedBytes = 0;
+    for (const { path, last, bytes } of files) {
+      if (freedBytes >= lackingBytes) break;
+      const behind = targets.find(({ arrived }) => arrived < last);
+      if (behind !== undefined)
+        return `target "${behind.name}" has not received it: repair the target, or remove it from audit.targets`;
+      if (storedBytes - freedBytes - bytes < retainedBytes) {
+        // A file that grew before it was rotated may take more space than is left for its successors.
+        return bytes > retainedBytes
+          ? `${path} also has the newest records: move it to an archive`
+          : undefined;
+      }
+      await this.#delete(path, last);
+      freedBytes += bytes;
+    }
+    return undefined;
+  }
+
+  async #delete(path: string, last: number): Promise<void> {
+    const { sink, log } = this.#options;
+    const record = async () => {
+      if (this.#recorded !== last) await sink.recordDeletion(last);
+      this.#recorded = last;
+    };
+    // The record comes first, so that a crash cannot leave a deletion without it. A full disk only takes it afterwards.
+    await record().catch(() => undefined);
+    await rm(path);
+    this.#deleted.add(1, { sink: sink.name });
+    log.warn(
+      { sink: sink.name, file: path },
+      'Deleted the oldest audit file to free disk space. Only what was forwarded or archived remains of it',
+    );
+    await record();
+  }
+}

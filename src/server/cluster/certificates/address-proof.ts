@@ -1,0 +1,63 @@
+import { createSecureContext, TLSSocket } from 'node:tls';
+import { orderedName, signCertificate } from '../../../formats/x509/index.ts';
+import { hex, SystemRandom, TcpPort } from '../../../lib/index.ts';
+import { readClusterKey, signature } from './cluster-key.ts';
+import { pemText } from './pem-text.ts';
+
+const HANDSHAKE_MS = 10_000;
+const SERIAL_BYTES = 16;
+const YEAR_MS = 365 * 24 * 3600 * 1000;
+
+/**
+ * Listens at a node's addresses before it has a certificate, so that the issuer can connect there and recognize the
+ * node by its key. No data is exchanged.
+ *
+ * @param listen `host:port` for each address, and what the node will use it for
+ * @throws StrongroomError `node.address-unavailable`. No port stays open then.
+ */
+export async function openAddressProof(
+  privateKeyPem: string,
+  listen: readonly { readonly address: string; readonly purpose: string }[],
+): Promise<Disposable> {
+  const context = createSecureContext({
+    key: privateKeyPem,
+    cert: await selfSigned(privateKeyPem),
+    minVersion: 'TLSv1.3',
+  });
+  const opened = await Promise.allSettled(
+    listen.map(({ address, purpose }) =>
+      TcpPort.open(address, purpose, (socket) => {
+        const secure = new TLSSocket(socket, { isServer: true, secureContext: context });
+        secure.setTimeout(HANDSHAKE_MS, () => secure.destroy());
+        secure.on('error', () => secure.destroy());
+      }),
+    ),
+  );
+  const ports = opened.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+  const close = () => {
+    for (const port of ports) port[Symbol.dispose]();
+  };
+  const failed = opened.find((result) => result.status === 'rejected');
+  if (failed === undefined) return { [Symbol.dispose]: close };
+  close();
+  throw failed.reason;
+}
+
+/** A certificate that only carries the key, because the other side checks nothing else. */
+async function selfSigned(privateKeyPem: string): Promise<string> {
+  const key = readClusterKey(privateKeyPem);
+  const name = orderedName(['commonName', 'Strongroom node that joins']);
+  const nowMs = Date.now();
+  const certificate = await signCertificate(
+    {
+      serial: hex(new SystemRandom().bytes(SERIAL_BYTES)),
+      subject: name,
+      publicKey: key.publicKey,
+      notBeforeMs: nowMs,
+      notAfterMs: nowMs + YEAR_MS,
+      extensions: [],
+    },
+    { name, key, signature },
+  );
+  return pemText(certificate, 'CERTIFICATE');
+}

@@ -1,0 +1,326 @@
+/**
+ * Some features store what an older release would misread. The first use of one waits until every node runs a release
+ * that knows it, and leaves a record. From then on, an older release can neither join nor start again.
+ *
+ * A format after 4 also waits until the operator finishes the upgrade, so that the cluster can go back until then.
+ * Finishing writes one record with the allowed format. A new cluster writes it when it is initialised.
+ *
+ * The record is replicated, so a lost disk does not forget it, and no clock is involved. Its number only grows, because
+ * each write expects the revision that it has read, and a restore retains `format/`. A replaced leader can therefore
+ * only see a number that is too low, and refuses too much.
+ */
+import { type Cancellation, StrongroomError, utf8Bytes, utf8Text } from '../../../lib/index.ts';
+import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
+import type { Revision } from '../../../store/index.ts';
+import {
+  ACME_FORMAT,
+  AUTOMATIC_FORMAT_MAX,
+  CONSISTENCY_FORMAT,
+  CONSISTENCY_RECORD,
+  DATA_FORMAT,
+  DUAL_CONTROL_FORMAT,
+  FOREIGN_MOUNTS_FORMAT,
+  IMPORTED_FORMAT,
+  KEY_RECORDS_FORMAT,
+  KMIP_FORMAT,
+  LINKED_FORMAT,
+  MONGODB_FORMAT,
+  NEW_KEYS_FORMAT,
+  noteFormat,
+  PLUGINS_FORMAT,
+  SEAL_WRAPPED_FORMAT,
+  TRANSFER_FORMAT,
+} from '../../machine/data-directory/format.ts';
+import { NEXT_NODE_RECORD } from '../../members/removal/removal.ts';
+import type { Foundation } from '../../node/foundation.ts';
+import type { NodeReport } from '../peers/peer-request.ts';
+import { readIdentity, writeIdentity } from '../records/identity.ts';
+import type { SystemRecord, SystemRecords } from '../records/system-records.ts';
+import { isNewerBuild } from './newer-build.ts';
+
+type Records = Pick<SystemRecords, 'get'>;
+type Stored = Pick<SystemRecord, 'value'>;
+
+export interface Feature {
+  readonly format: number;
+  /** The record that exists once the feature was used. */
+  readonly record: string;
+  readonly name: string;
+}
+
+export interface FormatDeps {
+  readonly records: Records;
+  readonly reports: (signal: Cancellation) => Promise<ReadonlyMap<number, NodeReport | undefined>>;
+}
+
+type WritingDeps = FormatDeps & { readonly records: Pick<SystemRecords, 'write'> };
+
+const WRITE_MS = 15_000;
+
+/** The record with the newest format that the cluster may store, in decimal. It exists only for formats after 4. */
+export const ALLOWED_FORMAT_RECORD = 'format/allowed';
+
+export const SEAL_WRAPPED: Feature = {
+  format: SEAL_WRAPPED_FORMAT,
+  record: SEAL_WRAP_RECORD,
+  name: 'seal-wrapped mount',
+};
+export const LINKS: Feature = { format: LINKED_FORMAT, record: 'format/links', name: 'link' };
+export const KEY_RECORDS: Feature = {
+  format: KEY_RECORDS_FORMAT,
+  record: 'format/namespace-keys',
+  name: 'separately stored namespace key',
+};
+export const TRANSFERS: Feature = {
+  format: TRANSFER_FORMAT,
+  record: 'format/transfers',
+  name: 'cluster transfer',
+};
+export const PLUGINS: Feature = {
+  format: PLUGINS_FORMAT,
+  record: 'format/plugins',
+  name: 'external plug-in',
+};
+export const IMPORTED: Feature = {
+  format: IMPORTED_FORMAT,
+  record: 'format/imported',
+  name: 'imported snapshot',
+};
+export const CONSISTENCY: Feature = {
+  format: CONSISTENCY_FORMAT,
+  record: CONSISTENCY_RECORD,
+  name: 'consistency rule',
+};
+export const DUAL_CONTROL: Feature = {
+  format: DUAL_CONTROL_FORMAT,
+  record: 'format/dual-control',
+  name: 'dual-control setting',
+};
+/** The features that engines announce with `prepareUse`. */
+export const ENGINE_FEATURES = {
+  kmip: { format: KMIP_FORMAT, record: 'format/kmip', name: 'KMIP setting' },
+  mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
+  acme: { format: ACME_FORMAT, record: 'format/acme', name: 'ACME client setting' },
+  mongodb: { format: MONGODB_FORMAT, record: 'format/mongodb', name: 'MongoDB connection' },
+} as const satisfies Record<string, Feature>;
+/** The features whose record `prepareFormat` writes. The newest format first. */
+export const MARKED_FEATURES = [
+  CONSISTENCY,
+  TRANSFERS,
+  IMPORTED,
+  PLUGINS,
+  ...Object.values(ENGINE_FEATURES),
+  KEY_RECORDS,
+  LINKS,
+].sort((a, b) => b.format - a.format);
+const FEATURES = [DUAL_CONTROL, ...MARKED_FEATURES, SEAL_WRAPPED];
+
+/** The newest format that the cluster may store. */
+export function allowedFormat(records: Records): number {
+  return formatIn(records.get(ALLOWED_FORMAT_RECORD));
+}
+
+export function allowsForeignMounts(records: Records): boolean {
+  return allowedFormat(records) >= FOREIGN_MOUNTS_FORMAT;
+}
+
+export function formatStatus(records: Records) {
+  const dataFormat = allowedFormat(records);
+  return { dataFormat, pendingDataFormat: DATA_FORMAT > dataFormat ? DATA_FORMAT : 0 };
+}
+
+/**
+ * On the leader: allows this release's format, if every node runs this release.
+ * @returns false if the format was already allowed.
+ * @throws StrongroomError `cluster.change-refused`
+ */
+export async function finishUpgrade(
+  { records, reports }: WritingDeps,
+  signal: Cancellation,
+): Promise<boolean> {
+  const allowed = new Map([[ALLOWED_FORMAT_RECORD, utf8Bytes(String(DATA_FORMAT))]]);
+  for (;;) {
+    const expected = untilNextJoin(records, ALLOWED_FORMAT_RECORD);
+    requireOneRelease(await reports(signal));
+    if (allowedFormat(records) >= DATA_FORMAT) return false;
+    if (await records.write(allowed, expected, signal)) return true;
+  }
+}
+
+/** On the only node of a new cluster, which has no release to go back to. */
+export async function allowOwnFormat(records: WritingDeps['records']): Promise<void> {
+  await finishUpgrade({ records, reports: async () => new Map() }, AbortSignal.timeout(WRITE_MS));
+}
+
+/** Compares the nodes with each other, because the leader may be the one that is not upgraded yet. */
+function requireOneRelease(reports: ReadonlyMap<number, NodeReport | undefined>): void {
+  const reached = [...reports.values()].filter((report) => report !== undefined);
+  const newest = Math.max(DATA_FORMAT, ...reached.map(formatOf));
+  const old = [...reports].filter(
+    ([, report]) =>
+      report === undefined ||
+      formatOf(report) < newest ||
+      reached.some((other) => isNewerBuild(other, report)),
+  );
+  if (old.length === 0) return;
+  throw new StrongroomError(
+    'cluster.change-refused',
+    `Cannot finish the upgrade while a node may run an older release: ${nodeList(old)}. First update, start or remove these nodes`,
+  );
+}
+
+/**
+ * Rejects a snapshot that may contain a format which this cluster must not store, by the `ALLOWED_FORMAT_RECORD` of each.
+ * @throws StrongroomError `store.too-new`, `cluster.change-refused`
+ */
+export function requireRestorable(
+  ofSnapshot: Stored | undefined,
+  ofCluster: Stored | undefined,
+): void {
+  const format = formatIn(ofSnapshot);
+  if (format > DATA_FORMAT) throw tooNew('restore from this snapshot', format);
+  requireAllowed(formatIn(ofCluster), format, 'restore from this snapshot');
+}
+
+function requireAllowed(allowed: number, format: number, action: string): void {
+  if (format <= allowed) return;
+  throw new StrongroomError(
+    'cluster.change-refused',
+    `Cannot ${action}: it needs data format ${format}, and the upgrade is not finished. Run "strongroom operator finish-upgrade", after which the cluster cannot go back to the previous release`,
+  );
+}
+
+/**
+ * On the leader: rejects the first use of a feature unless its format is allowed, and all nodes know it.
+ * @throws StrongroomError `cluster.change-refused`
+ */
+export async function requireAllNodesKnow(
+  { records, reports }: FormatDeps,
+  { format, record, name }: Feature,
+  signal: Cancellation,
+): Promise<void> {
+  if (records.get(record) !== undefined) return;
+  requireAllowed(allowedFormat(records), format, `create the first ${name}`);
+  const old = [...(await reports(signal))].filter(([, report]) => formatOf(report) < format);
+  if (old.length === 0) return;
+  throw new StrongroomError(
+    'cluster.change-refused',
+    `Cannot create the first ${name} while a node may run a release that does not support them: ${nodeList(old)}. First update, start or remove these nodes`,
+  );
+}
+
+/** On the leader, before a feature's first use: writes its record. @throws StrongroomError `cluster.change-refused` */
+export async function prepareFormat(
+  deps: WritingDeps,
+  feature: Feature,
+  signal: Cancellation,
+): Promise<void> {
+  const { records } = deps;
+  while (records.get(feature.record) === undefined) {
+    const expected = untilNextJoin(records, feature.record);
+    await requireAllNodesKnow(deps, feature, signal);
+    if (await records.write(new Map([[feature.record, Uint8Array.of(1)]]), expected, signal))
+      return;
+  }
+}
+
+/** The revisions that a write of `record` expects. A node that joins changes the counter, so all are checked again. */
+function untilNextJoin(records: Records, record: string): ReadonlyMap<string, Revision> {
+  return new Map([revisionOf(records, NEXT_NODE_RECORD), revisionOf(records, record)]);
+}
+
+function revisionOf(records: Records, name: string): readonly [string, Revision] {
+  return [name, records.get(name)?.revision ?? (0 as Revision)];
+}
+
+/**
+ * Rejects a release that cannot read what the cluster stores.
+ * @returns the revisions that the admission must expect, so that it conflicts with a change of the format.
+ * @throws StrongroomError `cluster.join-refused`
+ */
+export function requireReadsAll(
+  records: Records,
+  dataFormat: number,
+): ReadonlyMap<string, Revision> {
+  const newest = newestInUse(records);
+  const unknown = FEATURES.filter(({ format }) => format > dataFormat).map(({ record }) => record);
+  if (newest === undefined || dataFormat >= newest.format)
+    return new Map([ALLOWED_FORMAT_RECORD, ...unknown].map((name) => revisionOf(records, name)));
+  throw new StrongroomError(
+    'cluster.join-refused',
+    `Cannot admit the node: the cluster has ${newest.what}, which its release does not support; install the release that the other nodes run`,
+  );
+}
+
+/**
+ * Once a format is in use, marks the data directory, so that no older release uses it. Stops a node that does not know
+ * the format, as when it was started from an old copy of its machine.
+ */
+export function noteFormatsInUse({
+  records,
+  config,
+  version,
+  log,
+  end,
+}: Pick<Foundation, 'records' | 'config' | 'version' | 'log' | 'end'>): Disposable {
+  const { dataDir } = config;
+  let noted = 0;
+  // One note is written after the other, so that an older format never overwrites a newer one.
+  let writing = Promise.resolve();
+  const note = async () => {
+    const format = newestInUse(records)?.format ?? 0;
+    if (format <= noted || format > DATA_FORMAT) return;
+    await Promise.all([noteFormat(dataDir, version, format), noteInIdentity(dataDir, format)]);
+    noted = format;
+  };
+  const check = () => {
+    const format = allowedFormat(records);
+    if (format > DATA_FORMAT) end(tooNew('run in this cluster', format));
+    writing = writing.then(note).catch((error: unknown) => {
+      log.warn({ error: String(error) }, 'Could not record the format of the data directory');
+    });
+  };
+  const watched = [ALLOWED_FORMAT_RECORD, ...FEATURES.map(({ record }) => record)];
+  const stops = watched.map((record) => records.onChange(record, check));
+  check();
+  return {
+    [Symbol.dispose]() {
+      for (const stop of stops) stop();
+    },
+  };
+}
+
+async function noteInIdentity(dataDir: string, dataFormat: number): Promise<void> {
+  const identity = await readIdentity(dataDir);
+  if (identity === undefined || identity.dataFormat === dataFormat) return;
+  await writeIdentity(dataDir, { ...identity, dataFormat });
+}
+
+/** A finished upgrade counts as a use of its format, because an older release does not know the features of that one. */
+function newestInUse(records: Records) {
+  const format = allowedFormat(records);
+  if (format > AUTOMATIC_FORMAT_MAX) return { format, what: `data format ${format}` };
+  const feature = FEATURES.find(({ record }) => records.get(record) !== undefined);
+  return feature && { format: feature.format, what: `${feature.name}s` };
+}
+
+function formatIn(allowed: Stored | undefined): number {
+  return allowed === undefined ? AUTOMATIC_FORMAT_MAX : Number(utf8Text(allowed.value));
+}
+
+function formatOf(report: NodeReport | undefined): number {
+  return report?.details.dataFormat ?? 0;
+}
+
+function nodeList(reports: readonly (readonly [number, NodeReport | undefined])[]): string {
+  return reports
+    .map(([node, report]) => `${node} (${report?.version ?? 'unreachable'})`)
+    .join(', ');
+}
+
+function tooNew(action: string, format: number): StrongroomError {
+  return new StrongroomError(
+    'store.too-new',
+    `Cannot ${action}: it has data format ${format}, and this release knows formats up to ${DATA_FORMAT}. Install a newer release`,
+  );
+}

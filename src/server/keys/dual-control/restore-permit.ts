@@ -1,0 +1,46 @@
+import { createHmac } from 'node:crypto';
+import { systemKey } from '../../../barrier/index.ts';
+import { equalBytes, StrongroomError } from '../../../lib/index.ts';
+import { encodeRecord, type GuardedAction, type Permit } from '../../../vault/index.ts';
+import { CONSENTED_RECORD, RESTORING_RECORD } from '../../backups/snapshots/retained-records.ts';
+import type { RestoreFacts } from '../../backups/snapshots/snapshot-keeper.ts';
+import type { SystemRecords } from '../../cluster/records/system-records.ts';
+import type { KeyringKeeper } from '../keyring-keeper.ts';
+import { notAllowed } from './dual-control.ts';
+
+/**
+ * The permit to restore one file. No consent can be read or given during a restore, so its facts are stored with the
+ * marker. An interrupted restore can then be repeated without the custodians, but not finished with another file.
+ */
+export async function restorePermit(
+  {
+    records,
+    keyring,
+  }: {
+    readonly records: Pick<SystemRecords, 'get'>;
+    readonly keyring: Pick<KeyringKeeper, 'barrier'>;
+  },
+  facts: RestoreFacts,
+  ask: (action: GuardedAction) => Promise<Permit>,
+): Promise<Permit> {
+  using key = keyring.barrier()?.deriveSecret('consented restore');
+  if (key === undefined)
+    throw new StrongroomError('seal.sealed', 'Cannot restore: this node is sealed');
+  const value = createHmac('sha256', key.reveal()).update(encodeRecord(facts)).digest();
+  const effects = ['restore'];
+  if (records.get(RESTORING_RECORD) === undefined) {
+    return await ask({
+      effects,
+      consequence:
+        'This snapshot replaces all secrets, policies and namespaces. Compare its SHA-256 with that of a backup that you trust.',
+      facts: { ...facts },
+      along: { reads: [], writes: [{ kind: 'put', key: systemKey(CONSENTED_RECORD), value }] },
+    });
+  }
+  const consented = records.get(CONSENTED_RECORD)?.value;
+  if (consented !== undefined && equalBytes(consented, value)) return { effects };
+  throw notAllowed(
+    'continue the restore',
+    'the custodians have consented to another file, or to other options; use the same ones, or restore into a new cluster',
+  );
+}

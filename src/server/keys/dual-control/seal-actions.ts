@@ -1,0 +1,195 @@
+import { systemKey } from '../../../barrier/index.ts';
+import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
+import {
+  LAYOUT_RECORD,
+  requireFitCounts,
+  requireHolders,
+  type Seal,
+  type SlotConfig,
+} from '../../../seal/index.ts';
+import type { Revision } from '../../../store/index.ts';
+import type { GuardedAction, SealControls } from '../../../vault/index.ts';
+import { readMembers } from '../../cluster/records/members.ts';
+import { type SystemRecords, systemRange } from '../../cluster/records/system-records.ts';
+import {
+  DUAL_CONTROL,
+  type FormatDeps,
+  requireAllNodesKnow,
+} from '../../cluster/upgrades/formats-in-use.ts';
+import { grantedHosts } from '../../members/addresses/host-rights.ts';
+import { joinTokenRecord } from '../../members/joining/join-tokens.ts';
+import { NEXT_NODE_RECORD } from '../../members/removal/removal.ts';
+import { type DualControl, notAllowed } from './dual-control.ts';
+import type { SharesRequest } from './hand-out.ts';
+
+interface ActionDeps extends FormatDeps {
+  readonly seal: Seal;
+  readonly records: SystemRecords;
+  readonly dualControl: DualControl;
+}
+
+/** Describes changes of the seal for the custodians. @param configured a new slot's entry in the configuration. */
+export function sealActions(
+  deps: ActionDeps,
+  configured: (name: string, kind: string) => SlotConfig,
+): SealControls['actions'] {
+  const { seal, dualControl } = deps;
+  return {
+    addSlot({ name, kind, ...shares }) {
+      requireShared('add this slot', kind, shares);
+      // The seal keeps the first configuration that it learns for a name, so that one is shown.
+      if (kind !== 'shamir') seal.learn(configured(name, kind));
+      return {
+        effects: [`slot:${name}`],
+        consequence: `A new slot opens the root key. Whoever controls ${kind === 'shamir' ? 'enough of its shares' : 'its key'} can read every snapshot.`,
+        ...(kind === 'shamir' ? {} : targetOf(seal.configOf(name))),
+      };
+    },
+    removeSlot({ name }) {
+      if (name === dualControl.quorum()?.slot)
+        throw notAllowed(
+          `remove slot "${name}"`,
+          'dual control needs its shares; replace them with "strongroom operator rotate kek", or turn dual control off',
+        );
+      const { kind, kekFingerprint } = slotOf(seal, name);
+      return {
+        effects: [`slot:${name}`],
+        consequence: 'This slot no longer unseals the cluster.',
+        facts: { kind, kekFingerprint },
+      };
+    },
+    rotateKek({ slot, ...shares }) {
+      const { kind, kekFingerprint } = slotOf(seal, slot);
+      requireShared(`rotate slot "${slot}"`, kind, shares);
+      const target = kind === 'shamir' ? {} : targetOf(seal.configOf(slot));
+      return {
+        ...target,
+        effects: [`slot:${slot}`],
+        consequence:
+          kind === 'shamir'
+            ? "This slot's shares become void. The holders below get new ones, with all the power of the present ones."
+            : 'This slot gets a new key. Whoever controls it can read every snapshot.',
+        facts: { ...target.facts, replaces: kekFingerprint },
+      };
+    },
+    rotateRoot({ compromise, holders }) {
+      const quorum = dualControl.quorum();
+      if (!compromise || quorum === undefined) return undefined;
+      const { slot, threshold } = quorum;
+      requireShared('replace a compromised root key', 'shamir', {
+        shares: holders.length,
+        threshold,
+        holders,
+      });
+      const drops = seal
+        .status()
+        .slots.filter(
+          ({ name, kind, health }) =>
+            name !== slot && (kind === 'shamir' || !['ok', 'stale'].includes(health)),
+        )
+        .map(({ name }) => name);
+      return {
+        effects: [slot, ...drops].map((name) => `slot:${name}`),
+        consequence:
+          'The root key is replaced, and your shares become void. The holders below get new ones, and become the custodians.',
+        facts: { threshold, drops },
+      };
+    },
+    async setDualControl({ enabled, slot }, signal) {
+      const present = dualControl.quorum()?.slot;
+      if (present === undefined) return enabled ? await turningOn(deps, slot, signal) : undefined;
+      if (!enabled)
+        return {
+          effects: ['switch'],
+          consequence:
+            'Dual control is turned OFF. One administrator can then take or destroy all keys.',
+          facts: { enabled },
+        };
+      if (slot === '' || slot === present) return undefined;
+      throw notAllowed('turn dual control on', `it is already on, for slot "${present}"`);
+    },
+  };
+}
+
+/** Refuses a slot that one person could open, and shares that the requester would see. */
+export function requireShared(
+  action: string,
+  kind: string,
+  { shares, threshold, holders }: SharesRequest,
+): void {
+  if (kind === 'dev')
+    throw notAllowed(action, 'dual control allows no dev slot, whose key is in a file');
+  if (kind !== 'shamir') return;
+  if (threshold < 2) throw notAllowed(action, 'dual control needs a threshold of 2 or more');
+  if (holders.length === 0)
+    throw notAllowed(
+      action,
+      'under dual control, each new share is sealed to its holder; name their cards with --holder',
+    );
+  requireFitCounts(shares, threshold);
+  requireHolders(holders, shares);
+}
+
+async function turningOn(
+  deps: ActionDeps,
+  name: string,
+  signal: Cancellation,
+): Promise<GuardedAction> {
+  const { seal, records, dualControl } = deps;
+  // The custodians vouch for these slots and members, so none may be added until the change applies.
+  const reads = [LAYOUT_RECORD, NEXT_NODE_RECORD].map((record) => ({
+    key: systemKey(record),
+    revision: records.get(record)?.revision ?? (0 as Revision),
+  }));
+  const { slot, id: shareSet, threshold } = dualControl.candidate(name);
+  const { slots } = seal.status();
+  const lone =
+    slots.find(({ kind }) => kind === 'dev')?.name ??
+    dualControl.shamirSlots().find((one) => one.threshold === 1)?.slot;
+  if (lone !== undefined)
+    throw notAllowed(
+      'turn dual control on',
+      `one person can open slot "${lone}"; remove or replace it first`,
+    );
+  await requireAllNodesKnow(deps, DUAL_CONTROL, signal);
+  return {
+    effects: ['switch'],
+    consequence:
+      'Dual control is turned on, and only your quorum can turn it off. Check that you know every slot and member below.',
+    quorum: { shareSet, threshold },
+    facts: {
+      custodians: slot,
+      slots: slots.map((one) => `${one.name} (${one.kind}) ${one.kekFingerprint}`),
+      members: (await readMembers(records)).map((one) =>
+        [
+          `${one.name} (node ${one.node}, ${one.kind})`,
+          one.apiAddress,
+          ...grantedHosts(records, one.node),
+        ].join(' '),
+      ),
+    },
+    // Nobody has consented to the join tokens that exist.
+    along: { reads, writes: [{ kind: 'delete-range', ...systemRange(joinTokenRecord('')) }] },
+  };
+}
+
+/** Where the leader would send the root key. A module's settings may contain passwords. */
+function targetOf(config: SlotConfig | undefined): Pick<GuardedAction, 'facts' | 'secretFacts'> {
+  if (config === undefined || config.kind === 'shamir' || config.kind === 'dev')
+    throw notAllowed(
+      'create a key for this slot',
+      "the leader's configuration has no HSM or key service for it",
+    );
+  if (config.kind !== 'pkcs11') return { facts: { service: config.service } };
+  const { module, label, serial, ...settings } = config.token;
+  return {
+    facts: { module, token: label, serial, allowLaxToken: config.allowLaxToken },
+    secretFacts: { settings },
+  };
+}
+
+function slotOf(seal: Seal, name: string) {
+  const found = seal.status().slots.find((slot) => slot.name === name);
+  if (found !== undefined) return found;
+  throw new StrongroomError('seal.slot-unknown', `There is no slot "${name}"`);
+}

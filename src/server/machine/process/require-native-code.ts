@@ -1,0 +1,56 @@
+import { existsSync } from 'node:fs';
+import { isAbsolute } from 'node:path';
+import { BINDING_REMEDY } from '../../../hsm/index.ts';
+import {
+  allowUnpackingIn,
+  errorMessage,
+  loadLevelDb,
+  nativeFault,
+  StrongroomError,
+} from '../../../lib/index.ts';
+import type { Logger } from '../../../lib/telemetry/index.ts';
+import { makeNamedFolder, type NodeConfig } from '../../config/index.ts';
+
+/**
+ * Refuses to start a node that lacks native code that its configuration needs. Otherwise it would serve, and fail at the
+ * first unsealing.
+ *
+ * @throws StrongroomError `build.incomplete`, `hsm.module-missing`, `config.invalid`
+ */
+export async function requireNativeCode(config: NodeConfig, log: Logger): Promise<void> {
+  await makeNamedFolder(config.dataDir, 'data directory');
+  allowUnpackingIn(config.dataDir);
+  requireLevelDb(log);
+
+  const slots = config.seal.slots.filter((slot) => slot.kind === 'pkcs11');
+  const [user] = [...slots, ...config.hsms];
+  const fault = user && nativeFault('pkcs11');
+  if (user !== undefined && fault !== undefined) {
+    throw new StrongroomError(
+      'build.incomplete',
+      `Cannot start: "${user.name}" needs the PKCS#11 binding, but ${fault}; ${BINDING_REMEDY}`,
+    );
+  }
+  // One missing module does not stop a node that another slot can unseal. The health of the slots reports it.
+  const lost = slots.filter(({ module }) => isAbsolute(module) && !existsSync(module));
+  if (lost.length < config.seal.slots.length) return;
+  throw new StrongroomError(
+    'hsm.module-missing',
+    `Cannot start: no seal slot can unseal this node, because ${lost.map(({ module }) => module).join(' and ')} is missing or out of this user's reach; install the HSM's PKCS#11 library, or correct "module" in seal.slots`,
+  );
+}
+
+function requireLevelDb(log: Logger): void {
+  try {
+    loadLevelDb();
+  } catch (error) {
+    const message = `Cannot start: a node needs LevelDB, but ${errorMessage(error)}`;
+    throw new StrongroomError('build.incomplete', message, { cause: error });
+  }
+  const fault = nativeFault('leveldb');
+  if (fault === undefined) return;
+  log.warn(
+    { fault },
+    "LevelDB lacks Strongroom's patch, so a node with many secrets writes up to 12 times as much; install a release for this system",
+  );
+}

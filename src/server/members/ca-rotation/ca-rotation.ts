@@ -1,0 +1,267 @@
+import type { Barrier } from '../../../barrier/index.ts';
+import {
+  type Cancellation,
+  type Clock,
+  earliestMs,
+  hasCode,
+  invalidRequest,
+  type Random,
+  StrongroomError,
+  utf8Bytes,
+} from '../../../lib/index.ts';
+import type { Logger } from '../../../lib/telemetry/index.ts';
+import type { Revision } from '../../../store/index.ts';
+import { createClusterCa, type NodeTls } from '../../cluster/certificates/index.ts';
+import { certificatesIn, issuerAmong } from '../../cluster/certificates/trusted.ts';
+import {
+  AUTHORITY_RECORD,
+  type Authority,
+  encodeAuthority,
+  readAuthority,
+  signerOf,
+  trustedOf,
+} from '../../cluster/records/authority.ts';
+import {
+  caKey,
+  canSign,
+  isCaKeyLost,
+  isNextKeyLost,
+  nextCaKey,
+  requireKeyringForCa,
+} from '../../cluster/records/ca-key.ts';
+import type { Member } from '../../cluster/records/member.ts';
+import type { SystemRecords } from '../../cluster/records/system-records.ts';
+
+const WRITE_MS = 15_000;
+const DAY_MS = 24 * 3600 * 1000;
+/** By default, clients and nodes that are off have this long to switch to the new CA. */
+export const PREVIOUS_CA_MS = 7 * DAY_MS;
+/** Limit for that period. A certificate of the previous CA that is due for renewal has 30 days left at most. */
+export const PREVIOUS_CA_MS_MAX = 20 * DAY_MS;
+/** A node that does not answer for this long after the deadline is left behind. */
+const ABSENT_MS = 10 * 60_000;
+
+/** A node's progress in a CA rotation: the CAs that it trusts, and the one that signed its certificate, in PEM. */
+export interface CaTrust {
+  readonly trusted: string;
+  readonly shown: string;
+}
+
+export function caTrustOf({ caPem, certificatePem }: NodeTls): CaTrust {
+  return { trusted: caPem, shown: issuerAmong(certificatePem, caPem) ?? '' };
+}
+
+export type Progress = 'behind' | 'trusts' | 'moved' | 'unreachable' | 'too-old';
+
+export interface CaRotationDeps {
+  readonly records: SystemRecords;
+  readonly barrier: () => Barrier | undefined;
+  readonly members: () => readonly Member[];
+  /** The CA that the cluster was founded with. */
+  readonly firstCaPem: string;
+  readonly clusterId: string;
+  /** Queries a node's progress. Rejects with `request.invalid` if its version does not know this request. */
+  readonly query: (node: number, signal: Cancellation) => Promise<CaTrust>;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+export interface CaStatus {
+  readonly authority: Authority | undefined;
+  /** PEM: the CAs that clients must trust now. */
+  readonly trusted: string;
+  readonly nodes: readonly { readonly member: Member; readonly progress: Progress }[];
+}
+
+/**
+ * On the leader: replaces the cluster's CA. The progress is in the records, so the next leader continues, and a
+ * repeated request starts nothing new. See `Authority` for the steps.
+ */
+export class CaRotation {
+  readonly #deps: CaRotationDeps;
+
+  constructor(deps: CaRotationDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Starts a replacement, or continues the one in progress. One that has lost a key starts again, but never on `finish`.
+   *
+   * @param request.finish clients have the new CA, so the replacement waits only for nodes.
+   * @throws StrongroomError `request.invalid`, `cluster.change-refused`, `seal.sealed`
+   */
+  async rotate(
+    request: { readonly keepFormerMs: number; readonly finish: boolean },
+    signal: Cancellation,
+  ): Promise<CaStatus> {
+    const { records } = this.#deps;
+    const authority = readAuthority(records);
+    const since = this.#revision();
+    const isUnderWay = authority !== undefined && authority.stage !== 'done';
+    const barrier = this.#deps.barrier();
+    if (barrier !== undefined) requireKeyringForCa(records, barrier);
+    if (request.finish) {
+      if (barrier !== undefined && isNextKeyLost(records, barrier)) {
+        throw new StrongroomError(
+          'cluster.change-refused',
+          'Cannot finish replacing the CA: the key of the new CA is lost. Start again without --finish, and give clients the CA that this creates',
+        );
+      }
+      if (isUnderWay && !authority.isFinishing) {
+        await this.#write({ ...authority, isFinishing: true }, since);
+      }
+    } else if (!isUnderWay || (barrier !== undefined && isCaKeyLost(records, barrier))) {
+      await this.#begin(authority, since, request.keepFormerMs, signal);
+    }
+    await this.advance(signal);
+    return this.status(signal);
+  }
+
+  async status(signal: Cancellation): Promise<CaStatus> {
+    const { records, members, firstCaPem } = this.#deps;
+    const authority = readAuthority(records);
+    const trusted = authority === undefined ? firstCaPem : trustedOf(authority);
+    const nodes = members().map(async (member) => ({
+      member,
+      progress: await this.#progressOf(member.node, authority, signal),
+    }));
+    return { authority, trusted, nodes: await Promise.all(nodes) };
+  }
+
+  /** Takes the next step once every node is ready for it. The leader calls it repeatedly. */
+  async advance(signal: Cancellation): Promise<void> {
+    const { clock, records, log } = this.#deps;
+    const authority = readAuthority(records);
+    if (authority === undefined || authority.stage === 'done') return;
+    const barrier = this.#deps.barrier();
+    // Nodes must not be moved to a CA that cannot sign.
+    if (barrier !== undefined && isNextKeyLost(records, barrier)) return;
+    const since = this.#revision();
+    const nowMs = clock.wallMs();
+    // Absent nodes are shut out for good, so a jump of the clock does not end their time.
+    const isOver = earliestMs(clock) >= authority.untilMs;
+    const isTrusting = authority.stage === 'trust';
+    if (isTrusting && !isOver && !authority.isFinishing) return;
+    const { nodes } = await this.status(signal);
+    const waitsFor = nodes.filter(({ progress }) => {
+      if (progress === 'moved' || (isTrusting && progress === 'trusts')) return false;
+      // A node that answers will follow soon. The others are left behind some time after the deadline.
+      const isAbsent = progress === 'unreachable' || progress === 'too-old';
+      return !(isAbsent && isOver && nowMs >= authority.stageAtMs + ABSENT_MS);
+    });
+    if (waitsFor.length > 0) return;
+    if (isTrusting) await this.#write({ ...authority, stage: 'use', stageAtMs: nowMs }, since);
+    else await this.#finish(authority, since, nowMs);
+    log.info(
+      { rotation: authority.rotation },
+      isTrusting ? 'Nodes move to the new CA' : 'The previous CA is no longer trusted',
+    );
+  }
+
+  async #begin(
+    before: Authority | undefined,
+    since: Revision,
+    previousCaMs: number,
+    signal: Cancellation,
+  ): Promise<void> {
+    const { records, clusterId, clock, random, firstCaPem, log } = this.#deps;
+    if (previousCaMs > PREVIOUS_CA_MS_MAX) {
+      throw invalidRequest(
+        `Cannot trust the previous CA for ${Math.ceil(previousCaMs / DAY_MS)} days: choose ${PREVIOUS_CA_MS_MAX / DAY_MS} at most`,
+      );
+    }
+    const barrier = this.#openBarrier();
+    const { nodes } = await this.status(signal);
+    const old = nodes.filter(({ progress }) => progress === 'too-old');
+    if (old.length > 0) {
+      throw new StrongroomError(
+        'cluster.change-refused',
+        `Cannot replace the CA: the release on ${old.map(({ member }) => member.name).join(', ')} is too old; update every node first`,
+      );
+    }
+    const rotation = (before?.rotation ?? 0) + 1;
+    const ca = await createClusterCa({ clusterId, rotation, clock, random });
+    const nowMs = clock.wallMs();
+    requireKeyringForCa(records, barrier);
+    const authority: Authority = {
+      rotation,
+      stage: 'trust',
+      present: certificatesIn(ca.certificatePem).join(''),
+      former: before === undefined ? certificatesIn(firstCaPem).join('') : issuersOf(before),
+      isFormerKeyLost: !canSign(records, barrier),
+      isFinishing: false,
+      startedAtMs: nowMs,
+      stageAtMs: nowMs,
+      untilMs: nowMs + (previousCaMs === 0 ? PREVIOUS_CA_MS : previousCaMs),
+    };
+    const sealed = barrier.sealValue(nextCaKey.place, utf8Bytes(ca.privateKeyPem));
+    await this.#write(authority, since, new Map([[nextCaKey.name, sealed]]));
+    log.warn({ rotation, isFormerKeyLost: authority.isFormerKeyLost }, 'Replacing the CA');
+  }
+
+  async #finish(authority: Authority, since: Revision, nowMs: number): Promise<void> {
+    const barrier = this.#openBarrier();
+    const next = this.#deps.records.get(nextCaKey.name);
+    if (next === undefined) {
+      throw new StrongroomError('store.conflict', 'Cannot continue: the CA is being restored');
+    }
+    const key = barrier.openValue(nextCaKey.place, next.value);
+    const sealed = barrier.sealValue(caKey.place, key);
+    key.fill(0);
+    await this.#write(
+      { ...authority, stage: 'done', former: '', stageAtMs: nowMs },
+      since,
+      new Map([
+        [caKey.name, sealed],
+        [nextCaKey.name, undefined],
+      ]),
+    );
+  }
+
+  /** Writes the record if it has not changed since it was read, because a previous leader may be at work, too. */
+  async #write(
+    authority: Authority,
+    since: Revision,
+    keys: ReadonlyMap<string, Uint8Array | undefined> = new Map(),
+  ): Promise<void> {
+    const changes = new Map([[AUTHORITY_RECORD, encodeAuthority(authority)], ...keys]);
+    const expected = new Map([[AUTHORITY_RECORD, since]]);
+    const limit = AbortSignal.timeout(WRITE_MS);
+    if (await this.#deps.records.write(changes, expected, limit)) return;
+    throw new StrongroomError(
+      'store.conflict',
+      'Cannot change the CA: another change is in progress; retry later',
+    );
+  }
+
+  #revision(): Revision {
+    return this.#deps.records.get(AUTHORITY_RECORD)?.revision ?? (0 as Revision);
+  }
+
+  async #progressOf(
+    node: number,
+    authority: Authority | undefined,
+    signal: Cancellation,
+  ): Promise<Progress> {
+    let trust: CaTrust;
+    try {
+      trust = await this.#deps.query(node, signal);
+    } catch (error) {
+      return hasCode(error, 'request.invalid') ? 'too-old' : 'unreachable';
+    }
+    if (authority === undefined || trust.shown === authority.present) return 'moved';
+    return certificatesIn(trust.trusted).includes(authority.present) ? 'trusts' : 'behind';
+  }
+
+  #openBarrier(): Barrier {
+    const barrier = this.#deps.barrier();
+    if (barrier !== undefined) return barrier;
+    throw new StrongroomError('seal.sealed', 'Cannot replace the CA: the leader is sealed');
+  }
+}
+
+/** The CAs that may have signed a node's certificate, in PEM. They stay trusted until the next replacement is done. */
+function issuersOf(authority: Authority): string {
+  return signerOf(authority) === 'former' ? authority.former : trustedOf(authority);
+}

@@ -1,0 +1,52 @@
+import { describeCertificate, hostNamesOf } from '../../cluster/certificates/index.ts';
+import type { Foundation } from '../../node/foundation.ts';
+import { grantedHosts } from '../addresses/host-rights.ts';
+
+/** The pause after a request for a certificate, because the leader may find that a host does not lead here. */
+const AGAIN_MS = 5 * 60_000;
+/** How long after the start a missing host is not reported, because there may be no leader yet. */
+const LEADER_WAIT_MS = 30_000;
+
+/** Checks whether this node's certificate covers every host in its member record. */
+export class CertificateHosts {
+  readonly #foundation: Pick<
+    Foundation,
+    'records' | 'members' | 'identity' | 'peers' | 'clock' | 'log'
+  >;
+  #lackingSinceMs: number | undefined;
+  #requestedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(foundation: Foundation) {
+    this.#foundation = foundation;
+  }
+
+  /** Whether to request a new certificate now. */
+  isLacking(): boolean {
+    const { clock, log } = this.#foundation;
+    const hosts = this.#lacking();
+    if (hosts.length === 0) {
+      this.#lackingSinceMs = undefined;
+      return false;
+    }
+    const nowMs = clock.monotonicMs();
+    this.#lackingSinceMs ??= nowMs;
+    if (nowMs - this.#lackingSinceMs < LEADER_WAIT_MS) return true;
+    if (nowMs - this.#requestedAtMs < AGAIN_MS) return false;
+    this.#requestedAtMs = nowMs;
+    log.warn(
+      { hosts },
+      'The certificate lacks hosts of this node: it could not be renewed, or the leader finds that they do not lead here. Correct api.advertise, or allow them: strongroom operator members allow-host',
+    );
+    return true;
+  }
+
+  #lacking(): readonly string[] {
+    const { records, members, identity, peers } = this.#foundation;
+    const self = members.get(identity.node);
+    if (self === undefined) return [];
+    const { dnsNames, ips } = hostNamesOf([self.apiAddress, self.peerAddress]);
+    const present = new Set(describeCertificate(peers.tls().certificatePem).hosts);
+    const wanted = [...dnsNames, ...ips, ...grantedHosts(records, identity.node)];
+    return wanted.filter((host) => !present.has(host));
+  }
+}

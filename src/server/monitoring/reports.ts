@@ -1,0 +1,128 @@
+import { type Cancellation, withTimeout } from '../../lib/index.ts';
+import { BackgroundJob } from '../../lib/jobs/index.ts';
+import type { RegionalPinGuard, Seal } from '../../seal/index.ts';
+import type { RunningVault } from '../../vault/index.ts';
+import { describeCertificate } from '../cluster/certificates/index.ts';
+import { noSpaceReason } from '../cluster/leadership/fitness.ts';
+import type { LastContacts } from '../cluster/peers/last-contacts.ts';
+import type { NodeReport } from '../cluster/peers/peer-request.ts';
+import { DATA_FORMAT } from '../machine/data-directory/format.ts';
+import type { Foundation } from '../node/foundation.ts';
+import type { OutageRestarts } from '../regions/outage-restarts.ts';
+import type { NodeHealth } from './node-health.ts';
+
+const REPORT_MS = 1_000;
+const CONTACTS_MS = 5_000;
+
+interface ReportParts {
+  readonly seal: Seal;
+  readonly regionalPins: Pick<RegionalPinGuard, 'report'>;
+  readonly restarts: Pick<OutageRestarts, 'completeAtMs'>;
+  readonly health: Pick<NodeHealth, 'fault' | 'healthy'>;
+  /** Undefined while the node starts. */
+  readonly vault: Pick<RunningVault, 'serves' | 'outageLeftMs'> | undefined;
+  /** Whether a worker may still have the root key, which the main process has dropped. */
+  readonly isSealing: boolean;
+}
+
+/** This node's report about itself. */
+export function reportOf(foundation: Foundation, parts: ReportParts): NodeReport {
+  const { seal, regionalPins, health, vault, isSealing } = parts;
+  const { participation, identity, version, sourceDateMs, clock } = foundation;
+  const position = participation.position();
+  const { space } = foundation;
+  const lack = space.lack ?? space.others?.lack;
+  // A node that serves may still be no good leader, and no reason to stop another voter.
+  const reason =
+    health.fault() || position.reason || (lack === undefined ? '' : noSpaceReason(lack));
+  const status = seal.status();
+  const crowds = [...foundation.gates].flatMap(({ crowd }) => crowd || []).join(', ');
+  const log = participation.raft?.status();
+  const { ageMs, inOutage } = participation.stateAge();
+  const isProven = Number.isFinite(position.completeAgoMs);
+  // The age includes the steps of the clock since the proof.
+  const completeAgoMs = Number.isFinite(ageMs) ? ageMs : position.completeAgoMs;
+  const serving = health.healthy() ? vault : undefined;
+  return {
+    node: identity.node,
+    leader: participation.leader(),
+    role: position.role,
+    term: position.term,
+    commit: position.commit,
+    applied: position.applied,
+    lagMs: position.lagMs,
+    healthy: reason === '',
+    reason,
+    version,
+    details: {
+      certificateEndsMs: describeCertificate(foundation.peers.tls().certificatePem).notAfterMs,
+      clock: { wallMs: clock.machineMs(), standing: clock.standing() },
+      isGlassBroken: status.isGlassBroken,
+      dataFormat: DATA_FORMAT,
+      ...(sourceDateMs === undefined ? {} : { sourceDateMs }),
+      isSealWrapClosed: seal.sealWrapState() === 'closed',
+      logTerm: log?.lastTerm ?? foundation.store.applied().term,
+      logIndex: log?.lastIndex ?? 0,
+      completeAtMs: isProven ? Math.round(clock.wallMs() - completeAgoMs) : 0,
+      recordedCompleteAtMs: isProven ? undefined : parts.restarts.completeAtMs(),
+      source: position.source,
+      ...(Number.isFinite(ageMs) ? { stateAgeMs: Math.round(ageMs) } : {}),
+      inOutage,
+      serves: serving?.serves() ?? 'nothing',
+      outageLeftMs: Math.round(serving?.outageLeftMs() ?? 0),
+      pinAttempts: regionalPins.report(),
+      ...(space.lack === undefined ? {} : { lacksRoom: space.lack }),
+      ...(Number.isFinite(space.roomBytes) ? { roomBytes: space.roomBytes } : {}),
+    },
+    seal: {
+      state: isSealing ? 'unsealed' : status.state,
+      restartReady: status.restartReady,
+      // The reason is shown next to the seal, where operators look first, unless the seal has its own.
+      reason: status.reason || reason || crowds,
+      lastProofAtMs: status.lastProofAtMs,
+      slots: status.slots.map(({ name, kind, health, kekFingerprint, kekGeneration, reason }) => ({
+        name,
+        kind,
+        health,
+        kekFingerprint,
+        kekGeneration,
+        reason,
+      })),
+    },
+  };
+}
+
+/** Reports by node id; undefined for a node that does not answer in time. */
+export async function collectReports(
+  foundation: Foundation,
+  own: () => NodeReport,
+  query: (node: number, signal: Cancellation) => Promise<NodeReport>,
+  signal: Cancellation,
+  timeoutMs = REPORT_MS,
+): Promise<ReadonlyMap<number, NodeReport | undefined>> {
+  using limit = withTimeout(signal, timeoutMs);
+  const self = foundation.identity.node;
+  const queries = foundation.members.all().map(async ({ node }) => {
+    if (node === self) return [node, own()] as const;
+    const report = await query(node, limit).catch(() => undefined);
+    return [node, report] as const;
+  });
+  return new Map(await Promise.all(queries));
+}
+
+/** Keeps the last contacts current while nobody requests a status. */
+export function refreshContacts(foundation: Foundation, contacts: LastContacts): BackgroundJob {
+  const { members, identity } = foundation;
+  return new BackgroundJob(foundation, {
+    name: 'last-contacts',
+    everyMs: CONTACTS_MS,
+    first: 'again',
+    async run(signal) {
+      using limit = withTimeout(signal, CONTACTS_MS);
+      await contacts.refresh(
+        members.all().filter(({ node }) => node !== identity.node),
+        limit,
+      );
+    },
+  });
+}

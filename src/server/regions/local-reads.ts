@@ -1,0 +1,35 @@
+import type { RunningVault } from '../../vault/index.ts';
+import type { PeerCalls } from '../cluster/peers/peer-exchange.ts';
+import { CONSISTENCY } from '../cluster/upgrades/formats-in-use.ts';
+import type { Closers } from '../machine/process/closers.ts';
+import type { Foundation } from '../node/foundation.ts';
+import { OutageGuard } from './outage-guard.ts';
+import { UnconfirmedRegions } from './unconfirmed-regions.ts';
+
+interface LocalReadDeps {
+  readonly calls: Pick<PeerCalls, 'confirm'>;
+  readonly keyring: { barrier(): unknown };
+  readonly vault: () => RunningVault | undefined;
+}
+
+/** Starts what the consistency setting needs outside the vault. All of it is idle until the setting is used. */
+export function openLocalReads(foundation: Foundation, deps: LocalReadDeps, closers: Closers) {
+  const { participation, records, members, identity } = foundation;
+  const guard = new OutageGuard(foundation, deps.vault);
+  // Every write asks, so the record isn't read each time.
+  let isUsed = false;
+  const look = () => {
+    isUsed = records.get(CONSISTENCY.record) !== undefined;
+  };
+  records.onChange(CONSISTENCY.record, look);
+  look();
+  const regions = new UnconfirmedRegions({
+    ...foundation,
+    isResponsible: () => isUsed && participation.isLeader(),
+    isServing: () => participation.isLeader() && deps.keyring.barrier() !== undefined,
+    hasRule: () => guard.hasRule,
+    others: () => members.all().filter(({ node }) => node !== identity.node),
+    appliedAt: (node, signal) => deps.calls.confirm(node, signal),
+  });
+  return { regions: closers.own('unconfirmed regions', regions) };
+}

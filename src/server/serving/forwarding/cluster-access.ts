@@ -1,0 +1,70 @@
+import { StrongroomError, withTimeout } from '../../../lib/index.ts';
+import type { RunningVault, VaultBackend } from '../../../vault/index.ts';
+import type { PeerCalls } from '../../cluster/peers/peer-exchange.ts';
+import { KEY_RECORDS } from '../../cluster/upgrades/formats-in-use.ts';
+import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
+import type { Foundation } from '../../node/foundation.ts';
+import { OutageGuard } from '../../regions/outage-guard.ts';
+import type { ClusterAccess } from '../open-vault.ts';
+import { forwardToLeader } from './forward-to-leader.ts';
+
+/**
+ * How long to wait for a leader, in election timeouts. Most elections are over by then, and the client of a node that
+ * is cut off soon learns to ask another one.
+ */
+const LEADERLESS_TIMEOUTS = 1.5;
+const LINEARIZABLE = { kind: 'linearizable' } as const;
+
+/** Connects the vault of the main process to Raft and the other nodes. */
+export function clusterAccessOf(
+  foundation: Foundation,
+  keyring: KeyringKeeper,
+  calls: Pick<PeerCalls, 'forward' | 'forwardTo'>,
+  features: Required<
+    Pick<VaultBackend, 'prepareConsistency' | 'regions' | 'prepareSealWrap' | 'requireSealWrapLost'>
+  >,
+  vault: () => RunningVault | undefined,
+): ClusterAccess {
+  const { participation, identity, config, records } = foundation;
+  const timeoutMs = LEADERLESS_TIMEOUTS * config.raft.electionTicks * config.raft.tickMs;
+  const guard = new OutageGuard(foundation, vault);
+  return {
+    isLeader: () => participation.isLeader(),
+    requireDiskSpace: () => foundation.space.require(),
+    commit: (transaction, signal) => participation.commit(transaction, signal),
+    freshen: (consistency, signal) => guard.freshen(consistency, signal),
+    node: identity.node,
+    region: identity.region,
+    stateAge: () => participation.stateAge(),
+    reconnects: (signal) => guard.reconnects(foundation.clock, signal),
+    forwardTo: (node, request) => calls.forwardTo(node, request),
+    async forward(request) {
+      guard.requireLeader(request.operation);
+      // A voter on the way must not respond from its own state, which may be older than this node's.
+      const isDefault = request.consistency === undefined || request.consistency.isDefault === true;
+      const consistency = isDefault && guard.hasRule ? LINEARIZABLE : request.consistency;
+      const sent = { ...request, consistency, region: request.region ?? identity.region };
+      using limit = withTimeout(request.signal, timeoutMs);
+      const first = await participation.whenLeaderKnown(limit, 'others');
+      const response = await forwardToLeader(
+        participation,
+        { first, self: identity.node },
+        (node) => {
+          guard.requireLeader(request.operation);
+          return calls.forward(node, sent);
+        },
+      );
+      if (response !== undefined) {
+        await guard.whenReadable(request, response);
+        return response;
+      }
+      // This node became the leader meanwhile, and is ready.
+      const own = vault();
+      if (own === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
+      return own.handle(request);
+    },
+    ...features,
+    allowsManyNamespaces: () => records.get(KEY_RECORDS.record) !== undefined,
+    namespaceKeys: keyring.namespaceKeys,
+  };
+}

@@ -1,0 +1,225 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type ApiServerOptions, portlessHttp } from '../../../api/index.ts';
+import type { SealWrapKey } from '../../../barrier/index.ts';
+import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
+import { quietLogger, quietMetrics } from '../../../lib/telemetry/index.ts';
+import { anyMethods, decodeStrictly, encodeMessage } from '../../../lib/wire/index.ts';
+import type { Entry, LogIndex } from '../../../raft/index.ts';
+import {
+  encodeTransaction,
+  openStore,
+  type Store,
+  type Transaction,
+  type TransactionResult,
+} from '../../../store/index.ts';
+import { type AuditSink, noHsms, type Rehearse, type RunningVault } from '../../../vault/index.ts';
+import { READ_ONCE } from '../../backups/snapshots/read-once.ts';
+import { SystemRecords } from '../../cluster/records/system-records.ts';
+import {
+  allowsForeignMounts,
+  ENGINE_FEATURES,
+  type Feature,
+  IMPORTED,
+  KEY_RECORDS,
+  prepareFormat,
+} from '../../cluster/upgrades/formats-in-use.ts';
+import { Closers } from '../../machine/process/closers.ts';
+import type { Foundation } from '../../node/foundation.ts';
+import { bytesForCopy, copiesFolder } from '../../workers/copies.ts';
+import { Gate } from '../gate.ts';
+import { openVault, type ProcessDeps } from '../open-vault.ts';
+import { importOnly, notRehearsed } from './import-only.ts';
+
+/** What the copy shares with the node's own vault. */
+export interface CopyDeps {
+  readonly gate: Gate;
+  readonly controls: Pick<ProcessDeps, 'seal' | 'cluster' | 'audit' | 'recovery' | 'sinks'>;
+  readonly sealWrapKey: SealWrapKey;
+  readonly reports: Parameters<typeof prepareFormat>[0]['reports'];
+  readonly facts: ApiServerOptions['facts'];
+}
+
+export interface VaultCopy extends AsyncDisposable {
+  readonly handle: Rehearse;
+}
+
+/** Opens a vault on a copy of this node's state. @throws StrongroomError `store.disk-full`, `seal.sealed` */
+export async function openVaultCopy(node: Foundation, deps: CopyDeps): Promise<VaultCopy> {
+  const closers = new Closers(node.log);
+  try {
+    const store = await copyState(node, closers);
+    const vault = importOnly(await openCopied(node, deps, store, closers));
+    return {
+      handle: handlerOf(node, deps, vault),
+      [Symbol.asyncDispose]: () => closers.closeAll(),
+    };
+  } catch (error) {
+    await closers.closeAll();
+    throw error;
+  }
+}
+
+async function copyState(
+  { config, space, store, clock }: Foundation,
+  closers: Closers,
+): Promise<Store> {
+  if (space.roomBytes < (await bytesForCopy(config.dataDir)))
+    throw new StrongroomError(
+      'store.disk-full',
+      "Cannot check the import: the leader's disk has no space for a copy of its state",
+    );
+  // A node empties this folder when it starts.
+  const directory = join(copiesFolder(config.dataDir), 'rehearsal');
+  closers.add('folder', () => rm(directory, { recursive: true, force: true }));
+  const copy = closers.own(
+    'store',
+    await openStore({
+      directory,
+      clock,
+      log: quietLogger,
+      metrics: quietMetrics,
+      cache: READ_ONCE,
+    }),
+  );
+  await using snapshot = await store.openSnapshot();
+  await copy.installSnapshot(snapshot.meta, snapshot.chunks());
+  return copy;
+}
+
+async function openCopied(
+  node: Foundation,
+  deps: CopyDeps,
+  store: Store,
+  closers: Closers,
+): Promise<RunningVault> {
+  const { config, clock, random, identity } = node;
+  const { seal, cluster, audit, recovery, sinks } = deps.controls;
+  const commit = (transaction: Transaction) => applyTo(store, transaction);
+  const records = new SystemRecords(store, commit);
+  const allow = (feature: Feature, signal: Cancellation) =>
+    prepareFormat({ records, reports: deps.reports }, feature, signal);
+  const gate = closers.own(
+    'gate',
+    new Gate({
+      records,
+      clusterId: identity.clusterId,
+      random,
+      sealWrapKey: deps.sealWrapKey,
+      prepareKeyRecords: (signal) => allow(KEY_RECORDS, signal),
+      log: quietLogger,
+    }),
+  );
+  const { root } = deps.gate.keyring;
+  if (root !== undefined) gate.keyring.open(root);
+  closers.add(
+    'seal',
+    deps.gate.keyring.onBarrier(() => gate.keyring.close()),
+  );
+  const quiet = {
+    config,
+    store,
+    clock,
+    tracing: undefined,
+    log: quietLogger,
+    metrics: quietMetrics,
+  };
+  const opened = await openVault(quiet, gate, {
+    access: {
+      commit,
+      isLeader: () => true,
+      requireDiskSpace: () => node.space.require(),
+      freshen: () => Promise.resolve(),
+      stateAge: () => ({ ageMs: 0, inOutage: false }),
+      forward: () => Promise.reject(notRehearsed()),
+      allowsManyNamespaces: () => records.get(KEY_RECORDS.record) !== undefined,
+      namespaceKeys: gate.keyring.namespaceKeys,
+    },
+    hsms: noHsms,
+    prepareImport: (signal) => allow(IMPORTED, signal),
+    allowsForeignMounts: () => allowsForeignMounts(records),
+    prepareUse: (name, signal) => allow(ENGINE_FEATURES[name], signal),
+    sinks: sinks.map(marked),
+    seal,
+    cluster,
+    audit,
+    recovery,
+    random,
+  });
+  closers.add('vault', () => opened.vault.stop());
+  closers.own('reserved identity', opened.reservation);
+  closers.own('plug-ins', opened.external);
+  return opened.vault;
+}
+
+async function applyTo(store: Store, transaction: Transaction): Promise<TransactionResult> {
+  await store.whenWritable();
+  const { index, term, membership } = store.applied();
+  const entry: Entry = {
+    term,
+    index: (index + 1) as LogIndex,
+    kind: 'command',
+    data: encodeTransaction(transaction),
+  };
+  return store.apply([entry], membership)[0] as TransactionResult;
+}
+
+/** The copy has real secrets, so its requests are audited. Their operations get a prefix, because they changed nothing. */
+function marked(sink: AuditSink): AuditSink {
+  const { name, kind, target, isSynced = false } = sink;
+  return {
+    name,
+    kind,
+    target,
+    isSynced,
+    append: ({ type, members: [first = '', ...others] }) =>
+      sink.append({ type, members: [first.replace('"operation":"', '$&rehearsal:'), ...others] }),
+    head: () => sink.head(),
+    close: () => Promise.resolve(),
+  };
+}
+
+function handlerOf(
+  { clock, random, log }: Foundation,
+  { facts }: CopyDeps,
+  vault: RunningVault,
+): Rehearse {
+  const http = portlessHttp({ vault, facts, clock, random, log, metrics: quietMetrics });
+  return async (
+    { step, path, body, token, inNamespace },
+    { remoteAddress, correlationId, signal },
+  ) => {
+    if (step === 'call') {
+      const method = anyMethods.get(path);
+      if (method === undefined || !path.startsWith('import.')) throw notRehearsed();
+      const { payload } = await vault.handle({
+        operation: path,
+        payload: decodeStrictly(method.request, body),
+        requestId: undefined,
+        consistency: undefined,
+        namespace: inNamespace,
+        token,
+        remoteAddress,
+        correlationId,
+        signal,
+      });
+      return { status: 200, body: encodeMessage(method.response, payload) };
+    }
+    const target = `/v1/${path.split('/').map(encodeURIComponent).join('/')}`;
+    const headers = new Map([
+      ['x-vault-token', [token]],
+      ['x-strongroom-needless-fields', ['list']],
+      ['x-vault-namespace', [inNamespace]],
+    ]);
+    const response = await http.answer(
+      { method: step, target, headers, body },
+      remoteAddress,
+      signal,
+    );
+    return {
+      status: response.status,
+      headers: response.headers ?? {},
+      body: response.body ?? new Uint8Array(),
+    };
+  };
+}

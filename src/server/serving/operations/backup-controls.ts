@@ -1,0 +1,47 @@
+import { StrongroomError } from '../../../lib/index.ts';
+import type { Seal } from '../../../seal/index.ts';
+import type { BackupControls, RunningVault } from '../../../vault/index.ts';
+import { backupStatus } from '../../backups/backup-status.ts';
+import { requestBackup } from '../../backups/request-backup.ts';
+import { OpenedBackups } from '../../backups/secret-restore/opened-backups.ts';
+import { secretsRestorer } from '../../backups/secret-restore/restore-secrets.ts';
+import type { ForeignSeals } from '../../backups/snapshots/foreign-seal.ts';
+import { BACKUP_RECORD, decodeBackupState } from '../../cluster/records/backup-record.ts';
+import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
+import type { Closers } from '../../machine/process/closers.ts';
+import type { Foundation } from '../../node/foundation.ts';
+
+/** Implements the API's operations on backups. Opened backups are closed when the node is sealed. */
+export function openBackups(
+  { store, identity, records, config, clock }: Foundation,
+  deps: {
+    readonly keyring: KeyringKeeper;
+    readonly foreignSeals: ForeignSeals;
+    readonly seal: Pick<Seal, 'openSnapshotSealWrap'>;
+    readonly vault: () => RunningVault;
+  },
+  closers: Closers,
+): BackupControls {
+  const { keyring, foreignSeals: seals, seal, vault } = deps;
+  const { clusterId } = identity;
+  const opened = new OpenedBackups({ clusterId, records, keyring, seals, seal, clock });
+  closers.own('opened backups', opened);
+  keyring.onBarrier((barrier) => {
+    if (barrier === undefined) opened[Symbol.dispose]();
+  });
+  return {
+    status: () => backupStatus(records, config.backups, clock.wallMs()),
+    async make() {
+      const { last } = decodeBackupState(records.get(BACKUP_RECORD)?.value);
+      if (config.backups === undefined && last === undefined)
+        throw new StrongroomError(
+          'cluster.change-refused',
+          'Backups are not configured: set backups.to in the configuration of each voter',
+        );
+      const requestedAtMs = clock.wallMs();
+      await requestBackup(records);
+      return { askedAtMs: requestedAtMs };
+    },
+    restoreSecrets: secretsRestorer({ store, barrier: () => keyring.barrier(), opened, vault }),
+  };
+}

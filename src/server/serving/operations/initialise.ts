@@ -1,0 +1,106 @@
+import { type Cancellation, type Clock, invalidRequest } from '../../../lib/index.ts';
+import type { AlongWithRoot, Seal, ShareCounts } from '../../../seal/index.ts';
+import {
+  KEYRING_RECORD,
+  permits,
+  ROOT_NAMESPACE,
+  type SealControls,
+} from '../../../vault/index.ts';
+import type { NodeConfig } from '../../config/index.ts';
+import { type DualControl, notAllowed } from '../../keys/dual-control/dual-control.ts';
+import { handOut } from '../../keys/dual-control/hand-out.ts';
+import { requireShared } from '../../keys/dual-control/seal-actions.ts';
+import { firstEpochNote } from '../../keys/epoch-times.ts';
+import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
+import { holdersOf } from '../../keys/rekey/holders.ts';
+
+export interface InitialiseDeps {
+  readonly seal: Seal;
+  readonly keyring: KeyringKeeper;
+  readonly dualControl: DualControl;
+  readonly config: () => NodeConfig;
+  readonly clock: Clock;
+  /** Creates the first content of a new vault. @param beforeToken runs when only the first token is missing. */
+  readonly bootstrap: (beforeToken: () => Promise<void>) => Promise<{ readonly rootToken: string }>;
+  /** Whether the vault's first content exists. Only an unsealed node knows. */
+  readonly isBootstrapped: () => boolean;
+}
+
+type InitRequest = Parameters<SealControls['init']>[1];
+
+/** A vault without its first token is empty, so nobody has to consent. */
+const FOUNDING = { effects: ['switch', 'root-token'] };
+
+/** Implements `seal.init`. Dual control is on before the first token exists. */
+export async function initialise(
+  deps: InitialiseDeps,
+  request: InitRequest,
+  signal: Cancellation,
+  sealBy: (token: string) => Promise<unknown>,
+) {
+  const { seal, dualControl } = deps;
+  if (request.holders.length > 0 && request.pgpKeys.length > 0)
+    throw invalidRequest('Cannot initialise the cluster: give holders or PGP keys, not both');
+  if (request.dualControl) requireCustodians(deps.config(), request);
+  const { counts, response } = handOut(request, () => new Map());
+  const readers = await holdersOf(request);
+  const isRepeat = isCutShort(deps);
+  // Anybody may send this request, and it would replace the custodians' shares.
+  if (isRepeat && dualControl.isDualControlOn())
+    throw notAllowed(
+      'initialise the cluster again',
+      "dual control is already on. If its first initialisation was interrupted, empty the node's data directory",
+    );
+  const shares = await (isRepeat
+    ? replaceShares(seal, counts)
+    : found(deps, counts, request.tokenSerials));
+  // There is no other token yet. If the caller is gone, a new token would be lost, and the vault with it.
+  signal.throwIfAborted();
+  const { rootToken } = await permits.run(request.dualControl ? FOUNDING : undefined, () =>
+    deps.bootstrap(() => dualControl.set({ enabled: request.dualControl, slot: '' }, signal)),
+  );
+  if (request.sealAgain) await sealBy(rootToken);
+  const encrypted = await readers.encryptFor(rootToken, shares);
+  return { ...encrypted, ...response(encrypted.shares), clusterId: seal.status().clusterId };
+}
+
+function requireCustodians({ seal }: NodeConfig, request: InitRequest): void {
+  const action = 'initialise the cluster';
+  if (!seal.slots.some(({ kind }) => kind === 'shamir'))
+    throw notAllowed(action, 'dual control needs a shamir slot in seal.slots');
+  for (const { kind } of seal.slots) requireShared(action, kind, request);
+}
+
+/** Initializes the seal. @returns the shares of a shamir slot. @throws StrongroomError `seal.already-initialized` */
+async function found(
+  { seal, keyring, clock }: InitialiseDeps,
+  counts: ShareCounts,
+  serials: Readonly<Record<string, string>>,
+) {
+  const firstRecords: AlongWithRoot = (key, id) =>
+    new Map([
+      [KEYRING_RECORD, keyring.firstKeyring({ key, id }, ROOT_NAMESPACE)],
+      firstEpochNote(clock.wallMs()),
+    ]);
+  const { root, shares } = await seal.initialize(
+    counts,
+    firstRecords,
+    new Map(Object.entries(serials)),
+  );
+  root[Symbol.dispose]();
+  return shares;
+}
+
+/**
+ * Whether the seal was created, but not the first token. The vault is empty then, so its setup can be repeated. A
+ * sealed node does not know this, and then nobody gets a token.
+ */
+function isCutShort({ seal, isBootstrapped }: InitialiseDeps): boolean {
+  return seal.state() === 'unsealed' && !isBootstrapped();
+}
+
+/** Replaces the shares. They are returned together with the first token, so nobody has the previous ones. */
+async function replaceShares(seal: Seal, counts: ShareCounts): Promise<readonly string[]> {
+  const slot = seal.status().slots.find(({ kind }) => kind === 'shamir');
+  return slot === undefined ? [] : (await seal.rotateKek(slot.name, counts)).shares;
+}

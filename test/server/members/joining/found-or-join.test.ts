@@ -1,0 +1,81 @@
+import { writeFileSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { createServer } from 'node:tls';
+import { expect, it } from 'vitest';
+import { type Clock, SystemRandom, systemClock } from '../../../../src/lib/index.ts';
+import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
+import {
+  createCertificateRequest,
+  createClusterCa,
+  issueNodeCertificate,
+} from '../../../../src/server/cluster/certificates/index.ts';
+import { parseNodeConfig } from '../../../../src/server/config/index.ts';
+import { founds } from '../../../../src/server/members/joining/found-or-join.ts';
+import { temporaryFolder } from '../../../harness/temporary-folder.ts';
+
+const clusterId = 'c1'.repeat(16);
+const random = new SystemRandom();
+
+/** A server with the certificate of a cluster's node. */
+async function member(): Promise<{ address: string } & AsyncDisposable> {
+  const ca = await createClusterCa({ clusterId, clock: systemClock, random });
+  const { csrPem, privateKeyPem } = await createCertificateRequest({ name: 'b' });
+  const names = { dnsNames: ['localhost'], ips: ['127.0.0.1'] };
+  const identity = { clusterId, node: 2, clock: systemClock, random };
+  const cert = await issueNodeCertificate(ca, { ...identity, ...names, csrPem });
+  const server = createServer({ cert, key: privateKeyPem, ALPNProtocols: ['h2'] });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  return {
+    address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    async [Symbol.asyncDispose]() {
+      await new Promise((resolve) => server.close(resolve));
+    },
+  };
+}
+
+/** A clock that only advances during waits. */
+function quickClock(): Clock {
+  let nowMs = 0;
+  return {
+    monotonicMs: () => nowMs,
+    wallMs: () => systemClock.wallMs(),
+    after(delayMs, callback) {
+      nowMs += delayMs;
+      return systemClock.after(0, callback);
+    },
+  };
+}
+
+function founder(addresses: readonly string[] | undefined) {
+  const tokenFile = join(temporaryFolder(), 'token');
+  const config = parseNodeConfig(
+    JSON.stringify({
+      name: 'a',
+      dataDir: '/data',
+      api: { listen: '127.0.0.1:1' },
+      peer: { listen: '127.0.0.1:2' },
+      bootstrap: true,
+      ...(addresses === undefined ? {} : { join: { tokenFile, addresses } }),
+      seal: { slots: [{ name: 'paper', kind: 'shamir' }] },
+    }),
+    'test',
+  );
+  const options = { clock: quickClock(), log: quietLogger, signal: new AbortController().signal };
+  return { tokenFile, founds: () => founds(config, options) };
+}
+
+it('a node with an empty volume founds no second cluster beside the one that runs', async () => {
+  await using other = await member();
+  const node = founder(['127.0.0.1:1', other.address]);
+  await expect(node.founds()).rejects.toThrow(
+    `${other.address} belongs to cluster ${clusterId}, so it does not bootstrap a new cluster`,
+  );
+  writeFileSync(node.tokenFile, 'a join token');
+  expect(await node.founds()).toBe(false);
+});
+
+it('the first node founds a cluster, at once or when nobody answers', async () => {
+  expect(await founder(undefined).founds()).toBe(true);
+  expect(await founder(['127.0.0.1:1']).founds()).toBe(true);
+});
