@@ -35,7 +35,7 @@ import {
   rewrap,
   signNotices,
   spreadSealWrap,
-} from './leading.ts';
+} from './leader-jobs.ts';
 import type { Service } from './service.ts';
 
 export async function startBackgroundJobs(

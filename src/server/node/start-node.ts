@@ -24,6 +24,7 @@ import { withdrawOutdatedRecovery } from '../cluster/lost-majority/sole-voter.ts
 import type { LiveConfig, NodeConfig } from '../config/index.ts';
 import { type AskPin, tokenAddresses } from '../keys/slots.ts';
 import { holdDataDirectory } from '../machine/data-directory/hold.ts';
+import { deleteCopies } from '../machine/data-directory/state-copies.ts';
 import { reportMemory } from '../machine/memory/memory-metrics.ts';
 import { Closers } from '../machine/process/closers.ts';
 import { disableCoreDumps } from '../machine/process/core-dumps.ts';
@@ -37,7 +38,6 @@ import { retireIfRemoved } from '../members/removal/removal-watch.ts';
 import { startMetricsServer } from '../monitoring/metrics-server.ts';
 import { Tracing } from '../monitoring/tracing.ts';
 import { listenForClients, setUpAlone } from '../serving/ports/api.ts';
-import { deleteCopies } from '../workers/copies.ts';
 import { type Foundation, openFoundation } from './foundation.ts';
 import { Reload } from './reload.ts';
 import { openService, type Service } from './service.ts';

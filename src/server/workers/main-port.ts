@@ -10,7 +10,7 @@ import { type messages, methods } from '../../lib/wire/index.ts';
 import type { Deliveries } from '../../plugins/features/index.ts';
 import type { RunningVault } from '../../vault/index.ts';
 import { CallPort } from '../cluster/peers/call-port.ts';
-import { copiesFolder } from './copies.ts';
+import { copiesFolder } from '../machine/data-directory/state-copies.ts';
 import { type AppliedState, handleReads } from './read-link.ts';
 import { handleSnapshots } from './snapshot-calls.ts';
 import { handleWatches } from './watch-calls.ts';

@@ -41,9 +41,13 @@ import { CancelSource } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import { grownTogether, type LogLevel } from '../../lib/telemetry/index.ts';
 import type { Seal } from '../../seal/index.ts';
+import {
+  bytesForCopy,
+  copiesFolder,
+  deleteCopies,
+} from '../machine/data-directory/state-copies.ts';
 import type { Foundation } from '../node/foundation.ts';
 import { OutageGuard } from '../regions/outage-guard.ts';
-import { bytesForCopy, copiesFolder, deleteCopies } from './copies.ts';
 import { Load, sampleLoad } from './load.ts';
 import { MainPort, type MainPortDeps } from './main-port.ts';
 import type { RootKey, ToWorker, WorkerFacts } from './messages.ts';

@@ -24,9 +24,9 @@ import {
   KEY_RECORDS,
   prepareFormat,
 } from '../../cluster/upgrades/formats-in-use.ts';
+import { bytesForCopy, copiesFolder } from '../../machine/data-directory/state-copies.ts';
 import { Closers } from '../../machine/process/closers.ts';
 import type { Foundation } from '../../node/foundation.ts';
-import { bytesForCopy, copiesFolder } from '../../workers/copies.ts';
 import { Gate } from '../gate.ts';
 import { openVault, type ProcessDeps } from '../open-vault.ts';
 import { importOnly, notRehearsed } from './import-only.ts';

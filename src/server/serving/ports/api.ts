@@ -11,13 +11,13 @@ import { type Cancellation, deferred, StrongroomError } from '../../../lib/index
 import { runTask } from '../../../lib/jobs/index.ts';
 import { type RunningVault, withEnd } from '../../../vault/index.ts';
 import type { ForeignSeals } from '../../backups/snapshots/foreign-seal.ts';
+import { restorePermit } from '../../backups/snapshots/restore-permit.ts';
 import { archived } from '../../backups/snapshots/snapshot-archive.ts';
 import { failureOfFile } from '../../backups/snapshots/snapshot-file.ts';
 import { type RestoreFacts, SnapshotKeeper } from '../../backups/snapshots/snapshot-keeper.ts';
 import { type LastContacts, lastReportedLeader } from '../../cluster/peers/last-contacts.ts';
 import type { Feature } from '../../cluster/upgrades/formats-in-use.ts';
 import { type NodeConfig, readNamedFile } from '../../config/index.ts';
-import { restorePermit } from '../../keys/dual-control/restore-permit.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
 import { portGate } from '../../machine/process/port-gate.ts';
 import type { Foundation } from '../../node/foundation.ts';

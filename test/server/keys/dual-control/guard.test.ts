@@ -2,6 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { systemKey } from '../../../../src/barrier/index.ts';
 import { deferred } from '../../../../src/lib/index.ts';
 import { runTask } from '../../../../src/lib/jobs/index.ts';
+import { restorePermit } from '../../../../src/server/backups/snapshots/restore-permit.ts';
 import { memberRecord } from '../../../../src/server/cluster/records/members.ts';
 import {
   systemRange,
@@ -9,7 +10,6 @@ import {
   unchanged,
 } from '../../../../src/server/cluster/records/system-records.ts';
 import { guardedByDualControl } from '../../../../src/server/keys/dual-control/guard.ts';
-import { restorePermit } from '../../../../src/server/keys/dual-control/restore-permit.ts';
 import { rotateRoot } from '../../../../src/server/keys/rotate-root.ts';
 import type { Transaction, TransactionResult } from '../../../../src/store/index.ts';
 import {

@@ -2,11 +2,11 @@ import { createHmac } from 'node:crypto';
 import { systemKey } from '../../../barrier/index.ts';
 import { equalBytes, StrongroomError } from '../../../lib/index.ts';
 import { encodeRecord, type GuardedAction, type Permit } from '../../../vault/index.ts';
-import { CONSENTED_RECORD, RESTORING_RECORD } from '../../backups/snapshots/retained-records.ts';
-import type { RestoreFacts } from '../../backups/snapshots/snapshot-keeper.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
-import type { KeyringKeeper } from '../keyring-keeper.ts';
-import { notAllowed } from './dual-control.ts';
+import { notAllowed } from '../../keys/dual-control/dual-control.ts';
+import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
+import { CONSENTED_RECORD, RESTORING_RECORD } from './retained-records.ts';
+import type { RestoreFacts } from './snapshot-keeper.ts';
 
 /**
  * The permit to restore one file. No consent can be read or given during a restore, so its facts are stored with the
