@@ -400,17 +400,42 @@ const vaultFloors = [
   'duties',
   'request',
 ];
-vaultFloors.forEach((folder, at) => {
-  forbidden.push({
-    name: `floor-of-vault-${folder}`,
-    severity: 'error',
-    from: { path: `^src/vault/${folder}/` },
-    to: {
-      path: '^src/vault/',
-      pathNot: vaultFloors.slice(0, at + 1).map((one) => `^src/vault/${one}/`),
-    },
+// The same inside server/. Only its index.ts imports node/, which builds a node from the others.
+const serverFloors = [
+  'config',
+  'machine',
+  'cluster/certificates',
+  'cluster/records',
+  'cluster/peers',
+  'cluster/upgrades',
+  'cluster/clock',
+  'cluster/leadership',
+  'cluster/lost-majority',
+  'cluster/consensus',
+  'cluster/integrity',
+  'cluster/needs.ts',
+  'members',
+  'keys',
+  'regions',
+  'backups',
+  'audit',
+  'monitoring',
+  'plugins.ts',
+  'serving',
+  'workers',
+  'node',
+];
+for (const [parent, floors] of Object.entries({ vault: vaultFloors, server: serverFloors })) {
+  const paths = floors.map((floor) => `^src/${parent}/${floor}(/|$)`);
+  floors.forEach((floor, at) => {
+    forbidden.push({
+      name: `floor-of-${parent}-${floor}`,
+      severity: 'error',
+      from: { path: paths[at] },
+      to: { path: inside(parent), pathNot: paths.slice(0, at + 1) },
+    });
   });
-});
+}
 
 // A feature of the KV engine reaches secrets through guarded/. Only these parts open the stored records: the plain
 // operations, whose own path the vault checks and records, the vault's own jobs, and what guarded/ is built of.

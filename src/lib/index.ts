@@ -132,7 +132,7 @@ export { shellWord } from './shell-word.ts';
 export { signedClaims } from './signed-claims.ts';
 export { sleep, sleepAcrossSuspend } from './sleep.ts';
 export { isStoreAddress } from './store-address.ts';
-export { SYNCED_WRITES, SYNCS_BY_WRITE, syncFolder } from './synced-files.ts';
+export { SYNCED_WRITES, SYNCS_BY_WRITE, syncFolder, writeAtomically } from './synced-files.ts';
 export { addressUnavailable, splitAddress, TcpPort } from './tcp-port.ts';
 export { withTimeout } from './time-limit.ts';
 export { checkLetters, hasTokenCheck, writeCheck } from './token-check.ts';

@@ -1,5 +1,6 @@
 import { constants } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { open, rename } from 'node:fs/promises';
+import { dirname } from 'node:path';
 
 /**
  * With `O_DSYNC` a write returns when it is durable, as if `fdatasync` had followed: one trip through the thread pool
@@ -20,5 +21,26 @@ export async function syncFolder(folder: string): Promise<void> {
     if (!['EINVAL', 'ENOTSUP', 'EPERM'].includes(code)) throw error;
   } finally {
     await handle.close();
+  }
+}
+
+/** Writes a new file, syncs it and renames it. So readers see either all of the old file or all of the new one. */
+export async function writeAtomically(path: string, text: string, mode: number): Promise<void> {
+  const beside = `${path}.new`;
+  const file = await open(beside, 'w', mode);
+  try {
+    // An older leftover keeps its mode when it is opened, so the mode is set explicitly.
+    await file.chmod(mode);
+    await file.writeFile(text);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await rename(beside, path);
+  const folder = await open(dirname(path), 'r');
+  try {
+    await folder.sync();
+  } finally {
+    await folder.close();
   }
 }

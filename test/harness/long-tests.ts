@@ -67,6 +67,7 @@ export const ESSENTIAL = {
     'test/system/secrets-back.',
   ],
   workers: ['test/api/through-worker.', 'test/system/processes.', 'test/system/workers.'],
+  start: ['test/server/node/'],
   promises: ['test/promises/'],
 } as const;
 

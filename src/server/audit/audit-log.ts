@@ -1,8 +1,8 @@
 import { invariant } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { type FileSink, type Shipper, stdoutReceiver } from '../../plugins/audit-sinks/index.ts';
+import type { Needs } from '../cluster/needs.ts';
 import type { Closers } from '../machine/process/closers.ts';
-import type { Foundation } from '../node/foundation.ts';
 import { AuditDevices } from './audit-devices.ts';
 import { AuditRotation } from './audit-rotation.ts';
 import { isRotated, openSink, openSinks, type SinkDeps } from './audit-sinks.ts';
@@ -12,14 +12,16 @@ const DEVICES_LOOK_MS = 1_000;
 const ROTATION_LOOK_MS = 1_000;
 
 /** Opens this node's audit log, and the targets to which its records are forwarded. */
-export async function openAuditLog(foundation: Foundation, closers: Closers) {
-  const { config, identity, records, clock, log, metrics } = foundation;
-  const parts = { config, node: identity.node, records, clock, log, metrics };
-  const sinks = await openSinks(parts);
-  for (const sink of sinks) closers.add('audit sink', () => sink.close());
-  const targets = await openTargets({ config, sinks, clock, log, metrics });
-  const devices = openDevices(parts, { sinks, targets }, closers);
-  for (const target of targets) closers.add('audit target', () => target.close());
+export async function openAuditLog(parts: Needs<'records'>, closers: Closers) {
+  const { config, identity, records, clock, log, metrics } = parts;
+  const deps = { config, node: identity.node, records, clock, log, metrics };
+  const sinks = await openSinks(deps, closers);
+  const targets: Shipper[] = [];
+  const devices = openDevices(deps, { sinks, targets }, closers);
+  await openTargets({ ...deps, sinks }, (target) => {
+    closers.add('audit target', () => target.close());
+    targets.push(target);
+  });
   for (const sink of sinks.filter((file) => isRotated(config, file))) {
     const own = targets.filter((target) => target.sink === sink);
     const rotation = new AuditRotation({
@@ -29,7 +31,7 @@ export async function openAuditLog(foundation: Foundation, closers: Closers) {
       metrics,
     });
     const job = { name: 'audit-rotation', everyMs: ROTATION_LOOK_MS, run: () => rotation.run() };
-    closers.own('audit rotation', new BackgroundJob(foundation, job));
+    closers.own('audit rotation', new BackgroundJob(parts, job));
   }
   return { sinks, devices, targets };
 }
@@ -64,8 +66,8 @@ function openDevices(
 }
 
 /** A client configures audit devices at one node, and every node writes to them. */
-export function followDevices(foundation: Foundation, devices: AuditDevices): BackgroundJob {
-  return new BackgroundJob(foundation, {
+export function followDevices(parts: Needs, devices: AuditDevices): BackgroundJob {
+  return new BackgroundJob(parts, {
     name: 'audit-devices',
     everyMs: DEVICES_LOOK_MS,
     async run() {

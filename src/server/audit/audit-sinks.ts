@@ -4,6 +4,7 @@ import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import { type FileSink, openFileSink } from '../../plugins/audit-sinks/index.ts';
 import type { SystemRecords } from '../cluster/records/system-records.ts';
 import { makeNamedFolder, type NodeConfig } from '../config/index.ts';
+import type { Closers } from '../machine/process/closers.ts';
 import { newestOf } from './heads/head-keeper.ts';
 import { HEADS_A_SINK_MAX, headsOfSink, parseStoredHead } from './heads/head-records.ts';
 
@@ -20,14 +21,18 @@ export interface SinkDeps {
  * Opens the node's audit files. If none is configured, this is `audit.log` in the data directory, because nobody wants
  * a vault without an audit log.
  */
-export async function openSinks(deps: SinkDeps): Promise<FileSink[]> {
+export async function openSinks(deps: SinkDeps, closers: Closers): Promise<FileSink[]> {
   const { config } = deps;
   const files =
     config.audit.files.length > 0
       ? config.audit.files
       : [{ name: 'file', path: join(config.dataDir, 'audit.log'), sync: false }];
   const sinks: FileSink[] = [];
-  for (const file of files) sinks.push(await openSink(deps, file));
+  for (const file of files) {
+    const sink = await openSink(deps, file);
+    closers.add('audit sink', () => sink.close());
+    sinks.push(sink);
+  }
   return sinks;
 }
 

@@ -1,6 +1,6 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { type Clock, StrongroomError, savedText } from '../../lib/index.ts';
+import { type Clock, StrongroomError, savedText, writeAtomically } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import {
   type FileSink,
@@ -13,9 +13,7 @@ import {
   stdoutReceiver,
   syslogReceiver,
 } from '../../plugins/audit-sinks/index.ts';
-import { writeAtomically } from '../cluster/certificates/index.ts';
-import type { NodeConfig } from '../config/index.ts';
-import { readNamedCa } from '../config/index.ts';
+import { type NodeConfig, readNamedCa } from '../config/index.ts';
 
 type TargetConfig = NodeConfig['audit']['targets'][number];
 
@@ -36,6 +34,7 @@ export interface TargetDeps {
 /** Opens the targets to which the node forwards the records of its audit files. */
 export async function openTargets(
   deps: TargetDeps & { readonly config: NodeConfig; readonly sinks: readonly FileSink[] },
+  onOpen?: (target: Shipper) => void,
 ): Promise<readonly Shipper[]> {
   const { config, sinks } = deps;
   const targets: Shipper[] = [];
@@ -54,7 +53,9 @@ export async function openTargets(
         : receivers[one.kind](await addressOf(one));
     // Clients know standard output as a file of that name.
     const [kind, target] = one.kind === 'stdout' ? ['file', 'stdout'] : [one.kind, one.to];
-    targets.push(await openTarget(deps, { name, kind, target, sink, receiver, recordBytesMax }));
+    const opened = await openTarget(deps, { name, kind, target, sink, receiver, recordBytesMax });
+    onOpen?.(opened);
+    targets.push(opened);
   }
   return targets;
 }

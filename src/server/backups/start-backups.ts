@@ -1,27 +1,23 @@
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { Seal } from '../../seal/index.ts';
+import type { Needs } from '../cluster/needs.ts';
 import type { PeerRequest } from '../cluster/peers/peer-request.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
-import type { Exchange } from '../node/exchange.ts';
-import type { Foundation } from '../node/foundation.ts';
 import type { BackupJob } from './backup-job.ts';
 
 const LOOK_MS = 1_000;
 
 /** Starts the backup job if this node is configured to make backups. */
 export function startBackups(
-  foundation: Foundation,
-  {
-    keyring,
-    exchange,
-    seal,
-  }: { readonly seal: Seal; readonly keyring: KeyringKeeper; readonly exchange: Exchange },
+  parts: Needs<'version' | 'store' | 'records' | 'participation' | 'exchange'>,
+  keyring: KeyringKeeper,
+  seal: Seal,
 ): readonly BackgroundJob[] {
-  const { config, identity, participation, clock, log } = foundation;
+  const { config, identity, participation, clock, log } = parts;
   const { dataDir, integrity } = config;
   if (config.backups === undefined) return [];
   const options = {
-    ...foundation,
+    ...parts,
     config: config.backups,
     dataDir,
     clusterId: identity.clusterId,
@@ -33,12 +29,12 @@ export function startBackups(
     opensSealWrapped: () =>
       seal.sealWrapState() === 'open' &&
       seal.status().slots.some(({ kind, health }) => kind !== 'shamir' && health === 'ok'),
-    callLeader: (request: PeerRequest) => exchange.callLeader(request),
+    callLeader: (request: PeerRequest) => parts.exchange.callLeader(request),
     log: log.child({ part: 'backups' }),
   };
   let job: BackupJob | undefined;
   return [
-    new BackgroundJob(foundation, {
+    new BackgroundJob(parts, {
       name: 'backups',
       everyMs: LOOK_MS,
       async run(signal) {

@@ -1,6 +1,6 @@
-import { errorMessage, invariant } from '../../lib/index.ts';
+import { errorMessage } from '../../lib/index.ts';
+import type { Needs } from '../cluster/needs.ts';
 import type { PeerCalls } from '../cluster/peers/peer-exchange.ts';
-import type { Foundation } from '../node/foundation.ts';
 
 const ALIVE_MS = 3_000;
 const OBJECTION_CHARS_MAX = 300;
@@ -10,12 +10,11 @@ const OBJECTION_CHARS_MAX = 300;
  * because a compromised key must be replaceable during an outage.
  */
 export async function askVoters(
-  { members, identity, log }: Foundation,
-  calls: PeerCalls | undefined,
+  { members, identity, log }: Needs<'members'>,
+  calls: PeerCalls,
   slot: string,
   bytes: Uint8Array,
 ): Promise<readonly string[]> {
-  invariant(calls !== undefined, 'Keys are rotated only after the start', {});
   const envelope = Buffer.from(bytes).toString('base64');
   const voters = members
     .all()

@@ -1,6 +1,6 @@
-import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
+import type { ClusterParts } from '../cluster/needs.ts';
 import { isCaKeyLost } from '../cluster/records/ca-key.ts';
-import type { Foundation } from '../node/foundation.ts';
+import { RESTORING_RECORD } from '../cluster/records/system-records.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
 
 /**
@@ -8,7 +8,7 @@ import type { KeyringKeeper } from './keyring-keeper.ts';
  * @returns a function that checks once, and has to be called repeatedly.
  */
 export function caKeyWatch(
-  { records, log, metrics }: Pick<Foundation, 'records' | 'log' | 'metrics'>,
+  { records, log, metrics }: Pick<ClusterParts, 'records' | 'log' | 'metrics'>,
   keyring: KeyringKeeper,
 ): () => void {
   const lost = metrics.gauge({

@@ -10,11 +10,11 @@ import {
 } from '../../seal/index.ts';
 import type { DeclaredKey, UnseenKeys } from '../../vault/index.ts';
 import { RENEWAL_MS_MAX } from '../cluster/certificates/index.ts';
+import type { Needs } from '../cluster/needs.ts';
 import type { NodeReport } from '../cluster/peers/peer-request.ts';
 import { readAuthority } from '../cluster/records/authority.ts';
 import { knownVersions } from '../cluster/upgrades/known-versions.ts';
 import type { NodeConfig } from '../config/index.ts';
-import type { Foundation } from '../node/foundation.ts';
 import { epochSince } from './epoch-times.ts';
 import { keySince } from './key-times.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
@@ -33,8 +33,10 @@ interface Parts {
 
 type Found = Iterable<Omit<DeclaredKey, 'seenAt'> | Omit<UnseenKeys, 'seenAt'>>;
 
+type NodeParts = Needs<'live' | 'records' | 'peers'>;
+
 /** Lists the keys of the seal, the keyring and the nodes' TLS. It contacts no HSM. */
-export function clusterKeys(node: Foundation, parts: Parts): readonly (DeclaredKey | UnseenKeys)[] {
+export function clusterKeys(node: NodeParts, parts: Parts): readonly (DeclaredKey | UnseenKeys)[] {
   const at = (seenAt: string, found: Found) => [...found].map((one) => ({ ...one, seenAt }));
   return [
     ...at('sys/seal-status', sealKeys(node, parts)),
@@ -43,7 +45,7 @@ export function clusterKeys(node: Foundation, parts: Parts): readonly (DeclaredK
   ];
 }
 
-function* sealKeys({ records, live }: Foundation, { sealRecords, reports, keyring }: Parts): Found {
+function* sealKeys({ records, live }: NodeParts, { sealRecords, reports, keyring }: Parts): Found {
   const seal = sealKeysOf(sealRecords);
   if (seal === undefined) return;
   for (const { name, envelope, sharesMadeAtMs } of seal.slots) {
@@ -134,7 +136,7 @@ function tokenOf({
   return `token "${token}"${serial === undefined ? '' : `, serial ${serial}`}`;
 }
 
-function* keyringKeys({ records }: Foundation, { keyring, keyringDueMs }: Parts): Found {
+function* keyringKeys({ records }: NodeParts, { keyring, keyringDueMs }: Parts): Found {
   const common = { algorithm: CIPHER, place: 'The keyring' };
   const versionOf = (number: number, all: readonly number[]) =>
     ({
@@ -175,7 +177,7 @@ function* keyringKeys({ records }: Foundation, { keyring, keyringDueMs }: Parts)
 }
 
 function* tlsKeys(
-  { records, identity, peers }: Foundation,
+  { records, identity, peers }: NodeParts,
   { trustedPem, apiCertificate, reports }: Parts,
 ): Found {
   const factsOf = (certificate: string | Uint8Array) => {

@@ -1,9 +1,9 @@
 import { systemKey } from '../../barrier/index.ts';
-import { type Cancellation, type Clock } from '../../lib/index.ts';
+import type { Cancellation, Clock } from '../../lib/index.ts';
 import type { Gauge, Metrics } from '../../lib/telemetry/index.ts';
 import { type Census, isUnused, KEYRING_RECORD, rewrapSweeper } from '../../vault/index.ts';
+import type { ClusterParts } from '../cluster/needs.ts';
 import { unchanged } from '../cluster/records/system-records.ts';
-import type { Foundation } from '../node/foundation.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
 import { sealedRecords } from './sealed-records.ts';
 
@@ -13,7 +13,7 @@ const BYTES_PER_SECOND = 32 * 1024 * 1024;
 const DAMAGED_REST_MS = 600_000;
 const NOTHING: Census = new Map();
 
-type Parts = Pick<Foundation, 'participation' | 'store' | 'log'> & {
+type Parts = Pick<ClusterParts, 'participation' | 'store' | 'log'> & {
   readonly clock: Clock;
   readonly metrics: Metrics;
 };

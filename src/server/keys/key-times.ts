@@ -6,8 +6,8 @@
 import { errorMessage, hasCode, hex, utf8Bytes, utf8Text } from '../../lib/index.ts';
 import { type SealRecords, sealKeysOf } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
+import type { Needs } from '../cluster/needs.ts';
 import type { SystemRecords } from '../cluster/records/system-records.ts';
-import type { Foundation } from '../node/foundation.ts';
 
 const WRITE_MS = 15_000;
 const recordOf = (id: string) => `cluster/key-times/${id}`;
@@ -20,7 +20,7 @@ export function keySince(records: Pick<SystemRecords, 'get'>, id: string): numbe
 
 /** Follows the seal's records, so that every way to a new key is covered. @returns a function that stops. */
 export function noteKeyTimes(
-  { records, participation, clock, log }: Foundation,
+  { records, participation, clock, log }: Needs<'records' | 'participation'>,
   seal: SealRecords,
 ): () => void {
   let known = idsIn(seal);

@@ -30,9 +30,8 @@ import type { Logger } from '../../lib/telemetry/index.ts';
 import { decodeLayout, type KeyringEpochs, LAYOUT_RECORD } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
 import { type Census, KEYRING_RECORD } from '../../vault/index.ts';
-import { RESTORED_RECORD } from '../backups/snapshots/retained-records.ts';
 import { opens } from '../cluster/records/ca-key.ts';
-import type { SystemRecords } from '../cluster/records/system-records.ts';
+import { RESTORED_RECORD, type SystemRecords } from '../cluster/records/system-records.ts';
 import { NamespaceKeys, type NamespaceKeysDeps } from './namespace-keys.ts';
 import { sealedRecords } from './sealed-records.ts';
 

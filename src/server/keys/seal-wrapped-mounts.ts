@@ -9,13 +9,13 @@ import { type Cancellation, concatBytes, StrongroomError } from '../../lib/index
 import type { Seal } from '../../seal/index.ts';
 import type { Revision, View } from '../../store/index.ts';
 import { DAMAGED, unlessDamaged } from '../../vault/index.ts';
-import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
+import type { ClusterParts } from '../cluster/needs.ts';
+import { RESTORING_RECORD } from '../cluster/records/system-records.ts';
 import {
   type FormatDeps,
   requireAllNodesKnow,
   SEAL_WRAPPED,
 } from '../cluster/upgrades/formats-in-use.ts';
-import type { Foundation } from '../node/foundation.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
 
 const CATCH_UP_MS = 15_000;
@@ -79,7 +79,7 @@ export async function requireSealWrapLost(
  * that earlier leaders wrote, has led ever since, and has seen a whole state that no restore has replaced.
  */
 export async function isSealWrapUnused(
-  { store, records, participation }: Pick<Foundation, 'store' | 'records' | 'participation'>,
+  { store, records, participation }: Pick<ClusterParts, 'store' | 'records' | 'participation'>,
   keyring: Pick<KeyringKeeper, 'barrier'>,
   isEpoch: (epoch: number) => boolean,
 ): Promise<boolean> {

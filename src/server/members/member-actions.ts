@@ -1,7 +1,7 @@
 import type { GuardedAction } from '../../vault/index.ts';
 import type { Member } from '../cluster/records/member.ts';
+import { grantedHosts } from '../cluster/records/members.ts';
 import type { SystemRecords } from '../cluster/records/system-records.ts';
-import { grantedHosts } from './addresses/host-rights.ts';
 
 /** A learner needs no consent, because it has joined as a voter. */
 export function promotion({ node, name, kind, region }: Member): GuardedAction | undefined {

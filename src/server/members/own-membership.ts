@@ -1,10 +1,10 @@
+import type { Barrier } from '../../barrier/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { changeKindTo } from '../cluster/consensus/kind-change.ts';
 import { keyOfCa } from '../cluster/lost-majority/sign-notices.ts';
+import type { Needs } from '../cluster/needs.ts';
 import { writeContacts } from '../cluster/records/contacts.ts';
 import { encodeMember, memberRecord } from '../cluster/records/members.ts';
-import type { Foundation } from '../node/foundation.ts';
-import type { Service } from '../node/service.ts';
 import type { NodeAddresses } from './joining/open-identity.ts';
 import { noteInstance } from './removal/rejoin.ts';
 import { retireIfRemoved, retireIfWrittenOff, seemsRemoved } from './removal/removal-watch.ts';
@@ -17,7 +17,7 @@ const FOUNDING_MS = 500;
 const WRITE_MS = 10_000;
 
 /** Saves the members that this node knows to its disk. */
-export function saveContacts({ config, members, log }: Foundation): Disposable {
+export function saveContacts({ config, members, log }: Needs<'members'>): Disposable {
   let writing = Promise.resolve();
   const write = () => {
     const known = members.all();
@@ -32,10 +32,10 @@ export function saveContacts({ config, members, log }: Foundation): Disposable {
 }
 
 /** The founder records itself as the first member once it leads. */
-export function enterFounder(foundation: Foundation): BackgroundJob {
-  const { identity, members, participation, records } = foundation;
+export function enterFounder(parts: Needs<'records' | 'members' | 'participation'>): BackgroundJob {
+  const { identity, members, participation, records } = parts;
   const [self] = identity.contacts;
-  return new BackgroundJob(foundation, {
+  return new BackgroundJob(parts, {
     name: 'founding',
     everyMs: FOUNDING_MS,
     async run() {
@@ -55,12 +55,11 @@ export function enterFounder(foundation: Foundation): BackgroundJob {
 
 /** Reports to the leader when this node has moved or has a new version. */
 export function advertise(
-  foundation: Foundation,
-  { exchange }: Service,
+  parts: Needs<'version' | 'members' | 'participation' | 'exchange'>,
   addresses: NodeAddresses,
 ): BackgroundJob {
-  const { identity, members, version, participation } = foundation;
-  return new BackgroundJob(foundation, {
+  const { identity, members, version, participation } = parts;
+  return new BackgroundJob(parts, {
     name: 'address-reports',
     everyMs: ADVERTISE_MS,
     async run() {
@@ -75,16 +74,18 @@ export function advertise(
       const isKnown = Object.entries(now).every(
         ([name, value]) => known[name as keyof typeof now] === value,
       );
-      if (!isKnown) await exchange.callLeader({ kind: 'advertise', ...now });
+      if (!isKnown) await parts.exchange.callLeader({ kind: 'advertise', ...now });
       return isKnown ? 'done' : 'again';
     },
   });
 }
 
 /** A promoted read replica restarts as a voter, with its present state. It goes back if a recovery lost the promotion. */
-export function followKind(foundation: Foundation): BackgroundJob {
-  const { config, identity, members, recoveries, participation, end } = foundation;
-  const job = new BackgroundJob(foundation, {
+export function followKind(
+  parts: Needs<'members' | 'recoveries' | 'participation' | 'end'>,
+): BackgroundJob {
+  const { config, identity, members, recoveries, participation, end } = parts;
+  const job = new BackgroundJob(parts, {
     name: 'member-kind',
     everyMs: FOUNDING_MS,
     async run() {
@@ -103,15 +104,15 @@ export function followKind(foundation: Foundation): BackgroundJob {
 
 /** Lets the survivors of a lost majority find the recovered cluster: see `NoticeExchange`. */
 export function exchangeRecoveryNotices(
-  foundation: Foundation,
-  { keyring }: Service,
+  parts: Needs<'records' | 'notices' | 'participation'>,
+  keyring: { barrier(): Barrier | undefined },
 ): BackgroundJob {
-  const { identity, participation, records, notices } = foundation;
+  const { identity, participation, records, notices } = parts;
   notices.caKey = () => {
     const barrier = keyring.barrier();
     return barrier && keyOfCa(records, barrier);
   };
-  return new BackgroundJob(foundation, {
+  return new BackgroundJob(parts, {
     name: 'recovery-notices',
     everyMs: RECOVERY_NOTICE_MS,
     first: FOUNDING_MS,
@@ -124,11 +125,13 @@ export function exchangeRecoveryNotices(
 }
 
 /** Checks whether this node was removed. It has to ask, because the others no longer contact it then. */
-export function watchOwnRemoval(foundation: Foundation, { exchange }: Service): BackgroundJob {
-  const { clock } = foundation;
+export function watchOwnRemoval(
+  parts: Needs<'records' | 'members' | 'participation' | 'peers' | 'exchange' | 'end'>,
+): BackgroundJob {
+  const { clock } = parts;
   let checkAtMs = 0;
   let isNoted = false;
-  return new BackgroundJob(foundation, {
+  return new BackgroundJob(parts, {
     name: 'removal-check',
     everyMs: REMOVAL_LOOK_MS,
     async run(signal) {
@@ -136,18 +139,14 @@ export function watchOwnRemoval(foundation: Foundation, { exchange }: Service): 
       // Runs at once after a start, before this node can be part of a majority of nodes that were all written off.
       if (clock.monotonicMs() >= checkAtMs) {
         checkAtMs = clock.monotonicMs() + WRITTEN_OFF_LOOK_MS;
-        because = await retireIfWrittenOff(foundation, exchange, signal);
+        because = await retireIfWrittenOff(parts, signal);
       }
-      if (because === undefined && seemsRemoved(foundation)) {
-        because = await retireIfRemoved(foundation, exchange, signal);
+      if (because === undefined && seemsRemoved(parts)) {
+        because = await retireIfRemoved(parts, signal);
       }
-      if (because !== undefined) foundation.end(because);
-      else if (
-        !isNoted &&
-        foundation.participation.position().healthy &&
-        !seemsRemoved(foundation)
-      ) {
-        await noteInstance(foundation.config);
+      if (because !== undefined) parts.end(because);
+      else if (!isNoted && parts.participation.position().healthy && !seemsRemoved(parts)) {
+        await noteInstance(parts.config);
         isNoted = true;
       }
       return because === undefined ? 'again' : 'done';

@@ -4,12 +4,14 @@ import { type ReceiverAddress, sendByPost } from '../../plugins/audit-sinks/inde
 import {
   type Ahead,
   type EndingSoon,
+  type Inventory,
   quantileOf,
   secretAges,
 } from '../../plugins/features/index.ts';
 import { addressOf } from '../audit/audit-targets.ts';
-import type { Foundation } from '../node/foundation.ts';
-import type { Service } from '../node/service.ts';
+import type { Needs } from '../cluster/needs.ts';
+import type { NodeConfig } from '../config/index.ts';
+import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { leaderGauge } from './leader-gauge.ts';
 import { signatureOf, signingKeyOf } from './webhooks/signed-webhooks.ts';
 
@@ -23,11 +25,12 @@ const QUANTILES = [0.5, 0.9, 1] as const;
 
 /** The leader regularly checks how old secrets are, how many of them people can read, and what expires soon. */
 export async function takeInventory(
-  foundation: Foundation,
-  service: Pick<Service, 'keyring' | 'inventory'>,
+  parts: Needs<'participation'>,
+  keyring: KeyringKeeper,
+  inventory: Inventory,
 ): Promise<BackgroundJob> {
-  const check = await inventoryRun(foundation, service);
-  return new BackgroundJob(foundation, {
+  const check = await inventoryRun(parts, keyring, inventory);
+  return new BackgroundJob(parts, {
     name: 'inventory',
     everyMs: LOOK_MS,
     restFactor: LOOK_REST_FACTOR,
@@ -37,11 +40,12 @@ export async function takeInventory(
 
 /** @returns a function that takes the inventory once, for Prometheus and, in signed messages, for the webhooks. */
 export async function inventoryRun(
-  foundation: Foundation,
-  { keyring, inventory }: Pick<Service, 'keyring' | 'inventory'>,
+  parts: Needs<'participation'>,
+  keyring: KeyringKeeper,
+  inventory: Inventory,
 ): Promise<(signal: Cancellation) => Promise<void>> {
-  const { config, participation, clock, log, metrics } = foundation;
-  const gauges = gaugesOf(foundation);
+  const { config, participation, clock, log, metrics } = parts;
+  const gauges = gaugesOf(parts);
   const posts = metrics.counter({
     name: 'strongroom_ending_webhook_posts_total',
     help: 'Messages to webhooks about items that expire soon, by whether they were accepted.',
@@ -98,21 +102,21 @@ function describeEnding({ kind, namespace, path, name, owner, endsAtMs, within }
   return { kind, namespace, path, name, owner, endsAtMs, within };
 }
 
-type Webhook = Foundation['config']['inventory']['webhooks'][number];
+type Webhook = NodeConfig['inventory']['webhooks'][number];
 
 /** Creates the inventory's gauges. All series exist from the start, so that an alert notices the first expiry. */
-function gaugesOf(foundation: Foundation) {
-  const secrets = leaderGauge(foundation, {
+function gaugesOf(parts: Needs<'participation'>) {
+  const secrets = leaderGauge(parts, {
     name: 'strongroom_secrets',
     help: 'Secrets by the age of their value: up to 30 days, 90 days, a year, or older. The leader counts them.',
     labels: ['age'],
   });
-  const ending = leaderGauge(foundation, {
+  const ending = leaderGauge(parts, {
     name: 'strongroom_ending_soon',
     help: 'Items that expire within 2 or 14 days (KMIP certificates: also 30) and that no program renews, by kind. The leader counts them.',
     labels: ['kind', 'within'],
   });
-  const reach = leaderGauge(foundation, {
+  const reach = leaderGauge(parts, {
     name: 'strongroom_reach_secrets',
     help: 'Number of secrets that an identity can read, by quantile, as estimated by the leader.',
     labels: ['quantile'],

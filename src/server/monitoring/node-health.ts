@@ -6,19 +6,21 @@ import type { RunningVault } from '../../vault/index.ts';
 import { onHealthOf } from '../audit/audit-log.ts';
 import { clockFault } from '../cluster/clock/clock-fault.ts';
 import { auditFailure, noSpaceReason, SEAL_WRAP_CLOSED } from '../cluster/leadership/fitness.ts';
-import type { Foundation } from '../node/foundation.ts';
+import type { Needs } from '../cluster/needs.ts';
+import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { ageText } from '../regions/outage-guard.ts';
-import type { Gate } from '../serving/gate.ts';
 
 const LOOK_MS = 500;
 
 interface HealthParts {
-  readonly gate: Gate;
+  readonly gate: { readonly keyring: KeyringKeeper; barrier(): unknown };
   readonly seal: Pick<Seal, 'sealWrapState'>;
   readonly sinks: readonly FileSink[];
   readonly isBootstrapped: () => boolean;
   readonly vault: () => Pick<RunningVault, 'outageLeftMs'> | undefined;
 }
+
+type NodeParts = Needs<'space' | 'participation'>;
 
 /**
  * Whether this node serves clients. `sys/health`, `/healthz`, the gRPC health service, `strongroom status`, the
@@ -26,19 +28,19 @@ interface HealthParts {
  * Its reasons are shown without a token, so they name no file and no address.
  */
 export class NodeHealth implements Disposable {
-  readonly #foundation: Foundation;
-  readonly #parts: HealthParts;
+  readonly #parts: NodeParts;
+  readonly #deps: HealthParts;
   readonly #listeners = new Set<() => void>();
   readonly #stops: readonly (() => void)[];
   /** What the job has last reported; undefined after an event, whose listeners may have seen something else. */
   #wasServing: boolean | undefined;
   #isBootstrapped = false;
 
-  constructor(foundation: Foundation, parts: HealthParts) {
-    this.#foundation = foundation;
+  constructor(parts: NodeParts, deps: HealthParts) {
     this.#parts = parts;
+    this.#deps = deps;
     // No event marks the moment at which a state becomes too old, or a clock wrong.
-    const job = new BackgroundJob(foundation, {
+    const job = new BackgroundJob(parts, {
       name: 'health',
       everyMs: LOOK_MS,
       run: () => {
@@ -49,9 +51,9 @@ export class NodeHealth implements Disposable {
     });
     this.#stops = [
       () => job.stop(),
-      parts.gate.keyring.onBarrier(() => this.#notify()),
-      foundation.participation.onLeading(() => this.#notify()),
-      onHealthOf(parts.sinks, () => this.#notify()),
+      deps.gate.keyring.onBarrier(() => this.#notify()),
+      parts.participation.onLeading(() => this.#notify()),
+      onHealthOf(deps.sinks, () => this.#notify()),
     ];
   }
 
@@ -62,18 +64,18 @@ export class NodeHealth implements Disposable {
   /** Why clients should not be sent here; empty while the node serves. */
   refusal(): string {
     try {
-      if (this.#parts.gate.barrier() === undefined) return 'it is sealed';
+      if (this.#deps.gate.barrier() === undefined) return 'it is sealed';
     } catch (error) {
       if (!hasCode(error, 'cluster.restoring')) throw error;
       return 'a snapshot is being restored, or a restore was interrupted';
     }
-    this.#isBootstrapped ||= this.#parts.isBootstrapped();
+    this.#isBootstrapped ||= this.#deps.isBootstrapped();
     if (!this.#isBootstrapped) return 'its initialisation has not finished';
     // Within the operator's limits, a node needs neither a leader nor a recent proof.
     if (this.#outageLeftMs() === 0) return this.fault();
-    const { clock } = this.#foundation;
+    const { clock } = this.#parts;
     // A region's machines share their time service, so a step would take all its nodes out of the load balancer.
-    return (clock.isIsolated ? '' : clockFault(clock)) || auditFailure(this.#parts.sinks);
+    return (clock.isIsolated ? '' : clockFault(clock)) || auditFailure(this.#deps.sinks);
   }
 
   /**
@@ -81,23 +83,23 @@ export class NodeHealth implements Disposable {
    * so they must not keep a voter from leading: a leader is needed to end them.
    */
   fault(): string {
-    const { clock, participation } = this.#foundation;
+    const { clock, participation } = this.#parts;
     const position = participation.position();
     return (
       clockFault(clock) ||
       (position.healthy ? '' : position.reason) ||
-      auditFailure(this.#parts.sinks)
+      auditFailure(this.#deps.sinks)
     );
   }
 
   /** What a node refuses although it serves. Health checks pass, because reads and the repair still need the node. */
   warnings(): readonly string[] {
-    const { space } = this.#foundation;
+    const { space } = this.#parts;
     const isFull = (space.lack ?? space.others?.lack) !== undefined;
     return [
       ...this.#outageWarnings(),
       ...(isFull ? [noSpaceReason('a disk is nearly full')] : []),
-      ...(this.#parts.seal.sealWrapState() === 'closed' ? [SEAL_WRAP_CLOSED] : []),
+      ...(this.#deps.seal.sealWrapState() === 'closed' ? [SEAL_WRAP_CLOSED] : []),
     ];
   }
 
@@ -112,11 +114,11 @@ export class NodeHealth implements Disposable {
   }
 
   #outageLeftMs(): number {
-    return this.#parts.vault()?.outageLeftMs() ?? 0;
+    return this.#deps.vault()?.outageLeftMs() ?? 0;
   }
 
   #outageWarnings(): readonly string[] {
-    const { ageMs, inOutage, isCutOff } = this.#foundation.participation.stateAge();
+    const { ageMs, inOutage, isCutOff } = this.#parts.participation.stateAge();
     if (!inOutage || !this.healthy()) return [];
     const state = `it cannot prove that it is current, and its state is ${ageText(ageMs)}`;
     const leftMs = this.#outageLeftMs();

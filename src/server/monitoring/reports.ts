@@ -4,10 +4,10 @@ import type { RegionalPinGuard, Seal } from '../../seal/index.ts';
 import type { RunningVault } from '../../vault/index.ts';
 import { describeCertificate } from '../cluster/certificates/index.ts';
 import { noSpaceReason } from '../cluster/leadership/fitness.ts';
+import type { Needs } from '../cluster/needs.ts';
 import type { LastContacts } from '../cluster/peers/last-contacts.ts';
 import type { NodeReport } from '../cluster/peers/peer-request.ts';
 import { DATA_FORMAT } from '../machine/data-directory/format.ts';
-import type { Foundation } from '../node/foundation.ts';
 import type { OutageRestarts } from '../regions/outage-restarts.ts';
 import type { NodeHealth } from './node-health.ts';
 
@@ -26,17 +26,22 @@ interface ReportParts {
 }
 
 /** This node's report about itself. */
-export function reportOf(foundation: Foundation, parts: ReportParts): NodeReport {
-  const { seal, regionalPins, health, vault, isSealing } = parts;
-  const { participation, identity, version, sourceDateMs, clock } = foundation;
+export function reportOf(
+  parts: Needs<
+    'version' | 'sourceDateMs' | 'gates' | 'space' | 'store' | 'participation' | 'peers'
+  >,
+  deps: ReportParts,
+): NodeReport {
+  const { seal, regionalPins, health, vault, isSealing } = deps;
+  const { participation, identity, version, sourceDateMs, clock } = parts;
   const position = participation.position();
-  const { space } = foundation;
+  const { space } = parts;
   const lack = space.lack ?? space.others?.lack;
   // A node that serves may still be no good leader, and no reason to stop another voter.
   const reason =
     health.fault() || position.reason || (lack === undefined ? '' : noSpaceReason(lack));
   const status = seal.status();
-  const crowds = [...foundation.gates].flatMap(({ crowd }) => crowd || []).join(', ');
+  const crowds = [...parts.gates].flatMap(({ crowd }) => crowd || []).join(', ');
   const log = participation.raft?.status();
   const { ageMs, inOutage } = participation.stateAge();
   const isProven = Number.isFinite(position.completeAgoMs);
@@ -55,16 +60,16 @@ export function reportOf(foundation: Foundation, parts: ReportParts): NodeReport
     reason,
     version,
     details: {
-      certificateEndsMs: describeCertificate(foundation.peers.tls().certificatePem).notAfterMs,
+      certificateEndsMs: describeCertificate(parts.peers.tls().certificatePem).notAfterMs,
       clock: { wallMs: clock.machineMs(), standing: clock.standing() },
       isGlassBroken: status.isGlassBroken,
       dataFormat: DATA_FORMAT,
       ...(sourceDateMs === undefined ? {} : { sourceDateMs }),
       isSealWrapClosed: seal.sealWrapState() === 'closed',
-      logTerm: log?.lastTerm ?? foundation.store.applied().term,
+      logTerm: log?.lastTerm ?? parts.store.applied().term,
       logIndex: log?.lastIndex ?? 0,
       completeAtMs: isProven ? Math.round(clock.wallMs() - completeAgoMs) : 0,
-      recordedCompleteAtMs: isProven ? undefined : parts.restarts.completeAtMs(),
+      recordedCompleteAtMs: isProven ? undefined : deps.restarts.completeAtMs(),
       source: position.source,
       ...(Number.isFinite(ageMs) ? { stateAgeMs: Math.round(ageMs) } : {}),
       inOutage,
@@ -94,26 +99,26 @@ export function reportOf(foundation: Foundation, parts: ReportParts): NodeReport
 
 /** Reports by node id; undefined for a node that does not answer in time. */
 export async function collectReports(
-  foundation: Foundation,
+  parts: Needs<'members'>,
   own: () => NodeReport,
-  query: (node: number, signal: Cancellation) => Promise<NodeReport>,
+  contacts: Pick<LastContacts, 'query'>,
   signal: Cancellation,
   timeoutMs = REPORT_MS,
 ): Promise<ReadonlyMap<number, NodeReport | undefined>> {
   using limit = withTimeout(signal, timeoutMs);
-  const self = foundation.identity.node;
-  const queries = foundation.members.all().map(async ({ node }) => {
+  const self = parts.identity.node;
+  const queries = parts.members.all().map(async ({ node }) => {
     if (node === self) return [node, own()] as const;
-    const report = await query(node, limit).catch(() => undefined);
+    const report = await contacts.query(node, limit).catch(() => undefined);
     return [node, report] as const;
   });
   return new Map(await Promise.all(queries));
 }
 
 /** Keeps the last contacts current while nobody requests a status. */
-export function refreshContacts(foundation: Foundation, contacts: LastContacts): BackgroundJob {
-  const { members, identity } = foundation;
-  return new BackgroundJob(foundation, {
+export function refreshContacts(parts: Needs<'members'>, contacts: LastContacts): BackgroundJob {
+  const { members, identity } = parts;
+  return new BackgroundJob(parts, {
     name: 'last-contacts',
     everyMs: CONTACTS_MS,
     first: 'again',

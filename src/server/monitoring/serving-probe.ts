@@ -1,5 +1,5 @@
-import type { Foundation } from '../node/foundation.ts';
-import type { Service } from '../node/service.ts';
+import type { ClusterParts } from '../cluster/needs.ts';
+import type { NodeHealth } from './node-health.ts';
 
 /** Timeout of the probe. Clients wait longer than this for a read, but would call it an outage. */
 const PROBE_MS = 2_000;
@@ -9,8 +9,8 @@ const PROBE_MS = 2_000;
  * are requested, so it costs nothing without monitoring.
  */
 export function probeServing(
-  { participation, metrics }: Pick<Foundation, 'participation' | 'metrics'>,
-  { health }: Pick<Service, 'health'>,
+  { participation, metrics }: Pick<ClusterParts, 'participation' | 'metrics'>,
+  health: NodeHealth,
 ): Disposable {
   const serving = metrics.gauge({
     name: 'strongroom_serving_ratio',

@@ -1,28 +1,25 @@
 import { asAbortSignal, withTimeout } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
-import type { RunningVault } from '../../vault/index.ts';
-import { JoinKey } from '../cluster/certificates/index.ts';
+import type { GuardedAction } from '../../vault/index.ts';
+import type { Exchange } from '../cluster/peers/peer-exchange.ts';
 import { caTrustSchema } from '../cluster/peers/peer-request.ts';
-import { readNamedFile } from '../config/index.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
+import { HostGrants, readJoinKey } from '../members/addresses/host-grants.ts';
 import type { AuthorityFollower } from '../members/ca-rotation/authority-follower.ts';
 import { CaRotation, caTrustOf } from '../members/ca-rotation/ca-rotation.ts';
+import { CertificateIssuer } from '../members/certificate-issuer.ts';
 import { Admission } from '../members/joining/admission.ts';
-import type { Exchange } from './exchange.ts';
+import { Renewal } from '../members/renewal/renewal.ts';
 import type { Foundation } from './foundation.ts';
 
 const WRITE_MS = 15_000;
 const QUERY_MS = 1_000;
 const AUTHORITY_LOOK_MS = 1_000;
 
-/** Admits new nodes, with certificates of the cluster's CA. */
-export function openAdmission(
-  foundation: Foundation,
-  keyring: KeyringKeeper,
-  vault: () => RunningVault | undefined,
-): Admission {
-  const { records, members, identity, clock, random, log, config } = foundation;
-  return new Admission({
+/** Admits nodes, renews their certificates and allows their hosts. */
+export function openMembership(foundation: Foundation, keyring: KeyringKeeper) {
+  const { records, members, identity, clock, random, log, config, late } = foundation;
+  const deps = {
     records,
     members,
     barrier: () => keyring.barrier(),
@@ -31,20 +28,17 @@ export function openAdmission(
     clock,
     random,
     log,
-    permitFor(operation, action) {
-      const consents = vault()?.consents;
+    permitFor(operation: string, action: GuardedAction) {
+      const consents = late.vault.ifSet()?.consents;
       if (consents?.isDualControlOn !== true) return undefined;
       return consents.require(operation, action, undefined, AbortSignal.timeout(WRITE_MS));
     },
     joinKey: () => readJoinKey(config),
-  });
-}
-
-export async function readJoinKey({ join }: Foundation['config']): Promise<JoinKey | undefined> {
-  const file = join?.keyFile;
-  return file === undefined
-    ? undefined
-    : new JoinKey(await readNamedFile(file, 'the join key'), file);
+  };
+  const issuer = new CertificateIssuer(deps);
+  const admission = new Admission({ ...deps, issuer });
+  const renewal = new Renewal({ ...deps, issuer });
+  return { issuer, admission, renewal, hostGrants: new HostGrants(deps) };
 }
 
 /** Replaces the cluster's CA while everything runs. */

@@ -1,42 +1,39 @@
 import { X509Certificate } from 'node:crypto';
-import { hasCode, type Payload, StrongroomError } from '../../lib/index.ts';
-import type { Deliveries } from '../../plugins/features/index.ts';
-import type { RunningVault } from '../../vault/index.ts';
+import { hasCode, type Payload, unreachable } from '../../lib/index.ts';
+import type { Seal } from '../../seal/index.ts';
 import { HeadKeeper } from '../audit/heads/head-keeper.ts';
 import { BackupTurns } from '../backups/backup-turns.ts';
-import { hostsInAltNames } from '../cluster/certificates/index.ts';
 import { handleNodes } from '../cluster/peers/handle-nodes.ts';
 import { peerChannelCredentials } from '../cluster/peers/peer-credentials.ts';
-import { handlePeer, PeerCalls, type PeerHandlers } from '../cluster/peers/peer-exchange.ts';
+import {
+  type Exchange,
+  handlePeer,
+  PeerCalls,
+  type PeerHandlers,
+} from '../cluster/peers/peer-exchange.ts';
 import { PeerLinks } from '../cluster/peers/peer-links.ts';
 import type { NodeReport, PeerRequest } from '../cluster/peers/peer-request.ts';
 import { hasRight } from '../cluster/peers/peer-rights.ts';
 import { watchPreviousLeaders } from '../cluster/peers/previous-leaders.ts';
 import { recordAddresses } from '../cluster/records/members.ts';
 import type { ReplicatedSealRecords } from '../keys/seal-records.ts';
+import type { HostGrants } from '../members/addresses/host-grants.ts';
 import { caTrustOf } from '../members/ca-rotation/ca-rotation.ts';
-import type { Admission } from '../members/joining/admission.ts';
+import type { Renewal } from '../members/renewal/renewal.ts';
 import type { Foundation } from './foundation.ts';
 
 const LEADER_MS = 10_000;
 const WRITE_MS = 15_000;
 
-export interface Exchange extends AsyncDisposable {
-  readonly calls: PeerCalls;
-  /** Sends a request of this node to the leader. If this node leads, it answers itself. */
-  callLeader(request: PeerRequest): Promise<Payload>;
-}
-
 interface ExchangeDeps {
-  readonly admission: Admission;
+  readonly renewal: Renewal;
+  readonly hostGrants: HostGrants;
   readonly sealRecords: ReplicatedSealRecords;
-  readonly objectionTo: PeerHandlers['objectionTo'];
+  readonly seal: Pick<Seal, 'objectionTo'>;
   readonly report: () => NodeReport;
-  readonly vault: () => RunningVault | undefined;
-  readonly deliveries: () => Deliveries | undefined;
 }
 
-/** Carries everything between nodes except Raft and the feed: forwarded requests, and the nodes' own. */
+/** Connects this node to the others, and answers their requests. */
 export function openExchange(foundation: Foundation, deps: ExchangeDeps): Exchange {
   const { participation, identity, clock, log } = foundation;
   const links = new PeerLinks({
@@ -58,14 +55,10 @@ export function openExchange(foundation: Foundation, deps: ExchangeDeps): Exchan
   tracing?.setNotifier((node, traceIds) =>
     calls.request(node, { kind: 'keep-traces', traceIds: [...traceIds] }),
   );
-  const handlers = handlersOf(foundation, deps);
+  const handlers = { report: deps.report, work: workOf(foundation, deps) };
   handleNodes(foundation.peers.port, {
     self: participation.self,
-    vault() {
-      const vault = deps.vault();
-      if (vault === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
-      return vault;
-    },
+    vault: () => foundation.late.vault.get(),
     handlers,
     members: foundation.members,
     keys: foundation.keys,
@@ -115,65 +108,81 @@ async function sendToLeader(calls: PeerCalls, node: number, request: PeerRequest
   }
 }
 
-function handlersOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers {
-  const { records, identity, clock } = foundation;
+/** Passes each request of another node to the part that answers it. */
+function workOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers['work'] {
+  const { records, members, participation, identity, clock, late } = foundation;
   const heads = new HeadKeeper({ records, clusterId: identity.clusterId, clock });
   const backups = new BackupTurns({
     records,
-    isLeader: () => foundation.participation.isLeader(),
+    isLeader: () => participation.isLeader(),
     self: identity.node,
-    members: () => foundation.members.all().length,
+    members: () => members.all().length,
     clock,
   });
-  return {
-    report: deps.report,
-    objectionTo: deps.objectionTo,
-    digests: (request) => foundation.integrity.digests(request, AbortSignal.timeout(LEADER_MS)),
-    auditHead: (from, { head }) => heads.accept(from, head),
-    async ruleUses({ uses }) {
-      const vault = deps.vault();
-      if (vault === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
-      await vault.ruleUses.store(uses, AbortSignal.timeout(WRITE_MS));
-    },
-    async confirm() {
-      const { store } = foundation;
-      const { index } = store.applied();
-      // A node without a vote may restart without the others. A restarted voter needs a majority first.
-      if (foundation.participation.isNonVoter()) await store.persist(index);
-      return index;
-    },
-    async logins(from, { reports, cut }) {
-      const vault = deps.vault();
-      if (vault === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
-      const limit = AbortSignal.timeout(WRITE_MS);
-      await vault.loginReports.store(reports, limit);
-      if (cut !== undefined) await vault.loginReports.storeCut(from, cut, limit);
-    },
-    async deliveries({ deliveries }) {
-      const stored = deps.deliveries();
-      if (stored === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
-      await stored.store(deliveries, AbortSignal.timeout(WRITE_MS));
-    },
-    storeTraces: ({ traceIds }) => foundation.tracing?.storeParts(traceIds),
-    showKeys(to, { challenge }) {
-      const proof = foundation.keys.of({ as: 'asked', node: identity.node, to, challenge })();
-      return { proof: Buffer.from(proof ?? []).toString('base64') };
-    },
-    authority: () => caTrustOf(foundation.peers.tls()),
-    renewCertificate: ({ node, address: from, altNames, endsAtMs }, csr) =>
-      deps.admission.renew(node, csr, { from, hosts: hostsInAltNames(altNames), endsAtMs }),
-    allowHosts: (from, hosts, proof) => deps.admission.allowHostsByKey(from, hosts, proof),
-    async advertise({ node, hasKeys }, { apiAddress, peerAddress, metricsAddress, version }) {
-      const mayMoveApi = hasRight(foundation.members.get(node), 'api-address', hasKeys);
-      const now = { peerAddress, metricsAddress, version, ...(mayMoveApi ? { apiAddress } : {}) };
-      await deps.admission.refuseTakenAddress(node, peerAddress);
-      return recordAddresses(records, node, now, AbortSignal.timeout(WRITE_MS));
-    },
-    hereIAm(node, { peerAddress }) {
-      foundation.members.met({ node, peerAddress });
-      return { places: [...foundation.members.announced()] };
-    },
-    backups,
-    sealRecords: (from, request) => deps.sealRecords.writeFor(from, request),
+  const writeLimit = () => AbortSignal.timeout(WRITE_MS);
+  return async (request, caller) => {
+    const from = caller.node;
+    switch (request.kind) {
+      case 'confirm':
+        return { revision: await confirmApplied(foundation) };
+      case 'digests':
+        return foundation.integrity.digests(request, AbortSignal.timeout(LEADER_MS));
+      case 'audit-head':
+        return heads.accept(from, request.head);
+      case 'rule-uses':
+        return late.vault.get().ruleUses.store(request.uses, writeLimit());
+      case 'deliveries':
+        return late.deliveries.get().store(request.deliveries, writeLimit());
+      case 'logins': {
+        const { loginReports } = late.vault.get();
+        const limit = writeLimit();
+        await loginReports.store(request.reports, limit);
+        return request.cut && loginReports.storeCut(from, request.cut, limit);
+      }
+      case 'keep-traces':
+        return foundation.tracing?.storeParts(request.traceIds);
+      case 'show-keys': {
+        const { challenge } = request;
+        const proof = foundation.keys.of({ as: 'asked', node: identity.node, to: from, challenge });
+        return { proof: Buffer.from(proof() ?? []).toString('base64') };
+      }
+      case 'try-envelope': {
+        const envelope = Buffer.from(request.envelope, 'base64');
+        return { objection: await deps.seal.objectionTo(request.slot, envelope) };
+      }
+      case 'authority':
+        return caTrustOf(foundation.peers.tls());
+      case 'renew-certificate':
+        return { certificate: await deps.renewal.renew(caller, request.csr) };
+      case 'allow-hosts':
+        return deps.hostGrants.allowByKey(from, request.hosts, request.proof);
+      case 'advertise': {
+        const { apiAddress, peerAddress, metricsAddress, version } = request;
+        const mayMoveApi = hasRight(members.get(from), 'api-address', caller.hasKeys);
+        const now = { peerAddress, metricsAddress, version, ...(mayMoveApi ? { apiAddress } : {}) };
+        await deps.renewal.refuseTakenAddress(from, peerAddress);
+        return recordAddresses(records, from, now, writeLimit());
+      }
+      case 'here-i-am':
+        members.met({ node: from, peerAddress: request.peerAddress });
+        return { places: [...members.announced()] };
+      case 'backup-begin':
+        return { turn: await backups.begin(from, request.everyMs) };
+      case 'backup-beat':
+        return { goOn: backups.beat(from, request.turn) };
+      case 'backup-end':
+        return { noted: await backups.end(from, request.turn, request.outcome) };
+      case 'seal-records':
+        return deps.sealRecords.writeFor(from, request);
+      default:
+        return unreachable(request);
+    }
   };
+}
+
+async function confirmApplied({ store, participation }: Foundation): Promise<number> {
+  const { index } = store.applied();
+  // A node without a vote may restart without the others. A restarted voter needs a majority first.
+  if (participation.isNonVoter()) await store.persist(index);
+  return index;
 }

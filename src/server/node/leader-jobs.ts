@@ -1,7 +1,6 @@
 import { withTimeout } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { RaftNode } from '../../raft/index.ts';
-import { RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
 import { clockFault } from '../cluster/clock/clock-fault.ts';
 import { DigestRounds, digestsOf } from '../cluster/integrity/digest-rounds.ts';
 import { leadOnlyFit } from '../cluster/leadership/fit-leader.ts';
@@ -12,37 +11,28 @@ import {
   preferredNodes,
   readPreference,
 } from '../cluster/leadership/preferred-region.ts';
-import { markGoneNodes, signEndNotices } from '../cluster/lost-majority/sign-notices.ts';
+import { RESTORING_RECORD } from '../cluster/records/system-records.ts';
 import { knownVersions } from '../cluster/upgrades/known-versions.ts';
-import { EpochSweep } from '../keys/epoch-sweep.ts';
-import { rotateAfterBreakGlass } from '../keys/rotate-root.ts';
-import type { Foundation } from './foundation.ts';
 import type { Service } from './service.ts';
 
-const SWEEP_MS = 2_000;
-const NOTICES_LOOK_MS = 1_000;
-const MARKS_LOOK_MS = 5_000;
-const SPREAD_LOOK_MS = 10_000;
-const GLASS_LOOK_MS = 10_000;
 const FIT_LEADER_MS = 500;
 const OLDER_LEADER_MS = 2_000;
 const PREFERRED_REGION_MS = 1_000;
 const RESPONSE_MS = 5_000;
 
 /** On a voter: hands leadership to a node that can serve. */
-export function fitLeader(foundation: Foundation, service: Service, raft: RaftNode): BackgroundJob {
-  const { clock, log, metrics } = foundation;
-  const { seal, sinks } = service;
+export function fitLeader(service: Service, raft: RaftNode): BackgroundJob {
+  const { seal, sinks, clock, log, metrics } = service;
   const check = leadOnlyFit({
     raft,
-    unfitness: () => unfitness(seal, sinks, foundation.space.lack, clockFault(clock)),
+    unfitness: () => unfitness(seal, sinks, service.space.lack, clockFault(clock)),
     reports: async (signal) => (await service.reports(signal)).values(),
-    preferred: () => preferredNodes(foundation),
+    preferred: () => preferredNodes(service),
     clock,
     log,
     metrics,
   });
-  return new BackgroundJob(foundation, {
+  return new BackgroundJob(service, {
     name: 'leader-fitness',
     everyMs: FIT_LEADER_MS,
     async run(signal) {
@@ -52,12 +42,8 @@ export function fitLeader(foundation: Foundation, service: Service, raft: RaftNo
 }
 
 /** On a voter: asks a leader with an older build to hand over. */
-export function newestLeads(
-  foundation: Foundation,
-  service: Service,
-  raft: RaftNode,
-): BackgroundJob {
-  const { records, version, sourceDateMs, clock, log } = foundation;
+export function newestLeads(service: Service, raft: RaftNode): BackgroundJob {
+  const { records, version, sourceDateMs, clock, log } = service;
   const check = replaceOlderLeader({
     raft,
     own: { version, details: { sourceDateMs } },
@@ -67,7 +53,7 @@ export function newestLeads(
     clock,
     log,
   });
-  return new BackgroundJob(foundation, {
+  return new BackgroundJob(service, {
     name: 'older-leader',
     everyMs: OLDER_LEADER_MS,
     async run(signal) {
@@ -77,12 +63,8 @@ export function newestLeads(
 }
 
 /** On a voter: returns leadership to the preferred region. */
-export function preferredLeads(
-  foundation: Foundation,
-  service: Service,
-  raft: RaftNode,
-): BackgroundJob {
-  const { records, members, clock, log } = foundation;
+export function preferredLeads(service: Service, raft: RaftNode): BackgroundJob {
+  const { records, members, clock, log } = service;
   const preferred = new PreferredRegion({
     raft,
     preference: () => readPreference(records),
@@ -96,7 +78,7 @@ export function preferredLeads(
     clock,
     log,
   });
-  return new BackgroundJob(foundation, {
+  return new BackgroundJob(service, {
     name: 'preferred-region',
     everyMs: PREFERRED_REGION_MS,
     run: (signal) => preferred.check(signal),
@@ -104,13 +86,9 @@ export function preferredLeads(
 }
 
 /** On the leader: compares the states of the voters. */
-export function digestRounds(
-  foundation: Foundation,
-  service: Service,
-  raft: RaftNode,
-): BackgroundJob {
-  const { participation, integrity, identity, store, records, clock, log, metrics } = foundation;
-  const { compareEveryMs, verifyEveryMs } = foundation.config.integrity;
+export function digestRounds(service: Service, raft: RaftNode): BackgroundJob {
+  const { participation, integrity, identity, store, records, clock, log, metrics } = service;
+  const { compareEveryMs, verifyEveryMs } = service.config.integrity;
   const rounds = new DigestRounds({
     store,
     records,
@@ -127,74 +105,11 @@ export function digestRounds(
     log: log.child({ part: 'integrity' }),
     metrics,
   });
-  return new BackgroundJob(foundation, {
+  return new BackgroundJob(service, {
     name: 'state-comparison',
     everyMs: compareEveryMs,
     async run() {
       await rounds.round();
-    },
-  });
-}
-
-export function rewrap(foundation: Foundation, { keyring }: Service): BackgroundJob {
-  const sweep = new EpochSweep(foundation, keyring);
-  return new BackgroundJob(foundation, {
-    name: 'rewrap',
-    everyMs: SWEEP_MS,
-    async run(signal) {
-      await sweep.run(signal);
-    },
-  });
-}
-
-/** On the leader: signs the notices for written-off nodes, once the CA's key can be used. */
-export function signNotices(foundation: Foundation, { keyring }: Service): BackgroundJob {
-  const { participation } = foundation;
-  return new BackgroundJob(foundation, {
-    name: 'end-notices',
-    everyMs: NOTICES_LOOK_MS,
-    async run(signal) {
-      const barrier = keyring.barrier();
-      if (participation.isLeader() && barrier !== undefined) {
-        await signEndNotices(foundation, barrier, signal);
-      }
-    },
-  });
-}
-
-/** On the leader: marks removed nodes in the HSMs, until every HSM could be reached. */
-export function markGone(foundation: Foundation, { seal }: Service): BackgroundJob {
-  const { participation } = foundation;
-  return new BackgroundJob(foundation, {
-    name: 'hsm-member-marks',
-    everyMs: MARKS_LOOK_MS,
-    async run(signal) {
-      if (participation.isLeader()) await markGoneNodes(foundation, seal, signal);
-    },
-  });
-}
-
-/** On the leader: lets the present key of every slot open the seal-wrapped mounts. */
-export function spreadSealWrap(foundation: Foundation, { seal }: Service): BackgroundJob {
-  const { participation } = foundation;
-  return new BackgroundJob(foundation, {
-    name: 'seal-wrap-keys',
-    everyMs: SPREAD_LOOK_MS,
-    async run() {
-      if (participation.isLeader() && seal.state() === 'unsealed') await seal.spreadSealWrap();
-    },
-  });
-}
-
-/** On the leader: replaces a root key that people opened with shares, as soon as an HSM works again. */
-export function recoverFromBreakGlass(foundation: Foundation, service: Service): BackgroundJob {
-  const { participation, log } = foundation;
-  const parts = { ...service, log };
-  return new BackgroundJob(foundation, {
-    name: 'break-glass-rotation',
-    everyMs: GLASS_LOOK_MS,
-    async run(signal) {
-      if (participation.isLeader()) await rotateAfterBreakGlass(parts, signal);
     },
   });
 }

@@ -1,8 +1,11 @@
+import { BackgroundJob } from '../../lib/jobs/index.ts';
+import type { RaftNode } from '../../raft/index.ts';
+import { watchForNode } from '../../vault/index.ts';
 import { auditSeed, HeadSigner } from '../audit/heads/head-signer.ts';
 import { HeadWatch } from '../audit/heads/head-watch.ts';
 import { startBackups } from '../backups/start-backups.ts';
 import { noteFormatsInUse } from '../cluster/upgrades/formats-in-use.ts';
-import type { NodeAddresses } from '../members/joining/open-identity.ts';
+import { keyJobs } from '../keys/key-jobs.ts';
 import { MembershipKeeper } from '../members/membership-keeper.ts';
 import {
   advertise,
@@ -12,11 +15,7 @@ import {
   saveContacts,
   watchOwnRemoval,
 } from '../members/own-membership.ts';
-import {
-  renewCertificate,
-  requestHosts,
-  watchCaKey,
-} from '../members/renewal/renew-certificate.ts';
+import { renewCertificate, requestHosts } from '../members/renewal/renew-certificate.ts';
 import { takeInventory } from '../monitoring/inventory.ts';
 import { refreshContacts } from '../monitoring/reports.ts';
 import { probeServing } from '../monitoring/serving-probe.ts';
@@ -24,96 +23,65 @@ import { openChangeWebhooks } from '../monitoring/webhooks/change-webhooks.ts';
 import { countLag, reportDeliveries } from '../serving/usage-reports/delivery-reports.ts';
 import { noticeCuts, reportLogins } from '../serving/usage-reports/login-reports.ts';
 import { gatherRuleUses } from '../serving/usage-reports/rule-uses.ts';
-import type { Foundation } from './foundation.ts';
-import {
-  digestRounds,
-  fitLeader,
-  markGone,
-  newestLeads,
-  preferredLeads,
-  recoverFromBreakGlass,
-  rewrap,
-  signNotices,
-  spreadSealWrap,
-} from './leader-jobs.ts';
+import { digestRounds, fitLeader, newestLeads, preferredLeads } from './leader-jobs.ts';
 import type { Service } from './service.ts';
+import { watchVoterSpace } from './voter-space-watch.ts';
 
-export async function startBackgroundJobs(
-  foundation: Foundation,
-  service: Service,
-  addresses: NodeAddresses,
-): Promise<AsyncDisposable> {
-  const { participation, members, records, identity, clock, log, metrics } = foundation;
-  const jobs: (Disposable | AsyncDisposable)[] = [];
-  if (participation.raft !== undefined) {
-    const keeper = new MembershipKeeper({
-      raft: participation.raft,
-      members: () => members.all(),
-      clock,
-      log,
-      metrics,
-    });
-    service.keeper = keeper;
-    members.onChange(() => keeper.nudge());
-    jobs.push(
-      keeper,
-      fitLeader(foundation, service, participation.raft),
-      newestLeads(foundation, service, participation.raft),
-      preferredLeads(foundation, service, participation.raft),
-      digestRounds(foundation, service, participation.raft),
-    );
+/** Starts the recurring work of a node. Each job is owned at once, so it stops if a later one can't start. */
+export async function startBackgroundJobs(service: Service): Promise<void> {
+  const { participation, keyring, vault, deliveries, features, backend, engines } = service;
+  const own = (job: Disposable | AsyncDisposable) => service.closers.own('duties', job);
+  service.closers.own('room watch', watchVoterSpace(service, service.exchange.calls));
+  const { raft } = participation;
+  if (raft !== undefined) {
+    own(keepMembership(service, raft));
+    own(fitLeader(service, raft));
+    own(newestLeads(service, raft));
+    own(preferredLeads(service, raft));
+    own(digestRounds(service, raft));
   }
-  const { clusterId } = identity;
-  jobs.push(
-    saveContacts(foundation),
-    await HeadWatch.open({ records, clusterId, log: log.child({ part: 'audit heads' }), metrics }),
-  );
-  jobs.push(
-    new HeadSigner({
-      sinks: service.sinks,
-      identity: foundation.identity,
-      seed: await auditSeed(foundation.config.dataDir),
-      commit: async (head) =>
-        void (await service.exchange.callLeader({ kind: 'audit-head', head })),
-      clock,
-      log,
-      metrics,
-    }),
-    advertise(foundation, service, addresses),
-    enterFounder(foundation),
-    renewCertificate(foundation, service),
-    requestHosts(foundation, service),
-    gatherRuleUses(foundation, service),
-    noticeCuts(foundation, service),
-    reportLogins(foundation, service),
-    reportDeliveries(foundation, service),
-    countLag(foundation, service),
-    watchOwnRemoval(foundation, service),
-    rewrap(foundation, service),
-    watchCaKey(foundation, service),
-    signNotices(foundation, service),
-    markGone(foundation, service),
-    recoverFromBreakGlass(foundation, service),
-    spreadSealWrap(foundation, service),
-    noteFormatsInUse(foundation),
-    exchangeRecoveryNotices(foundation, service),
-    refreshContacts(foundation, service.contacts),
-    followKind(foundation),
-    probeServing(foundation, service),
-    await openChangeWebhooks(foundation, service),
-    await takeInventory(foundation, service),
-    ...startBackups(foundation, service),
-  );
+  own(saveContacts(service));
+  own(await watchAuditHeads(service));
+  own(await signAuditHeads(service));
+  own(advertise(service, service.addresses));
+  own(enterFounder(service));
+  own(renewCertificate(service, service.authority, keyring));
+  own(requestHosts(service));
+  own(gatherRuleUses(service, vault));
+  own(noticeCuts(service, vault));
+  own(reportLogins(service, vault));
+  own(reportDeliveries(service, deliveries));
+  own(countLag(service, keyring, deliveries, features.due));
+  own(watchOwnRemoval(service));
+  for (const job of keyJobs(service)) own(new BackgroundJob(service, job));
+  own(noteFormatsInUse(service));
+  own(exchangeRecoveryNotices(service, keyring));
+  own(refreshContacts(service, service.contacts));
+  own(followKind(service));
+  own(probeServing(service, service.health));
+  own(await openChangeWebhooks(service, (request) => watchForNode(backend, engines, request)));
+  own(await takeInventory(service, keyring, features.inventory));
+  for (const job of startBackups(service, keyring, service.seal)) own(job);
   const stopLeading = participation.onLeading((leads) => {
-    if (leads) service.vault.lead();
+    if (leads) vault.lead();
   });
-  return {
-    async [Symbol.asyncDispose]() {
-      stopLeading();
-      for (const job of jobs.reverse()) {
-        if (Symbol.asyncDispose in job) await job[Symbol.asyncDispose]();
-        else job[Symbol.dispose]();
-      }
-    },
-  };
+  service.closers.add('duties', stopLeading);
+}
+
+function keepMembership({ members, clock, log, metrics, late }: Service, raft: RaftNode) {
+  const keeper = new MembershipKeeper({ raft, members: () => members.all(), clock, log, metrics });
+  members.onChange(() => keeper.nudge());
+  return late.keeper.set(keeper);
+}
+
+function watchAuditHeads({ records, identity: { clusterId }, log, metrics }: Service) {
+  return HeadWatch.open({ records, clusterId, log: log.child({ part: 'audit heads' }), metrics });
+}
+
+async function signAuditHeads(service: Service) {
+  return new HeadSigner({
+    ...service,
+    seed: await auditSeed(service.config.dataDir),
+    commit: async (head) => void (await service.exchange.callLeader({ kind: 'audit-head', head })),
+  });
 }

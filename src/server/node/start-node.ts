@@ -1,48 +1,24 @@
 import { rm } from 'node:fs/promises';
 import { isAbsolute, join, relative } from 'node:path';
-import { loadSodium } from '../../barrier/index.ts';
-import { shareHostNames } from '../../client/index.ts';
-import { PrestartedProcesses } from '../../hsm/index.ts';
-import {
-  type Cancellation,
-  hasCode,
-  programVersion,
-  SystemRandom,
-  sourceDateMs,
-  systemClock,
-} from '../../lib/index.ts';
-import type { ClosableLogger, Logger, PromMetrics } from '../../lib/telemetry/index.ts';
-import type { NodeId, RaftNode } from '../../raft/index.ts';
-import type { RetainedRoot } from '../../seal/index.ts';
+import { hasCode, systemClock, writeAtomically } from '../../lib/index.ts';
+import type { NodeId } from '../../raft/index.ts';
 import { diskRefused } from '../../store/index.ts';
-import { writeAtomically } from '../cluster/certificates/index.ts';
 import { clockFault } from '../cluster/clock/clock-fault.ts';
-import { ClusterClock } from '../cluster/clock/cluster-clock.ts';
-import { readNotedTime } from '../cluster/clock/noted-time.ts';
 import { bestOf } from '../cluster/leadership/fitness.ts';
 import { withdrawOutdatedRecovery } from '../cluster/lost-majority/sole-voter.ts';
-import type { LiveConfig, NodeConfig } from '../config/index.ts';
-import { type AskPin, tokenAddresses } from '../keys/slots.ts';
-import { holdDataDirectory } from '../machine/data-directory/hold.ts';
-import { deleteCopies } from '../machine/data-directory/state-copies.ts';
-import { reportMemory } from '../machine/memory/memory-metrics.ts';
+import type { LiveConfig } from '../config/index.ts';
 import { Closers } from '../machine/process/closers.ts';
-import { disableCoreDumps } from '../machine/process/core-dumps.ts';
-import { limitNodeOptions } from '../machine/process/node-options.ts';
-import { type PortGates, portGate } from '../machine/process/port-gate.ts';
-import { requireNativeCode } from '../machine/process/require-native-code.ts';
+import { portGate } from '../machine/process/port-gate.ts';
 import { openIdentity } from '../members/joining/open-identity.ts';
 import { clearForRejoin } from '../members/removal/rejoin.ts';
 import { refuseRetired } from '../members/removal/removal.ts';
 import { retireIfRemoved } from '../members/removal/removal-watch.ts';
 import { startMetricsServer } from '../monitoring/metrics-server.ts';
-import { Tracing } from '../monitoring/tracing.ts';
 import { listenForClients, setUpAlone } from '../serving/ports/api.ts';
 import { type Foundation, openFoundation } from './foundation.ts';
-import { Reload } from './reload.ts';
+import { type NodeProcess, prepareProcess, type StartOptions } from './prepare-process.ts';
 import { openService, type Service } from './service.ts';
 import { startBackgroundJobs } from './start-background-jobs.ts';
-import { watchVoterSpace } from './voter-space-watch.ts';
 
 const HAND_OVER_MS = 5_000;
 const FAREWELL_MS = 10_000;
@@ -69,24 +45,10 @@ export interface RunningNode {
  *
  * @throws StrongroomError if the node cannot start. Everything is closed then.
  */
-export async function startNode(
-  live: LiveConfig,
-  options: {
-    readonly log: ClosableLogger;
-    readonly metrics: PromMetrics;
-    readonly signal: Cancellation;
-    readonly retainedRoot: RetainedRoot;
-    /** Asks for the PIN of seal slots with `pinPrompt`. */
-    readonly askPin: AskPin;
-    /** The root token of a vault that is set up on this node. For development only. */
-    readonly firstRootToken?: string | undefined;
-    /** Prepares the vault at a separate address. Clients can connect afterwards. For development only. */
-    readonly setUp?: ((address: string) => Promise<void>) | undefined;
-  },
-): Promise<RunningNode> {
+export async function startNode(live: LiveConfig, options: StartOptions): Promise<RunningNode> {
   const closers = new Closers(options.log);
   try {
-    return await start(live, options, closers);
+    return await start(await prepareProcess(live, options, closers), options);
   } catch (error) {
     await closers.closeAll();
     const { dataDir } = live.current;
@@ -103,161 +65,85 @@ function isFileTrouble(error: unknown, dataDir: string): boolean {
   return !within.startsWith('..') && !isAbsolute(within);
 }
 
-async function start(
-  live: LiveConfig,
-  options: Parameters<typeof startNode>[1],
-  closers: Closers,
-): Promise<RunningNode> {
-  const { signal, retainedRoot, askPin, firstRootToken, setUp } = options;
-  const config = live.current;
-  const version = programVersion();
-  const random = new SystemRandom();
-  const tracing = await startTracing(config, { ...options, random, version }, closers);
-  const log = tracing?.log(options.log) ?? options.log;
-  const metrics = tracing?.metrics(options.metrics) ?? options.metrics;
-  await requireNativeCode(config, log);
-  // The lock comes first, because until then the node's files and ports may belong to another process.
-  closers.own('data directory', await holdDataDirectory(config.dataDir, { version, log }));
-  await deleteCopies(config.dataDir);
-  closers.add('memory metrics', reportMemory(metrics));
-  const reload = closers.own('reload', new Reload(live, askPin, log));
-  const prestarted = closers.own('HSM processes', new PrestartedProcesses(systemClock));
-  const platform = {
-    clock: new ClusterClock(systemClock, await readNotedTime(config.dataDir)),
-    random,
-    log,
-    logLevels: options.log.levels,
-    metrics,
-    tracing,
-    version,
-    sourceDateMs: sourceDateMs(),
-    retainedRoot,
-    askPin,
-    firstRootToken,
-    setUp,
-    gates: new Set() as PortGates,
-    prestarted,
-  };
-  shareHostNames();
-  // Core dumps are disabled before any key is read or created, even by an HSM process, because HSM processes inherit the limit.
-  const limited = disableCoreDumps(log).then(() => prestarted.start(tokenAddresses(config)));
-  await Promise.all([limited, loadSodium(), limitNodeOptions(log)]);
-  const state: NodeState = { ready: false, failed: false, service: undefined };
-  const addresses = {
-    api: config.api.advertise ?? config.api.listen,
-    peer: config.peer.advertise ?? config.peer.listen,
-    metrics: config.metrics?.advertise ?? config.metrics?.listen ?? '',
-  };
-  if (config.metrics !== undefined) {
-    // Started early, so that a node that waits to join or to unseal can be monitored, too.
-    const server = await startMetricsServer({
-      listen: config.metrics.listen,
-      gate: portGate('metrics', config.limits, platform),
-      text: () => metrics.text(),
-      contentType: metrics.contentType,
-      ready: () => state.ready,
-      refusal: () =>
-        (state.ready ? state.service?.health.refusal() : undefined) ??
-        (clockFault(platform.clock) || 'it is starting or stopping'),
-    });
-    closers.own('metrics', server);
-  }
-  await clearForRejoin(config, log);
+async function start(prepared: NodeProcess, { signal }: StartOptions): Promise<RunningNode> {
+  const { config, addresses, closers, setUp } = prepared;
+  const state = { ready: false, failed: false };
+  // Opened early, so that a node that waits to join or to unseal can be monitored, too.
+  await listenForMetrics(prepared, state);
+  await clearForRejoin(config, prepared.log);
   refuseRetired(config.dataDir);
   await withdrawOutdatedRecovery(config.dataDir);
-  const { identity, tls } = await openIdentity(config, addresses, { ...platform, signal });
-  if (tracing !== undefined) tracing.node = identity.node;
-  const named = { ...platform, log: log.child({ node: identity.node }) };
-  const foundation = await openFoundation(
-    { config, live, reload, identity, tls, ...named },
-    closers,
-    signal,
-  );
-  const service = await openService(foundation, closers);
-  closers.own('room watch', watchVoterSpace(foundation, service.exchange.calls));
-  const jobs = await startBackgroundJobs(foundation, service, addresses);
-  closers.own('duties', jobs);
+  const { identity, tls } = await openIdentity(config, addresses, { ...prepared, signal });
+  if (prepared.tracing !== undefined) prepared.tracing.node = identity.node;
+  const log = prepared.log.child({ node: identity.node });
+  const foundation = await openFoundation({ ...prepared, identity, tls, log }, signal);
+  const service = await openService(foundation);
+  await startBackgroundJobs(service);
   if (setUp !== undefined) {
     await setUpAlone(service, foundation, setUp);
     await listenForClients(service.api, foundation);
   }
-  state.service = service;
   state.ready = true;
   void foundation.stopped.then(() => {
     state.ready = false;
     state.failed = true;
   });
-
-  const readyFile = join(config.dataDir, 'ready.json');
-  await writeAtomically(
-    readyFile,
-    `${JSON.stringify({
-      node: identity.node,
-      name: identity.name,
-      clusterId: identity.clusterId,
-      apiAddress: addresses.api,
-      peerAddress: addresses.peer,
-      metricsAddress: addresses.metrics,
-      pid: process.pid,
-    })}\n`,
-    0o644,
-  );
+  const readyFile = await writeReadyFile(foundation);
   foundation.peers.started();
-  named.log.info({ api: addresses.api, peer: addresses.peer }, 'Serving');
+  log.info({ api: addresses.api, peer: addresses.peer }, 'Serving');
   return {
     node: identity.node,
-    stopped: foundation.stopped.then(({ because }) => endOf(because, foundation, service)),
+    stopped: foundation.stopped.then(({ because }) => endOf(because, service)),
     async stop(next) {
       state.ready = false;
       if (next === 'begin-again') service.seal.retainRoot();
       await rm(readyFile, { force: true });
-      if (!state.failed) await handOver(foundation.participation.raft, service, named.log);
+      if (!state.failed) await handOver(service);
       await closers.closeAll();
     },
   };
 }
 
+async function listenForMetrics(prepared: NodeProcess, state: { readonly ready: boolean }) {
+  const { config, metrics, clock, closers, late } = prepared;
+  if (config.metrics === undefined) return;
+  const server = await startMetricsServer({
+    listen: config.metrics.listen,
+    gate: portGate('metrics', config.limits, prepared),
+    text: () => metrics.text(),
+    contentType: metrics.contentType,
+    ready: () => state.ready,
+    refusal: () =>
+      state.ready ? late.health.get().refusal() : clockFault(clock) || 'it is starting or stopping',
+  });
+  closers.own('metrics', server);
+}
+
+async function writeReadyFile({ config, identity, addresses }: Foundation): Promise<string> {
+  const file = join(config.dataDir, 'ready.json');
+  const { node, name, clusterId } = identity;
+  const { api: apiAddress, peer: peerAddress, metrics: metricsAddress } = addresses;
+  const facts = { node, name, clusterId, apiAddress, peerAddress, metricsAddress };
+  await writeAtomically(file, `${JSON.stringify({ ...facts, pid: process.pid })}\n`, 0o644);
+  return file;
+}
+
 /** Returns why the node has stopped. One report of its removal ends Raft, but retiring for good needs more of them. */
-async function endOf(
-  because: unknown,
-  foundation: Foundation,
-  { exchange }: Pick<Service, 'exchange'>,
-): Promise<{ readonly because: unknown }> {
+async function endOf(because: unknown, service: Service): Promise<{ readonly because: unknown }> {
   if (!hasCode(because, 'raft.stopped')) return { because };
   const limit = AbortSignal.timeout(FAREWELL_MS);
   // The others apply the removal one after the other, so this tries again.
   while (!limit.aborted) {
-    const retired = await retireIfRemoved(foundation, exchange, limit);
+    const retired = await retireIfRemoved(service, limit);
     if (retired !== undefined) return { because: retired };
     await new Promise<void>((resolve) => systemClock.after(QUERY_MS, resolve));
   }
   return { because };
 }
 
-async function startTracing(
-  config: NodeConfig,
-  deps: Omit<Parameters<typeof Tracing.start>[1], 'clock'>,
-  closers: Closers,
-): Promise<Tracing | undefined> {
-  if (config.tracing === undefined) return undefined;
-  return closers.own(
-    'tracing',
-    await Tracing.start(config.tracing, { ...deps, clock: systemClock }),
-  );
-}
-
-interface NodeState {
-  ready: boolean;
-  failed: boolean;
-  service: Pick<Service, 'health'> | undefined;
-}
-
 /** Hands over leadership before anything is closed, so that clients find the new leader at once. */
-async function handOver(
-  raft: RaftNode | undefined,
-  service: Pick<Service, 'reports'>,
-  log: Logger,
-): Promise<void> {
+async function handOver(service: Service): Promise<void> {
+  const { raft } = service.participation;
   if (raft?.status().role !== 'leader') return;
   const limit = new Promise<void>((resolve) => systemClock.after(HAND_OVER_MS, resolve));
   try {
@@ -267,6 +153,6 @@ async function handOver(
     await Promise.race([raft.transferLeadership(next), limit]);
   } catch (error) {
     // A cluster of one node has no other leader.
-    log.info({ error: String(error) }, 'Leadership was not transferred');
+    service.log.info({ error: String(error) }, 'Leadership was not transferred');
   }
 }

@@ -1,8 +1,8 @@
 import type { RunningVault } from '../../vault/index.ts';
+import type { Needs } from '../cluster/needs.ts';
 import type { PeerCalls } from '../cluster/peers/peer-exchange.ts';
 import { CONSISTENCY } from '../cluster/upgrades/formats-in-use.ts';
 import type { Closers } from '../machine/process/closers.ts';
-import type { Foundation } from '../node/foundation.ts';
 import { OutageGuard } from './outage-guard.ts';
 import { UnconfirmedRegions } from './unconfirmed-regions.ts';
 
@@ -13,9 +13,13 @@ interface LocalReadDeps {
 }
 
 /** Starts what the consistency setting needs outside the vault. All of it is idle until the setting is used. */
-export function openLocalReads(foundation: Foundation, deps: LocalReadDeps, closers: Closers) {
-  const { participation, records, members, identity } = foundation;
-  const guard = new OutageGuard(foundation, deps.vault);
+export function openLocalReads(
+  parts: Needs<'store' | 'records' | 'members' | 'participation'>,
+  deps: LocalReadDeps,
+  closers: Closers,
+) {
+  const { participation, records, members, identity } = parts;
+  const guard = new OutageGuard(parts, deps.vault);
   // Every write asks, so the record isn't read each time.
   let isUsed = false;
   const look = () => {
@@ -24,7 +28,7 @@ export function openLocalReads(foundation: Foundation, deps: LocalReadDeps, clos
   records.onChange(CONSISTENCY.record, look);
   look();
   const regions = new UnconfirmedRegions({
-    ...foundation,
+    ...parts,
     isResponsible: () => isUsed && participation.isLeader(),
     isServing: () => participation.isLeader() && deps.keyring.barrier() !== undefined,
     hasRule: () => guard.hasRule,

@@ -1,9 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { jsonObjectIn, KeyedMutex, StrongroomError } from '../../lib/index.ts';
+import { jsonObjectIn, KeyedMutex, StrongroomError, writeAtomically } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
-import { writeAtomically } from '../cluster/certificates/index.ts';
 import { pinAttemptSchema } from '../cluster/peers/peer-request.ts';
 import type { Member } from '../cluster/records/member.ts';
 

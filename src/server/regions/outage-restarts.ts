@@ -1,8 +1,8 @@
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { isValidAt } from '../cluster/certificates/index.ts';
+import type { Needs } from '../cluster/needs.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import type { Closers } from '../machine/process/closers.ts';
-import type { Foundation } from '../node/foundation.ts';
 import { AgeRecord } from './age-record.ts';
 
 const AGE_LOOK_MS = 500;
@@ -17,17 +17,17 @@ export interface OutageRestarts extends Pick<AgeRecord, 'completeAtMs'> {
  * @param outageMs the greatest outage limit; undefined while the node is sealed.
  */
 export function openOutageRestarts(
-  foundation: Foundation,
+  parts: Needs<'store' | 'participation' | 'peers'>,
   keyring: KeyringKeeper,
   outageMs: () => number | undefined,
   closers: Closers,
 ): OutageRestarts {
-  const { participation, peers, clock } = foundation;
-  const record = new AgeRecord(foundation);
+  const { participation, peers, clock } = parts;
+  const record = new AgeRecord(parts);
   keyring.onBarrier((barrier) => {
     if (barrier !== undefined && participation.isNonVoter()) record.load(barrier);
   });
-  const job = new BackgroundJob(foundation, {
+  const job = new BackgroundJob(parts, {
     name: 'state-age',
     everyMs: AGE_LOOK_MS,
     async run() {

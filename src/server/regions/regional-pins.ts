@@ -1,14 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { jsonObjectIn } from '../../lib/index.ts';
+import { jsonObjectIn, writeAtomically } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { RegionalPinGuard } from '../../seal/index.ts';
-import { writeAtomically } from '../cluster/certificates/index.ts';
+import type { Needs } from '../cluster/needs.ts';
 import type { LastContacts } from '../cluster/peers/last-contacts.ts';
 import { pinAttemptSchema } from '../cluster/peers/peer-request.ts';
 import type { Closers } from '../machine/process/closers.ts';
-import type { Foundation } from '../node/foundation.ts';
 import { Neighbours, outageLoginMembers } from './neighbours.ts';
 
 const CHECK_MS = 500;
@@ -21,18 +20,20 @@ const fileSchema = z
   .record(z.string(), pinAttemptSchema.extend({ acceptedTag: z.string().optional() }))
   .catch({});
 
+type NodeParts = Needs<'members' | 'participation'>;
+
 /**
  * Connects the guard for HSM logins during an outage to the data directory and the other replicas. Demoted voters
  * count as replicas in a region that has none.
  * @param outageMs the greatest outage limit; undefined while the node is sealed.
  */
 export async function openRegionalPins(
-  foundation: Foundation,
+  parts: NodeParts,
   contacts: Pick<LastContacts, 'query'>,
   outageMs: () => number | undefined,
   closers: Closers,
 ): Promise<{ readonly regionalPins: RegionalPinGuard; readonly neighbours: Neighbours }> {
-  const { config, identity, participation } = foundation;
+  const { config, identity, participation } = parts;
   const file = join(config.dataDir, 'pin-attempts.json');
   const text = await readFile(file, 'utf8').catch(() => '{}');
   const stored = fileSchema.parse(jsonObjectIn(text));
@@ -41,11 +42,11 @@ export async function openRegionalPins(
   let obstacle: string | undefined = hasTag
     ? undefined
     : 'it has no record that the token accepted this PIN';
-  const neighbours = await openNeighbours(foundation, contacts);
+  const neighbours = await openNeighbours(parts, contacts);
   const guard = new RegionalPinGuard({
-    isCutOff: () => isCutOff(foundation),
+    isCutOff: () => isCutOff(parts),
     whyNotAllowed() {
-      if (!mayLogIn(foundation)) return NOT_ALLOWED;
+      if (!mayLogIn(parts)) return NOT_ALLOWED;
       const limitMs = outageMs();
       if (limitMs !== undefined)
         obstacle =
@@ -53,7 +54,7 @@ export async function openRegionalPins(
       return obstacle;
     },
     otherReplicas: () =>
-      otherLoginMembers(foundation).map((member) => ({
+      otherLoginMembers(parts).map((member) => ({
         name: member.name,
         isInRegion: member.region === identity.region,
         attempts: () => neighbours.attemptsOf(member),
@@ -61,7 +62,7 @@ export async function openRegionalPins(
     stored,
     store: (attempts) => writeAtomically(file, `${JSON.stringify(attempts)}\n`, 0o600),
   });
-  const job = new BackgroundJob(foundation, {
+  const job = new BackgroundJob(parts, {
     name: 'restart-readiness',
     everyMs: CHECK_MS,
     async run() {
@@ -75,21 +76,21 @@ export async function openRegionalPins(
 }
 
 function openNeighbours(
-  foundation: Foundation,
+  parts: NodeParts,
   contacts: Pick<LastContacts, 'query'>,
 ): Promise<Neighbours> {
-  const { config, identity, log } = foundation;
+  const { config, identity, log } = parts;
   return Neighbours.open({
     dataDir: config.dataDir,
-    members: () => otherLoginMembers(foundation).filter(({ region }) => region === identity.region),
+    members: () => otherLoginMembers(parts).filter(({ region }) => region === identity.region),
     query: (node) =>
       contacts.query(node, AbortSignal.timeout(RESPONSE_MS)).then(
         ({ details }) => details.pinAttempts,
         () => undefined,
       ),
     refusal() {
-      if (!mayLogIn(foundation)) return NOT_ALLOWED;
-      return isCutOff(foundation)
+      if (!mayLogIn(parts)) return NOT_ALLOWED;
+      return isCutOff(parts)
         ? undefined
         : 'this node is not cut off, or has only just started. With a leader, use "strongroom operator members remove"';
     },
@@ -98,16 +99,16 @@ function openNeighbours(
 }
 
 /** A voter that knows a leader is only slow. */
-function isCutOff({ participation }: Foundation): boolean {
+function isCutOff({ participation }: NodeParts): boolean {
   const mayBeCutOff = participation.isNonVoter() || participation.leader() === 0;
   return mayBeCutOff && participation.stateAge().inOutage;
 }
 
-function mayLogIn({ members, identity, participation }: Foundation): boolean {
+function mayLogIn({ members, identity, participation }: NodeParts): boolean {
   if (participation.raft === undefined) return true;
   return outageLoginMembers(members.all()).some(({ node }) => node === identity.node);
 }
 
-function otherLoginMembers({ members, identity }: Foundation) {
+function otherLoginMembers({ members, identity }: NodeParts) {
   return outageLoginMembers(members.all()).filter(({ node }) => node !== identity.node);
 }

@@ -3,7 +3,7 @@ import { keepKeysAhead, wipeKeysAhead } from '../../formats/key-pairs/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import { MANUAL_RECORD } from '../../seal/index.ts';
 import { AuditKey } from '../audit/audit-key.ts';
-import { RESTORED_RECORD, RESTORING_RECORD } from '../backups/snapshots/retained-records.ts';
+import { RESTORED_RECORD, RESTORING_RECORD } from '../cluster/records/system-records.ts';
 import { KeyringKeeper } from '../keys/keyring-keeper.ts';
 
 /**

@@ -10,9 +10,10 @@ import {
   type VaultBackend,
   type VaultOptions,
 } from '../../vault/index.ts';
+import type { ClusterParts } from '../cluster/needs.ts';
 import { reserveSealIdentity } from '../keys/dual-control/seal-identity.ts';
+import type { Tracing } from '../monitoring/tracing.ts';
 import { openApprovalWebhooks } from '../monitoring/webhooks/approval-webhooks.ts';
-import type { Foundation } from '../node/foundation.ts';
 import { type Features, features, plugins } from '../plugins.ts';
 import type { Gate } from './gate.ts';
 import { secretRotation } from './secret-rotation.ts';
@@ -52,8 +53,8 @@ export interface ProcessDeps
  * a setting holds for each of them.
  */
 export async function openVault(
-  node: Pick<Foundation, 'config' | 'store' | 'tracing' | 'clock' | 'log'> &
-    Pick<VaultOptions, 'metrics'>,
+  node: Pick<ClusterParts, 'config' | 'store' | 'clock' | 'log'> &
+    Pick<VaultOptions, 'metrics'> & { readonly tracing: Tracing | undefined },
   gate: Gate,
   { access, hsms, prepareLinks, prepareUse, preparePlugins, exports, ...own }: ProcessDeps,
 ) {

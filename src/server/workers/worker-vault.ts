@@ -73,32 +73,7 @@ export function workerVault(
   { isTraced, metrics }: WorkerVaultDeps,
 ) {
   const reads = readsOfWorkers(metrics);
-  /** HTTP requests that quotas have counted. Each may call the vault several times. */
-  const counted = new WeakSet<Cancellation>();
-  const refused: RunningVault['refused'] = async (request, why) => {
-    const { operation, namespace, token, correlationId, remoteAddress, place } = request;
-    const at = place === undefined ? {} : { place };
-    const about = { operation, namespace, token, correlationId, remoteAddress, ...at };
-    const { code, message, details } = why;
-    const refusal = { request: about, why: { code, message, details } } satisfies Refusal;
-    const bytes = await link.request('refused', utf8Bytes(JSON.stringify(refusal)));
-    return reportedError(JSON.parse(utf8Text(bytes)) as Refusal['why']);
-  };
-  const forward = async (request: VaultRequest) => {
-    // Encoding would turn a value of a wrong type into a valid one, so the main process could not refuse it.
-    const fault = faultOf(own, request);
-    if (fault !== undefined) throw await refused(request, fault);
-    if (!own.hasRateQuotas()) return await link.forward(request);
-    const { signal } = request;
-    const isCounted = counted.has(signal);
-    counted.add(signal);
-    try {
-      return await link.forward({ ...request, isCounted });
-    } catch (error) {
-      if (hasCode(error, 'request.rate-limited')) counted.delete(signal);
-      throw error;
-    }
-  };
+  const { forward, refused } = callsToMain(own, link);
   /** How the operation runs, if this worker may answer the request. */
   const ownRunOf = ({ operation, consistency, needsWrite }: VaultRequest) => {
     const declared = own.operations.get(operation);
@@ -149,6 +124,36 @@ export function workerVault(
     },
     refused,
   } satisfies RunningVault;
+}
+
+function callsToMain(own: RunningVault, link: Pick<MainLink, 'forward' | 'request'>) {
+  /** HTTP requests that quotas have counted. Each may call the vault several times. */
+  const counted = new WeakSet<Cancellation>();
+  const refused: RunningVault['refused'] = async (request, why) => {
+    const { operation, namespace, token, correlationId, remoteAddress, place } = request;
+    const at = place === undefined ? {} : { place };
+    const about = { operation, namespace, token, correlationId, remoteAddress, ...at };
+    const { code, message, details } = why;
+    const refusal = { request: about, why: { code, message, details } } satisfies Refusal;
+    const bytes = await link.request('refused', utf8Bytes(JSON.stringify(refusal)));
+    return reportedError(JSON.parse(utf8Text(bytes)) as Refusal['why']);
+  };
+  const forward = async (request: VaultRequest) => {
+    // Encoding would turn a value of a wrong type into a valid one, so the main process could not refuse it.
+    const fault = faultOf(own, request);
+    if (fault !== undefined) throw await refused(request, fault);
+    if (!own.hasRateQuotas()) return await link.forward(request);
+    const { signal } = request;
+    const isCounted = counted.has(signal);
+    counted.add(signal);
+    try {
+      return await link.forward({ ...request, isCounted });
+    } catch (error) {
+      if (hasCode(error, 'request.rate-limited')) counted.delete(signal);
+      throw error;
+    }
+  };
+  return { forward, refused };
 }
 
 function faultOf(

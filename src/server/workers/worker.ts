@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import { ChannelCredentials } from '@grpc/grpc-js';
-import { type ApiServer, createApiServer, PortIdentity } from '../../api/index.ts';
+import { createApiServer, type PortIdentity } from '../../api/index.ts';
 import { loadSodium } from '../../barrier/index.ts';
 import { MixedRandom } from '../../hsm/index.ts';
 import {
@@ -24,20 +24,13 @@ import { ClusterClock } from '../cluster/clock/cluster-clock.ts';
 import { openState } from '../cluster/integrity/open-state.ts';
 import { watchForks } from '../cluster/lost-majority/recoveries.ts';
 import { SystemRecords } from '../cluster/records/system-records.ts';
-import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { Gate } from '../serving/gate.ts';
 import { openVault } from '../serving/open-vault.ts';
 import { apiSettings } from '../serving/ports/api-settings.ts';
 import { reportRuleUses } from '../serving/usage-reports/rule-uses.ts';
 import { MainLink } from './main-link.ts';
 import { MainState } from './main-state.ts';
-import {
-  type FromWorker,
-  type RootKey,
-  type ToWorker,
-  type WorkerFacts,
-  type WorkerStart,
-} from './messages.ts';
+import type { FromWorker, RootKey, ToWorker, WorkerFacts, WorkerStart } from './messages.ts';
 import { ReadLink } from './read-link.ts';
 import { snapshotsOfMain } from './snapshot-calls.ts';
 import { onlyInMain, workerAccess, workerVault } from './worker-vault.ts';
@@ -61,165 +54,38 @@ export interface WorkerDeps {
   readonly end: (because: unknown) => void;
 }
 
+type FirstMessages = { readonly facts: WorkerFacts; readonly identity: PortIdentity | undefined };
+type Copy = Awaited<ReturnType<typeof openCopy>>;
+type Parts = Awaited<ReturnType<typeof openWorkerVault>> & ReturnType<typeof openWorkerApi>;
+
 /** One more process of a node, with a copy of the state. It answers reads, and passes everything else on. */
 export class Worker {
-  readonly #api: ApiServer;
   readonly #deps: WorkerDeps;
-  readonly #identity: PortIdentity | undefined;
-  readonly #keyring: KeyringKeeper;
-  readonly #keyRandom: MixedRandom;
-  readonly #sockets = new Map<number, Socket>();
-  readonly #shown: { facts: WorkerFacts };
-  readonly #healthListeners: Set<() => void>;
+  readonly #parts: Parts;
   readonly #reportNow: () => Promise<unknown>;
+  readonly #sockets = new Map<number, Socket>();
 
-  private constructor(
-    deps: WorkerDeps,
-    made: {
-      readonly api: ApiServer;
-      readonly identity: PortIdentity | undefined;
-      readonly keyring: KeyringKeeper;
-      readonly keyRandom: MixedRandom;
-      readonly shown: { facts: WorkerFacts };
-      readonly healthListeners: Set<() => void>;
-      readonly reportNow: () => Promise<unknown>;
-    },
-  ) {
+  private constructor(deps: WorkerDeps, parts: Parts, reportNow: () => Promise<unknown>) {
     this.#deps = deps;
-    this.#api = made.api;
-    this.#identity = made.identity;
-    this.#keyring = made.keyring;
-    this.#keyRandom = made.keyRandom;
-    this.#shown = made.shown;
-    this.#healthListeners = made.healthListeners;
-    this.#reportNow = made.reportNow;
+    this.#parts = parts;
+    this.#reportNow = reportNow;
   }
 
-  static async start(
-    start: WorkerStart,
-    first: { readonly facts: WorkerFacts; readonly identity: PortIdentity | undefined },
-    deps: WorkerDeps,
-  ): Promise<Worker> {
-    const { clusterId, config, folder } = start;
-    const { metrics } = deps;
-    const [clock, random] = [new ClusterClock(systemClock), new SystemRandom()];
-    const log = deps.log.child({ worker: start.worker });
-    const jobs = { clock, log, metrics };
-    await loadSodium();
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    // The copy has no metrics, because the main process already counts what is applied to the node's state.
-    const ofCopy = { clock, log, metrics: quietMetrics, onFailed: deps.end };
-    const { store } = await openState({ ...ofCopy, dataDir: folder });
-    const link = new MainLink({ socket: start.socket, clock, onLost: () => deps.end('lost') });
-    const follower = new ReplicaFollower({
-      self: { clusterId, node: (FIRST_NUMBER + start.worker) as NodeId, incarnation: 1 },
-      region: start.region,
-      store,
-      sources: () => [{ node: start.node as NodeId, address: `unix:${start.socket}` }],
-      credentials: () => ChannelCredentials.createInsecure(),
-      random,
-      ...ofCopy,
-      stalenessMaxMs: config.replica.stalenessMaxMs,
-    });
-    const reads = new ReadLink(start.readSocket, () => deps.end('lost'));
-    const freshness = new Freshness({
-      store,
-      clock,
-      requestReadIndex: () => reads.readIndex(),
-      probeIntervalMs: PROBE_MS,
-    });
-    const { stalenessMaxMs } = config.replica;
-    const failure = () => follower.failure();
-    const records = new SystemRecords(store, onlyInMain);
-    const consistency = new ConsistencyGate({
-      store,
-      freshness,
-      clock,
-      stalenessMaxMs,
-      failure,
-      forkBefore: watchForks(records),
-    });
-    const gate = new Gate({
-      records,
-      clusterId,
-      random,
-      sealWrapKey: () => {
-        throw new StrongroomError('seal.wrap-unavailable', 'Only the main process has this key');
-      },
-      log,
-    });
-    const { keyring, auditKey } = gate;
-    const keyRandom = new MixedRandom();
-    const { followMain, stateAge } = new MainState(reads, store, clock);
-    const mainOnly = {} as never;
-    const node = { ...jobs, config, store, tracing: undefined };
-    const { vault: own, deliveries } = await openVault(node, gate, {
-      access: workerAccess(start.node, {
-        freshen: (wanted, signal) => consistency.ready(wanted, signal),
-        followMain,
-        stateAge,
-        region: start.region,
-      }),
-      // The operations that need these run in the main process.
-      hsms: noHsms,
-      seal: mainOnly,
-      cluster: mainOnly,
-      recovery: mainOnly,
-      audit: {
-        hashOf: (value: string | Uint8Array, isName?: boolean) => auditKey.hashOf(value, isName),
-      } as never,
-      sinks: [reads],
-      random: keyRandom,
-    });
-    const vault = workerVault(own, link, { isTraced: config.tracing !== undefined, metrics });
-    keyring.onBarrier((barrier) => {
-      if (barrier === undefined) vault.forget();
-    });
-    const shown = { facts: first.facts };
-    const healthListeners = new Set<() => void>();
-    const followClock = () =>
-      clock.follow(
-        shown.facts.clockErrorMs,
-        shown.facts.isClockIsolated,
-        shown.facts.clockUnjudgedMs,
-      );
-    healthListeners.add(followClock);
-    followClock();
-    const api = createApiServer({
-      vault,
-      snapshots: snapshotsOfMain(link),
-      facts: () => ({
-        ...shown.facts.facts,
-        committed: follower.status().sourceCommit,
-        applied: store.revision,
-      }),
-      revision: () => store.revision,
-      catchUp: (signal) => consistency.ready({ kind: 'linearizable' }, signal),
-      health: {
-        healthy: () => shown.facts.healthy,
-        onChange(listener) {
-          healthListeners.add(listener);
-          return () => healthListeners.delete(listener);
-        },
-      },
-      identity: first.identity,
-      ...apiSettings(config, start.clientCa, log, start.processes),
-      onGreeting: ({ remoteAddress, remotePort }) =>
-        deps.sendToMain({ kind: 'greeted', from: { remoteAddress, remotePort } }),
-      clock,
-      random,
-      log: log.child({ part: 'api' }),
-      metrics,
-    });
+  static async start(start: WorkerStart, first: FirstMessages, deps: WorkerDeps): Promise<Worker> {
+    const copy = await openCopy(start, deps);
+    const opened = await openWorkerVault(start, copy);
+    const port = openWorkerApi(start, copy, opened.vault, first);
+    const { follower, freshness, link, followMain, stateAge, clock } = copy;
+    const { own, deliveries } = opened;
     follower.start();
-    const reportNow = report(jobs, { link, deliveries, own });
-    new BackgroundJob(jobs, {
+    const reportNow = report(copy, link, deliveries, own);
+    new BackgroundJob(copy, {
       name: 'worker-alive',
       everyMs: ALIVE_MS,
       run() {
         deps.sendToMain({ kind: 'alive', loop: performance.eventLoopUtilization() });
         // The clients reconnect, and the main process keeps them.
-        if (own.reportsAllowances()) api.shed(1);
+        if (own.reportsAllowances()) port.api.shed(1);
       },
     });
     // Until the copy is complete, it has states that are long gone.
@@ -234,26 +100,24 @@ export class Worker {
           ),
       );
     while (!(await isComplete())) await sleep(clock, PROBE_MS);
-    const { identity } = first;
-    const made = { api, identity, keyring, keyRandom, shown, healthListeners, reportNow };
-    return new Worker(deps, made);
+    return new Worker(deps, { ...opened, ...port }, reportNow);
   }
 
   receive(message: Exclude<ToWorker, WorkerStart>, socket?: Socket): void {
     switch (message.kind) {
       case 'facts':
-        this.#shown.facts = message;
-        for (const listener of this.#healthListeners) listener();
+        this.#parts.shown.facts = message;
+        for (const listener of this.#parts.healthListeners) listener();
         break;
       case 'identity':
-        this.#identity?.replace(message.own);
-        if (message.aside !== undefined) this.#identity?.replaceAside(message.aside);
+        this.#parts.identity?.replace(message.own);
+        if (message.aside !== undefined) this.#parts.identity?.replaceAside(message.aside);
         break;
       case 'root':
         this.#useRoot(message.root);
         break;
       case 'random':
-        this.#keyRandom.mixIn(message.bytes);
+        this.#parts.keyRandom.mixIn(message.bytes);
         break;
       case 'connection':
         this.#connect(message, socket);
@@ -267,10 +131,10 @@ export class Worker {
         });
         break;
       case 'shed':
-        this.#api.shed(1);
+        this.#parts.api.shed(1);
         break;
       case 'stop':
-        void this.#api
+        void this.#parts.api
           .stop(message.graceMs)
           .then(this.#reportNow)
           .then(() => this.#deps.end('stopped'));
@@ -280,12 +144,12 @@ export class Worker {
 
   /** Sets the root key. People unseal at the main process, so clients of a sealed worker are made to reconnect. */
   #useRoot(root: RootKey | undefined): void {
-    const previous = this.#keyring.root;
-    if (root === undefined) this.#keyring.close();
-    else this.#keyring.open({ id: root.id, key: SecretBytes.take(root.key) });
+    const previous = this.#parts.keyring.root;
+    if (root === undefined) this.#parts.keyring.close();
+    else this.#parts.keyring.open({ id: root.id, key: SecretBytes.take(root.key) });
     previous?.key[Symbol.dispose]();
     if (root !== undefined) return;
-    this.#api.shed(1);
+    this.#parts.api.shed(1);
     this.#deps.sendToMain({ kind: 'sealed' });
   }
 
@@ -302,8 +166,135 @@ export class Worker {
       this.#sockets.delete(id);
       sendToMain({ kind: 'closed', id });
     });
-    this.#api.take(socket, isPlain);
+    this.#parts.api.take(socket, isPlain);
   }
+}
+
+/** Opens the copy of the state, and the links to the main process that feed it and prove it fresh. */
+async function openCopy(start: WorkerStart, deps: WorkerDeps) {
+  const { clusterId, config, folder } = start;
+  const clock = new ClusterClock(systemClock);
+  const random = new SystemRandom();
+  const log = deps.log.child({ worker: start.worker });
+  await loadSodium();
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  // The copy has no metrics, because the main process already counts what is applied to the node's state.
+  const ofCopy = { clock, log, metrics: quietMetrics, onFailed: deps.end };
+  const { store } = await openState({ ...ofCopy, dataDir: folder });
+  const link = new MainLink({ socket: start.socket, clock, onLost: () => deps.end('lost') });
+  const follower = new ReplicaFollower({
+    self: { clusterId, node: (FIRST_NUMBER + start.worker) as NodeId, incarnation: 1 },
+    region: start.region,
+    store,
+    sources: () => [{ node: start.node as NodeId, address: `unix:${start.socket}` }],
+    credentials: () => ChannelCredentials.createInsecure(),
+    random,
+    ...ofCopy,
+    stalenessMaxMs: config.replica.stalenessMaxMs,
+  });
+  const reads = new ReadLink(start.readSocket, () => deps.end('lost'));
+  const freshness = new Freshness({
+    store,
+    clock,
+    requestReadIndex: () => reads.readIndex(),
+    probeIntervalMs: PROBE_MS,
+  });
+  const { stalenessMaxMs } = config.replica;
+  const failure = () => follower.failure();
+  const records = new SystemRecords(store, onlyInMain);
+  const consistency = new ConsistencyGate({
+    store,
+    freshness,
+    clock,
+    stalenessMaxMs,
+    failure,
+    forkBefore: watchForks(records),
+  });
+  const { followMain, stateAge } = new MainState(reads, store, clock);
+  const state = { store, records, follower, freshness, consistency, followMain, stateAge };
+  return { ...deps, ...state, clock, random, log, link, reads };
+}
+
+async function openWorkerVault(start: WorkerStart, copy: Copy) {
+  const { clusterId, config } = start;
+  const { records, consistency, followMain, stateAge, link, reads, random, log, metrics } = copy;
+  const gate = new Gate({
+    records,
+    clusterId,
+    random,
+    sealWrapKey: () => {
+      throw new StrongroomError('seal.wrap-unavailable', 'Only the main process has this key');
+    },
+    log,
+  });
+  const { keyring, auditKey } = gate;
+  const keyRandom = new MixedRandom();
+  const mainOnly = {} as never;
+  const node = { ...copy, config, tracing: undefined };
+  const { vault: own, deliveries } = await openVault(node, gate, {
+    access: workerAccess(start.node, {
+      freshen: (wanted, signal) => consistency.ready(wanted, signal),
+      followMain,
+      stateAge,
+      region: start.region,
+    }),
+    // The operations that need these run in the main process.
+    hsms: noHsms,
+    seal: mainOnly,
+    cluster: mainOnly,
+    recovery: mainOnly,
+    audit: {
+      hashOf: (value: string | Uint8Array, isName?: boolean) => auditKey.hashOf(value, isName),
+    } as never,
+    sinks: [reads],
+    random: keyRandom,
+  });
+  const vault = workerVault(own, link, { isTraced: config.tracing !== undefined, metrics });
+  keyring.onBarrier((barrier) => {
+    if (barrier === undefined) vault.forget();
+  });
+  return { vault, own, deliveries, keyring, keyRandom };
+}
+
+function openWorkerApi(start: WorkerStart, copy: Copy, vault: RunningVault, first: FirstMessages) {
+  const { store, follower, consistency, link, clock, random, log, metrics } = copy;
+  const shown = { facts: first.facts };
+  const healthListeners = new Set<() => void>();
+  const followClock = () =>
+    clock.follow(
+      shown.facts.clockErrorMs,
+      shown.facts.isClockIsolated,
+      shown.facts.clockUnjudgedMs,
+    );
+  healthListeners.add(followClock);
+  followClock();
+  const api = createApiServer({
+    vault,
+    snapshots: snapshotsOfMain(link),
+    facts: () => ({
+      ...shown.facts.facts,
+      committed: follower.status().sourceCommit,
+      applied: store.revision,
+    }),
+    revision: () => store.revision,
+    catchUp: (signal) => consistency.ready({ kind: 'linearizable' }, signal),
+    health: {
+      healthy: () => shown.facts.healthy,
+      onChange(listener) {
+        healthListeners.add(listener);
+        return () => healthListeners.delete(listener);
+      },
+    },
+    identity: first.identity,
+    ...apiSettings(start.config, start.clientCa, log, start.processes),
+    onGreeting: ({ remoteAddress, remotePort }) =>
+      copy.sendToMain({ kind: 'greeted', from: { remoteAddress, remotePort } }),
+    clock,
+    random,
+    log: log.child({ part: 'api' }),
+    metrics,
+  });
+  return { api, identity: first.identity, shown, healthListeners };
 }
 
 /**
@@ -312,15 +303,9 @@ export class Worker {
  */
 function report(
   jobs: ConstructorParameters<typeof BackgroundJob>[0],
-  {
-    link,
-    deliveries,
-    own,
-  }: {
-    readonly link: Pick<MainLink, 'request'>;
-    readonly deliveries: Deliveries;
-    readonly own: Pick<RunningVault, 'ruleUses' | 'traffic'>;
-  },
+  link: Pick<MainLink, 'request'>,
+  deliveries: Deliveries,
+  own: Pick<RunningVault, 'ruleUses' | 'traffic'>,
 ): () => Promise<unknown> {
   const send = (operation: string, content: unknown) =>
     link.request(operation, utf8Bytes(JSON.stringify(content)));

@@ -10,7 +10,7 @@
  * goes to the main process: writes, other logins, refusals, audit records, and whatever counts requests. So limits and
  * lock-outs hold for the node, and it has one audit log.
  *
- * All processes get their vault from one function (`wiring/open-vault.ts`), behind the same gate (`wiring/gate.ts`).
+ * All processes get their vault from one function (`serving/open-vault.ts`), behind the same gate (`serving/gate.ts`).
  * The gate holds the keyring and the key of the audit log. It is closed while the process's own state has an order to
  * seal or the marker of a restore, and it takes the new keys after a restore. A process only chooses how it writes and
  * how it proves that its state is fresh, so a worker can't lack a guard that the main process has.
@@ -41,12 +41,12 @@ import { CancelSource } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import { grownTogether, type LogLevel } from '../../lib/telemetry/index.ts';
 import type { Seal } from '../../seal/index.ts';
+import type { Needs } from '../cluster/needs.ts';
 import {
   bytesForCopy,
   copiesFolder,
   deleteCopies,
 } from '../machine/data-directory/state-copies.ts';
-import type { Foundation } from '../node/foundation.ts';
 import { OutageGuard } from '../regions/outage-guard.ts';
 import { Load, sampleLoad } from './load.ts';
 import { MainPort, type MainPortDeps } from './main-port.ts';
@@ -80,12 +80,14 @@ export interface WorkersDeps extends Pick<MainPortDeps, 'vault' | 'deliveries' |
   readonly api: () => Pick<ApiServer, 'shed'>;
 }
 
+type NodeParts = Needs<'space' | 'store' | 'participation'>;
+
 /**
  * The other processes that serve this node's clients. Each has a copy of the state and answers reads. The main process
  * accepts all connections and passes some of them on, so a node has one port, whatever the number of its processes.
  */
 export class Workers implements AsyncDisposable {
-  readonly #foundation: Foundation;
+  readonly #parts: NodeParts;
   readonly #deps: WorkersDeps;
   readonly #processes = new Map<number, WorkerProcess>();
   readonly #restingUntilMs = new Map<number, number>();
@@ -112,13 +114,13 @@ export class Workers implements AsyncDisposable {
   /** A signal that is never aborted early, because requests for a read index have their own time limit. */
   readonly #signal = new CancelSource();
 
-  constructor(foundation: Foundation, deps: WorkersDeps) {
-    this.#foundation = foundation;
+  constructor(parts: NodeParts, deps: WorkersDeps) {
+    this.#parts = parts;
     this.#deps = deps;
-    const { processes } = foundation.config;
+    const { processes } = parts.config;
     const count = Math.max(Number(this.#passesAll), processes === 'auto' ? 0 : processes - 1);
     for (let number = 1; number <= count; number++) this.#wanted.add(number);
-    readsOfWorkers(foundation.metrics).add(0);
+    readsOfWorkers(parts.metrics).add(0);
     this.#stops = [
       deps.seal.onUnsealed((key, id) => {
         const wasSealed = this.#root === undefined;
@@ -135,13 +137,13 @@ export class Workers implements AsyncDisposable {
       }),
       deps.identity?.onReplace(() => this.#broadcast(...this.#identityNow())) ?? (() => {}),
       deps.onFacts(() => this.#broadcastFacts()),
-      foundation.metrics.addFrom(async () => {
+      parts.metrics.addFrom(async () => {
         const counted = this.#all.map((process) => process.metrics());
         const before = this.#countedBefore.length === 0 ? [] : [this.#countedBefore];
         return [...(await Promise.all(counted)), ...before];
       }),
     ];
-    this.#job = new BackgroundJob(foundation, {
+    this.#job = new BackgroundJob(parts, {
       name: 'workers',
       everyMs: LOOK_MS,
       run: () => this.#check(),
@@ -195,7 +197,7 @@ export class Workers implements AsyncDisposable {
     await this.stop(0);
     await this.#job[Symbol.asyncDispose]();
     await this.#port?.[Symbol.asyncDispose]();
-    await deleteCopies(this.#foundation.config.dataDir);
+    await deleteCopies(this.#parts.config.dataDir);
   }
 
   get #all(): readonly WorkerProcess[] {
@@ -204,7 +206,7 @@ export class Workers implements AsyncDisposable {
 
   async #check(): Promise<void> {
     this.#broadcastFacts();
-    const { clock, log, space } = this.#foundation;
+    const { clock, log, space } = this.#parts;
     // The node needs the space of the copies more than it needs their workers.
     if (space.roomBytes === 0)
       await Promise.all(this.#all.map((process) => process.stop(GRACE_MS)));
@@ -239,7 +241,7 @@ export class Workers implements AsyncDisposable {
     let number = 1;
     while (wanted.has(number) || this.#processes.has(number)) number++;
     wanted.add(number);
-    this.#foundation.log.info(
+    this.#parts.log.info(
       { processes: wanted.size + 1 },
       'Starting another process, because this one is busy',
     );
@@ -253,7 +255,7 @@ export class Workers implements AsyncDisposable {
         continue;
       }
       this.#wanted.delete(worker);
-      this.#foundation.log.info({ worker }, 'Stopping a worker, because it has little to do');
+      this.#parts.log.info({ worker }, 'Stopping a worker, because it has little to do');
       // Not awaited, because the other workers need their checks and facts meanwhile.
       void process.metrics().then(() => process.stop(GRACE_MS));
     }
@@ -273,7 +275,7 @@ export class Workers implements AsyncDisposable {
 
   /** Whether the disk has space for another copy of the state, besides those that are being made. */
   async #hasSpace(): Promise<boolean> {
-    const { config, space, log } = this.#foundation;
+    const { config, space, log } = this.#parts;
     const copies = 1 + this.#all.filter((process) => process.isStarting).length;
     const neededBytes = copies * (await bytesForCopy(config.dataDir));
     const lacksSpace = space.roomBytes < neededBytes;
@@ -296,15 +298,13 @@ export class Workers implements AsyncDisposable {
 
   #needsWorker(): boolean {
     const requests = this.#deps.vault.traffic.total;
-    return this.#load.needsWorker(
-      sampleLoad({ requests, writes: this.#foundation.store.revision }),
-    );
+    return this.#load.needsWorker(sampleLoad({ requests, writes: this.#parts.store.revision }));
   }
 
   async #start(number: number): Promise<void> {
-    const { config, identity, participation, clock, log } = this.#foundation;
+    const { config, identity, participation, clock, log } = this.#parts;
     const { dataDir } = config;
-    const guard = new OutageGuard(this.#foundation, () => this.#deps.vault);
+    const guard = new OutageGuard(this.#parts, () => this.#deps.vault);
     this.#port ??= await MainPort.open({
       ...this.#deps,
       dataDir,
@@ -314,7 +314,7 @@ export class Workers implements AsyncDisposable {
         return participation.readIndex(this.#signal);
       },
       state: () => {
-        const { clock, store } = this.#foundation;
+        const { clock, store } = this.#parts;
         const age = participation.stateAge();
         // A worker must not check tokens against an earlier time than the one that goes with this age.
         if (clock.moves !== this.#sentClockMoves) this.#broadcastFacts();
@@ -359,7 +359,7 @@ export class Workers implements AsyncDisposable {
     // This worker's first facts may differ from those that were last sent to all.
     this.#facts = '';
     void started.ended.then(async (status) => {
-      await runGuarded(this.#foundation, 'worker-copy', () => deleteCopies(dataDir, number));
+      await runGuarded(this.#parts, 'worker-copy', () => deleteCopies(dataDir, number));
       const counted = await started.metrics();
       this.#countedBefore = grownTogether(this.#countedBefore, counted);
       this.#processes.delete(number);
@@ -371,7 +371,7 @@ export class Workers implements AsyncDisposable {
 
   /** Whether workers may be added automatically. Not with rate limits or tracing, which need a single process. */
   get #mayGrow(): boolean {
-    const { processes, limits, tracing } = this.#foundation.config;
+    const { processes, limits, tracing } = this.#parts.config;
     return (
       processes === 'auto' && limits.requestsPerSecondMax === undefined && tracing === undefined
     );
@@ -381,7 +381,7 @@ export class Workers implements AsyncDisposable {
   #log(line: string): void {
     const { level, message, part, time: _, pid: __, ...fields } = JSON.parse(line) as LogLine;
     if (level === 'silent') return;
-    const { log } = this.#foundation;
+    const { log } = this.#parts;
     (part === undefined ? log : log.child({ part }))[level](fields, message);
   }
 
@@ -394,9 +394,9 @@ export class Workers implements AsyncDisposable {
     return {
       kind: 'facts',
       ...this.#deps.facts(),
-      clockErrorMs: this.#foundation.clock.offsetMs(),
-      isClockIsolated: this.#foundation.clock.isIsolated,
-      clockUnjudgedMs: this.#foundation.clock.unjudgedMs,
+      clockErrorMs: this.#parts.clock.offsetMs(),
+      isClockIsolated: this.#parts.clock.isIsolated,
+      clockUnjudgedMs: this.#parts.clock.unjudgedMs,
     };
   }
 
@@ -404,7 +404,7 @@ export class Workers implements AsyncDisposable {
   #broadcastFacts(): void {
     if (this.#processes.size === 0) return;
     const now = this.#factsNow();
-    this.#sentClockMoves = this.#foundation.clock.moves;
+    this.#sentClockMoves = this.#parts.clock.moves;
     const { committed: _, applied: __, ...facts } = now.facts;
     const text = JSON.stringify([
       facts,

@@ -14,7 +14,9 @@ import { Members } from '../../../src/server/cluster/records/members.ts';
 import { SystemRecords } from '../../../src/server/cluster/records/system-records.ts';
 import { EpochSweep } from '../../../src/server/keys/epoch-sweep.ts';
 import { KeyringKeeper } from '../../../src/server/keys/keyring-keeper.ts';
+import { CertificateIssuer } from '../../../src/server/members/certificate-issuer.ts';
 import { Admission } from '../../../src/server/members/joining/admission.ts';
+import { Renewal } from '../../../src/server/members/renewal/renewal.ts';
 import {
   encodeTransaction,
   openStore,
@@ -77,7 +79,7 @@ async function sweepAll(): Promise<void> {
 it('the CA signs after any number of rotations, though their epochs are gone', async () => {
   using members = new Members(records, [], {}, { log: quietLogger, metrics: quietMetrics });
   const ca = await createClusterCa({ clusterId: CLUSTER_ID, clock, random });
-  const admission = new Admission({
+  const deps = {
     records,
     members,
     barrier: () => keyring.barrier(),
@@ -86,8 +88,10 @@ it('the CA signs after any number of rotations, though their epochs are gone', a
     clock,
     random,
     log,
-  });
-  await admission.storeCaKey(ca.privateKeyPem);
+  };
+  const issuer = new CertificateIssuer(deps);
+  const admission = new Admission({ ...deps, issuer });
+  await issuer.storeCaKey(ca.privateKeyPem);
   for (let rotation = 0; rotation < 3; rotation++) {
     await keyring.rotate();
     await sweepAll();
@@ -117,7 +121,8 @@ it('the CA signs after any number of rotations, though their epochs are gone', a
     kind: 'voter',
   });
   await expect.poll(() => members.get(member.node)).toBeDefined();
-  const renewed = await admission.renew(member.node, csrPem);
+  const caller = { node: member.node, address: '', altNames: '' };
+  const renewed = await new Renewal({ ...deps, issuer }).renew(caller, csrPem);
   expect(describeCertificate(renewed).identity?.node).toBe(member.node);
 });
 

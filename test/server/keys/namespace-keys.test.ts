@@ -10,8 +10,8 @@ import {
   type Uuid,
 } from '../../../src/barrier/index.ts';
 import { hasCode, hex, SeededRandom, StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
-import { RESTORING_RECORD } from '../../../src/server/backups/snapshots/retained-records.ts';
 import type { NodeReport } from '../../../src/server/cluster/peers/peer-request.ts';
+import { RESTORING_RECORD } from '../../../src/server/cluster/records/system-records.ts';
 import {
   KEY_RECORDS,
   requireReadsAll,

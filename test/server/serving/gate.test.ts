@@ -8,8 +8,8 @@ import { MANUAL_RECORD } from '../../../src/seal/index.ts';
 import {
   RESTORED_RECORD,
   RESTORING_RECORD,
-} from '../../../src/server/backups/snapshots/retained-records.ts';
-import { SystemRecords } from '../../../src/server/cluster/records/system-records.ts';
+  SystemRecords,
+} from '../../../src/server/cluster/records/system-records.ts';
 import { Gate } from '../../../src/server/serving/gate.ts';
 import { encodeTransaction, openStore, type Store, type Write } from '../../../src/store/index.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../../src/vault/index.ts';

@@ -1,5 +1,6 @@
 import type { SignedHead } from '../../../plugins/audit-sinks/index.ts';
-import { type CommittedHead, encodeJson, headSchema } from '../../cluster/peers/peer-request.ts';
+import { type CommittedHead, headSchema } from '../../cluster/peers/peer-request.ts';
+import { encodeJson } from '../../cluster/records/system-records.ts';
 
 /**
  * A chain's heads are stored in three rings: the newest ones, the first of each hour for three days, and the first of

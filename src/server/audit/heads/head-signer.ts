@@ -1,11 +1,17 @@
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { type Clock, hasCode, hex, SecretBytes, StrongroomError } from '../../../lib/index.ts';
+import {
+  type Clock,
+  hasCode,
+  hex,
+  SecretBytes,
+  StrongroomError,
+  writeAtomically,
+} from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import type { Counter, Logger, Metrics } from '../../../lib/telemetry/index.ts';
 import { type AuditHead, type SignedHead, signHead } from '../../../plugins/audit-sinks/index.ts';
 import type { AuditSink } from '../../../vault/index.ts';
-import { writeAtomically } from '../../cluster/certificates/index.ts';
 import type { CommittedHead } from '../../cluster/peers/peer-request.ts';
 import { auditSeedFile } from '../../machine/data-directory/audit-seed-file.ts';
 

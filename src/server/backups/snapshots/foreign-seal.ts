@@ -4,19 +4,21 @@ import { StrongroomError } from '../../../lib/index.ts';
 import { restoredSealWrap, SEAL_WRAP_RECORD, type Seal } from '../../../seal/index.ts';
 import type { Store } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
+import type { Needs } from '../../cluster/needs.ts';
 import type { KeyringKeeper, Root } from '../../keys/keyring-keeper.ts';
 import { externalRecords, openRoot } from '../../keys/open-root.ts';
-import { slotConfigOf } from '../../keys/slots.ts';
-import type { Foundation } from '../../node/foundation.ts';
+import { type AskPin, slotConfigOf } from '../../keys/slots.ts';
 import { Resealer } from './resealer.ts';
 import type { ForeignState } from './snapshot-keeper.ts';
 
 /** The seal's notes about tokens, above all rejected PINs. By record name. */
 type SealNotes = Map<string, Uint8Array | undefined>;
 
+type NodeParts = Needs<'live' | 'records'> & { readonly askPin: AskPin };
+
 /** Opens the keyrings of snapshots, with this node's slots if the root differs. One instance for a node's life. */
 export class ForeignSeals {
-  readonly #foundation: Foundation;
+  readonly #parts: NodeParts;
   readonly #keyring: KeyringKeeper;
   readonly #seal: Pick<Seal, 'openSnapshotSealWrap'>;
   readonly #pinGuard: PinGuard;
@@ -25,12 +27,12 @@ export class ForeignSeals {
 
   /** @param pinGuard that of the node's own seal, because the PINs are the same. */
   constructor(
-    foundation: Foundation,
+    parts: NodeParts,
     keyring: KeyringKeeper,
     seal: Pick<Seal, 'openSnapshotSealWrap'>,
     pinGuard: PinGuard,
   ) {
-    this.#foundation = foundation;
+    this.#parts = parts;
     this.#keyring = keyring;
     this.#seal = seal;
     this.#pinGuard = pinGuard;
@@ -62,7 +64,7 @@ export class ForeignSeals {
 
   /** @param taken the result of `takeOver` for this snapshot. @throws StrongroomError `seal.sealed` */
   resealer(staged: Store, taken: ReadonlyMap<string, Uint8Array>): Resealer {
-    const { clusterId } = this.#foundation.identity;
+    const { clusterId } = this.#parts.identity;
     const present = this.#keyring.barrier();
     const blob = taken.get(KEYRING_RECORD);
     if (present === undefined || blob === undefined)
@@ -81,7 +83,7 @@ export class ForeignSeals {
   ): Promise<ReadonlyMap<string, Uint8Array>> {
     const restored = read(SEAL_WRAP_RECORD);
     if (restored === undefined) return new Map();
-    const { records, log } = this.#foundation;
+    const { records, log } = this.#parts;
     const record = restoredSealWrap(records.get(SEAL_WRAP_RECORD)?.value, restored);
     using opened = await this.#seal.openSnapshotSealWrap(record);
     if (!opened.isWhole) {
@@ -102,7 +104,7 @@ export class ForeignSeals {
     read: (name: string) => Uint8Array | undefined,
     shares: readonly string[],
   ): Promise<Root> {
-    const { live, identity, clock, random, log, askPin } = this.#foundation;
+    const { live, identity, clock, random, log, askPin } = this.#parts;
     const config = live.current;
     const notes: SealNotes = this.#notes.get(clusterId) ?? new Map();
     this.#notes.set(clusterId, notes);

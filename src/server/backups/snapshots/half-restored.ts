@@ -1,6 +1,6 @@
 import { systemKey } from '../../../barrier/index.ts';
 import { SnapshotReader } from '../../../store/index.ts';
-import { RESTORING_RECORD } from './retained-records.ts';
+import { RESTORING_RECORD } from '../../cluster/records/system-records.ts';
 import { invalid } from './snapshot-failure.ts';
 
 const MARKER = { start: systemKey(RESTORING_RECORD), end: systemKey(`${RESTORING_RECORD}\0`) };

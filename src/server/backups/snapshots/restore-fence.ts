@@ -22,36 +22,21 @@
  *   it wrote. A restore that an older leader runs itself is not fenced.
  */
 import { systemKey } from '../../../barrier/index.ts';
-import { type Cancellation, equalBytes, StrongroomError } from '../../../lib/index.ts';
+import { equalBytes, StrongroomError } from '../../../lib/index.ts';
 import { nextTaskGeneration, taskGeneration } from '../../../lib/jobs/index.ts';
-import type {
-  Read,
-  Revision,
-  Store,
-  Transaction,
-  TransactionResult,
-} from '../../../store/index.ts';
+import type { Read, Revision, Transaction, TransactionResult } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
+import type { RestoreFenceDeps } from '../../cluster/consensus/participation.ts';
 import {
+  RESTORING_RECORD,
   type SystemCommit,
   SystemRecords,
   unchanged,
 } from '../../cluster/records/system-records.ts';
-import { isOperational, RESTORING_RECORD } from './retained-records.ts';
+import { isOperational } from './retained-records.ts';
 
 const MARKER = systemKey(RESTORING_RECORD);
 const NO_MARKER: Read = { key: MARKER, revision: 0 as Revision };
-
-export interface RestoreFenceDeps {
-  readonly store: Store;
-  /** Appends a transaction to the log. Nothing but the fence may hold this function. */
-  readonly propose: (
-    transaction: Transaction,
-    signal: Cancellation,
-  ) => Promise<{ readonly result: unknown }>;
-  /** The term in which this node leads, once it has applied the entries of all earlier leaders. */
-  readonly readyTerm: () => number | undefined;
-}
 
 export class RestoreFence implements Disposable {
   readonly #deps: RestoreFenceDeps;

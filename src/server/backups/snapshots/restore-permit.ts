@@ -2,10 +2,10 @@ import { createHmac } from 'node:crypto';
 import { systemKey } from '../../../barrier/index.ts';
 import { equalBytes, StrongroomError } from '../../../lib/index.ts';
 import { encodeRecord, type GuardedAction, type Permit } from '../../../vault/index.ts';
-import type { SystemRecords } from '../../cluster/records/system-records.ts';
+import { RESTORING_RECORD, type SystemRecords } from '../../cluster/records/system-records.ts';
 import { notAllowed } from '../../keys/dual-control/dual-control.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
-import { CONSENTED_RECORD, RESTORING_RECORD } from './retained-records.ts';
+import { CONSENTED_RECORD } from './retained-records.ts';
 import type { RestoreFacts } from './snapshot-keeper.ts';
 
 /**

@@ -1,12 +1,8 @@
 import type { Write } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
-import { systemRange } from '../../cluster/records/system-records.ts';
+import { RESTORING_RECORD, systemRange } from '../../cluster/records/system-records.ts';
 import type { StoreRange } from './token-fence.ts';
 
-/** The record that marks a restore in progress. No snapshot replaces it. */
-export const RESTORING_RECORD = 'cluster/restoring';
-/** The record that each restore writes at its end. Its revision shows a node that was away that there was one. */
-export const RESTORED_RECORD = `${RESTORING_RECORD}/finished`;
 /** Under dual control: which file the restore in progress may use. */
 export const CONSENTED_RECORD = `${RESTORING_RECORD}/consented`;
 

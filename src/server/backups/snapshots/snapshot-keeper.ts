@@ -22,7 +22,12 @@ import {
   permits,
   type Survival,
 } from '../../../vault/index.ts';
-import { hasRecord, type SystemCommit, unchanged } from '../../cluster/records/system-records.ts';
+import {
+  hasRecord,
+  RESTORING_RECORD,
+  type SystemCommit,
+  unchanged,
+} from '../../cluster/records/system-records.ts';
 import {
   ALLOWED_FORMAT_RECORD,
   type Feature,
@@ -31,7 +36,6 @@ import {
 } from '../../cluster/upgrades/formats-in-use.ts';
 import { sealedRecords } from '../../keys/sealed-records.ts';
 import { READ_ONCE } from './read-once.ts';
-import { RESTORING_RECORD } from './retained-records.ts';
 import { unarchived } from './snapshot-archive.ts';
 import { invalid } from './snapshot-failure.ts';
 import { openSnapshotFile, snapshotHeader, toFile } from './snapshot-file.ts';

@@ -10,16 +10,16 @@ import {
 } from '../../../lib/index.ts';
 import type { Read, Store, Write } from '../../../store/index.ts';
 import type { SpendableRange, Survival } from '../../../vault/index.ts';
-import { hasRecord, type SystemCommit, systemRange } from '../../cluster/records/system-records.ts';
-import type { Resealer } from './resealer.ts';
-import { batchesOf, type Put } from './restore-batches.ts';
 import {
-  CONSENTED_RECORD,
-  isWithin,
+  hasRecord,
   RESTORED_RECORD,
   RESTORING_RECORD,
-  retainedRanges,
-} from './retained-records.ts';
+  type SystemCommit,
+  systemRange,
+} from '../../cluster/records/system-records.ts';
+import type { Resealer } from './resealer.ts';
+import { batchesOf, type Put } from './restore-batches.ts';
+import { CONSENTED_RECORD, isWithin, retainedRanges } from './retained-records.ts';
 import { isTokenKey, keysWithin, type StoreRange, tokenRanges } from './token-fence.ts';
 
 /** A record that exists during a restore, once it has ended all tokens that it must not bring back. */

@@ -32,4 +32,5 @@ export {
 } from './names.ts';
 export { caAt, chainOf, checkPinnedCa, fetchPinnedCa } from './pinned-ca.ts';
 export { type CertificateRequest, checkRequest, createCertificateRequest } from './request.ts';
-export { loadNodeTls, type NodeTls, saveNodeTls, tlsPaths, writeAtomically } from './tls-store.ts';
+export { loadNodeTls, type NodeTls, saveNodeTls, tlsPaths } from './tls-store.ts';
+export { certificatesIn, issuerAmong } from './trusted.ts';

@@ -1,5 +1,6 @@
-import { mkdir, open, readFile, rename } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { mkdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { writeAtomically } from '../../../lib/index.ts';
 
 /** The certificate and key that a node shows in TLS, and the CAs that it trusts. PEM. */
 export interface NodeTls {
@@ -40,27 +41,6 @@ export async function saveNodeTls(dataDir: string, tls: NodeTls): Promise<void> 
   await writeAtomically(paths.ca, tls.caPem, PUBLIC_MODE);
   const node = `${tls.privateKeyPem.trim()}\n${tls.certificatePem.trim()}\n`;
   await writeAtomically(paths.node, node, SECRET_MODE);
-}
-
-/** Writes a new file, syncs it and renames it. So readers see either all of the old file or all of the new one. */
-export async function writeAtomically(path: string, text: string, mode: number): Promise<void> {
-  const beside = `${path}.new`;
-  const file = await open(beside, 'w', mode);
-  try {
-    // An older leftover keeps its mode when it is opened, so the mode is set explicitly.
-    await file.chmod(mode);
-    await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await rename(beside, path);
-  const folder = await open(dirname(path), 'r');
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
 }
 
 async function readIfThere(path: string): Promise<string | undefined> {

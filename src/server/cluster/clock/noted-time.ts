@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeAtomically } from '../certificates/index.ts';
+import { writeAtomically } from '../../../lib/index.ts';
 
 const file = (dataDir: string) => join(dataDir, 'time');
 

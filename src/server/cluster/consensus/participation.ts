@@ -2,7 +2,7 @@ import type { Server } from '@grpc/grpc-js';
 import type { Cancellation, StateAge } from '../../../lib/index.ts';
 import type { RaftNode, SelfIdentity } from '../../../raft/index.ts';
 import type { AgeTracker } from '../../../replication/index.ts';
-import type { Transaction, TransactionResult } from '../../../store/index.ts';
+import type { Store, Transaction, TransactionResult } from '../../../store/index.ts';
 import type { Consistency } from '../../../vault/index.ts';
 
 /** The role and progress of a node, for reports and metrics. */
@@ -69,4 +69,15 @@ export interface Participation extends AsyncDisposable {
   onLeading(listener: (leads: boolean) => void): () => void;
   /** Resolves when the node ends by itself: disk failure, removal, divergence, broken invariant. */
   readonly stopped: Promise<{ readonly because: unknown }>;
+}
+
+export interface RestoreFenceDeps {
+  readonly store: Store;
+  /** Appends a transaction to the log. Nothing but the fence may hold this function. */
+  readonly propose: (
+    transaction: Transaction,
+    signal: Cancellation,
+  ) => Promise<{ readonly result: unknown }>;
+  /** The term in which this node leads, once it has applied the entries of all earlier leaders. */
+  readonly readyTerm: () => number | undefined;
 }

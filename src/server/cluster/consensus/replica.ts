@@ -12,7 +12,7 @@ import { forgetSoleVoter } from '../lost-majority/sole-voter.ts';
 import { feedReplicas } from './feed-replicas.ts';
 import { feedWorkers } from './feed-workers.ts';
 import { NearestVoters } from './nearest-voters.ts';
-import type { Participation } from './participation.ts';
+import type { Participation, Position } from './participation.ts';
 import { openSidecar } from './sidecar.ts';
 import { sourceOrder } from './source-order.ts';
 import { mayFeed } from './takes-part.ts';
@@ -27,11 +27,8 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
   const { config, identity, store, members, keys, clock, random, log, metrics } = options;
   const node = identity.node as NodeId;
   const { clusterId } = identity;
-  const incarnation = await nextIncarnation(await openSidecar(config), {
-    clusterId,
-    groupId: GROUP,
-    node,
-  });
+  const sidecar = await openSidecar(config);
+  const incarnation = await nextIncarnation(sidecar, { clusterId, groupId: GROUP, node });
   // A recovery that a crash cut short before the change of kind must not run at a later promotion.
   await forgetSoleVoter(config.dataDir);
   const self = { clusterId, node, incarnation };
@@ -75,7 +72,34 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
   const feeding = feedReplicas(feed, options);
   serveSource(options.peerServices, follower);
   follower.start();
-  const nearest = new NearestVoters(identity.region, () => preferredRegion(options.records), clock);
+  return {
+    self,
+    raft: undefined,
+    readIndex,
+    isNonVoter: () => true,
+    isLeader: () => false,
+    leader: () => 0,
+    ...waysToLeader(options),
+    commit: refuseWrite,
+    admitRestore: refuseWrite,
+    freshen: (consistency, signal) => gate.ready(consistency, signal),
+    stateAge: () => age.state(),
+    age,
+    position: () => positionOf(follower),
+    feedWorkers: (port) => feedWorkers(port, feed, log),
+    onLeading: () => () => {},
+    stopped: failed.promise,
+    async [Symbol.asyncDispose]() {
+      feeding[Symbol.dispose]();
+      age[Symbol.dispose]();
+      await follower[Symbol.asyncDispose]();
+    },
+  };
+}
+
+/** Chooses the voters to which this replica sends requests for the leader. */
+function waysToLeader({ identity, members, records, clock, random }: ParticipationOptions) {
+  const nearest = new NearestVoters(identity.region, () => preferredRegion(records), clock);
   // A voter knows the leader and forwards requests to it, unless it is cut off.
   const anyVoter = (tried: ReadonlySet<number>, isForClient = true) => {
     const untried = members.all().filter(({ kind, node }) => kind === 'voter' && !tried.has(node));
@@ -84,12 +108,6 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     return voters[random.below(Math.max(1, voters.length))]?.node;
   };
   return {
-    self,
-    raft: undefined,
-    readIndex,
-    isNonVoter: () => true,
-    isLeader: () => false,
-    leader: () => 0,
     whenLeaderKnown(_signal, fallback) {
       const voter = anyVoter(new Set(), fallback === 'others');
       if (voter !== undefined) return Promise.resolve(voter);
@@ -100,35 +118,23 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     },
     anotherWay: anyVoter,
     forwardFailed: (voter, error) => nearest.failed(voter, error),
-    commit: refuseWrite,
-    admitRestore: refuseWrite,
-    freshen: (consistency, signal) => gate.ready(consistency, signal),
-    stateAge: () => age.state(),
-    age,
-    position() {
-      const { state, source, sourceCommit, appliedIndex } = follower.status();
-      const lag = follower.lag();
-      return {
-        role: 'replica',
-        term: 0,
-        source: state === 'following' || state === 'snapshot' ? source : undefined,
-        commit: sourceCommit,
-        applied: appliedIndex,
-        lagMs: Number.isFinite(lag.ms) ? Math.round(lag.ms) : 0,
-        completeAgoMs: lag.ms,
-        healthy: lag.fresh,
-        isCatchingUp: follower.isCatchingUp,
-        reason: lag.fresh ? '' : `it is ${state}, and may be staler than its bound`,
-      };
-    },
-    feedWorkers: (port) => feedWorkers(port, feed, log),
-    onLeading: () => () => {},
-    stopped: failed.promise,
-    async [Symbol.asyncDispose]() {
-      feeding[Symbol.dispose]();
-      age[Symbol.dispose]();
-      await follower[Symbol.asyncDispose]();
-    },
+  } satisfies Partial<Participation>;
+}
+
+function positionOf(follower: ReplicaFollower): Position {
+  const { state, source, sourceCommit, appliedIndex } = follower.status();
+  const lag = follower.lag();
+  return {
+    role: 'replica',
+    term: 0,
+    source: state === 'following' || state === 'snapshot' ? source : undefined,
+    commit: sourceCommit,
+    applied: appliedIndex,
+    lagMs: Number.isFinite(lag.ms) ? Math.round(lag.ms) : 0,
+    completeAgoMs: lag.ms,
+    healthy: lag.fresh,
+    isCatchingUp: follower.isCatchingUp,
+    reason: lag.fresh ? '' : `it is ${state}, and may be staler than its bound`,
   };
 }
 

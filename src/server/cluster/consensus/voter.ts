@@ -7,6 +7,7 @@ import {
   memoryBudget,
   type Random,
   type ReachabilityProbes,
+  writeAtomically,
 } from '../../../lib/index.ts';
 import type { Logger, Metrics } from '../../../lib/telemetry/index.ts';
 import {
@@ -19,24 +20,21 @@ import {
 } from '../../../raft/index.ts';
 import { ConsistencyGate, Freshness, raftSource } from '../../../replication/index.ts';
 import { encodeTransaction, type Store } from '../../../store/index.ts';
-import { RestoreFence } from '../../backups/snapshots/restore-fence.ts';
 import type { NodeConfig } from '../../config/index.ts';
-import { guardedByDualControl } from '../../keys/dual-control/guard.ts';
-import { readCaKey } from '../../members/joining/open-identity.ts';
-import { writeAtomically } from '../certificates/index.ts';
 import type { ClusterClock } from '../clock/cluster-clock.ts';
 import type { KnownRecoveries } from '../lost-majority/known-recoveries.ts';
 import type { NoticeExchange } from '../lost-majority/notice-exchange.ts';
 import { watchForks } from '../lost-majority/recoveries.ts';
 import { becomeSoleVoter } from '../lost-majority/sole-voter.ts';
 import type { KeyProof } from '../peers/key-proof.ts';
+import { readCaKey } from '../records/ca-key.ts';
 import type { Identity } from '../records/identity.ts';
 import type { Members } from '../records/members.ts';
 import type { SystemRecords } from '../records/system-records.ts';
 import { feedReplicas } from './feed-replicas.ts';
 import { feedWorkers } from './feed-workers.ts';
 import { Leadership } from './leadership.ts';
-import type { Participation } from './participation.ts';
+import type { Participation, RestoreFenceDeps } from './participation.ts';
 import { firstRecentEntry, recallRequests } from './recall-requests.ts';
 import { openSidecar } from './sidecar.ts';
 import { takesPart } from './takes-part.ts';
@@ -62,6 +60,10 @@ export interface ParticipationOptions {
   readonly probes: ReachabilityProbes;
   /** Resolves when this node may act as a leader. */
   readonly beforeLeading: () => Promise<void>;
+  /** Builds the fence that every proposal of a voter passes. */
+  readonly openFence: (
+    deps: RestoreFenceDeps,
+  ) => Pick<Participation, 'commit' | 'admitRestore'> & Disposable;
   readonly clock: ClusterClock;
   readonly random: Random;
   readonly log: Logger;
@@ -70,75 +72,20 @@ export interface ParticipationOptions {
 
 /** Takes part in the Raft group: as a voter, or as a learner until it may vote. */
 export async function startVoter(options: ParticipationOptions): Promise<Participation> {
-  const { config, identity, store, clock, random, log, metrics } = options;
-  const logFolder = join(config.dataDir, 'log');
-  await mkdir(logFolder, { recursive: true, mode: 0o700 });
-  const sidecarDisk = await openSidecar(config);
-  const id = identity.node as NodeId;
-  const { clusterId } = identity;
-  const incarnation = await nextIncarnation(sidecarDisk, { clusterId, groupId: GROUP, node: id });
-  const self = { clusterId, node: id, incarnation };
-  const transport = new GrpcTransport({
-    self,
-    credentials: options.credentials,
-    addressOf: options.addressOf,
-    requirePeerCertificate: true,
-    takesPart: (node, role) =>
-      !options.recoveries.isWrittenOff(node) && takesPart(options.members.get(node), role),
-    clock,
-    random,
-    probes: options.probes,
-    log: log.child({ part: 'transport' }),
-    metrics,
-  });
-  transport.register(options.peerServices);
-  const lately = await firstRecentEntry(logFolder, clock.wallMs());
-  const founds = identity.founder && !(await hasFounded(config.dataDir, store.revision));
-  const disk = await nodeDisk(logFolder);
-  const { dataDir } = config;
-  const isLogReplaced = await becomeSoleVoter({
-    ...options,
-    dataDir,
-    groupId: GROUP,
-    disk,
-    sidecarDisk,
-  });
-  const raft = await startRaftNode({
-    id,
-    clusterId,
-    groupId: GROUP,
-    incarnation,
-    disk,
-    sidecarDisk,
-    clock,
-    random,
-    transport,
-    stateMachine: store,
-    tuning: tuningOf(config.raft),
-    log: log.child({ part: 'raft' }),
-    metrics,
-    ...(founds ? { bootstrap: { voters: [id], learners: [], removed: [] } } : {}),
-  });
-  if (identity.founder) await noteFounded(config.dataDir);
-  if (lately !== undefined && !isLogReplaced) void recallRequests(raft, store, lately, log);
-  const isNonVoter = () => options.members.get(id)?.kind === 'learner';
+  const { config, store, clock, log, metrics } = options;
+  const { self, transport, raft } = await startRaft(options);
+  const isNonVoter = () => options.members.get(self.node)?.kind === 'learner';
   const leadership = new Leadership(raft, store, clock, {
     ...options,
     isCutOff: (): boolean => isNonVoter() && clock.isIsolated && age.state().isCutOff === true,
   });
-  const fence = new RestoreFence({
+  const fence = options.openFence({
     store,
-    propose: guardedByDualControl(store, (transaction, signal) =>
-      raft.propose(encodeTransaction(transaction), { signal }),
-    ),
+    propose: (transaction, signal) => raft.propose(encodeTransaction(transaction), { signal }),
     readyTerm: () => (leadership.isReady ? raft.leadingTerm : undefined),
   });
   const readIndex = async (signal: Cancellation) => (await raft.readIndex({ signal })) as number;
-  const freshness = new Freshness({
-    store,
-    clock,
-    requestReadIndex: readIndex,
-  });
+  const freshness = new Freshness({ store, clock, requestReadIndex: readIndex });
   raft.onConfirmed((index, asOfMs) => freshness.confirm(index, asOfMs));
   // For a voter that is cut off, the same limit applies as for a replica.
   const { stalenessMaxMs } = config.replica;
@@ -191,6 +138,62 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
       await freshness[Symbol.asyncDispose]();
     },
   };
+}
+
+/** Opens the log on disk, and starts Raft on it. */
+async function startRaft(options: ParticipationOptions) {
+  const { config, identity, store, clock, random, log, metrics } = options;
+  const logFolder = join(config.dataDir, 'log');
+  await mkdir(logFolder, { recursive: true, mode: 0o700 });
+  const sidecarDisk = await openSidecar(config);
+  const id = identity.node as NodeId;
+  const { clusterId } = identity;
+  const incarnation = await nextIncarnation(sidecarDisk, { clusterId, groupId: GROUP, node: id });
+  const self = { clusterId, node: id, incarnation };
+  const transport = new GrpcTransport({
+    self,
+    credentials: options.credentials,
+    addressOf: options.addressOf,
+    requirePeerCertificate: true,
+    takesPart: (node, role) =>
+      !options.recoveries.isWrittenOff(node) && takesPart(options.members.get(node), role),
+    clock,
+    random,
+    probes: options.probes,
+    log: log.child({ part: 'transport' }),
+    metrics,
+  });
+  transport.register(options.peerServices);
+  const lately = await firstRecentEntry(logFolder, clock.wallMs());
+  const founds = identity.founder && !(await hasFounded(config.dataDir, store.revision));
+  const disk = await nodeDisk(logFolder);
+  const { dataDir } = config;
+  const isLogReplaced = await becomeSoleVoter({
+    ...options,
+    dataDir,
+    groupId: GROUP,
+    disk,
+    sidecarDisk,
+  });
+  const raft = await startRaftNode({
+    id,
+    clusterId,
+    groupId: GROUP,
+    incarnation,
+    disk,
+    sidecarDisk,
+    clock,
+    random,
+    transport,
+    stateMachine: store,
+    tuning: tuningOf(config.raft),
+    log: log.child({ part: 'raft' }),
+    metrics,
+    ...(founds ? { bootstrap: { voters: [id], learners: [], removed: [] } } : {}),
+  });
+  if (identity.founder) await noteFounded(config.dataDir);
+  if (lately !== undefined && !isLogReplaced) void recallRequests(raft, store, lately, log);
+  return { self, transport, raft };
 }
 
 /** The log has at least this many segments, because only whole segments are removed, and never the newest. */

@@ -1,8 +1,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hex, type Random, StrongroomError, sha256 } from '../../../lib/index.ts';
-import { writeAtomically } from '../certificates/index.ts';
+import { hex, type Random, StrongroomError, sha256, writeAtomically } from '../../../lib/index.ts';
 
 const KEY_BYTES = 32;
 

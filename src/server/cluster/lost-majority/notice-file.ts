@@ -1,9 +1,8 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { errorMessage } from '../../../lib/index.ts';
+import { errorMessage, writeAtomically } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
-import { writeAtomically } from '../certificates/index.ts';
 
 const signedSchema = z.object({ notice: z.string(), signature: z.string() });
 export type SignedNotice = Readonly<z.infer<typeof signedSchema>>;

@@ -2,18 +2,20 @@ import { randomUUID } from 'node:crypto';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { type Clock, utf8Bytes, utf8Text } from '../../../lib/index.ts';
+import { type Clock, utf8Bytes, utf8Text, writeAtomically } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import { type Disk, type LogIndex, makeSoleVoter, type NodeId } from '../../../raft/index.ts';
 import { encodeTransaction, type Store } from '../../../store/index.ts';
-import { grantedHostsRecord } from '../../members/addresses/host-rights.ts';
-import { NEXT_NODE_RECORD } from '../../members/removal/removal.ts';
-import { writeAtomically } from '../certificates/index.ts';
-import { encodeJson } from '../peers/peer-request.ts';
 import { encodeNotice, noticeRecord } from '../records/end-notice.ts';
 import { type Identity, readIdentity, writeIdentity } from '../records/identity.ts';
-import { encodeMember, type Members, memberRecord } from '../records/members.ts';
-import { type SystemRecords, systemWrites } from '../records/system-records.ts';
+import {
+  encodeMember,
+  grantedHostsRecord,
+  type Members,
+  memberRecord,
+  NEXT_NODE_RECORD,
+} from '../records/members.ts';
+import { encodeJson, type SystemRecords, systemWrites } from '../records/system-records.ts';
 import { firstRevisionOf, jumpFrom, RECOVERIES_RECORD, recoveriesSchema } from './recoveries.ts';
 
 /** Nodes that joined in the lost writes have valid certificates. Their ids are skipped, and so count as removed. */

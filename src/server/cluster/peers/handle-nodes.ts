@@ -7,13 +7,14 @@ import { acceptHello, type NodeId, refusalStatus, type SelfIdentity } from '../.
 import { requireMember } from '../../../replication/index.ts';
 import type { Vault } from '../../../vault/index.ts';
 import type { Members } from '../records/members.ts';
+import { encodeJson } from '../records/system-records.ts';
 import { type PeerConnection, trailersOf } from './incoming-call.ts';
 import { type KeyProof, newChallenge } from './key-proof.ts';
 import { handleLegacyNode, LEGACY_PATH } from './legacy-protocol.ts';
 import { handlePeer, type PeerCaller, type PeerHandlers } from './peer-exchange.ts';
 import { HELLO_HEADER } from './peer-link.ts';
 import type { PeerPort } from './peer-port.ts';
-import { decodePeerRequest, encodeJson } from './peer-request.ts';
+import { decodePeerRequest } from './peer-request.ts';
 import { hasRight, requireRight } from './peer-rights.ts';
 
 const { Hello } = internal.internal.v1;

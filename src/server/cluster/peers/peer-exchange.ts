@@ -1,4 +1,3 @@
-import type * as z from 'zod';
 import { callOnBehalf, decodeResponse } from '../../../api/index.ts';
 import {
   type Cancellation,
@@ -6,22 +5,17 @@ import {
   hasCode,
   type Payload,
   StrongroomError,
-  unreachable,
   utf8Text,
 } from '../../../lib/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import type { VaultRequest, VaultResponse } from '../../../vault/index.ts';
-import type { BackupTurns } from '../../backups/backup-turns.ts';
-import type { CaTrust } from '../../members/ca-rotation/ca-rotation.ts';
-import type { Digests } from '../integrity/integrity-watch.ts';
 import type { Members } from '../records/members.ts';
+import { encodeJson } from '../records/system-records.ts';
 import { type KeyProof, newChallenge } from './key-proof.ts';
 import type { PeerLinks } from './peer-links.ts';
 import {
   confirmationSchema,
-  type contactsSchema,
   decodeNodeReport,
-  encodeJson,
   keyProofSchema,
   type NodeReport,
   type PeerRequest,
@@ -43,40 +37,21 @@ export interface PeerCaller {
   readonly hasKeys: boolean;
 }
 
-/** The handlers for requests of other nodes. The sender's certificate proves `from`. */
+/** The requests that a node refuses while it rebuilds its state. */
+export type WorkRequest = Exclude<PeerRequest, { kind: 'alive' | 'report' }>;
+
+/** The handlers for requests of other nodes. */
 export interface PeerHandlers {
   readonly report: () => NodeReport;
-  readonly confirm: () => Promise<number>;
-  readonly digests: (request: PeerRequest & { kind: 'digests' }) => Promise<Digests>;
-  readonly auditHead: (
-    from: number,
-    request: PeerRequest & { kind: 'audit-head' },
-  ) => Promise<void>;
-  readonly ruleUses: (request: PeerRequest & { kind: 'rule-uses' }) => Promise<void>;
-  readonly deliveries: (request: PeerRequest & { kind: 'deliveries' }) => Promise<void>;
-  readonly logins: (from: number, request: PeerRequest & { kind: 'logins' }) => Promise<void>;
-  readonly storeTraces: (request: PeerRequest & { kind: 'keep-traces' }) => void;
-  readonly showKeys: (
-    from: number,
-    request: PeerRequest & { kind: 'show-keys' },
-  ) => z.infer<typeof keyProofSchema>;
-  readonly objectionTo: (slot: string, envelope: Uint8Array) => Promise<string>;
-  readonly authority: () => CaTrust;
-  readonly renewCertificate: (from: PeerCaller, csr: string) => Promise<string>;
-  readonly allowHosts: (from: number, hosts: readonly string[], proof: string) => Promise<void>;
-  readonly advertise: (
-    from: PeerCaller,
-    request: PeerRequest & { kind: 'advertise' },
-  ) => Promise<void>;
-  readonly hereIAm: (
-    from: number,
-    request: PeerRequest & { kind: 'here-i-am' },
-  ) => z.infer<typeof contactsSchema>;
-  readonly backups: Pick<BackupTurns, 'begin' | 'beat' | 'end'>;
-  readonly sealRecords: (
-    from: number,
-    request: PeerRequest & { kind: 'seal-records' },
-  ) => Promise<void>;
+  /** @returns the response, or undefined for an empty one. */
+  readonly work: (request: WorkRequest, caller: PeerCaller) => Promise<unknown>;
+}
+
+/** Carries everything between nodes except Raft and the feed: forwarded requests, and the nodes' own. */
+export interface Exchange extends AsyncDisposable {
+  readonly calls: PeerCalls;
+  /** Sends a request of this node to the leader. If this node leads, it answers itself. */
+  callLeader(request: PeerRequest): Promise<Payload>;
 }
 
 /** The checks that are needed before a client's token is sent to a node that need not lead. */
@@ -179,64 +154,8 @@ export async function handlePeer(
   caller: PeerCaller,
   request: PeerRequest,
 ): Promise<unknown> {
-  const from = caller.node;
-  switch (request.kind) {
-    case 'alive':
-      return {};
-    case 'report': {
-      const { details, ...report } = handlers.report();
-      return request.details === true ? { ...report, details } : report;
-    }
-    case 'confirm':
-      return { revision: await handlers.confirm() };
-    case 'digests':
-      return handlers.digests(request);
-    case 'audit-head':
-      await handlers.auditHead(from, request);
-      return {};
-    case 'rule-uses':
-      await handlers.ruleUses(request);
-      return {};
-    case 'deliveries':
-      await handlers.deliveries(request);
-      return {};
-    case 'logins':
-      await handlers.logins(from, request);
-      return {};
-    case 'keep-traces':
-      handlers.storeTraces(request);
-      return {};
-    case 'show-keys':
-      return handlers.showKeys(from, request);
-    case 'try-envelope':
-      return {
-        objection: await handlers.objectionTo(
-          request.slot,
-          Buffer.from(request.envelope, 'base64'),
-        ),
-      };
-    case 'authority':
-      return handlers.authority();
-    case 'renew-certificate':
-      return { certificate: await handlers.renewCertificate(caller, request.csr) };
-    case 'allow-hosts':
-      await handlers.allowHosts(from, request.hosts, request.proof);
-      return {};
-    case 'advertise':
-      await handlers.advertise(caller, request);
-      return {};
-    case 'here-i-am':
-      return handlers.hereIAm(from, request);
-    case 'backup-begin':
-      return { turn: await handlers.backups.begin(from, request.everyMs) };
-    case 'backup-beat':
-      return { goOn: handlers.backups.beat(from, request.turn) };
-    case 'backup-end':
-      return { noted: await handlers.backups.end(from, request.turn, request.outcome) };
-    case 'seal-records':
-      await handlers.sealRecords(from, request);
-      return {};
-    default:
-      return unreachable(request);
-  }
+  if (request.kind === 'alive') return {};
+  if (request.kind !== 'report') return (await handlers.work(request, caller)) ?? {};
+  const { details, ...report } = handlers.report();
+  return request.details === true ? { ...report, details } : report;
 }

@@ -4,10 +4,9 @@ import type { Socket } from 'node:net';
 import type { PeerCertificate } from 'node:tls';
 import { StrongroomError, utf8Text } from '../../../lib/index.ts';
 import { refusalStatus } from '../../../raft/index.ts';
-import { removed, wasRemoved } from '../../members/removal/removal.ts';
-import { identityInAltNames } from '../certificates/index.ts';
-import { issuerAmong } from '../certificates/trusted.ts';
+import { identityInAltNames, issuerAmong } from '../certificates/index.ts';
 import { NOTICE_HEADER, noticeRecord } from '../records/end-notice.ts';
+import { removed, wasRemoved } from '../records/members.ts';
 import type { SystemRecords } from '../records/system-records.ts';
 import { trailersOf } from './incoming-call.ts';
 

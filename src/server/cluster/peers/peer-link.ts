@@ -18,9 +18,9 @@ import {
   type SelfIdentity,
 } from '../../../raft/index.ts';
 import type { ResponseNotes } from '../../../vault/index.ts';
+import { encodeJson } from '../records/system-records.ts';
 import type { KeyProof } from './key-proof.ts';
 import { legacyProtocol } from './legacy-protocol.ts';
-import { encodeJson } from './peer-request.ts';
 
 const { Hello } = internal.internal.v1;
 

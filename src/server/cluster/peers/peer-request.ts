@@ -228,10 +228,6 @@ export const caTrustSchema = z.object({ trusted: z.string(), shown: z.string() }
 
 export type PeerRequest = z.infer<typeof peerRequestSchema>;
 
-export function encodeJson(value: unknown): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value));
-}
-
 /** @throws StrongroomError `request.invalid` */
 export function decodePeerRequest(bytes: Uint8Array): PeerRequest {
   return parseJson(bytes, peerRequestSchema, 'peer request');

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { utf8Text } from '../../../lib/index.ts';
-import { encodeJson } from '../peers/peer-request.ts';
-import type { SystemRecords } from './system-records.ts';
+import { encodeJson, type SystemRecords } from './system-records.ts';
 
 /** The record with the cluster's CA and the progress of its replacement. Absent until the first replacement. */
 export const AUTHORITY_RECORD = 'cluster/authority';

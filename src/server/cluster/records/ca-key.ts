@@ -1,4 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Barrier, Location } from '../../../barrier/index.ts';
 import { equalBytes, hasCode, StrongroomError } from '../../../lib/index.ts';
 import { provesDamage, ROOT_NAMESPACE, SYSTEM_MOUNT, systemKind } from '../../../vault/index.ts';
@@ -107,4 +109,21 @@ export function opens(barrier: Barrier, place: Location, sealed: Uint8Array): bo
     if (hasCode(error, 'barrier.tampered', 'barrier.no-namespace-key')) return false;
     throw error;
   }
+}
+
+export const caKeyFile = (dataDir: string) => join(dataDir, 'tls', 'ca.key');
+
+/** The founder's CA key, until `init` stores it behind the barrier. */
+export async function readCaKey(dataDir: string): Promise<string | undefined> {
+  try {
+    return await readFile(caKeyFile(dataDir), 'utf8');
+  } catch (error) {
+    // A key that exists and cannot be read must not count as one that was handed over.
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+export async function forgetCaKey(dataDir: string): Promise<void> {
+  await rm(caKeyFile(dataDir), { force: true });
 }

@@ -1,6 +1,6 @@
 import { sign, verify, X509Certificate } from 'node:crypto';
 import { lengthPrefixed, utf8Bytes } from '../../../lib/index.ts';
-import { certificatesIn } from '../certificates/trusted.ts';
+import { certificatesIn } from '../certificates/index.ts';
 
 /** A statement of the cluster's CA. Its first field names its kind, so that no signature fits another kind. */
 export type Statement = readonly [domain: string, ...fields: string[]];

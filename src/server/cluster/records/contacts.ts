@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { writeAtomically } from '../certificates/index.ts';
+import { writeAtomically } from '../../../lib/index.ts';
 import { type Member, memberSchema } from './member.ts';
 
 const file = (dataDir: string) => join(dataDir, 'contacts.json');

@@ -2,8 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { hex, StrongroomError } from '../../../lib/index.ts';
-import { writeAtomically } from '../certificates/index.ts';
+import { hex, StrongroomError, writeAtomically } from '../../../lib/index.ts';
 import { memberSchema } from './member.ts';
 
 const identitySchema = z.strictObject({

@@ -1,4 +1,4 @@
-import { type Cancellation, equalBytes, StrongroomError } from '../../../lib/index.ts';
+import { type Cancellation, equalBytes, StrongroomError, utf8Text } from '../../../lib/index.ts';
 import { type JobDeps, runGuarded } from '../../../lib/jobs/index.ts';
 import type { NodeId } from '../../../raft/index.ts';
 import { type Member, memberSchema } from './member.ts';
@@ -174,4 +174,29 @@ export class Members implements Disposable {
 
 export function decodeMember(value: Uint8Array): Member {
   return memberSchema.parse(JSON.parse(new TextDecoder().decode(value)));
+}
+
+/** The id of the next node. Ids are counted up and never used again. */
+export const NEXT_NODE_RECORD = 'cluster/next-node';
+export const HOSTS_RECORDS = 'cluster/hosts/';
+/** The hosts that a member may have in its certificate although it does not answer there. */
+export const grantedHostsRecord = (node: number) => `${HOSTS_RECORDS}${node}`;
+
+export function grantedHosts(records: Pick<SystemRecords, 'get'>, node: number): readonly string[] {
+  const record = records.get(grantedHostsRecord(node));
+  return record === undefined ? [] : (JSON.parse(utf8Text(record.value)) as readonly string[]);
+}
+
+/** Whether a node was a member and has been removed, according to the local state. */
+export function wasRemoved(records: Pick<SystemRecords, 'get'>, node: number): boolean {
+  const next = records.get(NEXT_NODE_RECORD);
+  const wasLetIn = next !== undefined && node < Number(utf8Text(next.value));
+  return wasLetIn && records.get(memberRecord(node)) === undefined;
+}
+
+export function removed(node: number): StrongroomError {
+  return new StrongroomError(
+    'cluster.removed',
+    `Node ${node} was removed from this cluster; to use this machine again, empty its data directory and join it with a new token`,
+  );
 }

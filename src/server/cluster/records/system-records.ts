@@ -152,3 +152,12 @@ function nameOf(key: Uint8Array): string {
 function startsBefore(start: Uint8Array, prefix: Buffer): boolean {
   return prefix.compare(start, 0, Math.min(start.length, prefix.length)) >= 0;
 }
+
+/** The record that marks a restore in progress. No snapshot replaces it. */
+export const RESTORING_RECORD = 'cluster/restoring';
+/** The record that each restore writes at its end. Its revision shows a node that was away that there was one. */
+export const RESTORED_RECORD = `${RESTORING_RECORD}/finished`;
+
+export function encodeJson(value: unknown): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(value));
+}

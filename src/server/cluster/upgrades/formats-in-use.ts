@@ -10,8 +10,10 @@
  * only see a number that is too low, and refuses too much.
  */
 import { type Cancellation, StrongroomError, utf8Bytes, utf8Text } from '../../../lib/index.ts';
+import type { Logger } from '../../../lib/telemetry/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import type { Revision } from '../../../store/index.ts';
+import type { NodeConfig } from '../../config/index.ts';
 import {
   ACME_FORMAT,
   AUTOMATIC_FORMAT_MAX,
@@ -31,10 +33,9 @@ import {
   SEAL_WRAPPED_FORMAT,
   TRANSFER_FORMAT,
 } from '../../machine/data-directory/format.ts';
-import { NEXT_NODE_RECORD } from '../../members/removal/removal.ts';
-import type { Foundation } from '../../node/foundation.ts';
 import type { NodeReport } from '../peers/peer-request.ts';
 import { readIdentity, writeIdentity } from '../records/identity.ts';
+import { NEXT_NODE_RECORD } from '../records/members.ts';
 import type { SystemRecord, SystemRecords } from '../records/system-records.ts';
 import { isNewerBuild } from './newer-build.ts';
 
@@ -256,13 +257,14 @@ export function requireReadsAll(
  * Once a format is in use, marks the data directory, so that no older release uses it. Stops a node that does not know
  * the format, as when it was started from an old copy of its machine.
  */
-export function noteFormatsInUse({
-  records,
-  config,
-  version,
-  log,
-  end,
-}: Pick<Foundation, 'records' | 'config' | 'version' | 'log' | 'end'>): Disposable {
+export function noteFormatsInUse(deps: {
+  readonly records: SystemRecords;
+  readonly config: NodeConfig;
+  readonly version: string;
+  readonly log: Logger;
+  readonly end: (because: unknown) => void;
+}): Disposable {
+  const { records, config, version, log, end } = deps;
   const { dataDir } = config;
   let noted = 0;
   // One note is written after the other, so that an older format never overwrites a newer one.

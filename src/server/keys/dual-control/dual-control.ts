@@ -23,9 +23,8 @@ import {
   encodeRecord,
   KEYRING_RECORD,
 } from '../../../vault/index.ts';
-import { RESTORED_RECORD } from '../../backups/snapshots/retained-records.ts';
 import { firstRevisionOf, readRecoveries } from '../../cluster/lost-majority/recoveries.ts';
-import type { SystemRecords } from '../../cluster/records/system-records.ts';
+import { RESTORED_RECORD, type SystemRecords } from '../../cluster/records/system-records.ts';
 import {
   DUAL_CONTROL,
   type FormatDeps,

@@ -3,12 +3,15 @@ import { StrongroomError, utf8Text } from '../../../lib/index.ts';
 import { changedSlots } from '../../../seal/index.ts';
 import type { Write } from '../../../store/index.ts';
 import { decodeRecord, KEYRING_RECORD } from '../../../vault/index.ts';
-import { RESTORING_RECORD } from '../../backups/snapshots/retained-records.ts';
-import { decodeMember, MEMBER_RECORDS, memberRecord } from '../../cluster/records/members.ts';
-import { systemRange } from '../../cluster/records/system-records.ts';
-import { HOSTS_RECORDS } from '../../members/addresses/host-rights.ts';
+import {
+  decodeMember,
+  HOSTS_RECORDS,
+  MEMBER_RECORDS,
+  memberRecord,
+  NEXT_NODE_RECORD,
+} from '../../cluster/records/members.ts';
+import { RESTORING_RECORD, systemRange } from '../../cluster/records/system-records.ts';
 import { joinTokenRecord, type StoredToken } from '../../members/joining/join-tokens.ts';
-import { NEXT_NODE_RECORD } from '../../members/removal/removal.ts';
 
 const SEAL_RECORDS = 'seal/';
 const SYSTEM_SPACE = systemKey('')[0];

@@ -16,7 +16,7 @@ import { hasCustodians, systemKey } from '../../../barrier/index.ts';
 import { equalBytes, StrongroomError } from '../../../lib/index.ts';
 import type { Read, Store, Transaction, TransactionResult } from '../../../store/index.ts';
 import { KEYRING_RECORD, permits } from '../../../vault/index.ts';
-import type { RestoreFenceDeps } from '../../backups/snapshots/restore-fence.ts';
+import type { RestoreFenceDeps } from '../../cluster/consensus/participation.ts';
 import { unchanged } from '../../cluster/records/system-records.ts';
 import { effectsOf, mayHaveEffect } from './effects.ts';
 

@@ -9,16 +9,14 @@ import {
 } from '../../../seal/index.ts';
 import type { Revision } from '../../../store/index.ts';
 import type { GuardedAction, SealControls } from '../../../vault/index.ts';
-import { readMembers } from '../../cluster/records/members.ts';
+import { grantedHosts, NEXT_NODE_RECORD, readMembers } from '../../cluster/records/members.ts';
 import { type SystemRecords, systemRange } from '../../cluster/records/system-records.ts';
 import {
   DUAL_CONTROL,
   type FormatDeps,
   requireAllNodesKnow,
 } from '../../cluster/upgrades/formats-in-use.ts';
-import { grantedHosts } from '../../members/addresses/host-rights.ts';
 import { joinTokenRecord } from '../../members/joining/join-tokens.ts';
-import { NEXT_NODE_RECORD } from '../../members/removal/removal.ts';
 import { type DualControl, notAllowed } from './dual-control.ts';
 import type { SharesRequest } from './hand-out.ts';
 
@@ -72,29 +70,8 @@ export function sealActions(
         facts: { ...target.facts, replaces: kekFingerprint },
       };
     },
-    rotateRoot({ compromise, holders }) {
-      const quorum = dualControl.quorum();
-      if (!compromise || quorum === undefined) return undefined;
-      const { slot, threshold } = quorum;
-      requireShared('replace a compromised root key', 'shamir', {
-        shares: holders.length,
-        threshold,
-        holders,
-      });
-      const drops = seal
-        .status()
-        .slots.filter(
-          ({ name, kind, health }) =>
-            name !== slot && (kind === 'shamir' || !['ok', 'stale'].includes(health)),
-        )
-        .map(({ name }) => name);
-      return {
-        effects: [slot, ...drops].map((name) => `slot:${name}`),
-        consequence:
-          'The root key is replaced, and your shares become void. The holders below get new ones, and become the custodians.',
-        facts: { threshold, drops },
-      };
-    },
+    rotateRoot: ({ compromise, holders }) =>
+      compromise ? replacingRoot(deps, holders) : undefined,
     async setDualControl({ enabled, slot }, signal) {
       const present = dualControl.quorum()?.slot;
       if (present === undefined) return enabled ? await turningOn(deps, slot, signal) : undefined;
@@ -128,6 +105,33 @@ export function requireShared(
     );
   requireFitCounts(shares, threshold);
   requireHolders(holders, shares);
+}
+
+function replacingRoot(
+  { seal, dualControl }: ActionDeps,
+  holders: SharesRequest['holders'],
+): GuardedAction | undefined {
+  const quorum = dualControl.quorum();
+  if (quorum === undefined) return undefined;
+  const { slot, threshold } = quorum;
+  requireShared('replace a compromised root key', 'shamir', {
+    shares: holders.length,
+    threshold,
+    holders,
+  });
+  const drops = seal
+    .status()
+    .slots.filter(
+      ({ name, kind, health }) =>
+        name !== slot && (kind === 'shamir' || !['ok', 'stale'].includes(health)),
+    )
+    .map(({ name }) => name);
+  return {
+    effects: [slot, ...drops].map((name) => `slot:${name}`),
+    consequence:
+      'The root key is replaced, and your shares become void. The holders below get new ones, and become the custodians.',
+    facts: { threshold, drops },
+  };
 }
 
 async function turningOn(

@@ -1,8 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { StrongroomError } from '../../../lib/index.ts';
-import { writeAtomically } from '../../cluster/certificates/index.ts';
+import { StrongroomError, writeAtomically } from '../../../lib/index.ts';
 
 /**
  * The newest format of a data directory. Raise it with any change that an older release would misread, and store such

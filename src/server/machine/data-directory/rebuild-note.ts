@@ -1,8 +1,7 @@
 import { readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { type Clock, hasCode, type StrongroomError } from '../../../lib/index.ts';
-import { writeAtomically } from '../../cluster/certificates/index.ts';
+import { type Clock, hasCode, type StrongroomError, writeAtomically } from '../../../lib/index.ts';
 
 /** If this many rebuilds within an hour did not help, the machine is at fault. */
 const REBUILDS_MAX = 5;

@@ -1,9 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { utf8Text } from '../../../lib/index.ts';
 import { chainOf, hostOf, isLoopback } from '../../cluster/certificates/index.ts';
-import type { SystemRecords } from '../../cluster/records/system-records.ts';
+import type { Members } from '../../cluster/records/members.ts';
 
 const LOOKUP_MS = 2_000;
 const RESPONSE_MS = 3_000;
@@ -18,15 +17,6 @@ export interface HostRequester {
   readonly granted: readonly string[];
   /** Whether these certificates belong to the requesting node. */
   readonly isOwn: (chain: readonly X509Certificate[]) => boolean;
-}
-
-export const HOSTS_RECORDS = 'cluster/hosts/';
-/** The hosts that a member may have in its certificate although it does not answer there. */
-export const grantedHostsRecord = (node: number) => `${HOSTS_RECORDS}${node}`;
-
-export function grantedHosts(records: Pick<SystemRecords, 'get'>, node: number): readonly string[] {
-  const record = records.get(grantedHostsRecord(node));
-  return record === undefined ? [] : (JSON.parse(utf8Text(record.value)) as readonly string[]);
 }
 
 /** Access to the network, which tests replace. */
@@ -77,4 +67,9 @@ export async function hostsWithoutRight(
 /** The IP address in `host:port`. An IPv4 address that is written as IPv6 is converted back. */
 export function ipOf(remoteAddress: string): string {
   return hostOf(remoteAddress).replace(/^::ffff:/, '');
+}
+
+export function hostsOfOthers(members: Members, node: number): ReadonlySet<string> {
+  const others = members.all().filter((member) => member.node !== node);
+  return new Set(others.flatMap((other) => [other.apiAddress, other.peerAddress].map(hostOf)));
 }

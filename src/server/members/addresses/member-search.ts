@@ -3,20 +3,22 @@ import { asBuffer, hasCode } from '../../../lib/index.ts';
 import { quietLogger } from '../../../lib/telemetry/index.ts';
 import { decodeMessage, encodeMessage, type messages, methods } from '../../../lib/wire/index.ts';
 import { type NodeId, openPeerClient } from '../../../raft/index.ts';
+import type { Needs } from '../../cluster/needs.ts';
 import { peerChannelCredentials } from '../../cluster/peers/peer-credentials.ts';
 import { PeerCalls } from '../../cluster/peers/peer-exchange.ts';
 import { PeerLinks } from '../../cluster/peers/peer-links.ts';
 import { contactsSchema } from '../../cluster/peers/peer-request.ts';
 import type { PeerContact } from '../../cluster/records/members.ts';
-import type { Foundation } from '../../node/foundation.ts';
 import { Search } from './search.ts';
 
 /** Timeout of a query: enough for the handshakes and a response from the other side of the world. */
 const RESPONSE_MS = 2_000;
 
+type NodeParts = Needs<'members' | 'participation' | 'peers'>;
+
 /** Finds members whose addresses differ from their records, and sends this node's address to all of them. */
-export function openMemberSearch(foundation: Foundation): Search {
-  const { config, identity, members, participation, clock, log, metrics } = foundation;
+export function openMemberSearch(parts: NodeParts): Search {
+  const { config, identity, members, participation, clock, log, metrics } = parts;
   const self = {
     node: identity.node,
     peerAddress: config.peer.advertise ?? config.peer.listen,
@@ -28,9 +30,9 @@ export function openMemberSearch(foundation: Foundation): Search {
       const { healthy, isCatchingUp = false } = participation.position();
       return healthy || isCatchingUp;
     },
-    announce: (contact) => report(foundation, contact, self.peerAddress),
+    announce: (contact) => report(parts, contact, self.peerAddress),
     contacts: config.join?.addresses ?? [],
-    locate: (address) => locate(foundation, address),
+    locate: (address) => locate(parts, address),
     clock,
     log,
     metrics,
@@ -39,7 +41,7 @@ export function openMemberSearch(foundation: Foundation): Search {
 
 /** Sends this node's address to a member, on a separate connection, because all others go to its known address. */
 async function report(
-  { participation, identity, peers, clock }: Foundation,
+  { participation, identity, peers, clock }: NodeParts,
   { node, peerAddress }: PeerContact,
   ownAddress: string,
 ): Promise<readonly PeerContact[] | undefined> {
@@ -69,7 +71,7 @@ type Located = messages.ClusterLocateResponse;
 
 /** Finds the member behind an API address. The response is not trusted: the member must show its certificate there. */
 async function locate(
-  { config, identity, peers }: Foundation,
+  { config, identity, peers }: NodeParts,
   apiAddress: string,
 ): Promise<PeerContact | undefined> {
   const { clusterId } = identity;

@@ -2,18 +2,20 @@ import { type Clock, KeyedMutex, type Payload, StrongroomError } from '../../../
 import {
   createCertificateRequest,
   describeCertificate,
+  issuerAmong,
   isValidAt,
   type NodeTls,
   saveNodeTls,
 } from '../../cluster/certificates/index.ts';
-import { issuerAmong, issuerFirst } from '../../cluster/certificates/trusted.ts';
+import { issuerFirst } from '../../cluster/certificates/trusted.ts';
+import type { ClusterParts } from '../../cluster/needs.ts';
 import type { PeerRequest } from '../../cluster/peers/peer-request.ts';
 import { type Authority, readAuthority, trustedOf } from '../../cluster/records/authority.ts';
-import type { Foundation } from '../../node/foundation.ts';
+import type { NodeConfig } from '../../config/index.ts';
 
-export interface AuthorityFollowerDeps extends Pick<Foundation, 'records' | 'peers' | 'log'> {
+export interface AuthorityFollowerDeps extends Pick<ClusterParts, 'records' | 'peers' | 'log'> {
   readonly clock: Clock;
-  readonly config: Pick<Foundation['config'], 'dataDir' | 'name'>;
+  readonly config: Pick<NodeConfig, 'dataDir' | 'name'>;
   readonly callLeader: (request: PeerRequest) => Promise<Payload>;
   /** Called with the new certificate, so that the API's port uses it, too. */
   readonly onChange: (tls: NodeTls) => void;

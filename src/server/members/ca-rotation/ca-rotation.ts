@@ -11,8 +11,12 @@ import {
 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { Revision } from '../../../store/index.ts';
-import { createClusterCa, type NodeTls } from '../../cluster/certificates/index.ts';
-import { certificatesIn, issuerAmong } from '../../cluster/certificates/trusted.ts';
+import {
+  certificatesIn,
+  createClusterCa,
+  issuerAmong,
+  type NodeTls,
+} from '../../cluster/certificates/index.ts';
 import {
   AUTHORITY_RECORD,
   type Authority,

@@ -71,7 +71,7 @@ export async function joinCluster(
     })),
     { address: config.peer.listen, purpose: 'other nodes' },
   ]);
-  const join = async (address: string): Promise<Answer> => {
+  const join = async (address: string) => {
     using signal = withTimeout(options.signal, CALL_MS);
     const { joinToken, trust, check } = await trustAt(address, signal);
     await using client = await connect({ addresses: [address], proxy: false, ...trust });
@@ -93,8 +93,16 @@ export async function joinCluster(
       { timeoutMs: CALL_MS },
     );
     check(response);
-    return response;
+    return parseResponse(response, request.privateKeyPem, config);
   };
+  return await untilAdmitted(join, settings, options);
+}
+
+async function untilAdmitted<T>(
+  join: (address: string) => Promise<T>,
+  settings: Join,
+  options: Parameters<typeof joinCluster>[2],
+): Promise<T> {
   let last: unknown;
   // With a key, nodes are started together, and wait until somebody has initialised the cluster.
   const attemptsMax = settings.keyFile === undefined ? ATTEMPTS_MAX : Number.POSITIVE_INFINITY;
@@ -102,8 +110,7 @@ export async function joinCluster(
     options.signal.throwIfAborted();
     const address = settings.addresses[attempt % settings.addresses.length] ?? '';
     try {
-      const response = await join(address);
-      return parseResponse(response, request.privateKeyPem, config);
+      return await join(address);
     } catch (error) {
       if (hasCode(error, 'seal.consent-needed')) {
         const { id } = error.details;

@@ -2,11 +2,11 @@ import { mkdir, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { writeAtomically } from '../../../lib/index.ts';
 import {
   type CertificateRequest,
   createCertificateRequest,
   tlsPaths,
-  writeAtomically,
 } from '../../cluster/certificates/index.ts';
 
 /** The facts that the cluster records about a joining node. If they change, the node needs a new request. */

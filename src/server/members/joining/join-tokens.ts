@@ -12,10 +12,9 @@ import {
   type JoinTokenRecord,
   namesForHosts,
 } from '../../cluster/certificates/index.ts';
-import { encodeJson } from '../../cluster/peers/peer-request.ts';
 import { DEFAULT_REGION } from '../../cluster/records/identity.ts';
 import { readMembers } from '../../cluster/records/members.ts';
-import type { SystemRecords } from '../../cluster/records/system-records.ts';
+import { encodeJson, type SystemRecords } from '../../cluster/records/system-records.ts';
 import { requirePlainNames } from './plain-names.ts';
 
 const PREFIX = 'join-tokens/';

@@ -1,7 +1,12 @@
-import { mkdir, readFile, rm } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Cancellation, Clock, Random } from '../../../lib/index.ts';
-import { StrongroomError } from '../../../lib/index.ts';
+import {
+  type Cancellation,
+  type Clock,
+  type Random,
+  StrongroomError,
+  writeAtomically,
+} from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import {
   checkCertificate,
@@ -13,9 +18,9 @@ import {
   type NodeTls,
   namesForHosts,
   saveNodeTls,
-  writeAtomically,
 } from '../../cluster/certificates/index.ts';
 import { requireEmptySidecar } from '../../cluster/consensus/sidecar.ts';
+import { caKeyFile } from '../../cluster/records/ca-key.ts';
 import { readContacts } from '../../cluster/records/contacts.ts';
 import {
   DEFAULT_REGION,
@@ -36,7 +41,6 @@ export interface NodeAddresses {
 }
 
 const FOUNDER = 1;
-const caKeyFile = (dataDir: string) => join(dataDir, 'tls', 'ca.key');
 
 /**
  * Finds this node's identity: in its data directory, as the founder of a new cluster, or from the cluster that it
@@ -95,21 +99,6 @@ export async function openIdentity(
   if (config.join !== undefined) await rm(config.join.tokenFile, { force: true });
   await forgetJoinRequest(config.dataDir);
   return made;
-}
-
-/** The founder's CA key, until `init` stores it behind the barrier. */
-export async function readCaKey(dataDir: string): Promise<string | undefined> {
-  try {
-    return await readFile(caKeyFile(dataDir), 'utf8');
-  } catch (error) {
-    // A key that exists and cannot be read must not count as one that was handed over.
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
-    throw error;
-  }
-}
-
-export async function forgetCaKey(dataDir: string): Promise<void> {
-  await rm(caKeyFile(dataDir), { force: true });
 }
 
 async function foundCluster(

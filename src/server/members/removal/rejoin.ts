@@ -6,9 +6,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncFolder } from '../../../lib/index.ts';
+import { syncFolder, writeAtomically } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
-import { writeAtomically } from '../../cluster/certificates/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import { removalNoteFile } from './removal.ts';
 

@@ -1,20 +1,19 @@
 import type { Cancellation } from '../../../lib/index.ts';
+import type { Needs } from '../../cluster/needs.ts';
 import { decodeNotice, isSigned } from '../../cluster/records/end-notice.ts';
-import type { Exchange } from '../../node/exchange.ts';
-import type { Foundation } from '../../node/foundation.ts';
-import { confirmRemoval, confirmWriteOff, removed, retire, wasRemoved } from './removal.ts';
+import { removed, wasRemoved } from '../../cluster/records/members.ts';
+import { confirmRemoval, confirmWriteOff, retire } from './removal.ts';
 
 /**
  * Asks the others whether this node was removed, and if so retires it for good.
  * @returns why the node ends; undefined if it is a member, or nobody knows.
  */
 export async function retireIfRemoved(
-  { config, identity, members, log }: Foundation,
-  { calls }: Pick<Exchange, 'calls'>,
+  { config, identity, members, exchange, log }: Needs<'members' | 'exchange'>,
   signal: Cancellation,
 ): Promise<Error | undefined> {
   const { node } = identity;
-  const query = (other: number, limit: Cancellation) => calls.report(other, limit);
+  const query = (other: number, limit: Cancellation) => exchange.calls.report(other, limit);
   if (!(await confirmRemoval(node, members.all(), query, signal))) return undefined;
   await retire(config.dataDir, node);
   const because = removed(node);
@@ -24,8 +23,7 @@ export async function retireIfRemoved(
 
 /** Retires this node for good if it was written off while the cluster had no majority. @returns why the node ends */
 export async function retireIfWrittenOff(
-  { config, identity, members, peers, log }: Foundation,
-  { calls }: Pick<Exchange, 'calls'>,
+  { config, identity, members, peers, exchange, log }: Needs<'members' | 'peers' | 'exchange'>,
   signal: Cancellation,
 ): Promise<Error | undefined> {
   const isProof = (text: string) => {
@@ -33,7 +31,7 @@ export async function retireIfWrittenOff(
     return notice !== undefined && isSigned(identity, notice, peers.tls().caPem);
   };
   const { node } = identity;
-  const query = (other: number, limit: Cancellation) => calls.report(other, limit);
+  const query = (other: number, limit: Cancellation) => exchange.calls.report(other, limit);
   if (!(await confirmWriteOff(node, members.all(), query, isProof, signal))) return undefined;
   await retire(config.dataDir, node);
   const because = removed(node);
@@ -45,7 +43,11 @@ export async function retireIfWrittenOff(
 }
 
 /** Whether this node may have been removed, because the other nodes have stopped contacting it. */
-export function seemsRemoved({ records, identity, participation }: Foundation): boolean {
+export function seemsRemoved({
+  records,
+  identity,
+  participation,
+}: Needs<'records' | 'participation'>): boolean {
   const { healthy, isCatchingUp = false } = participation.position();
   return wasRemoved(records, identity.node) || !(healthy || isCatchingUp);
 }

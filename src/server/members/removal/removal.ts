@@ -1,33 +1,21 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Cancellation, StrongroomError, utf8Text, withTimeout } from '../../../lib/index.ts';
-import { tlsPaths, writeAtomically } from '../../cluster/certificates/index.ts';
+import {
+  type Cancellation,
+  StrongroomError,
+  withTimeout,
+  writeAtomically,
+} from '../../../lib/index.ts';
+import { tlsPaths } from '../../cluster/certificates/index.ts';
 import { NOTICE_HEADER } from '../../cluster/records/end-notice.ts';
 import type { Member } from '../../cluster/records/member.ts';
-import { memberRecord } from '../../cluster/records/members.ts';
-import type { SystemRecords } from '../../cluster/records/system-records.ts';
+import { removed } from '../../cluster/records/members.ts';
 import { auditSeedFile } from '../../machine/data-directory/audit-seed-file.ts';
 
-/** The id of the next node. Ids are counted up and never used again. */
-export const NEXT_NODE_RECORD = 'cluster/next-node';
 const QUERY_MS = 1_000;
 
 export const removalNoteFile = (dataDir: string) => join(dataDir, 'removed.json');
-
-/** Whether a node was a member and has been removed, according to the local state. */
-export function wasRemoved(records: Pick<SystemRecords, 'get'>, node: number): boolean {
-  const next = records.get(NEXT_NODE_RECORD);
-  const wasLetIn = next !== undefined && node < Number(utf8Text(next.value));
-  return wasLetIn && records.get(memberRecord(node)) === undefined;
-}
-
-export function removed(node: number): StrongroomError {
-  return new StrongroomError(
-    'cluster.removed',
-    `Node ${node} was removed from this cluster; to use this machine again, empty its data directory and join it with a new token`,
-  );
-}
 
 /** Whether a request failed because the other node refused this one as removed. */
 const isRefusedAsRemoved = (error: unknown) =>

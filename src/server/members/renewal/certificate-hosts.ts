@@ -1,28 +1,27 @@
 import { describeCertificate, hostNamesOf } from '../../cluster/certificates/index.ts';
-import type { Foundation } from '../../node/foundation.ts';
-import { grantedHosts } from '../addresses/host-rights.ts';
+import type { Needs } from '../../cluster/needs.ts';
+import { grantedHosts } from '../../cluster/records/members.ts';
 
 /** The pause after a request for a certificate, because the leader may find that a host does not lead here. */
 const AGAIN_MS = 5 * 60_000;
 /** How long after the start a missing host is not reported, because there may be no leader yet. */
 const LEADER_WAIT_MS = 30_000;
 
+type NodeParts = Needs<'records' | 'members' | 'peers'>;
+
 /** Checks whether this node's certificate covers every host in its member record. */
 export class CertificateHosts {
-  readonly #foundation: Pick<
-    Foundation,
-    'records' | 'members' | 'identity' | 'peers' | 'clock' | 'log'
-  >;
+  readonly #parts: NodeParts;
   #lackingSinceMs: number | undefined;
   #requestedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(foundation: Foundation) {
-    this.#foundation = foundation;
+  constructor(parts: NodeParts) {
+    this.#parts = parts;
   }
 
   /** Whether to request a new certificate now. */
   isLacking(): boolean {
-    const { clock, log } = this.#foundation;
+    const { clock, log } = this.#parts;
     const hosts = this.#lacking();
     if (hosts.length === 0) {
       this.#lackingSinceMs = undefined;
@@ -41,7 +40,7 @@ export class CertificateHosts {
   }
 
   #lacking(): readonly string[] {
-    const { records, members, identity, peers } = this.#foundation;
+    const { records, members, identity, peers } = this.#parts;
     const self = members.get(identity.node);
     if (self === undefined) return [];
     const { dnsNames, ips } = hostNamesOf([self.apiAddress, self.peerAddress]);

@@ -1,33 +1,32 @@
 import { earliestMs } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import { describeCertificate, isValidAt, shouldRenew } from '../../cluster/certificates/index.ts';
-import { caKeyWatch } from '../../keys/ca-key-watch.ts';
-import { readJoinKey } from '../../node/authority.ts';
-import type { Foundation } from '../../node/foundation.ts';
-import type { Service } from '../../node/service.ts';
-import { grantedHosts } from '../addresses/host-rights.ts';
+import type { Needs } from '../../cluster/needs.ts';
+import { grantedHosts } from '../../cluster/records/members.ts';
+import { readJoinKey } from '../addresses/host-grants.ts';
+import type { AuthorityFollower } from '../ca-rotation/authority-follower.ts';
 import { CertificateHosts } from './certificate-hosts.ts';
 
 const RENEWAL_LOOK_MS = 5_000;
-const CA_KEY_LOOK_MS = 5_000;
 
 /**
  * Renews this node's certificate near its end, if it is not valid yet, if it lacks a host, or if it calls a voter a
  * replica. The node uses the new one without a restart.
  */
 export function renewCertificate(
-  foundation: Foundation,
-  { authority, keyring }: Service,
+  parts: Needs<'records' | 'members' | 'peers'>,
+  authority: AuthorityFollower,
+  keyring: { onBarrier(listener: () => void): unknown },
 ): BackgroundJob {
-  const { identity, peers, clock, metrics } = foundation;
-  const hosts = new CertificateHosts(foundation);
+  const { identity, peers, clock, metrics } = parts;
+  const hosts = new CertificateHosts(parts);
   const ends = metrics.gauge({
     name: 'strongroom_certificate_end_timestamp_seconds',
     help: "When this node's certificate expires.",
   });
   const updateGauge = () =>
     ends.set(describeCertificate(peers.tls().certificatePem).notAfterMs / 1000);
-  const job = new BackgroundJob(foundation, {
+  const job = new BackgroundJob(parts, {
     name: 'certificate-renewal',
     everyMs: RENEWAL_LOOK_MS,
     async run() {
@@ -46,9 +45,11 @@ export function renewCertificate(
 }
 
 /** Asks the leader to allow the hosts that were added to `join.hosts` after this node joined. A renewal follows. */
-export function requestHosts(foundation: Foundation, { exchange }: Service): BackgroundJob {
-  const { config, identity, records, participation } = foundation;
-  return new BackgroundJob(foundation, {
+export function requestHosts(
+  parts: Needs<'records' | 'participation' | 'exchange'>,
+): BackgroundJob {
+  const { config, identity, records, participation } = parts;
+  return new BackgroundJob(parts, {
     name: 'host-requests',
     everyMs: RENEWAL_LOOK_MS,
     async run() {
@@ -59,21 +60,12 @@ export function requestHosts(foundation: Foundation, { exchange }: Service): Bac
       );
       const key = hosts.length === 0 ? undefined : await readJoinKey(config);
       if (key === undefined) return 'done';
-      await exchange.callLeader({
+      await parts.exchange.callLeader({
         kind: 'allow-hosts',
         hosts,
         proof: key.proofOfHosts(identity, hosts),
       });
       return 'done';
     },
-  });
-}
-
-export function watchCaKey(foundation: Foundation, { keyring }: Service): BackgroundJob {
-  const check = caKeyWatch(foundation, keyring);
-  return new BackgroundJob(foundation, {
-    name: 'ca-key-watch',
-    everyMs: CA_KEY_LOOK_MS,
-    run: check,
   });
 }

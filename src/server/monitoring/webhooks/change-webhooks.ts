@@ -12,11 +12,12 @@ import {
 import { runTask } from '../../../lib/jobs/index.ts';
 import type { Counter, Logger } from '../../../lib/telemetry/index.ts';
 import { type ReceiverAddress, sendByPost } from '../../../plugins/audit-sinks/index.ts';
+import type { Store } from '../../../store/index.ts';
+import type { watchForNode } from '../../../vault/index.ts';
 import { addressOf } from '../../audit/audit-targets.ts';
+import type { Needs } from '../../cluster/needs.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
 import type { NodeConfig } from '../../config/index.ts';
-import type { Foundation } from '../../node/foundation.ts';
-import type { Service } from '../../node/service.ts';
 import { signatureOf, signingKeyOf } from './signed-webhooks.ts';
 
 type Webhook = NodeConfig['changes']['webhooks'][number];
@@ -31,7 +32,9 @@ const WRITE_MS = 15_000;
 
 interface Parts {
   readonly records: SystemRecords;
-  readonly changes: Service['changes'];
+  readonly changes: (
+    request: Parameters<typeof watchForNode>[2],
+  ) => ReturnType<typeof watchForNode>;
   readonly clock: Clock;
   readonly log: Logger;
   readonly posts: Counter;
@@ -42,8 +45,16 @@ interface Parts {
  * sends a message again until the receiver accepts it. So does the next leader, so a message may arrive twice.
  */
 export async function openChangeWebhooks(
-  { config, participation, store, records, clock, log, metrics }: Foundation,
-  { changes }: Service,
+  {
+    config,
+    participation,
+    store,
+    records,
+    clock,
+    log,
+    metrics,
+  }: Needs<'store' | 'records' | 'participation'>,
+  changes: Parts['changes'],
 ): Promise<AsyncDisposable> {
   const posts = metrics.counter({
     name: 'strongroom_change_webhook_posts_total',
@@ -89,7 +100,7 @@ export async function openChangeWebhooks(
  * Retains the changes after a receiver's mark, because no watch runs between two attempts or on the node that leads next.
  * @returns a function that ends this.
  */
-function holdUnsent(store: Foundation['store'], records: SystemRecords, name: string): () => void {
+function holdUnsent(store: Store, records: SystemRecords, name: string): () => void {
   let mark = markOf(records, name);
   const unlisten = records.onChange(MARKS + name, () => {
     mark = markOf(records, name);

@@ -1,9 +1,9 @@
-import { StrongroomError, withTimeout } from '../../../lib/index.ts';
+import { type Late, withTimeout } from '../../../lib/index.ts';
 import type { RunningVault, VaultBackend } from '../../../vault/index.ts';
+import type { Needs } from '../../cluster/needs.ts';
 import type { PeerCalls } from '../../cluster/peers/peer-exchange.ts';
 import { KEY_RECORDS } from '../../cluster/upgrades/formats-in-use.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
-import type { Foundation } from '../../node/foundation.ts';
 import { OutageGuard } from '../../regions/outage-guard.ts';
 import type { ClusterAccess } from '../open-vault.ts';
 import { forwardToLeader } from './forward-to-leader.ts';
@@ -17,26 +17,26 @@ const LINEARIZABLE = { kind: 'linearizable' } as const;
 
 /** Connects the vault of the main process to Raft and the other nodes. */
 export function clusterAccessOf(
-  foundation: Foundation,
+  parts: Needs<'space' | 'store' | 'records' | 'participation'>,
   keyring: KeyringKeeper,
   calls: Pick<PeerCalls, 'forward' | 'forwardTo'>,
+  vault: Late<RunningVault>,
   features: Required<
     Pick<VaultBackend, 'prepareConsistency' | 'regions' | 'prepareSealWrap' | 'requireSealWrapLost'>
   >,
-  vault: () => RunningVault | undefined,
 ): ClusterAccess {
-  const { participation, identity, config, records } = foundation;
+  const { participation, identity, config, records } = parts;
   const timeoutMs = LEADERLESS_TIMEOUTS * config.raft.electionTicks * config.raft.tickMs;
-  const guard = new OutageGuard(foundation, vault);
+  const guard = new OutageGuard(parts, () => vault.ifSet());
   return {
     isLeader: () => participation.isLeader(),
-    requireDiskSpace: () => foundation.space.require(),
+    requireDiskSpace: () => parts.space.require(),
     commit: (transaction, signal) => participation.commit(transaction, signal),
     freshen: (consistency, signal) => guard.freshen(consistency, signal),
     node: identity.node,
     region: identity.region,
     stateAge: () => participation.stateAge(),
-    reconnects: (signal) => guard.reconnects(foundation.clock, signal),
+    reconnects: (signal) => guard.reconnects(parts.clock, signal),
     forwardTo: (node, request) => calls.forwardTo(node, request),
     async forward(request) {
       guard.requireLeader(request.operation);
@@ -59,9 +59,7 @@ export function clusterAccessOf(
         return response;
       }
       // This node became the leader meanwhile, and is ready.
-      const own = vault();
-      if (own === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
-      return own.handle(request);
+      return vault.get().handle(request);
     },
     ...features,
     allowsManyNamespaces: () => records.get(KEY_RECORDS.record) !== undefined,

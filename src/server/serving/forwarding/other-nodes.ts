@@ -1,13 +1,13 @@
 import { withTimeout } from '../../../lib/index.ts';
 import type { ClusterControls, VaultResponse } from '../../../vault/index.ts';
-import type { Exchange } from '../../node/exchange.ts';
-import type { Foundation } from '../../node/foundation.ts';
+import type { ClusterParts } from '../../cluster/needs.ts';
+import type { Exchange } from '../../cluster/peers/peer-exchange.ts';
 
 const RESPONSE_MS = 2_000;
 
 /** Sends a request to every other node, which handles it by itself. */
 export function otherNodes(
-  { members, identity }: Pick<Foundation, 'members' | 'identity'>,
+  { members, identity }: Pick<ClusterParts, 'members' | 'identity'>,
   { calls }: Pick<Exchange, 'calls'>,
 ): ClusterControls['otherNodes'] {
   return {

@@ -14,7 +14,7 @@
 import { StrongroomError, sleep, type Timer } from '../../../lib/index.ts';
 import { runGuarded } from '../../../lib/jobs/index.ts';
 import type { Rehearse } from '../../../vault/index.ts';
-import type { Foundation } from '../../node/foundation.ts';
+import type { Needs } from '../../cluster/needs.ts';
 import { type CopyDeps, openVaultCopy, type VaultCopy } from './vault-copy.ts';
 
 const IDLE_MS = 300_000;
@@ -22,16 +22,18 @@ const WATCH_MS = 1_000;
 /** Copying a large state takes longer than a request may, so the client repeats its request. */
 const WAIT_MS = 1_000;
 
+type NodeParts = Needs<'space' | 'store' | 'participation'>;
+
 /** The one rehearsal that a node runs at a time. A new one replaces it. */
 export class Rehearsals implements AsyncDisposable {
-  readonly #node: Foundation;
+  readonly #node: NodeParts;
   readonly #deps: CopyDeps;
   #current: { readonly id: string; readonly copy: Promise<VaultCopy> } | undefined;
   #closed: Promise<unknown> = Promise.resolve();
   #timer: Timer | undefined;
   #usedAtMs = 0;
 
-  constructor(node: Foundation, deps: CopyDeps) {
+  constructor(node: NodeParts, deps: CopyDeps) {
     this.#node = node;
     this.#deps = deps;
     deps.gate.keyring.onBarrier(() => this.#close());

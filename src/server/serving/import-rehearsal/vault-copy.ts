@@ -15,6 +15,7 @@ import {
 } from '../../../store/index.ts';
 import { type AuditSink, noHsms, type Rehearse, type RunningVault } from '../../../vault/index.ts';
 import { READ_ONCE } from '../../backups/snapshots/read-once.ts';
+import type { Needs } from '../../cluster/needs.ts';
 import { SystemRecords } from '../../cluster/records/system-records.ts';
 import {
   allowsForeignMounts,
@@ -26,7 +27,6 @@ import {
 } from '../../cluster/upgrades/formats-in-use.ts';
 import { bytesForCopy, copiesFolder } from '../../machine/data-directory/state-copies.ts';
 import { Closers } from '../../machine/process/closers.ts';
-import type { Foundation } from '../../node/foundation.ts';
 import { Gate } from '../gate.ts';
 import { openVault, type ProcessDeps } from '../open-vault.ts';
 import { importOnly, notRehearsed } from './import-only.ts';
@@ -44,8 +44,10 @@ export interface VaultCopy extends AsyncDisposable {
   readonly handle: Rehearse;
 }
 
+type NodeParts = Needs<'space' | 'store'>;
+
 /** Opens a vault on a copy of this node's state. @throws StrongroomError `store.disk-full`, `seal.sealed` */
-export async function openVaultCopy(node: Foundation, deps: CopyDeps): Promise<VaultCopy> {
+export async function openVaultCopy(node: NodeParts, deps: CopyDeps): Promise<VaultCopy> {
   const closers = new Closers(node.log);
   try {
     const store = await copyState(node, closers);
@@ -61,7 +63,7 @@ export async function openVaultCopy(node: Foundation, deps: CopyDeps): Promise<V
 }
 
 async function copyState(
-  { config, space, store, clock }: Foundation,
+  { config, space, store, clock }: NodeParts,
   closers: Closers,
 ): Promise<Store> {
   if (space.roomBytes < (await bytesForCopy(config.dataDir)))
@@ -88,7 +90,7 @@ async function copyState(
 }
 
 async function openCopied(
-  node: Foundation,
+  node: NodeParts,
   deps: CopyDeps,
   store: Store,
   closers: Closers,
@@ -180,7 +182,7 @@ function marked(sink: AuditSink): AuditSink {
 }
 
 function handlerOf(
-  { clock, random, log }: Foundation,
+  { clock, random, log }: NodeParts,
   { facts }: CopyDeps,
   vault: RunningVault,
 ): Rehearse {

@@ -6,14 +6,14 @@ import { requestBackup } from '../../backups/request-backup.ts';
 import { OpenedBackups } from '../../backups/secret-restore/opened-backups.ts';
 import { secretsRestorer } from '../../backups/secret-restore/restore-secrets.ts';
 import type { ForeignSeals } from '../../backups/snapshots/foreign-seal.ts';
+import type { Needs } from '../../cluster/needs.ts';
 import { BACKUP_RECORD, decodeBackupState } from '../../cluster/records/backup-record.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
 import type { Closers } from '../../machine/process/closers.ts';
-import type { Foundation } from '../../node/foundation.ts';
 
 /** Implements the API's operations on backups. Opened backups are closed when the node is sealed. */
 export function openBackups(
-  { store, identity, records, config, clock }: Foundation,
+  { store, identity, records, config, clock }: Needs<'store' | 'records'>,
   deps: {
     readonly keyring: KeyringKeeper;
     readonly foreignSeals: ForeignSeals;

@@ -17,10 +17,16 @@ import {
 import { type LastContacts, lastReportedLeader } from '../../cluster/peers/last-contacts.ts';
 import type { NodeReport } from '../../cluster/peers/peer-request.ts';
 import type { Member } from '../../cluster/records/member.ts';
-import { encodeMember, type Members, memberRecord } from '../../cluster/records/members.ts';
+import {
+  encodeMember,
+  grantedHostsRecord,
+  type Members,
+  memberRecord,
+} from '../../cluster/records/members.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
 import { allowedFormat, finishUpgrade } from '../../cluster/upgrades/formats-in-use.ts';
-import { grantedHostsRecord } from '../../members/addresses/host-rights.ts';
+import type { HostGrants } from '../../members/addresses/host-grants.ts';
+import type { CertificateIssuer } from '../../members/certificate-issuer.ts';
 import type { Admission } from '../../members/joining/admission.ts';
 import { moreHosts, promotion } from '../../members/member-actions.ts';
 import type { MembershipKeeper } from '../../members/membership-keeper.ts';
@@ -35,7 +41,8 @@ export interface ClusterControlsDeps {
   readonly self: { readonly clusterId: string; readonly node: number };
   readonly nodeItself: ClusterControls['nodeItself'];
   readonly otherNodes: ClusterControls['otherNodes'];
-  readonly caPem: string;
+  readonly issuer: Pick<CertificateIssuer, 'trusted'>;
+  readonly hostGrants: Pick<HostGrants, 'allow'>;
   /** Where other nodes reach this one. */
   readonly peerAddress: string;
   /** This node's Raft instance. Only voters have one. */
@@ -87,43 +94,6 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
       promote: (node) => promotion(requireMember(deps, node)),
       allowHosts: ({ node, hosts }) => moreHosts(deps.records, requireMember(deps, node), hosts),
     },
-    async createJoinToken(_context, request) {
-      return deps.admission.createJoinToken(request);
-    },
-    async listJoinTokens() {
-      const found = await deps.admission.tokens.list();
-      const joinTokens = found.map(({ id, kind, region, name, hosts = [], expiresAtMs }) => {
-        return { id, kind, region, name, hosts: [...hosts], expiresAtMs };
-      });
-      return { joinTokens };
-    },
-    async withdrawJoinToken(_context, { id }) {
-      await deps.admission.tokens.withdraw(id);
-      return {};
-    },
-    async allowHosts(_context, { node, hosts }) {
-      requireMember(deps, node);
-      await deps.admission.allowHosts(node, hosts);
-      return {};
-    },
-    async join({ remoteAddress, signal }, request) {
-      const input = { ...request, from: remoteAddress };
-      const permit = await deps.admission.permitToJoin(input);
-      const lost = await deps.admission.lostMember(input);
-      if (lost !== undefined) await removeMember(deps, lost, signal);
-      const { member, certificate } = await permits.run(permit, () => deps.admission.join(input));
-      deps.keeper()?.nudge();
-      return {
-        node: member.node,
-        clusterId: deps.self.clusterId,
-        certificate,
-        caCertificate: deps.caPem,
-        kind: member.kind,
-        region: member.region,
-        members: deps.members.all().map((one) => describeMember(one, undefined, 0)),
-        keyProof: await deps.admission.proofFor(input, certificate),
-      };
-    },
     async address() {
       const { apiAddress = '', apiPlaintext } = await deps.nodeItself.configuration();
       // The oldest member, because the leader changes.
@@ -144,6 +114,57 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
       const { clusterId, node } = deps.self;
       return { node, clusterId, peerAddress: deps.peerAddress };
     },
+    ...joinControls(deps),
+    ...changeControls(deps),
+  };
+}
+
+/** Admits nodes, and allows their hosts. */
+function joinControls(deps: ClusterControlsDeps) {
+  return {
+    async createJoinToken(_context, request) {
+      return deps.admission.createJoinToken(request);
+    },
+    async listJoinTokens() {
+      const found = await deps.admission.tokens.list();
+      const joinTokens = found.map(({ id, kind, region, name, hosts = [], expiresAtMs }) => {
+        return { id, kind, region, name, hosts: [...hosts], expiresAtMs };
+      });
+      return { joinTokens };
+    },
+    async withdrawJoinToken(_context, { id }) {
+      await deps.admission.tokens.withdraw(id);
+      return {};
+    },
+    async allowHosts(_context, { node, hosts }) {
+      requireMember(deps, node);
+      await deps.hostGrants.allow(node, hosts);
+      return {};
+    },
+    async join({ remoteAddress, signal }, request) {
+      const input = { ...request, from: remoteAddress };
+      const permit = await deps.admission.permitToJoin(input);
+      const lost = await deps.admission.lostMember(input);
+      if (lost !== undefined) await removeMember(deps, lost, signal);
+      const { member, certificate } = await permits.run(permit, () => deps.admission.join(input));
+      deps.keeper()?.nudge();
+      return {
+        node: member.node,
+        clusterId: deps.self.clusterId,
+        certificate,
+        caCertificate: deps.issuer.trusted(),
+        kind: member.kind,
+        region: member.region,
+        members: deps.members.all().map((one) => describeMember(one, undefined, 0)),
+        keyProof: await deps.admission.proofFor(input, certificate),
+      };
+    },
+  } satisfies Partial<ClusterControls>;
+}
+
+/** Changes who votes and who leads, and finishes an upgrade. */
+function changeControls(deps: ClusterControlsDeps) {
+  return {
     async promote(context, { node }) {
       const member = requireMember(deps, node);
       if (member.kind === 'replica') await refuseOldReplica(deps, member, context.signal);
@@ -194,7 +215,7 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
       await raft.transferLeadership(next);
       return preferred.length === 0 || preferred.includes(next ?? 0) ? {} : { warnings: [RETURNS] };
     },
-  };
+  } satisfies Partial<ClusterControls>;
 }
 
 async function removeMember(

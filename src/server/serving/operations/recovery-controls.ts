@@ -1,10 +1,9 @@
 import { type Clock, type Random, type SecretBytes, StrongroomError } from '../../../lib/index.ts';
 import { type Agreement, checkRootProof, rootChallenge, type Seal } from '../../../seal/index.ts';
 import { permits, type RecoveryControls } from '../../../vault/index.ts';
-import { RESTORING_RECORD } from '../../backups/snapshots/retained-records.ts';
 import type { ControlKey } from '../../cluster/lost-majority/control-key.ts';
 import type { Survivors } from '../../cluster/lost-majority/survivors.ts';
-import type { SystemRecords } from '../../cluster/records/system-records.ts';
+import { RESTORING_RECORD, type SystemRecords } from '../../cluster/records/system-records.ts';
 import {
   type DualControl,
   notAllowed,
@@ -16,8 +15,7 @@ const SEAL_PREFIX = 'seal/';
 const AFTER_CATCH_UPS = 'seal/catch-up/~';
 const RECORDS_MAX = 256;
 
-/** Implements the `recovery.*` operations. */
-export function createRecoveryControls(deps: {
+interface RecoveryDeps {
   readonly seal: Seal;
   readonly records: SystemRecords;
   readonly clusterId: string;
@@ -32,7 +30,10 @@ export function createRecoveryControls(deps: {
   readonly controlKey: ControlKey;
   readonly neighbours: Pick<Neighbours, 'declareGone'>;
   readonly rootAttempt: RecoveryControls['rootAttempt'];
-}): RecoveryControls {
+}
+
+/** Implements the `recovery.*` operations. */
+export function createRecoveryControls(deps: RecoveryDeps): RecoveryControls {
   const { seal, records, clusterId, clock, random } = deps;
   const held: { root?: SecretBytes } = {};
   // The root is valid until the seal closes, so it is never stored for longer.
@@ -96,6 +97,14 @@ export function createRecoveryControls(deps: {
       log.warn({ remoteAddress }, 'A new root token was generated with key shares');
       return { ...made, ...counts };
     },
+    ...survivorControls(deps),
+  };
+}
+
+/** What the holder of a node's control key may do without a majority. */
+function survivorControls(deps: RecoveryDeps) {
+  const { records, clusterId } = deps;
+  return {
     async survey({ signal }, { controlKey }) {
       const found = await deps.survivors.survey(controlKey, signal);
       const { nodes, others, leader, refusal = '' } = found;
@@ -124,5 +133,5 @@ export function createRecoveryControls(deps: {
       // Clients take any voter here as a sign that the recovery is complete, but the node has yet to restart.
       return { voters: [] };
     },
-  };
+  } satisfies Partial<RecoveryControls>;
 }

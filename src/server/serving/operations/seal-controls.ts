@@ -57,7 +57,7 @@ export interface SealControlsDeps extends InitialiseDeps {
 
 /** Implements the `seal.*` operations. */
 export function createSealControls(deps: SealControlsDeps): SealControls {
-  const { seal, keyring, records, dualControl } = deps;
+  const { seal, records, dualControl } = deps;
   const configOf = (name: string, kind: string) =>
     slotConfigOf(configuredSlot(deps, name, kind), deps.config(), deps.askPin);
   const founding = new KeyedMutex();
@@ -125,6 +125,14 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
       await seal.removeSlot(request.name);
       return {};
     },
+    ...keyControls(deps),
+  };
+}
+
+/** Maintains and rotates the cluster's keys. */
+function keyControls(deps: SealControlsDeps) {
+  const { seal, keyring, records, dualControl } = deps;
+  return {
     async forgetRejectedPins(_context, request) {
       await seal.forgetRejectedPins(request.slot);
       return {};
@@ -178,7 +186,7 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
     async rotations(context) {
       return rotationsOf(deps, await deps.caRotation.status(context.signal));
     },
-  };
+  } satisfies Partial<SealControls>;
 }
 
 /** After a compromise, no old share may lead to the new root. So custodians get new ones in the same write. */

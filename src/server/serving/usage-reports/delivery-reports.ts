@@ -1,9 +1,10 @@
 import { type Cancellation, Pacer, sleep } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
+import type { Deliveries, DueNamespaces } from '../../../plugins/features/index.ts';
+import type { Needs } from '../../cluster/needs.ts';
 import { DELIVERIES_AT_ONCE } from '../../cluster/peers/peer-request.ts';
+import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
 import { leaderGauge } from '../../monitoring/leader-gauge.ts';
-import type { Foundation } from '../../node/foundation.ts';
-import type { Service } from '../../node/service.ts';
 
 /** Interval of delivery reports, so that people soon see that a program has the new password. */
 const REPORT_MS = 500;
@@ -17,23 +18,20 @@ const COUNT_CYCLE_FACTOR = 100;
 const COUNT_REST_MS_MAX = 3_600_000;
 
 /** Reports to the leader which versions of secrets programs have read. Their next read makes up for lost reports. */
-export function reportDeliveries(
-  foundation: Foundation,
-  { exchange, deliveries: noted }: Service,
-): BackgroundJob {
+export function reportDeliveries(parts: Needs<'exchange'>, noted: Deliveries): BackgroundJob {
   const report = async () => {
     for (let batch = 0; batch < BATCHES_MAX; batch++) {
       const deliveries = noted.take(DELIVERIES_AT_ONCE);
       if (deliveries.length === 0) break;
       try {
-        await exchange.callLeader({ kind: 'deliveries', deliveries: [...deliveries] });
+        await parts.exchange.callLeader({ kind: 'deliveries', deliveries: [...deliveries] });
       } catch (error) {
         noted.requeue(deliveries);
         throw error;
       }
     }
   };
-  return new BackgroundJob(foundation, {
+  return new BackgroundJob(parts, {
     name: 'delivery-reports',
     everyMs: REPORT_MS,
     restFactor: REPORT_PAUSE_FACTOR,
@@ -43,15 +41,17 @@ export function reportDeliveries(
 
 /** The leader counts the programs that have an older version. */
 export function countLag(
-  foundation: Foundation,
-  { keyring, deliveries, dueNamespaces }: Service,
+  parts: Needs<'store' | 'participation'>,
+  keyring: KeyringKeeper,
+  deliveries: Deliveries,
+  dueNamespaces: DueNamespaces,
 ): BackgroundJob {
-  const { participation, store, clock } = foundation;
-  const consumers = leaderGauge(foundation, {
+  const { participation, store, clock } = parts;
+  const consumers = leaderGauge(parts, {
     name: 'strongroom_drift_lagging_consumers',
     help: 'Named programs that have an older version of a secret, as counted by the leader.',
   });
-  const oldest = leaderGauge(foundation, {
+  const oldest = leaderGauge(parts, {
     name: 'strongroom_drift_oldest_lag_seconds',
     help: 'The longest time that one of these programs has lacked the newest version, as measured by the leader.',
   });
@@ -70,7 +70,7 @@ export function countLag(
     const restMs = (COUNT_CYCLE_FACTOR - 1) * pacer.workedMs - pacer.restedMs;
     return Math.min(COUNT_REST_MS_MAX, Math.max(COUNT_MS, restMs));
   };
-  return new BackgroundJob(foundation, {
+  return new BackgroundJob(parts, {
     name: 'delivery-lag',
     everyMs: COUNT_MS,
     run: count,

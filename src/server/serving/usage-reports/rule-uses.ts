@@ -1,8 +1,7 @@
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import type { RunningVault } from '../../../vault/index.ts';
+import type { Needs } from '../../cluster/needs.ts';
 import { type PeerRequest, RULES_AT_ONCE } from '../../cluster/peers/peer-request.ts';
-import type { Foundation } from '../../node/foundation.ts';
-import type { Service } from '../../node/service.ts';
 
 /** Interval of reports about used policy rules. A precision of one day is enough. */
 const REPORT_EVERY_MS = 3_600_000;
@@ -29,19 +28,16 @@ export async function reportRuleUses(
 }
 
 /** Reports the uses of policy rules regularly. If a node fails, only those since its last report are lost. */
-export function gatherRuleUses(
-  foundation: Foundation,
-  { exchange, vault }: Service,
-): BackgroundJob {
-  const { clock } = foundation;
+export function gatherRuleUses(parts: Needs<'exchange'>, vault: RunningVault): BackgroundJob {
+  const { clock } = parts;
   let dueMs = clock.monotonicMs() + LOOK_MS;
-  return new BackgroundJob(foundation, {
+  return new BackgroundJob(parts, {
     name: 'policy-use-reports',
     everyMs: LOOK_MS,
     async run() {
       if (clock.monotonicMs() < dueMs) return;
       await reportRuleUses(vault.ruleUses, (uses) =>
-        exchange.callLeader({ kind: 'rule-uses', uses }),
+        parts.exchange.callLeader({ kind: 'rule-uses', uses }),
       );
       dueMs = clock.monotonicMs() + REPORT_EVERY_MS;
     },

@@ -4,11 +4,11 @@ import { CancelSource } from '../../../../src/lib/index.ts';
 import { backupName, proofName } from '../../../../src/server/backups/backup-name.ts';
 import { once } from '../../../../src/server/backups/backup-storage.ts';
 import { prove } from '../../../../src/server/backups/prove.ts';
+import { fileOf, snapshotHeader } from '../../../../src/server/backups/snapshots/snapshot-file.ts';
 import {
   RESTORED_RECORD,
   RESTORING_RECORD,
-} from '../../../../src/server/backups/snapshots/retained-records.ts';
-import { fileOf, snapshotHeader } from '../../../../src/server/backups/snapshots/snapshot-file.ts';
+} from '../../../../src/server/cluster/records/system-records.ts';
 import {
   checkedSnapshot,
   describeSnapshot,

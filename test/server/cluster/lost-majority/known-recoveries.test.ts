@@ -9,8 +9,8 @@ import {
   jumpFrom,
   type Recoveries,
 } from '../../../../src/server/cluster/lost-majority/recoveries.ts';
-import { encodeJson } from '../../../../src/server/cluster/peers/peer-request.ts';
 import type { Member } from '../../../../src/server/cluster/records/member.ts';
+import { encodeJson } from '../../../../src/server/cluster/records/system-records.ts';
 import type { Revision } from '../../../../src/store/index.ts';
 import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 

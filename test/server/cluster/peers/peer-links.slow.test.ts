@@ -237,7 +237,8 @@ describe('a node that was picked out', () => {
     const address = await answeringNode({
       handle: answering(async () => String(++handled)),
       handlers: {
-        showKeys(to, { challenge }) {
+        async work(request, { node: to }) {
+          const challenge = request.kind === 'show-keys' ? request.challenge : '';
           const proof = shown?.of({ as: 'asked', node: 1, to, challenge })() ?? [];
           return { proof: Buffer.from(proof).toString('base64') };
         },

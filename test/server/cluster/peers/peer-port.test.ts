@@ -8,8 +8,7 @@ import { peerChannelCredentials } from '../../../../src/server/cluster/peers/pee
 import { PeerGate } from '../../../../src/server/cluster/peers/peer-gate.ts';
 import { PeerPort } from '../../../../src/server/cluster/peers/peer-port.ts';
 import { NOTICE_HEADER, noticeRecord } from '../../../../src/server/cluster/records/end-notice.ts';
-import { memberRecord } from '../../../../src/server/cluster/records/members.ts';
-import { NEXT_NODE_RECORD } from '../../../../src/server/members/removal/removal.ts';
+import { memberRecord, NEXT_NODE_RECORD } from '../../../../src/server/cluster/records/members.ts';
 import { ca, clusterId, listen, one, tlsOf, two } from './nodes.ts';
 
 const same = (bytes: Buffer) => bytes;

@@ -15,6 +15,7 @@ import {
 } from '../../../../src/server/cluster/certificates/index.ts';
 import { Members, memberRecord } from '../../../../src/server/cluster/records/members.ts';
 import { SystemRecords } from '../../../../src/server/cluster/records/system-records.ts';
+import { CertificateIssuer } from '../../../../src/server/members/certificate-issuer.ts';
 import { Admission } from '../../../../src/server/members/joining/admission.ts';
 import {
   encodeTransaction,
@@ -52,7 +53,7 @@ describe('the admission of nodes', () => {
     using keyring = addNamespaceKey(empty, ROOT_NAMESPACE, random);
     barrier = createBarrier({ keyring, random });
     const ca = await createClusterCa({ clusterId, clock, random });
-    admission = new Admission({
+    const deps = {
       records,
       members,
       barrier: () => barrier,
@@ -61,8 +62,10 @@ describe('the admission of nodes', () => {
       clock,
       random,
       log: quietLogger,
-    });
-    await admission.storeCaKey(ca.privateKeyPem);
+    };
+    const issuer = new CertificateIssuer(deps);
+    admission = new Admission({ ...deps, issuer });
+    await issuer.storeCaKey(ca.privateKeyPem);
   });
   afterEach(async () => {
     members[Symbol.dispose]();
