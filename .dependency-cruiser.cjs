@@ -71,8 +71,19 @@ const mayImport = {
     'lib/telemetry',
   ],
   store: ['raft', 'lib', 'lib/telemetry'],
-  replication: ['store', 'raft', 'lib/jobs', 'lib', 'lib/wire', 'lib/telemetry'],
+  // A door of its own, so that the vault can follow these rules without loading Raft.
+  'replication/regions': ['lib'],
+  replication: [
+    'replication/regions',
+    'store',
+    'raft',
+    'lib/jobs',
+    'lib',
+    'lib/wire',
+    'lib/telemetry',
+  ],
   vault: [
+    'replication/regions',
     'store',
     'barrier',
     'formats/key-pairs',

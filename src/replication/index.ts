@@ -1,4 +1,3 @@
-export { AgeTracker } from './consistency/age-tracker.ts';
 export { ConsistencyGate } from './consistency/consistency-gate.ts';
 export { Freshness } from './consistency/freshness.ts';
 export { type EntrySource, raftSource } from './feed/entry-source.ts';
@@ -10,4 +9,5 @@ export type { Source } from './feed/shared-backlog.ts';
 export { followsAnother, serveSource } from './feed/source-query.ts';
 export { duplex, openStream } from './peer-channel.ts';
 export { requireMember } from './peer-member.ts';
+export { AgeTracker } from './regions/index.ts';
 export { SharedRound } from './shared-round.ts';

@@ -9,6 +9,7 @@ import {
 } from '../lib/index.ts';
 import { runTask } from '../lib/jobs/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
+import { type AgeLimits, LeaseDeferral } from '../replication/regions/index.ts';
 import { Consents, type Custodians } from './consents/consents.ts';
 import type { AuditRecord, AuditSink } from './contract/audit-sink.ts';
 import type { SignedTokenVerifier } from './contract/signed-token-verifier.ts';
@@ -36,7 +37,6 @@ import { DutyWorker } from './duties/duty-worker.ts';
 import { Survival } from './duties/survival.ts';
 import { IdentitySource } from './identity/identity-source.ts';
 import { OAuthProfiles } from './identity/oauth-profiles.ts';
-import { LeaseDeferral } from './leases/lease-deferral.ts';
 import { LeaseEnder } from './leases/lease-ender.ts';
 import { storeLifeTimes } from './mounts/life-times.ts';
 import { MountTable } from './mounts/mount-table.ts';
@@ -64,7 +64,6 @@ import { untilChanged } from './request/records-changed.ts';
 import type { RequestDeps } from './request/request-deps.ts';
 import { Requests } from './request/requests.ts';
 import { authoriseOnBehalf, requestOnBehalf } from './request/requests-on-behalf.ts';
-import type { AgeLimits } from './request/required-freshness.ts';
 import { watchSecrets } from './request/watching.ts';
 import { damagedNames } from './storage/damaged-names.ts';
 import { RecordCache } from './storage/record-cache.ts';
@@ -252,8 +251,7 @@ export function createVault<Features extends VaultFeatures>(
     storage,
     mounts,
     random,
-    outageRoles: (mount, { needsOwnRoles }) =>
-      needsOwnRoles ? freshness.ownRolesOf(mount) : freshness.ruleOf(mount).outageRoles,
+    freshness,
   });
   const authenticator = new Authenticator(
     records,
@@ -505,8 +503,7 @@ export function createVault<Features extends VaultFeatures>(
     appendAudit: (record) => deps.auditor.append(record),
     serves() {
       if (unlessSealed(() => records.barrier()) === undefined) return 'nothing';
-      if (!backend.stateAge().inOutage) return 'all';
-      return freshness.outageLeftMs() > 0 ? 'allowed-mounts' : 'nothing';
+      return freshness.serves();
     },
     outageLeftMs: () => freshness.outageLeftMs(),
     ageLimits: () => freshness.widest(),

@@ -1,3 +1,4 @@
+export type { RegionLink } from '../replication/regions/index.ts';
 export type { Consent, Custodians } from './consents/consents.ts';
 export { type AuditRecord, type AuditSink, sinksThatCount } from './contract/audit-sink.ts';
 export type {
@@ -11,7 +12,7 @@ export type {
   VaultRequest,
   VaultResponse,
 } from './contract/vault.ts';
-export type { RegionLink, UnconfirmedRegion, VaultBackend } from './contract/vault-backend.ts';
+export type { UnconfirmedRegion, VaultBackend } from './contract/vault-backend.ts';
 export {
   type ApprovableRequest,
   describeProgress,

@@ -1,5 +1,6 @@
 import { type Clock, type Random, StrongroomError } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
+import type { RegionRules } from '../replication/regions/index.ts';
 import type { Consents } from './consents/consents.ts';
 import type { Vault } from './contract/vault.ts';
 import type { VaultBackend } from './contract/vault-backend.ts';
@@ -13,7 +14,6 @@ import type { NamespaceRegistry } from './namespaces/namespace-registry.ts';
 import type { Plugin } from './plugin/plugin.ts';
 import { withCheck } from './plugin/wrong-credentials.ts';
 import type { AclSource } from './policy-store/acl-source.ts';
-import type { FreshnessRules } from './request/freshness-rules.ts';
 import type { RecordCache } from './storage/record-cache.ts';
 import type { StorageAccess } from './storage/storage-access.ts';
 import type { TransactionRunner } from './storage/transaction-runner.ts';
@@ -28,7 +28,7 @@ export interface VaultCore {
   readonly namespaces: NamespaceRegistry;
   readonly authenticator: Authenticator;
   readonly consents: Consents;
-  readonly freshness: Pick<FreshnessRules, 'ownOutageMs'>;
+  readonly freshness: RegionRules;
   readonly acls: AclSource;
   readonly identities: IdentitySource;
   /** The operations at each path. */

@@ -49,8 +49,8 @@ export const replicationFaults: readonly SeededFault[] = [
     what: "a cut-off replica serves secrets and accepts revoked tokens after a mount's limit",
     patches: [
       {
-        file: 'vault/request/required-freshness',
-        search: 'Math.max(rule.stalenessMs, rule.outageMs)',
+        file: 'replication/regions/age-limits',
+        search: 'greatestAgeMs(rule)',
         replacement: 'Math.max(rule.stalenessMs, 10 * rule.outageMs)',
       },
     ],

@@ -24,7 +24,7 @@
  * revoked token indefinitely at a node that is cut off. The gate comes before the token is checked, so authentication
  * and policies are as fresh as the data. If freshness can't be proved, the read fails, and the client tries elsewhere.
  *
- * The operator's consistency setting comes before this gate, and can allow older state (`vault/request/freshness-rules.ts`).
+ * The operator's consistency setting comes before this gate, and can allow older state (`replication/regions/`).
  *
  * Only `raft.leaseReads`, which is off by default, trusts clocks: it skips the round while a majority has promised to
  * elect nobody else (`raft/core/lease.ts`). See also "How fresh a read is" in docs/concepts/replication.md.

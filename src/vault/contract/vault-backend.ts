@@ -1,5 +1,6 @@
 import type { Barrier, Uuid } from '../../barrier/index.ts';
 import type { Cancellation, StateAge } from '../../lib/index.ts';
+import type { RegionLink } from '../../replication/regions/index.ts';
 import type { Store, Transaction, TransactionResult } from '../../store/index.ts';
 import type { DeliveryListener } from '../plugin/delivering.ts';
 import type { Consistency, VaultRequest, VaultResponse } from './vault.ts';
@@ -8,14 +9,6 @@ export interface UnconfirmedRegion {
   readonly region: string;
   /** The longest silence of its nodes that have not confirmed; infinite if one has never responded to this leader. */
   readonly lastContactMs: number;
-}
-
-/** What the leader knows about its link to a region. */
-export interface RegionLink {
-  /** The time since a node there last confirmed that it is current; infinite if none has to this leader. */
-  readonly silentMs: number;
-  /** For how long the region has been connected without a break; undefined while it is cut off. */
-  readonly connectedMs: number | undefined;
 }
 
 /** The parts of the node that the vault uses. */

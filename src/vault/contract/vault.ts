@@ -1,9 +1,8 @@
+import type { Cancellation, Payload, StrongroomError } from '../../lib/index.ts';
 import type {
-  Cancellation,
-  Consistency as KnownConsistency,
-  Payload,
-  StrongroomError,
-} from '../../lib/index.ts';
+  Admitted,
+  RequestedConsistency as Consistency,
+} from '../../replication/regions/index.ts';
 import type { NeededRule } from '../plugin/needed-rule.ts';
 import type { OperationFace } from '../plugin/operation.ts';
 import type { SecretEvent } from '../plugin/plugin.ts';
@@ -12,13 +11,7 @@ import type { Caller } from '../records/caller.ts';
 import type { MountOfPath } from '../records/mount-record.ts';
 import type { CachedResponse } from './cached-response.ts';
 
-/** How fresh a read must be. */
-export type Consistency = KnownConsistency & {
-  /** Whether the leader should answer, even if this node could. */
-  readonly toLeader?: 'always' | 'when-behind';
-  /** The client has named no level, so the operator's setting applies. */
-  readonly isDefault?: true;
-};
+export type { Consistency };
 
 /** What a response reports outside its message. The vault fills it in, also if the request fails. */
 export interface ResponseNotes {
@@ -28,17 +21,6 @@ export interface ResponseNotes {
   warning?: string | undefined;
   /** The regions that the warning is about, for the audit log. */
   unconfirmedRegions?: readonly string[];
-}
-
-/** The state on which a request may run. */
-export interface Admitted {
-  /** Absent if the state is linearizable, or no rule applies. */
-  readonly ageMs?: number | undefined;
-  readonly inOutage: boolean;
-  /** The state is older than the rule allows in normal operation. */
-  readonly usesOutageLimit: boolean;
-  /** A refusal may be due to the state's age, and newer state may be available. */
-  readonly mayRecheck: boolean;
 }
 
 /** A decoded request from the API. Nothing in it has been checked yet. */

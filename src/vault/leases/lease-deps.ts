@@ -1,8 +1,8 @@
 import type { Clock } from '../../lib/index.ts';
 import type { Gauge } from '../../lib/telemetry/index.ts';
+import type { LeaseDeferral } from '../../replication/regions/index.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
-import type { LeaseDeferral } from './lease-deferral.ts';
 import type { LeaseEnder } from './lease-ender.ts';
 
 export interface LeaseDeps {

@@ -1,4 +1,5 @@
 import { backoffMs, hasCode, hex, StrongroomError } from '../../lib/index.ts';
+import type { LeaseDeferral } from '../../replication/regions/index.ts';
 import type { LeaseContext, LeaseKind } from '../plugin/lease-kind.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { isHeld, requireNotHeld } from '../records/hold.ts';
@@ -6,7 +7,6 @@ import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { encodeRecord } from '../records/record-areas.ts';
 import { DAMAGED } from '../storage/damaged.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
-import type { LeaseDeferral } from './lease-deferral.ts';
 import {
   dropLease,
   idOf,

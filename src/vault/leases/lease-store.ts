@@ -1,4 +1,5 @@
 import { fromHex, hasCode, hex } from '../../lib/index.ts';
+import type { LeaseDeferral } from '../../replication/regions/index.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
@@ -9,7 +10,6 @@ import type {
   StorageTransaction,
   StorageView,
 } from '../storage/storage.ts';
-import type { LeaseDeferral } from './lease-deferral.ts';
 import { noteLost } from './lost-leases.ts';
 
 /** The folder of a token's cubbyhole. It can't collide with leases, because their random parts are longer. */

@@ -1,5 +1,6 @@
 import type { ErrorCode, Payload } from '../../lib/index.ts';
 import { invariant, StrongroomError } from '../../lib/index.ts';
+import type { RuleChoice } from '../../replication/regions/index.ts';
 import { ParameterFields } from '../policy/parameter-fields.ts';
 import { type Capability, folderPath, isOfFolder } from '../policy/policy-rule.ts';
 import type { MountRef } from '../records/mount-record.ts';
@@ -158,16 +159,7 @@ export interface OperationOptions<
  * Lets the operator's consistency setting apply to an operation, so that it may run on older state without the leader.
  * Never declare it for administration, or for anything that counts uses. A write that commits still goes to the leader.
  */
-interface LocalUse<Request> {
-  /**
-   * Which rule applies: that of the request's mount, only the outage limit that was set for that mount itself, or for a
-   * lookup about the caller the widest of all.
-   */
-  readonly by: 'mount' | 'own-outage' | 'caller';
-  /** Whether a connected node stays linearizable. `own-outage` implies it. */
-  readonly onlyInOutage?: true;
-  /** For logins of people: it applies only in an outage, and only if the mount's own rule lists outage roles. */
-  readonly needsOwnRoles?: boolean;
+interface LocalUse<Request> extends RuleChoice {
   /** Limits it to some requests. It runs before the caller is known. */
   when?(
     request: Request,

@@ -1,10 +1,11 @@
 import { KeyedMutex } from '../../lib/index.ts';
+import { PROVEN } from '../../replication/regions/index.ts';
 import type { Caller } from '../records/caller.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 import { requireAddress } from '../tokens/authenticator.ts';
 import { takeUse } from '../tokens/token-uses.ts';
 import { authoriseRequest, resolveAnonymous } from './authorise-request.ts';
-import { noteAge, PROVEN } from './freshness-rules.ts';
+import { noteAge } from './freshness-rules.ts';
 import { portCaller } from './port-caller.ts';
 import { provenRefusal } from './proven-refusal.ts';
 import { requireFinal } from './recheck.ts';

@@ -1,9 +1,9 @@
 import { type Cancellation, type Random, StrongroomError } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
+import { leaseDeferralMsMax } from '../../replication/regions/index.ts';
 import { notMounted } from '../mounts/mount-table.ts';
 import type { SecretGuard } from '../plugin/secret-guard.ts';
 import type { Caller } from '../records/caller.ts';
-import { leaseDeferralMsMax } from '../records/consistency-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';

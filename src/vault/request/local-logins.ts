@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { hex, type Payload, RecentCache, StrongroomError } from '../../lib/index.ts';
-import type { Admitted } from '../contract/vault.ts';
+import { type Admitted, PROVEN } from '../../replication/regions/index.ts';
 import { lockoutOf } from '../core-operations/lockout/lockout-rule.ts';
 import { OutageLockout } from '../core-operations/lockout/outage-lockout.ts';
 import { failedCheck } from '../plugin/wrong-credentials.ts';
@@ -15,9 +15,8 @@ import {
   type OutageTerms,
   StoresTokens,
 } from '../tokens/local/issue-locally.ts';
-import { isListed } from '../tokens/local/local-tokens.ts';
 import { digestOfReads, LoginReads } from '../tokens/local/login-reads.ts';
-import { noteAge, PROVEN } from './freshness-rules.ts';
+import { noteAge } from './freshness-rules.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { resolveRequest } from './resolve-request.ts';
 import type { ResolvedRequest } from './resolved-request.ts';
@@ -26,8 +25,6 @@ import { type Issuing, WriteRunner } from './write-runner.ts';
 /** Roles that issue service tokens, and for how long their logins go to the leader directly. */
 const ROLES_MAX = 1_000;
 const LEADER_MS = 60_000;
-/** A shorter lifetime would be shown as 0 seconds, which clients take for unlimited. */
-const TTL_MS_MIN = 1_000;
 
 type Decision =
   | { readonly kind: 'let-in'; readonly response: Payload }
@@ -120,10 +117,7 @@ export class LocalLogins {
   async #run(login: LocalLogin): Promise<Payload> {
     const { request, namespace, admitted } = login;
     const { backend, authenticator, freshness } = this.#deps;
-    // A cut is only noticed after some seconds.
-    const mayBeCutOff =
-      admitted.inOutage ||
-      (admitted.ageMs !== undefined && freshness.ruleOf(login.mount).outageMs > 0);
+    const mayBeCutOff = freshness.mayBeCutOff(login.mount, admitted);
     const { reports } = authenticator.local;
     let record: TokenRecord | undefined;
     const issuing: Issuing = (storage, issuer) => {
@@ -166,25 +160,22 @@ export class LocalLogins {
     recorded: LoginReads,
   ): OutageTerms {
     const { freshness, backend } = this.#deps;
-    const rule = freshness.ruleOf(mount);
-    const leftMs = Math.max(rule.stalenessMs, rule.outageMs) - backend.stateAge().ageMs;
-    const roles = isPerson ? freshness.ownRolesOf(mount) : rule.outageRoles;
-    const listed = admitted.inOutage && leftMs >= TTL_MS_MIN && isListed(roles, role);
-    if (!listed && admitted.usesOutageLimit)
+    const terms = freshness.loginTerms(mount, { role, needsOwnRoles: isPerson }, admitted);
+    if (terms === undefined)
       throw new NeedsLeader('The role is not among the outage roles, or the limit has passed');
     const isIncidental = run.kind === 'login' ? run.isIncidental : undefined;
     const reads = recorded.records((read) => isIncidental?.(read, role) !== true);
     if (reads === undefined) throw new NeedsLeader('The login could not be checked again later');
     const stamp = {
       role,
-      isListed: listed,
+      isListed: terms.isListed,
       reads,
       digest: digestOfReads(storage, mount, reads),
       ...(isPerson ? { needsOwnRoles: isPerson } : {}),
     };
     return {
       stamp: admitted.inOutage ? stamp : { ...stamp, onlyIfCutOff: backend.node ?? 0 },
-      ttlMsMax: Math.floor(Math.min(rule.outageTokenTtlMs, leftMs)),
+      ttlMsMax: terms.ttlMsMax,
     };
   }
 

@@ -1,7 +1,13 @@
 import { hasCode, type Payload, StrongroomError } from '../../lib/index.ts';
-import type { Admitted, VaultRequest } from '../contract/vault.ts';
+import {
+  type Admitted,
+  isUnproven,
+  namesNoLevel,
+  PROVEN,
+} from '../../replication/regions/index.ts';
+import type { VaultRequest } from '../contract/vault.ts';
 import { doubtAbout } from '../tokens/doubt-about.ts';
-import { isUnproven, noteAge, PROVEN } from './freshness-rules.ts';
+import { noteAge } from './freshness-rules.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { Malformed } from './resolve-request.ts';
 
@@ -34,7 +40,7 @@ export async function runWithRecheck<T>(
     noteAge(request, admitted);
   } catch (error) {
     // During an election the client should retry, and not take a doubtful refusal as final.
-    const isBrief = namesNoLevel(request) && !backend.stateAge().inOutage;
+    const isBrief = namesNoLevel(request.consistency) && !backend.stateAge().inOutage;
     if (!isUnproven(error) || isBrief) throw error;
     admitted = { ...(await freshness.admit(operation, request, payload)), mayRecheck: false };
   }
@@ -60,7 +66,7 @@ export function requireFinal(
   if (admitted?.ageMs === undefined || hasCode(error, 'kv.not-found')) return;
   if (!(error instanceof StrongroomError) || error.traits.retry !== 'never') return;
   if (admitted.mayRecheck) throw new Recheck();
-  if (!namesNoLevel({ consistency }) || error.details['because'] !== 'bad-token') return;
+  if (!namesNoLevel(consistency) || error.details['because'] !== 'bad-token') return;
   const doubt = doubtAbout(authenticator, token, { nowMs: clock.wallMs(), ageMs: admitted.ageMs });
   // The token is still refused, because the region's programs log in again only after a 403.
   if (doubt === 'may-be-renewed' && notes !== undefined)
@@ -72,8 +78,4 @@ export function requireFinal(
     'Cannot check the token: this node does not know it, and cannot reach the leader. Retry on another node, or log in here',
     { details: { because: 'outage' } },
   );
-}
-
-function namesNoLevel({ consistency }: Pick<VaultRequest, 'consistency'>): boolean {
-  return consistency === undefined || consistency.isDefault === true;
 }

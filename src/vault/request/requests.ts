@@ -1,5 +1,6 @@
 import { hasCode, type Payload, StrongroomError } from '../../lib/index.ts';
 import { type OperationMetrics, RequestMetrics } from '../../lib/telemetry/index.ts';
+import { PROVEN } from '../../replication/regions/index.ts';
 import type { VaultRequest, VaultResponse } from '../contract/vault.ts';
 import { Traffic } from '../core-operations/traffic/traffic.ts';
 import type { Operation } from '../plugin/define-operation.ts';
@@ -9,7 +10,7 @@ import { TransactionRunner, throwIfAborted } from '../storage/transaction-runner
 import type { AuditedCall } from './audit-records/auditor.ts';
 import { CallerCheck } from './caller-check.ts';
 import { EarlierAttempts } from './earlier-attempts.ts';
-import { noteAge, PROVEN } from './freshness-rules.ts';
+import { noteAge } from './freshness-rules.ts';
 import { ResponseBudget } from './limits/response-budget.ts';
 import { TurnBudget } from './limits/turn-budget.ts';
 import { Logins } from './logins.ts';

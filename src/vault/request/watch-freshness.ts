@@ -1,5 +1,6 @@
 import type { Payload } from '../../lib/index.ts';
-import type { Admitted, Consistency, Vault, WatchBatch } from '../contract/vault.ts';
+import type { Admitted } from '../../replication/regions/index.ts';
+import type { Consistency, Vault, WatchBatch } from '../contract/vault.ts';
 import type { RequestDeps } from './request-deps.ts';
 
 /** Maximum age of the node's data. A node that is cut off would otherwise stay silent for as long as that lasts. */

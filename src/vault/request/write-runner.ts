@@ -6,11 +6,12 @@ import {
   StrongroomError,
   unreachable,
 } from '../../lib/index.ts';
+import { greatestAgeMs } from '../../replication/regions/index.ts';
 import type { VaultRequest, VaultResponse } from '../contract/vault.ts';
 import { activePerson } from '../identity/active-person.ts';
 import type { DelegatedRequest, LoginContext, ProcedureContext } from '../plugin/contexts.ts';
 import type { BoundRun } from '../plugin/operation-run.ts';
-import { type CurrentGrant, type ProofContext } from '../plugin/proof.ts';
+import type { CurrentGrant, ProofContext } from '../plugin/proof.ts';
 import { countedRoleOf, type QuotaGate } from '../rate-limits/quota-gate.ts';
 import type { Caller } from '../records/caller.ts';
 import { MountStorage } from '../storage/mount-storage.ts';
@@ -176,8 +177,7 @@ export class WriteRunner {
     const { namespace, mount, nowMs, request } = resolved;
     const { authenticator, random, log, records, freshness } = this.#deps;
     const { remoteAddress } = request;
-    const { stalenessMs, outageMs } = freshness.ruleOf(mount);
-    const hasRule = stalenessMs + outageMs > 0;
+    const hasRule = greatestAgeMs(freshness.ruleOf(mount)) > 0;
     const issuer = { authenticator, namespace, mount, random, nowMs, remoteAddress, hasRule };
     const isNamed = resolved.operation.guessedName(resolved.payload) !== undefined;
     const work = async (storage: StorageTransaction) => {

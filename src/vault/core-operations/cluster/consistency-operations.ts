@@ -1,4 +1,9 @@
 import { fromHex, hex, invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import {
+  type ConsistencyRecord,
+  type ConsistencyRule,
+  effectiveRule,
+} from '../../../replication/regions/index.ts';
 import type { VaultBackend } from '../../contract/vault-backend.ts';
 import { mountsOf } from '../../mounts/mount-at.ts';
 import type { MountTable } from '../../mounts/mount-table.ts';
@@ -8,12 +13,7 @@ import { revision, textList } from '../../plugin/common-fields.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { type MessageOf, message } from '../../plugin/message.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
-import {
-  type ConsistencyRecord,
-  type ConsistencyRule,
-  consistencySetting,
-  effectiveRule,
-} from '../../records/consistency-record.ts';
+import { consistencySetting } from '../../records/consistency-record.ts';
 import { DAMAGED, unlessProvedDamaged } from '../../storage/damaged.ts';
 import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';

@@ -3,17 +3,18 @@
  * leases declare, so a new plug-in needs no entry here. A rule is stored anyway, because its roles may be created later.
  */
 import { hex, StrongroomError } from '../../../lib/index.ts';
+import {
+  type ConsistencyRecord,
+  type ConsistencyRule,
+  effectiveRule,
+  OUTAGE_BEGINS_MS,
+} from '../../../replication/regions/index.ts';
 import { wantedFactors } from '../../identity/factors/waiting-login.ts';
 import { aliasMountOf } from '../../identity/identity-records.ts';
 import { mountsOf } from '../../mounts/mount-at.ts';
 import { hasLockoutRule } from '../../mounts/tuning.ts';
 import { namespacesWithin } from '../../namespaces/namespaces-within.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
-import {
-  type ConsistencyRecord,
-  type ConsistencyRule,
-  effectiveRule,
-} from '../../records/consistency-record.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import { ROOT_NAMESPACE } from '../../records/record-areas.ts';
@@ -22,8 +23,6 @@ import type { StorageView } from '../../storage/storage.ts';
 /** The most namespaces and mounts that are compared with the cluster's rule. */
 const SCANNED_MAX = 1_000;
 const WARNINGS_MAX = 20;
-/** A node counts as being in an outage after this long without a proof. */
-const OUTAGE_BEGINS_MS = 3_000;
 
 export interface LocatedMount {
   readonly namespace: NamespaceRef;

@@ -1,4 +1,5 @@
 import { type Random, StrongroomError } from '../../../lib/index.ts';
+import type { RegionRules } from '../../../replication/regions/index.ts';
 import type { VaultBackend } from '../../contract/vault-backend.ts';
 import { activePerson } from '../../identity/active-person.ts';
 import { storeCarried } from '../../identity/carried-identity.ts';
@@ -24,7 +25,7 @@ interface LocalTokenDeps {
   readonly storage: StorageAccess;
   readonly mounts: MountTable;
   readonly random: Random;
-  readonly outageRoles: (mount: MountRef, stamp: OutageStamp) => readonly string[];
+  readonly freshness: Pick<RegionRules, 'listsRole'>;
 }
 
 /** The identity of a valid token, if it has one, or why the token is refused. */
@@ -70,7 +71,7 @@ export class LocalTokens {
   #judge(record: TokenRecord, namespace: NamespaceRef): Verdict {
     const { entityId, carried, createdAtMs: nowMs } = record;
     const outage = this.stampOf(record);
-    const { storage, mounts, random, outageRoles } = this.#deps;
+    const { storage, mounts, random, freshness } = this.#deps;
     const mount = issuingMount(mounts, namespace, record);
     if (mount === undefined) return 'login-withdrawn';
     const scope = { namespace: namespace.uuid, mount: aliasMountOf(mount), random, nowMs };
@@ -91,7 +92,7 @@ export class LocalTokens {
     if (entityId !== undefined && identity === undefined) return 'entity-disabled';
     if (outage === undefined) return identity;
     const isAllowed =
-      (!outage.isListed || isListed(outageRoles(mount, outage), outage.role)) &&
+      (!outage.isListed || freshness.listsRole(mount, outage)) &&
       digestOfReads(scratch, mount, outage.reads) === outage.digest &&
       wantedFactors(scratch, namespace.uuid, scope.mount, identity).length === 0;
     return isAllowed ? identity : 'login-withdrawn';
@@ -112,10 +113,6 @@ function withoutLostGroups(
     stored.has(groupIdOfAlias(storage, namespace, mount.uuid, name) ?? ''),
   );
   return { ...carried, groups };
-}
-
-export function isListed(outageRoles: readonly string[], role: string): boolean {
-  return outageRoles.some((name) => name === '*' || name.toLowerCase() === role);
 }
 
 /** The auth method that issued a token, if it is still mounted. */

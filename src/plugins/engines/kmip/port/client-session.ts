@@ -40,7 +40,6 @@ interface Peer {
 const PASSING =
   /^(raft\.|replication\.|store\.conflict|node\.stopping|seal\.sealed|client\.unreachable)/;
 const PAUSE_MS_MAX = 500;
-const ELECTION_MS_MAX = 15_000;
 
 /** Sends the requests of one connection to the vault. */
 export class ClientSession {
@@ -86,7 +85,7 @@ export class ClientSession {
         });
         return payload as ItemResult;
       } catch (error) {
-        const isRetried = isPassing(error) && !isCutOff(this.#deps);
+        const isRetried = isPassing(error) && !this.#deps.core.freshness.outageOutlastsElections();
         if (isRetried) await sleep(clock, Math.min(20 * 2 ** attempt, PAUSE_MS_MAX), signal);
         if (isRetried && !signal.aborted) continue;
         // Some clients never reconnect, so a refused write must not cost them their reads.
@@ -127,12 +126,6 @@ export class ClientSession {
       remoteAddress,
     };
   }
-}
-
-/** Whether the leader has been away for longer than an election takes, so that clients should try another node. */
-export function isCutOff({ core }: SessionDeps): boolean {
-  const { inOutage, ageMs } = core.backend.stateAge();
-  return inOutage && ageMs > ELECTION_MS_MAX;
 }
 
 function isPassing(error: unknown): boolean {

@@ -19,7 +19,7 @@ import {
   trustedCas,
 } from '../clients.ts';
 import { missing } from '../records.ts';
-import { ClientSession, isCutOff, type SessionDeps } from './client-session.ts';
+import { ClientSession, type SessionDeps } from './client-session.ts';
 import { Connection } from './connection.ts';
 import { RENEWAL_MS, serverKeyType, tlsOptions } from './tls-options.ts';
 
@@ -109,18 +109,14 @@ export class KmipPort implements AsyncDisposable {
       await this.#deps.core.backend.freshen({ kind: 'linearizable' }, limit);
     } catch (error) {
       // Older settings will do during an election, because each request is checked on current ones.
-      if (isCutOff(this.#deps)) throw error;
+      if (this.#deps.core.freshness.outageOutlastsElections()) throw error;
     }
   }
 
   #servesOutage(): boolean {
     const { backend, freshness } = this.#deps.core;
-    const { inOutage, ageMs } = backend.stateAge();
-    return (
-      inOutage &&
-      backend.barrier() !== undefined &&
-      ageMs <= this.#read((c) => freshness.ownOutageMs(c.mount))
-    );
+    if (!backend.stateAge().inOutage || backend.barrier() === undefined) return false;
+    return this.#read((c) => freshness.allows(freshness.limitsFor({ by: 'own-outage' }, c.mount)));
   }
 
   #server(): Promise<Server> {

@@ -1,9 +1,8 @@
 import type { Clock, StateAge, Timer } from '../../lib/index.ts';
-import type { Freshness } from './freshness.ts';
 
 export interface AgeTrackerOptions {
   /** Its owner must request proofs regularly, also while the node is idle. */
-  readonly freshness: Pick<Freshness, 'stalenessMs' | 'failures'>;
+  readonly freshness: { stalenessMs(): number; readonly failures: number };
   readonly store: { readonly revision: number };
   /** See `ClusterClock` for the two properties. */
   readonly clock: Clock & { readonly isIsolated?: boolean; readonly unjudgedMs?: number };
@@ -19,9 +18,10 @@ export interface AgeTrackerOptions {
 }
 
 const TICK_MS = 250;
-const OUTAGE_MS = 3_000;
+/** A node counts as being in an outage after this long without a proof. */
+export const OUTAGE_BEGINS_MS = 3_000;
 /** A state is late at half the age of an outage. The other half is counted in ticks, which a stalled process misses. */
-const LATE_TICKS = OUTAGE_MS / 2 / TICK_MS;
+const LATE_TICKS = OUTAGE_BEGINS_MS / 2 / TICK_MS;
 /** A node counts as cut off once its proofs have failed for this many election timeouts. */
 const CUT_OFF_ELECTIONS = 4;
 /** Smaller differences between the clocks are rounding. */
@@ -59,7 +59,7 @@ export class AgeTracker implements Disposable {
     const { freshness, clock, store, electionMs, isVoid } = this.#options;
     const nowMs = clock.monotonicMs();
     const provenMs = freshness.stalenessMs();
-    const inOutage = provenMs > OUTAGE_MS && this.#lateTicks >= LATE_TICKS;
+    const inOutage = provenMs > OUTAGE_BEGINS_MS && this.#lateTicks >= LATE_TICKS;
     const isFailing =
       freshness.failures > 0 && this.#failingTicks * TICK_MS >= CUT_OFF_ELECTIONS * electionMs;
     // The proof of an earlier process counts only in an outage, so a connected node catches up first.
@@ -119,7 +119,7 @@ export class AgeTracker implements Disposable {
 
   #tick(): void {
     const { freshness, clock } = this.#options;
-    const isLate = freshness.stalenessMs() > OUTAGE_MS / 2;
+    const isLate = freshness.stalenessMs() > OUTAGE_BEGINS_MS / 2;
     this.#lateTicks = isLate ? this.#lateTicks + 1 : 0;
     this.#failingTicks = freshness.failures > 0 ? this.#failingTicks + 1 : 0;
     // Notices jumps of the clock while no requests come.

@@ -1,19 +1,26 @@
-import type { VaultBackend } from '../contract/vault-backend.ts';
-import { type ConsistencyRule, leaseDeferralMsMax } from '../records/consistency-record.ts';
-import type { LeaseRecord } from '../records/lease-record.ts';
-import type { MountRef } from '../records/mount-record.ts';
+import { leaseDeferralMsMax } from './consistency-rule.ts';
+import type { Mount, RegionRules } from './region-rules.ts';
 
 /** A connected region confirms its state within about this time. */
 const CONFIRMATION_MS = 2_000;
 /** A change of the rule reaches waiting leases within this time. Each check costs a write. */
 const CHECK_MS_MAX = 180_000;
 
-type Mount = Pick<MountRef, 'uuid'>;
+/** What the leader knows about its link to a region. */
+export interface RegionLink {
+  /** The time since a node there last confirmed that it is current; infinite if none has to this leader. */
+  readonly silentMs: number;
+  /** For how long the region has been connected without a break; undefined while it is cut off. */
+  readonly connectedMs: number | undefined;
+}
 
-interface Rules {
-  ruleOf(mount: Mount): Required<ConsistencyRule>;
-  readonly defersLeases: boolean;
-  widest(): { readonly outageMs: number };
+type Leader = { readonly regions?: { linkTo(region: string): RegionLink | undefined } };
+
+interface Lease {
+  readonly state: string;
+  readonly waitsFor?: unknown;
+  readonly region?: string | undefined;
+  readonly endsAtMs: number;
 }
 
 /**
@@ -21,12 +28,12 @@ interface Rules {
  * lease is no longer `live`, so it never waits. See docs/design/region-outages.md.
  */
 export class LeaseDeferral {
-  readonly #rules: Rules;
-  readonly #backend: Pick<VaultBackend, 'regions'>;
+  readonly #rules: RegionRules;
+  readonly #leader: Leader;
 
-  constructor(rules: Rules, backend: Pick<VaultBackend, 'regions'>) {
+  constructor(rules: RegionRules, leader: Leader) {
     this.#rules = rules;
-    this.#backend = backend;
+    this.#leader = leader;
   }
 
   /** No lease of any mount waits for longer after its expiry. */
@@ -35,7 +42,7 @@ export class LeaseDeferral {
   }
 
   /** Whether the rule lets a lease wait for its region. `LeaseEnder` still excludes kinds with a fixed expiry. */
-  covers(mount: Mount, lease: LeaseRecord): lease is LeaseRecord & { readonly region: string } {
+  covers(mount: Mount, lease: Lease): lease is Lease & { readonly region: string } {
     const isLive = lease.state === 'live' && lease.waitsFor === undefined;
     return (
       isLive && lease.region !== undefined && leaseDeferralMsMax(this.#rules.ruleOf(mount)) > 0
@@ -43,10 +50,8 @@ export class LeaseDeferral {
   }
 
   /** When to check an expired lease again; undefined if it must be revoked now. */
-  nextCheckMs(mount: Mount, lease: LeaseRecord, nowMs: number): number | undefined {
-    const link = this.covers(mount, lease)
-      ? this.#backend.regions?.linkTo(lease.region)
-      : undefined;
+  nextCheckMs(mount: Mount, lease: Lease, nowMs: number): number | undefined {
+    const link = this.covers(mount, lease) ? this.#leader.regions?.linkTo(lease.region) : undefined;
     if (link === undefined) return undefined;
     const { outageLeaseGraceMs, outageMs } = this.#rules.ruleOf(mount);
     const graceLeftMs = outageLeaseGraceMs - (link.connectedMs ?? 0);
