@@ -62,9 +62,11 @@ export { type ErrorCode, errorTable } from './errors/error-table.ts';
 export { afterUnknownOutcome, afterWrite, mayBeApplied, uncertainCode } from './errors/outcome.ts';
 export { type ReportedFailure, reportedError } from './errors/reported-failure.ts';
 export {
+  ANY_CODE,
   type ErrorDetails,
   hasCode,
   invalidRequest,
+  rethrowUnless,
   StrongroomError,
 } from './errors/strongroom-error.ts';
 export type { ErrorTraits } from './errors/traits.ts';

@@ -1,7 +1,7 @@
 import { equalBytes, utf8Bytes } from './bytes.ts';
 import { CancelSource } from './cancellation.ts';
 import type { Clock } from './clock.ts';
-import { StrongroomError } from './errors/strongroom-error.ts';
+import { ANY_CODE, rethrowUnless, StrongroomError } from './errors/strongroom-error.ts';
 import { isInvalidToken, type Life, Lifetime, type LifetimePorts } from './lifetime.ts';
 import type { Random } from './random.ts';
 
@@ -145,7 +145,8 @@ export class TokenKeeper<T extends IssuedToken> {
     try {
       await this.#logIn();
     } catch (error) {
-      if (!(error instanceof StrongroomError)) throw error;
+      // The login has recorded its failure, and is retried later.
+      rethrowUnless(error, ANY_CODE);
     }
   }
 
@@ -166,7 +167,7 @@ export class TokenKeeper<T extends IssuedToken> {
         await this.#logIn();
       } catch (error) {
         if (this.#closing.aborted) return;
-        if (!(error instanceof StrongroomError)) throw error;
+        rethrowUnless(error, ANY_CODE);
         lifetime.postpone(ports.onFailure?.(error) ?? this.#retryAtMs - ports.clock.monotonicMs());
       }
     }

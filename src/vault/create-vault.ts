@@ -1,10 +1,12 @@
 import {
+  ANY_CODE,
   type Cancellation,
   type Clock,
   fromHex,
   hasCode,
   type Payload,
   type Random,
+  rethrowUnless,
   StrongroomError,
 } from '../lib/index.ts';
 import { runTask } from '../lib/jobs/index.ts';
@@ -69,6 +71,7 @@ import { damagedNames } from './storage/damaged-names.ts';
 import { RecordCache } from './storage/record-cache.ts';
 import { storageAccess } from './storage/storage-access.ts';
 import { TransactionRunner } from './storage/transaction-runner.ts';
+import { UNREADABLE, unlessUnreadable } from './storage/unreadable.ts';
 import { Authenticator } from './tokens/authenticator.ts';
 import { LocalTokens } from './tokens/local/local-tokens.ts';
 import { LoginReports } from './tokens/local/login-reports.ts';
@@ -206,16 +209,6 @@ const noBackups: BackupControls = {
     throw new StrongroomError('request.unknown-operation', 'Cannot read snapshots here');
   },
 };
-
-/** Runs a read; undefined if the node is sealed. */
-function unlessSealed<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof StrongroomError) return undefined;
-    throw error;
-  }
-}
 
 /** Applies the cluster-wide settings in the leader's configuration. */
 function configured(storeLifetimes: () => Promise<void>): Plugin {
@@ -398,8 +391,8 @@ export function createVault<Features extends VaultFeatures>(
       return namespace.isAbsent === true ? undefined : mounts.mountOf(namespace, at);
     } catch (error) {
       // A sealed node can't read its mounts.
-      if (error instanceof StrongroomError) return undefined;
-      throw error;
+      rethrowUnless(error, [...UNREADABLE, 'request.invalid']);
+      return undefined;
     }
   };
   const deps: RequestDeps = {
@@ -447,27 +440,27 @@ export function createVault<Features extends VaultFeatures>(
       try {
         return resolvePath({ namespaces, mounts }, namespace, path);
       } catch (error) {
-        if (!(error instanceof StrongroomError)) throw error;
+        rethrowUnless(error, [...UNREADABLE, 'request.invalid']);
         const isClosed = hasCode(error, 'seal.sealed', 'cluster.restoring');
         return { namespace, path, mounted: undefined, ...(isClosed ? { closedBy: error } : {}) };
       }
     },
-    markOf: (text) => unlessSealed(() => authenticator.markOf(text)),
-    signWrapped: (claims) => unlessSealed(() => WrappingKey.of(records.barrier()).sign(claims)),
-    cors: () => unlessSealed(() => features.browsers.cors()),
-    pageHeaders: () => unlessSealed(() => features.browsers.pageHeaders()),
+    markOf: (text) => unlessUnreadable(() => authenticator.markOf(text), 'auth.permission-denied'),
+    signWrapped: (claims) => unlessUnreadable(() => WrappingKey.of(records.barrier()).sign(claims)),
+    cors: () => unlessUnreadable(() => features.browsers.cors()),
+    pageHeaders: () => unlessUnreadable(() => features.browsers.pageHeaders()),
     allowanceOf: (signal) => requests.quotas.allowanceOf(signal),
     auditedHeaders: (valueOf) =>
-      unlessSealed(() => auditedHeadersOf(records, deps.auditor.hash, valueOf)),
+      unlessUnreadable(() => auditedHeadersOf(records, deps.auditor.hash, valueOf)),
     refused: (request, why) => requests.refused(request, why),
     mountOf,
     knows(token) {
       try {
         return authenticator.find(token, clock.wallMs()) !== undefined;
       } catch (error) {
-        // A sealed node can't check tokens.
-        if (error instanceof StrongroomError) return false;
-        throw error;
+        // The caller is not authenticated, so they must not learn why their token cannot be checked.
+        rethrowUnless(error, ANY_CODE);
+        return false;
       }
     },
     async learnsOf(token, signal, namespace) {
@@ -502,13 +495,13 @@ export function createVault<Features extends VaultFeatures>(
     traffic: requests.traffic,
     appendAudit: (record) => deps.auditor.append(record),
     serves() {
-      if (unlessSealed(() => records.barrier()) === undefined) return 'nothing';
+      if (unlessUnreadable(() => records.barrier()) === undefined) return 'nothing';
       return freshness.serves();
     },
     outageLeftMs: () => freshness.outageLeftMs(),
     ageLimits: () => freshness.widest(),
-    hasRateQuotas: () => unlessSealed(() => requests.quotas.hasRates) === true,
-    reportsAllowances: () => unlessSealed(() => requests.quotas.reportsAllowances) === true,
+    hasRateQuotas: () => unlessUnreadable(() => requests.quotas.hasRates) === true,
+    reportsAllowances: () => unlessUnreadable(() => requests.quotas.reportsAllowances) === true,
     survival: new Survival(
       new TokenSurvival(records, namespaces, authenticator),
       storage,

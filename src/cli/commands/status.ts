@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { ANY_CODE, rethrowUnless } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
@@ -68,8 +68,9 @@ async function backupsOf(cli: Cli): Promise<ResponseOf<'cluster.backups'> | unde
     const response = await client.call('cluster.backups', {}, options);
     return response.isConfigured || (response.last?.result ?? '') !== '' ? response : undefined;
   } catch (error) {
-    if (error instanceof StrongroomError) return undefined;
-    throw error;
+    // The status is needed most when other requests fail.
+    rethrowUnless(error, ANY_CODE);
+    return undefined;
   }
 }
 

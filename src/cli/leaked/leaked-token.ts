@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { ANY_CODE, rethrowUnless } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { safeForTerminal } from '../output/table.ts';
@@ -16,7 +16,7 @@ export function isOurToken(text: string): boolean {
 /** Revokes a token first, and then finds out who owned it and who used it. */
 export async function revokeToken(cli: Cli, token: string): Promise<Remedy> {
   const sinceMs = cli.io.nowMs();
-  const known = await unlessRefused(() => cli.call('token.lookup', { token }, {}));
+  const known = await unlessFailed(() => cli.call('token.lookup', { token }, {}));
   const response = await cli.call('token.revoke', { token });
   if (response.hadEnded)
     return { done: 'The token had already expired or been revoked', hadEnded: true };
@@ -24,7 +24,7 @@ export async function revokeToken(cli: Cli, token: string): Promise<Remedy> {
   const { accessor } = known;
   await reportLeak(cli, { path: `auth/token/${accessor}`, sinceMs, ended: true });
   const owner = `It was the token of ${safeForTerminal(known.displayName)}, created ${timeText(known.createdAtMs)}.`;
-  const found = await unlessRefused(() => cli.call('audit.search', { who: accessor }, {}));
+  const found = await unlessFailed(() => cli.call('audit.search', { who: accessor }, {}));
   return {
     done: 'Revoked the token',
     uses: [owner, ...usesIn(found?.records ?? [], accessor)].join('\n'),
@@ -45,12 +45,13 @@ function usesIn(records: readonly messages.AuditFound[], accessor: string): read
   return [`Requests came from ${named.join(', ')}${others}.`, more];
 }
 
-/** Runs a request for extra information about a revoked token, and returns undefined if it is refused. */
-async function unlessRefused<T>(query: () => Promise<T>): Promise<T | undefined> {
+/** Runs a request for extra information about a revoked token, and returns undefined if it fails. */
+async function unlessFailed<T>(query: () => Promise<T>): Promise<T | undefined> {
   try {
     return await query();
   } catch (error) {
-    if (error instanceof StrongroomError) return undefined;
-    throw error;
+    // No failure may hide that the token was revoked.
+    rethrowUnless(error, ANY_CODE);
+    return undefined;
   }
 }

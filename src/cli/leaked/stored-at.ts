@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { ANY_CODE, rethrowUnless } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 
 interface Stored {
@@ -27,7 +27,7 @@ export async function storedAt(cli: Cli, value: string): Promise<Stored | undefi
     return path === undefined ? undefined : { path, inUse: used.length > 0, alsoAt };
   } catch (error) {
     // A failed search is ignored, because the leaked value may still be a token.
-    if (error instanceof StrongroomError) return undefined;
-    throw error;
+    rethrowUnless(error, ANY_CODE);
+    return undefined;
   }
 }

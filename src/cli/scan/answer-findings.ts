@@ -1,5 +1,5 @@
 import type { Finding } from '../../formats/leak-scanner/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
+import { ANY_CODE, rethrowUnless } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import { remedyOf } from '../commands/leaked.ts';
 import { isOurToken, revokeToken } from '../leaked/leaked-token.ts';
@@ -59,7 +59,7 @@ async function answered(cli: Cli, what: string, answer: () => Promise<Remedy>): 
       ...(uses === undefined ? {} : { uses }),
     };
   } catch (error) {
-    if (!(error instanceof StrongroomError)) throw error;
+    rethrowUnless(error, ANY_CODE);
     return { what, done: error.message, isOver: false, tookMs: took() };
   }
 }
@@ -74,8 +74,9 @@ async function programsWith(cli: Cli, { read }: Remedy): Promise<string | undefi
       ? undefined
       : `It was used by ${names.map(safeForTerminal).join(', ')}.`;
   } catch (error) {
-    if (error instanceof StrongroomError) return undefined;
-    throw error;
+    // No failure may hide that the secret was replaced.
+    rethrowUnless(error, ANY_CODE);
+    return undefined;
   }
 }
 

@@ -54,3 +54,15 @@ export function hasCode<Code extends ErrorCode>(
 ): error is StrongroomError & { readonly code: Code } {
   return error instanceof StrongroomError && (codes as readonly string[]).includes(error.code);
 }
+
+/** For a handler that means every failure. Its comment says why none may escape. */
+export const ANY_CODE = 'any';
+
+/** Names the failures that a `catch` discards. Other failures and bugs are thrown again. */
+export function rethrowUnless(
+  error: unknown,
+  codes: readonly ErrorCode[] | typeof ANY_CODE,
+): asserts error is StrongroomError {
+  const isMeant = codes === ANY_CODE ? error instanceof StrongroomError : hasCode(error, ...codes);
+  if (!isMeant) throw error;
+}

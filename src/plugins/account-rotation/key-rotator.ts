@@ -1,4 +1,11 @@
-import { backoffMs, type Clock, KeyedMutex, StrongroomError } from '../../lib/index.ts';
+import {
+  ANY_CODE,
+  backoffMs,
+  type Clock,
+  KeyedMutex,
+  rethrowUnless,
+  StrongroomError,
+} from '../../lib/index.ts';
 import { requireNotHeld, type StorageTransaction } from '../../vault/index.ts';
 import { isRefusal, serverRefused, serverUnreachable } from './account-server.ts';
 import { type IssuedKey, waitForKey } from './new-key.ts';
@@ -87,7 +94,7 @@ export class KeyRotator {
         await this.#rotate(c, account);
       } catch (error) {
         // Expected errors are not thrown, because the failure is already stored with the time of the next attempt.
-        if (!(error instanceof StrongroomError)) throw error;
+        rethrowUnless(error, ANY_CODE);
       }
     });
   }

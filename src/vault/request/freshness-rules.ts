@@ -1,4 +1,4 @@
-import { type Clock, type Payload, StrongroomError } from '../../lib/index.ts';
+import { type Clock, type Payload, rethrowUnless } from '../../lib/index.ts';
 import {
   type Admitted,
   type AgeLimits,
@@ -17,6 +17,7 @@ import { consistencySetting } from '../records/consistency-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
+import { UNREADABLE } from '../storage/unreadable.ts';
 
 interface Deps {
   readonly backend: VaultBackend;
@@ -62,8 +63,8 @@ export class FreshnessRules extends RegionRules {
       return this.limitsFor(local, mount, request.consistency);
     } catch (error) {
       // The usual path reports what is wrong with the request.
-      if (error instanceof StrongroomError) return NO_AGE;
-      throw error;
+      rethrowUnless(error, [...UNREADABLE, 'request.invalid']);
+      return NO_AGE;
     }
   }
 
@@ -108,9 +109,9 @@ export class FreshnessRules extends RegionRules {
     try {
       return this.#deps.records.read(consistencySetting.kind, '');
     } catch (error) {
-      // The node is sealed or restoring, or the record is damaged. Reads are then linearizable.
-      if (error instanceof StrongroomError) return undefined;
-      throw error;
+      // Without the setting, reads are linearizable.
+      rethrowUnless(error, UNREADABLE);
+      return undefined;
     }
   }
 }

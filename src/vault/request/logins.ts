@@ -1,4 +1,10 @@
-import { hasCode, type Payload, StrongroomError } from '../../lib/index.ts';
+import {
+  ANY_CODE,
+  hasCode,
+  type Payload,
+  rethrowUnless,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { Counter } from '../../lib/telemetry/index.ts';
 import { Lockout } from '../core-operations/lockout/lockout.ts';
 import { lockoutOf } from '../core-operations/lockout/lockout-rule.ts';
@@ -142,8 +148,8 @@ export class Logins {
     try {
       mount = this.#mountOf(resolved);
     } catch (error) {
-      // The login itself fails with the same error, and records it.
-      if (!(error instanceof StrongroomError)) throw error;
+      // The login itself fails with the same error. If it escaped here, it would not be recorded.
+      rethrowUnless(error, ANY_CODE);
     }
     return this.#deps.auditor.of({ ...resolved, caller: undefined, mount });
   }

@@ -1,5 +1,5 @@
 import { isInMount, kindOfKey, sealedRange } from '../../barrier/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
+import { ANY_CODE, rethrowUnless } from '../../lib/index.ts';
 import type { Revision } from '../../store/index.ts';
 import type { CachedResponse } from '../contract/cached-response.ts';
 import type { Plugin } from '../plugin/plugin.ts';
@@ -31,7 +31,7 @@ export async function untilChanged(
     for await (const events of backend.store.watch(start, from, signal, { isMeant: isMatch }))
       if (events.some(({ kind }) => kind !== 'progress')) return;
   } catch (error) {
-    // The changes since then are no longer known, or the path does not exist. The repeated request reports this.
-    if (!(error instanceof StrongroomError)) throw error;
+    // Whatever ends the watch, the request is repeated, and reports a failure that lasts.
+    rethrowUnless(error, ANY_CODE);
   }
 }

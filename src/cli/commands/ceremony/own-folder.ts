@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasCode, StrongroomError } from '../../../lib/index.ts';
+import { hasCode, rethrowUnless, StrongroomError } from '../../../lib/index.ts';
 import {
   CeremonyFolder,
   type CeremonyRecord,
@@ -52,8 +52,8 @@ function recordsIn(folder: CeremonyFolder): readonly CeremonyRecord[] {
   try {
     return folder.records();
   } catch (error) {
-    if (error instanceof StrongroomError) return [];
-    throw error;
+    rethrowUnless(error, ['cli.file-unreadable', 'ceremony.transcript-invalid']);
+    return [];
   }
 }
 

@@ -1,5 +1,11 @@
 import { VaultHttp, type VaultHttpOptions } from '../../../client/vault-http/index.ts';
-import { type Clock, type Random, StrongroomError } from '../../../lib/index.ts';
+import {
+  ANY_CODE,
+  type Clock,
+  type Random,
+  rethrowUnless,
+  StrongroomError,
+} from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import {
   FollowedChanges,
@@ -135,7 +141,7 @@ export class AccountSession implements AsyncDisposable {
     } catch (error) {
       // The token will soon expire anyway.
       const isLate = error instanceof Error && error.name === 'TimeoutError';
-      if (!(error instanceof StrongroomError) && !isLate) throw error;
+      if (!isLate) rethrowUnless(error, ANY_CODE);
     }
     this.#http[Symbol.dispose]();
   }

@@ -3,7 +3,7 @@ import {
   hasCode,
   type Payload,
   type Random,
-  StrongroomError,
+  rethrowUnless,
   sleep,
 } from '../../../lib/index.ts';
 import type { KubernetesApi } from './kubernetes-api.ts';
@@ -32,6 +32,7 @@ interface Lease {
 
 const LEASE_SECONDS = 15;
 const RENEW_MS = 3_000;
+const API_FAILURES = ['kubeapi.conflict', 'kubeapi.refused', 'kubeapi.unreachable'] as const;
 /** A holder that can't renew the lease stops after this time, before another candidate may take over. */
 const GIVE_UP_MS = 10_000;
 
@@ -83,8 +84,8 @@ export class LeaseLock {
       return true;
     } catch (error) {
       // Another candidate was faster, or the server did not answer. The next attempt will show.
-      if (error instanceof StrongroomError) return false;
-      throw error;
+      rethrowUnless(error, API_FAILURES);
+      return false;
     }
   }
 
@@ -142,7 +143,7 @@ export class LeaseLock {
       const found = await this.#read(AbortSignal.timeout(RENEW_MS));
       if (found?.spec?.holderIdentity === this.#lease.holder) await this.#write(found, '');
     } catch (error) {
-      if (!(error instanceof StrongroomError)) throw error;
+      rethrowUnless(error, API_FAILURES);
     }
   }
 

@@ -1,4 +1,11 @@
-import { addressGroupOfPeer, hasCode, type Random, StrongroomError } from '../../../lib/index.ts';
+import {
+  ANY_CODE,
+  addressGroupOfPeer,
+  hasCode,
+  type Random,
+  rethrowUnless,
+  StrongroomError,
+} from '../../../lib/index.ts';
 import type { Refusals, RefusedRequest } from '../../../vault/core-operations/index.ts';
 import { type NamespaceRef, withCheck } from '../../../vault/index.ts';
 import type { Caller } from '../../../vault/records/index.ts';
@@ -126,8 +133,9 @@ function explained(
   try {
     return authenticator.explain(token, nowMs, namespace);
   } catch (error) {
-    if (error instanceof StrongroomError) return { fault: 'unknown' };
-    throw error;
+    // No failure may replace the refusal, because it would show that the token exists.
+    rethrowUnless(error, ANY_CODE);
+    return { fault: 'unknown' };
   }
 }
 

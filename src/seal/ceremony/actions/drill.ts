@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { StrongroomError } from '../../../lib/index.ts';
+import { ANY_CODE, rethrowUnless } from '../../../lib/index.ts';
 import type { Action } from '../work.ts';
 
 const TRIES_MAX = 60;
@@ -18,7 +18,9 @@ export const drill: Action<'drill'> = async ({ environment, firstToken, table })
     const status = await environment
       .call('seal.unseal', { auto: true }, token)
       .catch((error: unknown) => {
-        if (error instanceof StrongroomError && tried < TRIES_MAX) return undefined;
+        // The last attempt reports the failure, whatever it is.
+        rethrowUnless(error, ANY_CODE);
+        if (tried < TRIES_MAX) return undefined;
         throw error;
       });
     const unsealed = status?.sealed === false;

@@ -1,4 +1,4 @@
-import { type Random, StrongroomError } from '../../../lib/index.ts';
+import { ANY_CODE, type Random, rethrowUnless } from '../../../lib/index.ts';
 import type { RegionRules } from '../../../replication/regions/index.ts';
 import type { VaultBackend } from '../../contract/vault-backend.ts';
 import { activePerson } from '../../identity/active-person.ts';
@@ -16,6 +16,7 @@ import type { CarriedIdentity, OutageStamp, TokenRecord } from '../../records/to
 import type { RecordCache } from '../../storage/record-cache.ts';
 import type { StorageView } from '../../storage/storage.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
+import { UNREADABLE } from '../../storage/unreadable.ts';
 import { digestOfReads } from './login-reads.ts';
 import { wasCutOff } from './unnoticed-cuts.ts';
 
@@ -48,8 +49,8 @@ export class LocalTokens {
       return wasCutOff(this.#deps.records, outage.onlyIfCutOff, createdAtMs) ? outage : undefined;
     } catch (error) {
       // A damaged record rules out no cut.
-      if (error instanceof StrongroomError) return outage;
-      throw error;
+      rethrowUnless(error, UNREADABLE);
+      return outage;
     }
   }
 
@@ -62,9 +63,9 @@ export class LocalTokens {
       this.#verdicts.set(record, { revision, verdict });
       return verdict;
     } catch (error) {
-      // A record that can't be read confirms nothing.
-      if (error instanceof StrongroomError) return 'login-withdrawn';
-      throw error;
+      // A login that cannot be repeated confirms nothing, and its holder must not learn why.
+      rethrowUnless(error, ANY_CODE);
+      return 'login-withdrawn';
     }
   }
 

@@ -2,9 +2,10 @@ import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { type KeyPairType, newKeyPair } from '../../../../formats/key-pairs/index.ts';
 import {
+  ANY_CODE,
   CancelSource,
   errorMessage,
-  StrongroomError,
+  rethrowUnless,
   sleep,
   TcpPort,
   withTimeout,
@@ -75,8 +76,8 @@ export class KmipPort implements AsyncDisposable {
     try {
       await this.#server();
     } catch (error) {
-      // The node is sealed, or the mount is not ready. That is logged when a client connects.
-      if (!(error instanceof StrongroomError)) throw error;
+      // The next client's connection tries again, and logs the failure.
+      rethrowUnless(error, ANY_CODE);
     }
   }
 

@@ -16,7 +16,13 @@ import {
   readRequest,
   required,
 } from '../../../../formats/x509/index.ts';
-import { type DerValue, derInside, equalBytes, StrongroomError } from '../../../../lib/index.ts';
+import {
+  ANY_CODE,
+  type DerValue,
+  derInside,
+  equalBytes,
+  rethrowUnless,
+} from '../../../../lib/index.ts';
 import { asDuty, type ProcedureContext } from '../../../../vault/index.ts';
 import type { CrlFiles } from '../crl/crl-files.ts';
 import { refused } from '../errors.ts';
@@ -191,7 +197,7 @@ function readData(encrypted: EncryptedMessage, key: RegistrationKey, type: numbe
     const [issuer, other] = derInside(value);
     return { kind: 'lookup', named: [required(issuer), required(other)] };
   } catch (error) {
-    if (!(error instanceof RangeError || error instanceof StrongroomError)) throw error;
+    if (!(error instanceof RangeError)) rethrowUnless(error, ANY_CODE);
     throw new Refusal('badMessageCheck', 'The encrypted part cannot be read');
   }
 }
