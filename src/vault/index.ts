@@ -46,12 +46,7 @@ export type { Rehearse } from './core-operations/import/import-plugin.ts';
 export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts';
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
-export {
-  createVault,
-  type FullVault,
-  type RunningVault,
-  type VaultOptions,
-} from './create-vault.ts';
+export { createVault } from './create-vault.ts';
 export type { SpendableRange, Survival } from './duties/survival.ts';
 export { activePerson } from './identity/active-person.ts';
 export { isSameRedirect } from './identity/redirect-address.ts';
@@ -169,6 +164,7 @@ export { TOKEN_LIFE_MAX_MS } from './records/token-record.ts';
 export type { TouchedSecret } from './request/audit-records/touched-secrets.ts';
 export { withEnd } from './request/authorise-stream.ts';
 export { watchForNode } from './request/node-watch.ts';
+export type { FullVault, RunningVault } from './running-vault.ts';
 export {
   conditionOf,
   DAMAGED,
@@ -199,3 +195,4 @@ export { scanBelow } from './tokens/scan-below.ts';
 export { IMPORTED_LOGIN, importedToken, type TokenName } from './tokens/token-importer.ts';
 export { takeUse } from './tokens/token-uses.ts';
 export { noFeatures, type VaultCore, type VaultFeatures } from './vault-features.ts';
+export type { VaultOptions } from './vault-options.ts';

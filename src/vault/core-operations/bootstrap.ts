@@ -1,5 +1,4 @@
 import { type Cancellation, type Clock, type Random, StrongroomError } from '../../lib/index.ts';
-import type { VaultBackend } from '../contract/vault-backend.ts';
 import { addMount } from '../mounts/add-mount.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
@@ -40,7 +39,6 @@ function addTokenKey(storage: StorageTransaction, random: Random): Uint8Array {
 
 /** Sets up a new vault in one transaction, so a failure leaves nothing behind. */
 export async function bootstrapVault(deps: {
-  readonly backend: VaultBackend;
   readonly runner: TransactionRunner;
   readonly engines: readonly Plugin[];
   /** Omits the engine `secret/`. */

@@ -1,4 +1,4 @@
-import { type Clock } from '../../lib/index.ts';
+import type { Clock } from '../../lib/index.ts';
 import { consentPlugin } from '../consents/consent-plugin.ts';
 import type { Consents } from '../consents/consents.ts';
 import type { SignedTokenVerifier } from '../contract/signed-token-verifier.ts';
@@ -24,7 +24,7 @@ import { nobodyListens } from './approvals/step-events.ts';
 import type { AuditControls } from './audit-api/audit-controls.ts';
 import { type AuditNames, noAuditNames } from './audit-api/audit-names.ts';
 import { auditPlugin } from './audit-api/audit-operations.ts';
-import type { BackupControls } from './cluster/backup-operations.ts';
+import { type BackupControls, noBackups } from './cluster/backup-operations.ts';
 import type { ClusterControls } from './cluster/cluster-controls.ts';
 import { clusterPlugin } from './cluster/cluster-operations.ts';
 import { type ConsistencyDeps, consistencyPlugin } from './cluster/consistency-operations.ts';
@@ -52,13 +52,13 @@ export interface OwnParts {
   readonly backend: VaultBackend;
   readonly consents: Consents;
   readonly deletion: NamespaceDeletion;
-  readonly namespacesBelowMax: number;
+  readonly namespacesBelowMax?: number;
   readonly seal: SealControls;
   readonly cluster: ClusterControls;
   readonly audit: AuditControls;
   readonly auditNames?: AuditNames | undefined;
   readonly recovery: RecoveryControls;
-  readonly backups: BackupControls;
+  readonly backups?: BackupControls;
   readonly clock: Pick<Clock, 'wallMs' | 'jump'>;
   readonly namespaceEnds?: EndOfNamespace | undefined;
   readonly signedTokens?: SignedTokenVerifier | undefined;
@@ -66,7 +66,7 @@ export interface OwnParts {
 
 /** Returns the core's own plug-ins. @param others the engines and auth methods that can be mounted. */
 export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly Plugin[] {
-  const { backend, deletion, namespacesBelowMax } = parts;
+  const { backend, deletion, namespacesBelowMax = Number.POSITIVE_INFINITY } = parts;
   const { deferral } = parts.leases;
   const issued = issuedByMounts(parts.leases);
   return [
@@ -102,7 +102,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
       runner: parts.wrapping.runner,
       clock: parts.clock,
     }),
-    clusterPlugin(parts.cluster, parts.backups),
+    clusterPlugin(parts.cluster, parts.backups ?? noBackups),
     auditPlugin({
       audit: parts.audit,
       names: parts.auditNames ?? noAuditNames,
@@ -144,12 +144,10 @@ export function declaredPlugins(others: readonly Plugin[]): readonly Plugin[] {
     backend: idle,
     deletion: idle,
     consents: idle,
-    namespacesBelowMax: idle,
     seal: idle,
     cluster: idle,
     audit: idle,
     recovery: idle,
-    backups: idle,
     clock: { wallMs: idle },
   };
   return [...ownPlugins(parts, others), ...others];

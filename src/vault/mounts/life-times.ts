@@ -47,10 +47,11 @@ export function lifeTimesOfTokens(
  * isn't configured with them. Runs on the leader.
  */
 export async function storeLifeTimes(
-  wanted: LifeTimes,
+  wanted: LifeTimes | undefined,
   storage: StorageAccess,
   runner: Pick<TransactionRunner, 'run'>,
 ): Promise<void> {
+  if (wanted === undefined) return;
   const isStored = (view: Pick<StorageView, 'get'>) => {
     const { defaultMs, maxMs } = setting.read(view) ?? lifeTimes({});
     return defaultMs === wanted.defaultMs && maxMs === wanted.maxMs;

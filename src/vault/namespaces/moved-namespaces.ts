@@ -20,13 +20,13 @@ export const forwardings = systemArea(ROOT_NAMESPACE, systemKind.movedNamespace)
 /** A backend that rejects every transaction with a write to a leaving namespace. */
 export function withoutWritesToLeaving(
   backend: VaultBackend,
-  namespaces: () => Pick<NamespaceRegistry, 'leavingState'>,
+  namespaces: Pick<NamespaceRegistry, 'leavingState'>,
 ): VaultBackend {
   const commit: VaultBackend['commit'] = (transaction, signal) => {
     for (const write of transaction.writes) {
       const isRange = write.kind === 'delete-range';
       const namespace = namespaceOfKey(isRange ? write.start : write.key);
-      const state = namespace && namespaces().leavingState(namespace);
+      const state = namespace && namespaces.leavingState(namespace);
       // The deletion of a namespace that has left removes its records as one range.
       if (state === 'leaving' || (state === 'left' && !isRange)) return Promise.reject(leaving());
     }

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
-import { fromHex, hasCode } from '../../lib/index.ts';
+import { type Cancellation, type Clock, fromHex, hasCode } from '../../lib/index.ts';
 import type { Capability } from '../policy/policy-rule.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import {
@@ -11,6 +11,7 @@ import {
 } from '../records/record-areas.ts';
 import type { RecordArea, StorageTransaction, StorageView } from '../storage/storage.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
+import type { TransactionRunner } from '../storage/transaction-runner.ts';
 import type { UsedRule } from './rule-uses.ts';
 
 export const DAY_MS = 86_400_000;
@@ -22,8 +23,14 @@ const BEGAN = ['since', 'when'];
 /** By path and capability: the day of the last use, in days since 1970. */
 type RuleUses = Readonly<Record<string, Readonly<Partial<Record<Capability, number>>>>>;
 
+interface StoreDeps {
+  readonly runner: TransactionRunner;
+  readonly namespaces: { leavingState(uuid: Uuid): string | undefined };
+  readonly clock: Clock;
+}
+
 /** Policies that one transaction updates. */
-export const POLICIES_AT_ONCE = 64;
+const POLICIES_AT_ONCE = 64;
 
 function areaOf(namespace: Uuid): RecordArea {
   return { namespace, mount: SYSTEM_MOUNT, kind: USES };
@@ -46,8 +53,22 @@ export function forgetUses(storage: StorageTransaction, namespace: Uuid, policy:
   storage.delete(areaOf(namespace), [policy]);
 }
 
+/** Stores the uses that a node has recorded, in several transactions. */
+export async function storeUses(
+  { runner, namespaces, clock }: StoreDeps,
+  uses: readonly UsedRule[],
+  signal: Cancellation,
+): Promise<void> {
+  // A leaving namespace refuses writes, which would also fail those of the others in the same transaction.
+  const policies = byPolicy(uses.filter((use) => !namespaces.leavingState(fromHex(use.namespace))));
+  for (let at = 0; at === 0 || at < policies.length; at += POLICIES_AT_ONCE) {
+    const batch = policies.slice(at, at + POLICIES_AT_ONCE);
+    await runner.run((tx) => storeBatch(tx, batch, clock.wallMs()), { signal });
+  }
+}
+
 /** Groups uses by policy, so that one record is written for all of its rules. */
-export function byPolicy(uses: readonly UsedRule[]): readonly (readonly UsedRule[])[] {
+function byPolicy(uses: readonly UsedRule[]): readonly (readonly UsedRule[])[] {
   const policies = new Map<string, UsedRule[]>();
   for (const rule of uses) {
     const key = `${rule.namespace}/${rule.policy}`;
@@ -59,7 +80,7 @@ export function byPolicy(uses: readonly UsedRule[]): readonly (readonly UsedRule
 }
 
 /** Stores the day on which rules were used. It writes only new facts, which is usually once a day for each policy. */
-export function storeUses(
+function storeBatch(
   storage: StorageTransaction,
   policies: readonly (readonly UsedRule[])[],
   nowMs: number,

@@ -1,9 +1,16 @@
+import type { Payload } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { RequestOnBehalf } from '../core-operations/approvals/approval-deps.ts';
+import {
+  readByApprovers,
+  withSafeAddresses,
+} from '../core-operations/approvals/read-by-approvers.ts';
 import type { CallContext } from '../plugin/contexts.ts';
+import type { Operation } from '../plugin/define-operation.ts';
 import type { RefusedQuestion } from '../policy/refused-question.ts';
 import { checkPolicyPath } from '../storage/paths.ts';
 import { PolicyRefusal } from '../tokens/policy-refusal.ts';
+import { hashedJson } from './audit-records/audit-hash.ts';
 import { authoriseRequest } from './authorise-request.ts';
 import type { RequestDeps } from './request-deps.ts';
 
@@ -49,4 +56,16 @@ export function requestOnBehalf(
     remoteAddress,
     signal,
   };
+}
+
+/** A request's fields as JSON for its approvers. */
+export function detailsForApprovers(
+  { auditor, random }: RequestDeps,
+  { request }: Operation,
+  payload: Payload,
+): string {
+  // Each digest has its own salt, which is discarded, so equal values can't be recognised.
+  const digestOf = (value: string | Uint8Array) =>
+    auditor.hash(Buffer.concat([random.bytes(32), Buffer.from(value)]));
+  return hashedJson(readByApprovers(request), withSafeAddresses(payload, digestOf), digestOf);
 }

@@ -29,7 +29,7 @@ interface PreparedOperation {
 
 /** Handles every request to the vault: checks its form and quotas, counts it, and runs its prepared operation. */
 export class Requests {
-  readonly #deps: RequestDeps;
+  readonly deps: RequestDeps;
   readonly #runParts: OperationDeps;
   readonly #metrics: RequestMetrics;
   readonly #prepared = new Map<string, PreparedOperation>();
@@ -39,7 +39,7 @@ export class Requests {
   readonly traffic: Traffic;
 
   constructor(deps: RequestDeps) {
-    this.#deps = deps;
+    this.deps = deps;
     this.#metrics = new RequestMetrics(deps.metrics);
     this.quotas = new QuotaGate(deps);
     this.traffic = new Traffic(deps.clock, deps.authenticator);
@@ -73,7 +73,7 @@ export class Requests {
     }
     const { operation, run, metrics } =
       request.needsWrite === true ? this.#prepare(writingRead(declared.operation)) : declared;
-    this.#deps.backend.store.scans.arrived(1);
+    this.deps.backend.store.scans.arrived(1);
     const visit = this.traffic.begin(request);
     this.#metrics.inFlight(this.traffic.count);
     let failure: unknown;
@@ -92,7 +92,7 @@ export class Requests {
       return { payload: response };
     } catch (error) {
       failure = error instanceof Malformed ? error.cause : error;
-      isPassedOn = this.#deps.backend.forwardsAfter?.(failure) === true;
+      isPassedOn = this.deps.backend.forwardsAfter?.(failure) === true;
       if (
         (error instanceof Malformed || this.#isUnauditedOutage(operation, request, error)) &&
         !isPassedOn
@@ -121,9 +121,9 @@ export class Requests {
     error: unknown,
   ): Promise<unknown> {
     const { operation, namespace, place } = request;
-    const nowMs = this.#deps.clock.wallMs();
-    const shown = place === undefined ? error : refusalAt(this.#deps, place, request, error);
-    await this.#deps.auditor.refused({ operation, namespace, request, nowMs }, shown);
+    const nowMs = this.deps.clock.wallMs();
+    const shown = place === undefined ? error : refusalAt(this.deps, place, request, error);
+    await this.deps.auditor.refused({ operation, namespace, request, nowMs }, shown);
     return shown;
   }
 
@@ -132,12 +132,12 @@ export class Requests {
     if (!(error instanceof StrongroomError) || error.details['because'] !== 'outage') return false;
     return (
       operation.run.kind !== 'login' ||
-      !this.#deps.freshness.allowsHere(operation, request, request.payload)
+      !this.deps.freshness.allowsHere(operation, request, request.payload)
     );
   }
 
   #prepare(operation: Operation): PreparedOperation {
-    const run = prepareOperation(this.#deps, this.#runParts, operation);
+    const run = prepareOperation(this.deps, this.#runParts, operation);
     return { operation, run, metrics: this.#metrics.of(operation.name) };
   }
 }

@@ -42,18 +42,22 @@ interface KnownToken {
   seen: TokenRecord | undefined;
 }
 
-/** Accepts signed tokens of OAuth issuers. */
-export interface SignedAuthentication {
-  readonly callers: SignedCallers;
-  /** Verifies signed tokens; absent if the node has no verifier. */
-  readonly tokens?: SignedTokens | undefined;
-}
-
-/** Judges tokens without the leader. */
-interface LocalAuthentication {
-  readonly tokens: LocalTokens;
-  readonly reports: LoginReports;
-  readonly removed: RemovedTokens;
+interface AuthenticatorDeps {
+  readonly records: RecordCache;
+  readonly namespaces: NamespaceRegistry;
+  readonly acls: AclSource;
+  readonly mounts: MountTable;
+  readonly identities: IdentitySource;
+  readonly clock: Clock;
+  readonly form: TokenForm | undefined;
+  /** Judges tokens without the leader. */
+  readonly local: {
+    readonly tokens: LocalTokens;
+    readonly reports: LoginReports;
+    readonly removed: RemovedTokens;
+  };
+  /** Accepts signed tokens of OAuth issuers. `tokens` is undefined if the node has no verifier. */
+  readonly signed: { readonly callers: SignedCallers; readonly tokens: SignedTokens | undefined };
 }
 
 /** Details about a refused token, which its holder must not see. */
@@ -101,8 +105,8 @@ export class Authenticator {
   readonly #identities: IdentitySource;
   readonly #life: TokenLife;
   readonly #form: TokenForm;
-  readonly local: LocalAuthentication;
-  readonly #signed: SignedAuthentication | undefined;
+  readonly local: AuthenticatorDeps['local'];
+  readonly #signed: AuthenticatorDeps['signed'];
   /** Hashes of valid tokens, so that the next request with the same token needs no HMAC. */
   #known = new Map<string, KnownToken>();
   /** Records of refused tokens that were valid before, by hash. The stored records will be deleted soon. */
@@ -111,20 +115,11 @@ export class Authenticator {
   /** Cached, because the port of an engine needs the same mark for each request. */
   #lastMark: { readonly text: string; readonly mark: string } | undefined;
 
-  constructor(
-    records: RecordCache,
-    namespaces: NamespaceRegistry,
-    acls: AclSource,
-    mounts: MountTable,
-    identities: IdentitySource,
-    clock: Clock,
-    local: LocalAuthentication,
-    form: TokenForm = 'srt',
-    signed?: SignedAuthentication,
-  ) {
-    this.#signed = signed;
-    this.#form = form;
-    this.local = local;
+  constructor(deps: AuthenticatorDeps) {
+    const { records, namespaces, acls, mounts, identities, clock } = deps;
+    this.#signed = deps.signed;
+    this.#form = deps.form ?? 'srt';
+    this.local = deps.local;
     this.#records = records;
     this.#namespaces = namespaces;
     this.#acls = acls;
@@ -159,7 +154,7 @@ export class Authenticator {
   ): Promise<void> | undefined {
     if (token === undefined || token === '' || this.#known.has(token)) return undefined;
     if (isSignedToken(token))
-      return this.#signed?.tokens?.prepare({
+      return this.#signed.tokens?.prepare({
         token,
         hash: this.hash(token),
         namespace: requested,
@@ -194,7 +189,7 @@ export class Authenticator {
     const namespace = found === undefined ? undefined : this.#namespaces.byUuid(found.namespace);
     if (found === undefined || namespace === undefined)
       return isSignedToken(token)
-        ? this.#signed?.tokens?.find({ hash: hashToken(key, token), namespace: requested, nowMs })
+        ? this.#signed.tokens?.find({ hash: hashToken(key, token), namespace: requested, nowMs })
         : undefined;
     const caller =
       found.batch === undefined
@@ -215,7 +210,7 @@ export class Authenticator {
     if (token === undefined || token === '') return { fault: 'none-given' };
     if (requested !== undefined && isSignedToken(token)) {
       const presented = { hash: this.hash(token), namespace: requested };
-      const check = this.#signed?.tokens?.refusalOf(presented);
+      const check = this.#signed.tokens?.refusalOf(presented);
       return check === undefined ? { fault: 'unknown' } : { fault: 'signed', check };
     }
     const found = this.#identify(this.#tokenKey(), token);
@@ -287,7 +282,7 @@ export class Authenticator {
     if (batch === undefined) return this.findByHash(hash, namespace, nowMs);
     if (!isSignedRecord(batch)) return this.#callerOf(batch, hash, namespace, nowMs);
     if (this.#life.faultOf(batch, nowMs) !== undefined) return undefined;
-    const found = this.#signed?.callers.find(batch, hash, namespace);
+    const found = this.#signed.callers.find(batch, hash, namespace);
     return typeof found === 'string' ? undefined : found;
   }
 
@@ -372,7 +367,7 @@ export class Authenticator {
   forget(): void {
     this.#known.clear();
     this.#ended.clear();
-    this.#signed?.tokens?.forget();
+    this.#signed.tokens?.forget();
     this.#knownKey = undefined;
     this.#lastMark = undefined;
   }

@@ -1,3 +1,4 @@
+import { StrongroomError } from '../../../lib/index.ts';
 import { revision } from '../../plugin/common-fields.ts';
 import type { CallContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
@@ -136,6 +137,16 @@ export interface BackupControls {
     request: RestoreSecretsRequest,
   ): Promise<RestoreSecretsResponse>;
 }
+
+export const noBackups: BackupControls = {
+  status: () => ({}),
+  make() {
+    throw new StrongroomError('request.unknown-operation', 'This node cannot create backups');
+  },
+  restoreSecrets() {
+    throw new StrongroomError('request.unknown-operation', 'Cannot read snapshots here');
+  },
+};
 
 export function backupOperations(controls: BackupControls): readonly Operation[] {
   return [
