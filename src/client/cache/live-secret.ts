@@ -17,9 +17,9 @@ export interface CopyParts {
   /**
    * Reads the secret from the vault.
    * @param revision the oldest revision that the response may have. 0: any that is at most a few seconds old.
-   * @param isHurried there is a copy to fall back on.
+   * @param hasFallback there is a copy to fall back on.
    */
-  read(revision: number, isHurried: boolean): Promise<ReadSecret>;
+  read(revision: number, hasFallback: boolean): Promise<ReadSecret>;
   follow(
     held: ReadSecret,
     onChange: (change: SecretChange) => void,

@@ -59,7 +59,7 @@ export interface CopyOptions {
 /** The first read of a secret may be a few seconds old, because later changes are reported right after it. */
 const FIRST: Consistency = { kind: 'bounded', stalenessMs: 5_000 };
 /** Timeout of a read if there is a copy to fall back on. */
-const HURRIED_MS = 2_000;
+const FALLBACK_AFTER_MS = 2_000;
 /** After a read has timed out, copies are used without a request for this long. */
 const AWAY_MS = 5_000;
 const COPIES_MAX = 1_000;
@@ -233,7 +233,7 @@ export class SecretCopies implements AsyncDisposable {
     return {
       clock: this.#clock,
       random: this.#random,
-      read: (revision, isHurried) => this.#read(secret, revision, isHurried),
+      read: (revision, hasFallback) => this.#read(secret, revision, hasFallback),
       follow: ({ mount, path }, onChange, options) =>
         this.#changes.follow(mount, path, onChange, { ...options, namespace }),
       isAway: () => {
@@ -253,7 +253,7 @@ export class SecretCopies implements AsyncDisposable {
   async #read(
     secret: { readonly mount: string; readonly path: string },
     revision: number,
-    isHurried: boolean,
+    hasFallback: boolean,
   ): Promise<ReadSecret> {
     const { signal } = this.#closing;
     await this.#pace.turn(signal);
@@ -265,7 +265,7 @@ export class SecretCopies implements AsyncDisposable {
         consistency,
         signal,
         isPressing: true,
-        ...(isHurried ? { timeoutMs: HURRIED_MS } : {}),
+        ...(hasFallback ? { timeoutMs: FALLBACK_AFTER_MS } : {}),
       });
     const { consistency: chosen } = this.#options;
     const atLeast = { kind: 'at-least', revision } as const;

@@ -17,8 +17,8 @@ export interface SecretGuard {
   list(folder: SecretRef): ListedNames | undefined;
   /** Requires a plain write, and records it. @throws StrongroomError `auth.permission-denied` */
   write(secret: SecretRef, plain: PlainRequest): void;
-  /** Records an access that no plain request has to allow. */
-  granted(name: GrantedCase, secret: SecretRef, access: SecretAccess): void;
+  /** Records an access, and checks nothing. The feature must have made sure that the named case applies. */
+  recordUnchecked(name: GrantedCase, secret: SecretRef, access: SecretAccess): void;
 
   /** Whether a plain request would get its whole response. A read that needs approval would not. */
   may(secret: SecretRef, plain?: PlainRequest): boolean;
@@ -28,7 +28,7 @@ export interface SecretGuard {
    * Whether a plain request could succeed with approval, with wrapping, with further fields, or in part. It doesn't
    * count as a use of the rule.
    */
-  could(secret: SecretRef, plain?: PlainRequest): boolean;
+  mightIfApproved(secret: SecretRef, plain?: PlainRequest): boolean;
   /** Whether a rule denies a plain request, which is stronger than having no rule that allows it. */
   forbids(secret: SecretRef, plain: PlainRequest): boolean;
   /** Whether a plain list of its folder would show the secret's name. */

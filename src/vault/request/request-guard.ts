@@ -54,7 +54,7 @@ export class RequestGuard implements SecretGuard {
     this.#touched.add(secret, 'write');
   }
 
-  granted(name: GrantedCase, secret: SecretRef, access: SecretAccess): void {
+  recordUnchecked(name: GrantedCase, secret: SecretRef, access: SecretAccess): void {
     this.#touched.add(secret, access, name);
   }
 
@@ -81,7 +81,7 @@ export class RequestGuard implements SecretGuard {
     throw new PolicyRefusal({ ...refused, because, fields });
   }
 
-  could(secret: SecretRef, plain = GET): boolean {
+  mightIfApproved(secret: SecretRef, plain = GET): boolean {
     const question: AclQuestion = {
       ...this.#plain(secret, plain).question,
       wrapMs: 'any',

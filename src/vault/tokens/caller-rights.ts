@@ -64,7 +64,7 @@ export class CallerRights {
   }
 
   /** Whether any of the capabilities could be allowed, such as with other fields, wrapping or approval, or in part. */
-  could(path: string, ...anyOf: readonly Capability[]): boolean {
+  mightIfApproved(path: string, ...anyOf: readonly Capability[]): boolean {
     return this.#caller.acl.sides.every(({ acl }) => {
       if (acl.isRoot) return true;
       return anyOf.some((capability) => {

@@ -47,7 +47,7 @@ export function tokenImporter(authenticator: Authenticator): Importer<ImportedTo
     return location;
   };
   return {
-    // A token that expires here may have been renewed there, and its children and leases end with it.
+    // The source vault may have renewed the token since the last import. Its old expiry would end its children and leases.
     isAlwaysStored: true,
     exists({ storage, namespace }, accessor, { token }) {
       const here = readToken(storage, locate(token));

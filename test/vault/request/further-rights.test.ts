@@ -127,8 +127,11 @@ it('a handler can ask what else its caller may do', async () => {
   const paths = ['open', 'closed', 'approved', 'other'];
   expect(paths.filter((path) => rights.may(path, 'read'))).toEqual(['open']);
   expect(paths.filter((path) => rights.may(path, 'read', true))).toEqual([]);
-  expect(paths.filter((path) => rights.could(path, 'read'))).toEqual(['open', 'approved']);
-  expect(paths.filter((path) => rights.could(path, 'update'))).toEqual([]);
+  expect(paths.filter((path) => rights.mightIfApproved(path, 'read'))).toEqual([
+    'open',
+    'approved',
+  ]);
+  expect(paths.filter((path) => rights.mightIfApproved(path, 'update'))).toEqual([]);
   expect(paths.filter((path) => rights.forbids(path, 'read'))).toEqual(['closed']);
   rights.demand('open', 'read');
   // An approval is only for a request itself.
@@ -141,5 +144,8 @@ it('a handler can ask what else its caller may do', async () => {
     namespace: caller.namespace,
     wrapMs: undefined,
   });
-  expect([root.could('closed', 'read'), root.forbids('closed', 'read')]).toEqual([true, false]);
+  expect([root.mightIfApproved('closed', 'read'), root.forbids('closed', 'read')]).toEqual([
+    true,
+    false,
+  ]);
 });

@@ -148,7 +148,7 @@ export class PodVolume implements Disposable {
     return false;
   }
 
-  #until(signal: AbortSignal, isWell: () => boolean): Promise<void> {
+  #until(signal: AbortSignal, isReady: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {
       const done = () => {
         this.#waiting.delete(check);
@@ -156,7 +156,7 @@ export class PodVolume implements Disposable {
       };
       const check = () => {
         try {
-          if (!isWell()) return;
+          if (!isReady()) return;
           done();
           resolve();
         } catch (error) {

@@ -179,7 +179,7 @@ class ChainedFileSink implements FileSink {
   }
 
   get isHealthy(): boolean {
-    return this.#health.isWell;
+    return this.#health.isWorking;
   }
 
   get fileBytes(): number {

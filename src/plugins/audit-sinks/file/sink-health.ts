@@ -34,7 +34,7 @@ export class SinkHealth {
     this.#publish();
   }
 
-  get isWell(): boolean {
+  get isWorking(): boolean {
     return this.#isHealthy && !this.#isStopped;
   }
 

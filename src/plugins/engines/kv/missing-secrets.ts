@@ -62,7 +62,7 @@ export async function foundAt(
   const hasName = async (isShown?: (name: string) => boolean) =>
     (await storage.list(area, segments, { limit: 1, anyOrder: true, isShown })).names.length > 0;
   // `list` counts as a use of the rule, so it is only asked about folders that exist.
-  if (!c.secrets.could(folder, { as: 'list' }) || !(await hasName())) return 'nothing';
+  if (!c.secrets.mightIfApproved(folder, { as: 'list' }) || !(await hasName())) return 'nothing';
   const listed = c.secrets.list(folder);
   return listed !== undefined && (await hasName(listed.isShown)) ? 'folder' : 'nothing';
 }

@@ -113,10 +113,10 @@ function listUsable(): Operation {
           if (name <= after) continue;
           if (found.length === limit) return { services: found, more: true };
           const paths = credentialPaths(c, service);
-          const isReadable = paths.some((path) => rights.could(path, 'read'));
+          const isReadable = paths.some((path) => rights.mightIfApproved(path, 'read'));
           const isUsable = (path: string) =>
-            rights.could(path, 'use') ||
-            (rights.could(path, 'use', 'read') && !rights.isLimitedToFields(path));
+            rights.mightIfApproved(path, 'use') ||
+            (rights.mightIfApproved(path, 'use', 'read') && !rights.isLimitedToFields(path));
           if (paths.every(isUsable)) found.push({ name, ...service, readable: isReadable });
         }
         return { services: found, more: false };
@@ -172,7 +172,7 @@ function use(deliveries: DeliveryListener | undefined): Operation {
         for (const secret of secretsOf(service)) {
           const at = mountAt(storage, namespace.uuid, secret);
           if (at === undefined || at.path === '') continue;
-          c.secrets.granted('use', at, 'inspect');
+          c.secrets.recordUnchecked('use', at, 'inspect');
           deliveries?.used(at.path, { caller, namespace, mount: at.mount, nowMs });
         }
         return { useId: hex(c.random.bytes(USE_ID_BYTES)) };

@@ -244,7 +244,7 @@ async function recognise(
       const secret = recognised.describe({ storage: view, mount, nowMs: c.nowMs }, record);
       if (secret === undefined) return [];
       const location = { mount, path: secret.path };
-      c.secrets.granted('recognise', location, 'inspect');
+      c.secrets.recordUnchecked('recognise', location, 'inspect');
       return [{ digest, field, location, ...secret, path: `${mount.path}/${secret.path}` }];
     }),
   );

@@ -84,7 +84,7 @@ async function findFields(deps: SearchDeps, context: ReadContext, request: Searc
     secrets++;
     last = path;
     const location = { mount, path: name };
-    if (!guard.could(location)) continue;
+    if (!guard.mightIfApproved(location)) continue;
     const stored = await fieldsOf(context, secret, warnings);
     if (stored === undefined) continue;
     bytes += stored.bytes;

@@ -496,7 +496,7 @@ function readForSync(
   guard.read({ mount, path }, 'read');
   const current = engine.current(reader, path);
   for (const source of (current !== 'changing' && current?.sources) || [])
-    guard.granted('link', { mount, path: source }, 'read');
+    guard.recordUnchecked('link', { mount, path: source }, 'read');
   return current;
 }
 

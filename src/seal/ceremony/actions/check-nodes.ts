@@ -11,13 +11,13 @@ const POLL_MS = 1_000;
 export const checkNodes: Action<'check-nodes'> = async (work) => {
   for (let poll = 1; ; poll++) {
     const nodes = await nodesOf(work);
-    const isReady = nodes.length > 0 && nodes.every(isWell);
+    const isReady = nodes.length > 0 && nodes.every(canRestart);
     if (isReady || poll === POLLS_MAX) {
       const facts = await work.environment.sealFacts();
       work.table.report(
         nodes.map(({ node, restartReady, closed, reason }) => [
           `Node ${node}`,
-          isWell({ restartReady, closed })
+          canRestart({ restartReady, closed })
             ? 'would unseal by itself after a restart, through every HSM'
             : `${reason} ${closed.map((slot) => `(${slot} does not work)`).join(' ')}`,
         ]),
@@ -47,5 +47,5 @@ async function nodesOf({ environment, firstToken }: Work): Promise<readonly Node
   }));
 }
 
-const isWell = ({ restartReady, closed }: Pick<NodeEvidence, 'restartReady' | 'closed'>) =>
+const canRestart = ({ restartReady, closed }: Pick<NodeEvidence, 'restartReady' | 'closed'>) =>
   restartReady && closed.length === 0;

@@ -22,7 +22,7 @@ const SECRETS_A_STEP = 200;
 const STEP_MS = 5_000;
 
 /** The error codes that affect only one secret, so that moving or copying a folder continues with the others. */
-const ABOUT_ONE = [
+const SINGLE_SECRET_CODES = [
   'auth.permission-denied',
   'kv.already-there',
   'kv.changed-since-preview',
@@ -216,7 +216,7 @@ async function carryFolder(
       if (isPartial) warnings.add(VERSIONS_LEFT_OUT);
       carried++;
     } catch (error) {
-      if (!hasCode(error, ...ABOUT_ONE)) throw error;
+      if (!hasCode(error, ...SINGLE_SECRET_CODES)) throw error;
       passed.push({ path, code: error.code });
     }
   }

@@ -29,7 +29,7 @@ export function environmentAt(c: ReadContext, typed: string): Environment {
   if (found?.mount.type === 'kv' && (found.path !== '' || whole.endsWith('/')))
     return { whole, ...found };
   const rights = new CallerRights(c);
-  if (![whole, whole.replace('/', '/data/')].some((path) => rights.could(path, 'read')))
+  if (![whole, whole.replace('/', '/data/')].some((path) => rights.mightIfApproved(path, 'read')))
     return { whole, mount: undefined, path: '' };
   if (found?.mount.type === 'kv') throw mismatch();
   throw new StrongroomError(

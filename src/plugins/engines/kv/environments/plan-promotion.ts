@@ -104,7 +104,9 @@ function checkOf(source: SecretFields, target: SecretFields): string {
 
 /** Without the right to read a secret, only `patch` allows changing some fields and retaining the others. */
 function couldPatch(c: ReadContext, { mount, path }: Environment, name: string): boolean {
-  return mount !== undefined && c.secrets.could({ mount, path: path + name }, { as: 'patch' });
+  return (
+    mount !== undefined && c.secrets.mightIfApproved({ mount, path: path + name }, { as: 'patch' })
+  );
 }
 
 function denied(why: string): Blocked {

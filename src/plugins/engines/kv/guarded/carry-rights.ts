@@ -31,12 +31,14 @@ export function requireCarrying({ secrets, how, from, to }: Carry): void {
   secrets.require(from, from.mount.type === 'kv' ? own : { as: 'get' });
   if (how === 'move') secrets.require(from, { as: 'deleteMetadata' });
   for (const as of to.mount.type === 'kv' ? (['put', 'putMetadata'] as const) : (['put'] as const))
-    if (!secrets.could(to, { as, creates: true })) secrets.require(to, { as, creates: true });
+    if (!secrets.mightIfApproved(to, { as, creates: true }))
+      secrets.require(to, { as, creates: true });
   // The right to read a secret's data also covers its metadata, because a read returns both.
   if (secrets.may(from)) return;
   secrets.require(from, { ...own, sudo: true });
   const gains = (as: PlainRequest['as'], ...ways: readonly PlainRequest['as'][]) =>
-    !secrets.may(from, { as }) && [as, ...ways].some((way) => secrets.could(to, { as: way }));
+    !secrets.may(from, { as }) &&
+    [as, ...ways].some((way) => secrets.mightIfApproved(to, { as: way }));
   // The response to a write has the metadata, too.
   if (gains('get') || gains('getSubkeys') || gains('getMetadata', 'put', 'patch'))
     throw wouldReveal(how, 'the source, but could read the target');
@@ -61,11 +63,11 @@ export function recordToCarry(carry: Carry, record: SecretRecord): SecretRecord 
     return { ...record, versions };
   }
   const isRevealed = (one: StoredVersion) =>
-    gets('could', to, one) ||
-    (gets('could', to, one, 'getSubkeys') && !gets('may', from, one, 'getSubkeys'));
+    gets('mightIfApproved', to, one) ||
+    (gets('mightIfApproved', to, one, 'getSubkeys') && !gets('may', from, one, 'getSubkeys'));
   if ([...hidden].some(isRevealed))
     throw wouldReveal(how, 'some old or deleted versions, but could read them at the target');
-  secrets.granted('carry-unread', from, 'inspect');
+  secrets.recordUnchecked('carry-unread', from, 'inspect');
   return record;
 }
 
@@ -107,13 +109,13 @@ export function completeCarrying({ secrets, how, from, to }: Carry, record?: Sec
   if (how === 'move') secrets.write(from, { as: 'deleteMetadata' });
   // A move counts as a read too, because the caller could read the secret at the new path and move it back.
   if (secrets.may(from)) secrets.read(from, 'read');
-  else secrets.granted('carry-unread', from, 'inspect');
+  else secrets.recordUnchecked('carry-unread', from, 'inspect');
 }
 
 /** Returns a function that says whether plain requests get a version, if necessary after undeleting it. */
 function versionCheck({ secrets, nowMs }: Carry, { currentVersion }: SecretRecord) {
   return (
-    check: 'may' | 'could',
+    check: 'may' | 'mightIfApproved',
     secret: SecretRef,
     stored: StoredVersion,
     as: 'get' | 'getSubkeys' = 'get',

@@ -29,7 +29,7 @@ export async function readSecret(
   purpose: 'copy' | 'compare' | 'names' | 'retain',
 ): Promise<ReadSecret> {
   const { mount, path } = location;
-  if (purpose === 'retain') secrets.granted('write-unread', location, 'inspect');
+  if (purpose === 'retain') secrets.recordUnchecked('write-unread', location, 'inspect');
   else if (purpose === 'names') secrets.read(location, 'inspect', { as: 'getSubkeys' });
   else secrets.read(location, purpose === 'copy' ? 'read' : 'inspect');
   const secret = new Secret(storage, mount, path);
@@ -40,7 +40,7 @@ export async function readSecret(
   if (content === undefined || content.links.size === 0) return { record, content, rotated };
   const { resolution: links } = resolveContent({ storage, mount, nowMs }, path, content);
   for (const source of links.uses.keys())
-    secrets.granted('link', { mount, path: source }, 'inspect');
+    secrets.recordUnchecked('link', { mount, path: source }, 'inspect');
   return { record, content, rotated, links };
 }
 
@@ -68,7 +68,10 @@ export function versionToRestore(
   for (const as of isReadable ? [] : (['get', 'getSubkeys'] as const)) {
     const plain = { as, fields: { version } };
     const afterwards = [{ as }, { as, fields: { version: record.currentVersion + 1 } }];
-    if (afterwards.some((one) => secrets.could(location, one)) && !secrets.could(location, plain))
+    if (
+      afterwards.some((one) => secrets.mightIfApproved(location, one)) &&
+      !secrets.mightIfApproved(location, plain)
+    )
       secrets.require(location, plain);
   }
   if (versionOf(record, version) === undefined) throw versionNotFound();
@@ -79,7 +82,7 @@ export function versionToRestore(
       'Cannot roll back: that version is deleted or destroyed; undelete it, or choose another',
     );
   }
-  secrets.granted('write-unread', location, 'inspect');
+  secrets.recordUnchecked('write-unread', location, 'inspect');
   return { content, rotated: rotatedFields(storage, location) };
 }
 

@@ -47,7 +47,8 @@ export function visibleVersion(
   const own = fieldsOf(data === undefined ? '{}' : utf8Text(data));
   if (isReader && wanted === 'current' && content?.links.has(WHOLE)) {
     const { values, uses } = resolveContent({ storage, mount, nowMs }, path, content).resolution;
-    for (const source of uses.keys()) secrets.granted('link', { mount, path: source }, 'inspect');
+    for (const source of uses.keys())
+      secrets.recordUnchecked('link', { mount, path: source }, 'inspect');
     const inherited = new Set([...values.keys()].filter((name) => !content.links.has(name)));
     return { fields: own, links: content.links, inherited };
   }

@@ -89,7 +89,7 @@ function redirect(storage: StorageTransaction, path: string, { from, to, secrets
     if ([...links].every(([field, text]) => text === content.links.get(field))) continue;
     const record = encodeContent({ data: content.data, links });
     storage.put(from.mount.area(kinds.data), secret.dataPath(version), record);
-    secrets.granted('link', { mount: from.mount, path }, 'write');
+    secrets.recordUnchecked('link', { mount: from.mount, path }, 'write');
     bytes += record.length;
     if (bytes > REWRITTEN_BYTES_MAX) break;
   }
