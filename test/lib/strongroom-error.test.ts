@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { StrongroomError } from '../../src/lib/index.ts';
+import { ANY_CODE, rethrowUnless, StrongroomError } from '../../src/lib/index.ts';
 
 const isTraced = (error: Error) => error.stack?.includes('\n    at ') === true;
 
@@ -8,4 +8,12 @@ it('a refusal that only redirects the caller has no stack trace, and other error
   expect(isTraced(new StrongroomError('raft.overloaded', 'Too much'))).toBe(false);
   expect(isTraced(new StrongroomError('store.corrupt', 'It is damaged'))).toBe(true);
   expect(isTraced(new Error('any other'))).toBe(true);
+});
+
+it('a handler catches only the codes that it names, and never a bug', () => {
+  const sealed = new StrongroomError('seal.sealed', 'Sealed');
+  expect(() => rethrowUnless(sealed, ['seal.sealed'])).not.toThrow();
+  expect(() => rethrowUnless(sealed, ANY_CODE)).not.toThrow();
+  expect(() => rethrowUnless(sealed, ['store.corrupt'])).toThrow(sealed);
+  expect(() => rethrowUnless(new TypeError('bug'), ANY_CODE)).toThrow(TypeError);
 });
