@@ -398,7 +398,7 @@ const vaultFloors = [
   'records',
   'plugin',
   'contract',
-  'consents',
+  'dual-control',
   'identity',
   'password-policies',
   'policy-store',
@@ -408,7 +408,8 @@ const vaultFloors = [
   'leases',
   'rate-limits',
   'core-operations',
-  'duties',
+  'background-jobs',
+  'restore',
   'request',
 ];
 // The same inside server/. Only its index.ts imports node/, which builds a node from the others.

@@ -7,8 +7,8 @@ import {
 } from '../../lib/index.ts';
 import type { Traffic, TrafficContext } from '../core-operations/traffic/traffic.ts';
 import { permits } from '../plugin/guarded-action.ts';
+import type { TurnBudget } from './backpressure/turn-budget.ts';
 import { mayNeedConsent, permitFor } from './consented.ts';
-import type { TurnBudget } from './limits/turn-budget.ts';
 import { type MovedRequests, mayMove } from './moved-requests.ts';
 import { callContext } from './open-operations.ts';
 import { provenRefusal } from './proven-refusal.ts';

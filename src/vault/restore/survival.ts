@@ -10,7 +10,7 @@ import type { RecordArea, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
-import type { TokenSurvival } from '../tokens/token-survival.ts';
+import type { TokenSurvival } from './token-survival.ts';
 
 /** Where a plug-in stores records that can be used up or ended. */
 export interface SpendableRange {

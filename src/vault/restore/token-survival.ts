@@ -5,8 +5,8 @@ import { systemKind } from '../records/record-areas.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
 import type { StorageView } from '../storage/storage.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
-import type { Authenticator } from './authenticator.ts';
-import { readToken } from './token-store.ts';
+import type { Authenticator } from '../tokens/authenticator.ts';
+import { readToken } from '../tokens/token-store.ts';
 
 /** Decides which tokens may remain when an older state replaces this one. */
 export class TokenSurvival {

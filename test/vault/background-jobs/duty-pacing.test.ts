@@ -4,7 +4,7 @@ import {
   patiently,
   promptly,
   type Throttling,
-} from '../../../src/vault/duties/duty-pacing.ts';
+} from '../../../src/vault/background-jobs/duty-pacing.ts';
 import { SteppedClock } from '../../harness/vault.ts';
 
 /** The final pause after each 4 ms of work, if this part of a second was busy. */

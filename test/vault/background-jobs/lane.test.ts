@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Lane } from '../../../src/vault/duties/lane.ts';
+import { Lane } from '../../../src/vault/background-jobs/lane.ts';
 import { SteppedClock } from '../../harness/vault.ts';
 
 it('a finished record is not processed again because an earlier scan had found it', async () => {

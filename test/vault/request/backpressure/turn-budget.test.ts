@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/index.ts';
-import { TurnBudget } from '../../../../src/vault/request/limits/turn-budget.ts';
+import { TurnBudget } from '../../../../src/vault/request/backpressure/turn-budget.ts';
 import { SteppedClock } from '../../../harness/vault.ts';
 
 /** Work that keeps the event loop busy for some milliseconds. */

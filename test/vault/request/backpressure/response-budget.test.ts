@@ -15,7 +15,7 @@ import {
   ROOT_NAMESPACE,
   type VaultRequest,
 } from '../../../../src/vault/index.ts';
-import { ResponseBudget } from '../../../../src/vault/request/limits/response-budget.ts';
+import { ResponseBudget } from '../../../../src/vault/request/backpressure/response-budget.ts';
 import { json } from '../../../harness/vault.ts';
 
 const MIB = 1024 * 1024;
