@@ -168,5 +168,7 @@ function bodyOf(request: HttpRequest): Fields {
   if (text === '') return Fields.none;
   if (type === FORM && !/^[{["]|^null$/.test(text)) return Fields.ofForm(readForm(text));
   const read = readObject(text, ITEMS_MAX);
-  return read === undefined ? Fields.none : new Fields(read.texts, read.values);
+  return read === undefined
+    ? Fields.none
+    : new Fields(read.texts, read.values, request.method === 'PATCH');
 }

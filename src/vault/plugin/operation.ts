@@ -23,6 +23,8 @@ export interface FieldSpec {
     | { readonly message: Readonly<Record<string, FieldSpec>> };
   /** For a string that contains JSON: over HTTP it is sent as JSON, not as text. */
   readonly isJson?: boolean;
+  /** With `isJson`: the value is a list, so the HTTP API doesn't merge its objects into one. */
+  readonly isJsonList?: boolean;
   /** For a JSON object whose fields clients send at the top of the body: policies see each of them as a parameter. */
   readonly isSpread?: boolean;
   readonly inRules?: RuleForm;

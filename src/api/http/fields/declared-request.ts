@@ -55,7 +55,8 @@ function readerOf(name: string, field: string, spec: FieldSpec): Reader {
   const { fromHttp } = spec;
   if (fromHttp !== undefined)
     return (fields) => {
-      const sent = fields.isEmptied(name) ? null : fields.value(name);
+      if (fields.isEmptied(name)) return fromHttp(null);
+      const sent = spec.type === 'map' ? fields.object(name) : fields.value(name);
       return sent === undefined ? undefined : fromHttp(sent);
     };
   const read = valueReader(name, field, spec);
@@ -67,8 +68,12 @@ function readerOf(name: string, field: string, spec: FieldSpec): Reader {
   };
 }
 
-function valueReader(name: string, field: string, { type, isJson, isTyped }: FieldSpec): Reader {
-  if (isJson === true) return (fields) => jsonIn(fields, name);
+function valueReader(
+  name: string,
+  field: string,
+  { type, isJson, isJsonList, isTyped }: FieldSpec,
+): Reader {
+  if (isJson === true) return (fields) => jsonIn(fields, name, isJsonList);
   switch (type) {
     case 'string':
       if (isTyped !== true) return (fields) => fields.text(name);
@@ -117,7 +122,7 @@ function messageReader(name: string, message: MessageSpec): Reader {
       const entries = fields.map(name);
       return entries === undefined ? undefined : { entries };
     };
-  return (fields) => fields.value(name);
+  return (fields) => fields.object(name);
 }
 
 /**
@@ -137,7 +142,8 @@ function emptied(field: string, { type, isJson, sensitive }: FieldSpec): unknown
 }
 
 /** Returns a field's JSON text, whether the client sent it as JSON or inside a string. */
-function jsonIn(fields: Fields, name: string): string | undefined {
+function jsonIn(fields: Fields, name: string, isList = false): string | undefined {
   const value = fields.value(name);
-  return typeof value === 'string' ? value : fields.json(name);
+  if (typeof value === 'string') return value;
+  return isList ? fields.json(name) : fields.objectJson(name);
 }

@@ -1,4 +1,11 @@
-import { bytesOfBase64, durationMs, type Payload } from '../../../lib/index.ts';
+import {
+  bytesOfBase64,
+  durationMs,
+  isPayload,
+  type Payload,
+  parseExactly,
+  stringifyExactly,
+} from '../../../lib/index.ts';
 import { HttpFault } from '../message.ts';
 
 /** A field that was sent but never read, so it had no effect. */
@@ -10,12 +17,18 @@ export interface UnreadField {
   readonly known: () => readonly string[];
 }
 
+/** Integers as Go parses them, except that a leading 0 doesn't mean octal. */
+const GO_INTEGER = /^\+?(?:\d(?:_?\d){0,14}|0[box][\da-f]{1,53})$/i;
+
 const NONE: readonly UnreadField[] = [];
 
 /**
  * The fields of a request, in the forms in which clients write them: a number as text, a list with commas, a
  * duration in seconds or as "1h30m". A field that is absent or null is undefined, and so is "" where it has
  * no meaning.
+ *
+ * All forms are converted here, before the vault gets the request. So policies, approvers and the audit log see the
+ * value that the operation uses.
  */
 export class Fields {
   /** A request without fields. The object is shared, so it doesn't record which fields were read. */
@@ -23,6 +36,7 @@ export class Fields {
   readonly #members: ReadonlyMap<string, string>;
   /** The parsed fields. Undefined until they are first needed. */
   readonly #values: Payload | undefined;
+  readonly #isPatch: boolean;
   readonly #parsed = new Map<string, unknown>();
   readonly #looked = new Set<string>();
   #inner: Map<string, Fields> | undefined;
@@ -30,8 +44,10 @@ export class Fields {
   /**
    * @param members the request's fields, each as JSON text.
    * @param values the same fields, if they are already parsed.
+   * @param isPatch whether they are a merge patch, in which null removes a name (RFC 7396).
    */
-  constructor(members: ReadonlyMap<string, string>, values?: Payload) {
+  constructor(members: ReadonlyMap<string, string>, values?: Payload, isPatch = false) {
+    this.#isPatch = isPatch;
     this.#members = members;
     this.#values = values;
   }
@@ -92,7 +108,7 @@ export class Fields {
   }
 
   /** Reads a field as an object with fields of its own. @param object its value, if the caller has converted it. */
-  inside(name: string, object: unknown = this.value(name)): Fields {
+  inside(name: string, object: unknown = this.object(name)): Fields {
     if (object === undefined || this.#members.size === 0) return Fields.none;
     const inner = this.#inner?.get(name) ?? Fields.ofObject(object as object);
     this.#inner = (this.#inner ?? new Map<string, Fields>()).set(name, inner);
@@ -124,6 +140,19 @@ export class Fields {
     return this.#parsed.get(name) ?? undefined;
   }
 
+  /** The value of a field that should be an object. HCL turns each block into a list of objects, so these are merged. */
+  object(name: string): unknown {
+    const value = this.value(name);
+    return isListOfObjects(value) ? merged(value) : value;
+  }
+
+  /** The same as JSON text, with its numbers as the client wrote them. */
+  objectJson(name: string): string | undefined {
+    const text = this.json(name);
+    if (!text?.startsWith('[') || !isListOfObjects(this.value(name))) return text;
+    return stringifyExactly(merged(parseExactly(text) as readonly Payload[]));
+  }
+
   /** Whether a field was sent as null, which clears the stored value. */
   isEmptied(name: string): boolean {
     return this.value(name) === undefined && this.#members.has(name);
@@ -140,7 +169,10 @@ export class Fields {
   count(name: string): number | undefined {
     const value = this.value(name);
     if (value === undefined || value === '') return undefined;
-    const number = typeof value === 'string' && /^\d{1,15}$/.test(value) ? Number(value) : value;
+    const number =
+      typeof value === 'string' && GO_INTEGER.test(value)
+        ? Number(value.replace(/[+_]/g, ''))
+        : value;
     if (typeof number === 'number' && Number.isSafeInteger(number) && number >= 0) return number;
     throw unfit(name, 'a whole number');
   }
@@ -166,7 +198,7 @@ export class Fields {
     const value = this.value(name);
     if (value === undefined || value === '') return undefined;
     if (typeof value === 'number' || typeof value === 'string') {
-      const ms = durationMs(String(value));
+      const ms = durationMs(String(value)) ?? durationMs(plainDuration(String(value)));
       if (ms !== undefined) return ms;
     }
     throw unfit(name, 'a duration such as 90, "90s" or "1h30m"');
@@ -184,7 +216,9 @@ export class Fields {
   list(name: string): readonly string[] | undefined {
     const value = this.value(name);
     if (value === undefined) return undefined;
-    if (Array.isArray(value) && value.every((item) => isPlain(item))) return value.map(String);
+    if (Array.isArray(value) && value.every(isItem)) return value.map(itemText);
+    // Lua and PHP have one empty value for both lists and objects.
+    if (isPayload(value) && Object.keys(value).length === 0) return [];
     if (!isPlain(value)) throw unfit(name, 'a list of strings');
     const text = String(value).trim();
     if (text === '') return [];
@@ -201,21 +235,47 @@ export class Fields {
     return this.isEmptied(name) ? {} : this.map(name);
   }
 
-  /** Reads a field as a map, from an object or a list of "name=value". @param without names to leave out. */
+  /** Reads a field as a map, from objects or a list of "name=value". @param without names to leave out. */
   map(name: string, without: readonly string[] = []): Readonly<Record<string, string>> | undefined {
-    const value = this.value(name);
+    const value = this.object(name);
     if (value === undefined) return undefined;
     if (typeof value === 'object' && !Array.isArray(value)) {
       const entries = Object.entries(value as object).filter(([key]) => !without.includes(key));
-      if (entries.every(([, item]) => isPlain(item)))
-        return Object.fromEntries(entries.map(([key, item]) => [key, String(item)]));
-    } else {
+      if (entries.every(([, item]) => (this.#isPatch ? isPlain(item) : isItem(item))))
+        return Object.fromEntries(entries.map(([key, item]) => [key, itemText(item)]));
+    } else if ([value].flat().every(isPlain)) {
       const pairs = (this.list(name) ?? []).map((pair) => /^([^=]+)=(.*)$/s.exec(pair));
       if (pairs.every((pair) => pair !== null))
         return Object.fromEntries(pairs.map(([, key = '', item = '']) => [key, item]));
     }
     throw unfit(name, 'an object of strings');
   }
+}
+
+function isListOfObjects(value: unknown): value is readonly Payload[] {
+  return Array.isArray(value) && value.every(isPayload);
+}
+
+/** As in Vault, the last of two equal names counts. */
+function merged(objects: readonly Payload[]): Payload {
+  return Object.fromEntries(objects.flatMap((object) => Object.entries(object)));
+}
+
+/** Rewrites Go's short forms "+5s", ".5h" and "1.h". */
+function plainDuration(text: string): string {
+  return text
+    .replace(/^\+/, '')
+    .replace(/(?<!\d)\.(?=\d)/g, '0.')
+    .replace(/(?<=\d)\.(?=[a-z])/g, '.0');
+}
+
+function isItem(value: unknown): boolean {
+  return value === null || isPlain(value);
+}
+
+/** Inside a list or map, null is an empty text, as YAML makes it of a name without a value. */
+function itemText(value: unknown): string {
+  return isPlain(value) ? String(value) : '';
 }
 
 /** Reads a JSON list that was sent as text, because shells can pass that on. No name begins with "[". */

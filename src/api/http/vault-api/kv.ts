@@ -78,11 +78,11 @@ function secretOf(c: RouteCall) {
 async function write(c: RouteCall, operation: 'kv.put' | 'kv.patch'): Promise<Reply> {
   const links = c.fields.map('links');
   const replaces = operation === 'kv.put' && c.fields.flag('replace_links') === true;
-  const json = c.fields.json('data') ?? (links === undefined ? undefined : '{}');
+  const json = c.fields.objectJson('data') ?? (links === undefined ? undefined : '{}');
   if (json === undefined) throw new StrongroomError('request.invalid', 'no data provided');
   // The secret may arrive as a JSON string, because command lines send every value as text.
   const data = json.startsWith('"') ? (c.fields.text('data') ?? '') : json;
-  const options = c.fields.json('options');
+  const options = c.fields.objectJson('options');
   const cas = options === undefined ? undefined : casOf(options);
   const response = await c.invoke(operation, {
     ...secretOf(c),
@@ -159,7 +159,7 @@ async function writeMetadata(
   c: RouteCall,
   operation: 'kv.putMetadata' | 'kv.patchMetadata',
 ): Promise<Reply | undefined> {
-  const sent = c.fields.value('custom_metadata');
+  const sent = c.fields.object('custom_metadata');
   // In a merge patch, null removes a key (RFC 7396).
   const dropped =
     operation === 'kv.patchMetadata' && typeof sent === 'object' && sent !== null

@@ -11,7 +11,7 @@ export const mfaRoutes: readonly Route[] = [
     auth(
       await c.invoke('mfa.validate', {
         requestId: c.fields.text('mfa_request_id') ?? '',
-        codes: codesOf(c.fields.value('mfa_payload')) ?? c.fields.map('mfa_payload') ?? {},
+        codes: codesOf(c.fields.object('mfa_payload')) ?? c.fields.map('mfa_payload') ?? {},
       }),
     ),
   ),

@@ -17,7 +17,7 @@ export const namespaceRoutes = (format: ResponseFormatter): readonly Route[] => 
     return { data: format('namespace.create', made) };
   }),
   route('patch', ONE, async (c) => {
-    const sent = c.fields.value('custom_metadata');
+    const sent = c.fields.object('custom_metadata');
     // In a merge patch, null removes a name (RFC 7396).
     const remove = Object.entries((sent ?? {}) as object)
       .filter(([, value]) => value === null)

@@ -22,7 +22,8 @@ const AUDIENCES = [
 ];
 const TIMEOUT_MS = 20_000;
 
-const json = (about: string) => ({ type: 'string', isJson: true, max: 65_536, about }) as const;
+const json = (about: string) =>
+  ({ type: 'string', isJson: true, isJsonList: true, max: 65_536, about }) as const;
 const fields = {
   applicationObjectId: {
     type: 'string',
