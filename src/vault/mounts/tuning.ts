@@ -118,12 +118,14 @@ export function lifeTimes({ defaultTtlMs = 0, maxTtlMs = 0 }: MountTuning): {
   return { defaultMs: defaultTtlMs || Math.min(TOKEN_TTL_DEFAULT_MS, maxMs), maxMs };
 }
 
-/** Warns if a mount doesn't allow the lifetimes of a role. */
+/** Warns if a role's lifetimes will be shortened, by its own maximum or by the mount's. */
 export function lifeTimeWarnings(
   { tuning = {} }: { readonly tuning?: MountTuning | undefined },
   role: { readonly defaultTtlMs: number; readonly maxTtlMs: number },
 ): readonly string[] {
   const { maxMs } = lifeTimes(tuning);
+  if (role.maxTtlMs > 0 && role.maxTtlMs <= maxMs && role.defaultTtlMs > role.maxTtlMs)
+    return [`The TTL is longer than max_ttl, so leases expire after ${inSeconds(role.maxTtlMs)}`];
   const wantedMs = Math.max(role.defaultTtlMs, role.maxTtlMs);
   if (wantedMs <= maxMs) return [];
   return [

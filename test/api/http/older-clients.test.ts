@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type HttpVault, startHttpVault } from './http-vault.ts';
+import { type HttpVault, startHttpVault, warningOf } from './http-vault.ts';
 
 let http: HttpVault;
 beforeAll(async () => {
@@ -41,7 +41,16 @@ it('the tuning of every versioned mount has its version, which the key plug-in o
   }
 });
 
-it('a lifetime that is too long is refused under its own name, with the limit as a duration', async () => {
-  const { json } = await http.ask('POST /v1/sys/mounts/secret/tune', { max_lease_ttl: '900000h' });
-  expect(json.errors).toEqual(['max_lease_ttl is longer than 876000h']);
+it("a mount's lifetime of over 100 years is shortened with a warning", async () => {
+  const config = { max_lease_ttl: '900000h' };
+  for (const [path, body] of [
+    ['secret/tune', config],
+    ['long', { type: 'kv-v2', config }],
+  ] as const) {
+    const response = await http.ask(`POST /v1/sys/mounts/${path}`, body);
+    expect(response.status).toBe(204);
+    expect(warningOf(response)).toBe('max_lease_ttl was shortened to the maximum of 100 years');
+  }
+  const { json } = await http.ask('GET /v1/sys/mounts/long/tune');
+  expect(json.data.max_lease_ttl).toBe(876_000 * 3600);
 });

@@ -146,7 +146,10 @@ async function enable(c: RouteCall, kind: MountKind): Promise<Reply | undefined>
     throw new StrongroomError('mount.unknown-type', text);
   });
   if (!wanted.sealWrap || made.sealWrap === true)
-    return made.pluginName ? undefined : ignoredOptions(wanted);
+    return withTtlWarnings(
+      c.fields.inside('config'),
+      made.pluginName ? undefined : ignoredOptions(wanted),
+    );
   throw new StrongroomError(
     'cluster.change-refused',
     `"${path}/" was created without seal_wrap, which the leader's release does not support: disable it, update all nodes, and enable it again`,
@@ -180,11 +183,11 @@ async function tune(c: RouteCall, kind: MountKind): Promise<Reply | undefined> {
     const text = `tune of path "${path}/" failed: no mount entry found`;
     throw invalidRequest(text);
   });
-  if (ownAt(kind, `${path}/`) === undefined) return undefined;
+  if (ownAt(kind, `${path}/`) === undefined) return withTtlWarnings(c.fields);
   const headerWarnings = ['audit_non_hmac_request_keys', 'audit_non_hmac_response_keys']
     .filter((name) => c.fields.changedList(name)?.some(Boolean))
     .map((name) => `${name} has no effect on a built-in mount: its values are always hashed`);
-  return headerWarnings.length === 0 ? undefined : { headerWarnings };
+  return withTtlWarnings(c.fields, headerWarnings.length === 0 ? undefined : { headerWarnings });
 }
 
 /** As in Vault, the path may continue below the mount: Terraform names `auth/gcp/config` to change a description. */
@@ -349,8 +352,8 @@ function settings(fields: Fields): RequestOf<'namespace.tuneMount'> {
   const wanted: RequestOf<'namespace.tuneMount'> = {
     description: fields.text('description'),
     options: fields.map('options'),
-    defaultTtlMs: ttl(fields, 'default_lease_ttl'),
-    maxTtlMs: ttl(fields, 'max_lease_ttl'),
+    defaultTtlMs: leaseTtl(fields, 'default_lease_ttl'),
+    maxTtlMs: leaseTtl(fields, 'max_lease_ttl'),
     listingVisibility: fields.text('listing_visibility'),
     tokenType: fields.text('token_type'),
     pluginVersion: fields.text('plugin_version'),
@@ -363,8 +366,26 @@ function settings(fields: Fields): RequestOf<'namespace.tuneMount'> {
 /**
  * Reads a lifetime of a mount. "system" restores the vault's default. Go clients send an empty text for unset values.
  */
+function sentTtl(fields: Fields, name: string): number | undefined {
+  return fields.value(name) === 'system' ? 0 : fields.duration(name);
+}
+
+/** Scripts write huge TTLs to mean "no limit", so these are shortened instead of refused. */
+function leaseTtl(fields: Fields, name: string): number | undefined {
+  const ms = sentTtl(fields, name);
+  return ms && Math.min(ms, TOKEN_LIFE_MAX_MS);
+}
+
+function withTtlWarnings(fields: Fields, reply?: Reply): Reply | undefined {
+  const warnings = ['default_lease_ttl', 'max_lease_ttl']
+    .filter((name) => leaseTtl(fields, name) !== sentTtl(fields, name))
+    .map((name) => `${name} was shortened to the maximum of 100 years`);
+  if (warnings.length === 0) return reply;
+  return { ...reply, headerWarnings: [...(reply?.headerWarnings ?? []), ...warnings] };
+}
+
 function ttl(fields: Fields, name: string): number | undefined {
-  const ms = fields.value(name) === 'system' ? 0 : fields.duration(name);
+  const ms = sentTtl(fields, name);
   if (ms === undefined || ms <= TOKEN_LIFE_MAX_MS) return ms;
   // The operation's own refusal would have its name for the field.
   throw invalidRequest(`${name} is longer than ${seconds(TOKEN_LIFE_MAX_MS) / 3600}h`);

@@ -1,4 +1,4 @@
-import { goDuration, invalidRequest } from '../../../lib/index.ts';
+import { goDuration } from '../../../lib/index.ts';
 import {
   defineOperation,
   lifeTimeWarnings,
@@ -33,8 +33,6 @@ export function leaseOperations(): readonly Operation[] {
       run: {
         kind: 'write',
         handle(c, { leaseMs: ttlMs, leaseMaxMs: maxTtlMs }) {
-          if (maxTtlMs > 0 && ttlMs > maxTtlMs)
-            throw invalidRequest('lease must not be longer than lease_max');
           times.write(c, [ONLY], { ttlMs, maxTtlMs });
           return { warnings: lifeTimeWarnings(c.mount, { defaultTtlMs: ttlMs, maxTtlMs }) };
         },

@@ -49,8 +49,6 @@ export function roleOperations(): readonly Operation[] {
       changed(c, request, before, name) {
         const role = checkCredential(changedFields(fields, request, before));
         if (role.dbName === '') throw invalidRequest('database name is required');
-        if (role.defaultTtlMs !== 0 && role.maxTtlMs !== 0 && role.defaultTtlMs > role.maxTtlMs)
-          throw invalidRequest('default_ttl must not be longer than max_ttl');
         checkNames([
           ...role.creationStatements,
           ...role.revocationStatements,

@@ -164,12 +164,11 @@ export function issuedKeyIn(json: string): IssuedKey {
 
 /** Validates the Google configuration. A tenant may use neither the node's identity nor other servers. */
 function check(config: GoogleConfig, key: IssuedKey | undefined, isTenant: boolean): void {
-  const { useInstanceIdentity, customEndpoint, ttlMs, maxTtlMs } = config;
+  const { useInstanceIdentity, customEndpoint } = config;
   if (useInstanceIdentity && (key !== undefined || isTenant))
     throw invalidRequest(
       'use_instance_identity is allowed only in mounts of the root namespace that have no credentials',
     );
-  if (maxTtlMs > 0 && ttlMs > maxTtlMs) throw invalidRequest('ttl must not be longer than max_ttl');
   for (const [name, address] of Object.entries(customEndpoint)) {
     if (!SERVERS.includes(name))
       throw invalidRequest(`custom_endpoint may contain only ${SERVERS.join(', ')}`);

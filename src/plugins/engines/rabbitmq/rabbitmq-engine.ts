@@ -1,4 +1,4 @@
-import { invalidRequest, Networks, SystemRandom } from '../../../lib/index.ts';
+import { Networks, SystemRandom } from '../../../lib/index.ts';
 import { outsideReach } from '../../../outbound/egress/index.ts';
 import {
   defineOperation,
@@ -102,8 +102,6 @@ function timesOperations(): readonly Operation[] {
       run: {
         kind: 'write',
         handle(c, { ttlMs, maxTtlMs }) {
-          if (maxTtlMs > 0 && ttlMs > maxTtlMs)
-            throw invalidRequest('ttl must not be longer than max_ttl');
           times.write(c, [TIMES], { ttlMs, maxTtlMs });
           return { warnings: lifeTimeWarnings(c.mount, { defaultTtlMs: ttlMs, maxTtlMs }) };
         },

@@ -98,8 +98,6 @@ function check(
 ): void {
   if (role.creationLdif === '') throw invalidRequest('missing creation_ldif');
   if (role.deletionLdif === '') throw invalidRequest('missing deletion_ldif');
-  if (role.defaultTtlMs !== 0 && role.maxTtlMs !== 0 && role.defaultTtlMs > role.maxTtlMs)
-    throw invalidRequest('default_ttl must not be longer than max_ttl');
   const username = accountNames(role, random, nowMs).make({ displayName: 'example', roleName });
   const data = {
     username,
