@@ -126,6 +126,12 @@ export class HttpCall implements RouteCall {
     return this.parts.request.headers.get('accept')?.[0] ?? '';
   }
 
+  get isFromGoLibrary(): boolean {
+    const { headers } = this.parts.request;
+    const agent = headers.get('user-agent')?.[0] ?? '';
+    return headers.get('x-vault-request') !== undefined && agent.startsWith('Go-http-client/');
+  }
+
   get wrapMs(): number | undefined {
     return this.parts.caller.wrapMs;
   }

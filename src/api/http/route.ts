@@ -23,6 +23,8 @@ export interface RouteCall {
   readonly basic?: readonly [name: string, password: string] | undefined;
   /** The media types that the client accepts. */
   readonly accept: string;
+  /** Whether the headers are those of Vault's Go library. Anybody can send them. */
+  readonly isFromGoLibrary?: boolean;
   /** How long the response should stay wrapped. */
   readonly wrapMs: number | undefined;
   /** The mount that the path leads to, if this node knows one. */

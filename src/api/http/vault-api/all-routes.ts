@@ -9,6 +9,7 @@ import { haRoutes } from './cluster.ts';
 import { controlGroupRoutes } from './control-groups.ts';
 import { externalMountRoutes } from './external-mounts.ts';
 import { identityRoutes } from './identity.ts';
+import { issuerCrlRoutes } from './issuer-crls.ts';
 import { kvRoutes } from './kv.ts';
 import { kvPathHints } from './kv-path-hints.ts';
 import { leaseRoutes } from './leases.ts';
@@ -48,6 +49,7 @@ export function allRoutes(
     ...providerRoutes(format),
     ...activityRoutes,
     ...mfaRoutes,
+    ...issuerCrlRoutes,
     ...declaredRoutes(operations.values()),
     ...kvPathHints,
     ...externalMountRoutes,

@@ -25,7 +25,7 @@ export const OF_SERVERS: readonly Known[] = [
   ['More fields', /^(?:token|lease) lookup/, /^\+ (?:issue_time|renewable|path) /],
   ['More fields', /^list -detailed pki/, /is_default|true \| root/],
   ["Roles have OpenBao's fields", /^patch/, /serial_number_source|^\+ (?:allow|not_)/],
-  ['Released: an issuer without a key has an empty CRL', /root\/crl$/, /^- (?:exit 2|Code: 500)|^\+ (?:exit 0|Key|crl)/],
+  ['Released: by name, an issuer without a key has an empty CRL', /root\/crl$/, /^- (?:exit 2|Code: 500)|^\+ (?:exit 0|Key|crl)/],
   ['Each server has its own plug-ins', /^plugin list/, /\+builtin|RANDOM|>(?:database|details)\[\]/],
   ['Nodes have names and regions', /^operator members/, /hostname|ADDRESS \| true/],
   ['The current month is counted', /^operator usage/, /\| \d+$|^- >(?:data>(?:total|months|by_namespace)|warnings)/],
@@ -52,7 +52,7 @@ export const OF_COMMAND_LINES: readonly Known[] = [
   ['Released output', /^(?:plugin deregister|namespace delete)/, ANY_OUTPUT],
   ['Empty members that the server did not send', /^(?:operator members|operator raft autopilot state)/, /^- >.*: (?:0|""|null)$/],
   ['We have five of the checks', /^pki health-check (?:-list )?pki/, /^. (?!exit [01]|Code: )/],
-  ['We have five of the checks', /^pki health-check -format=json (?:pki|\S+ below)/, /exit [234]|^- >(?!ca_|crl_|role_allows|enable_auto)/],
+  ['We have five of the checks', /^pki health-check -format=json (?:pki|below)/, /exit [234]|^- >(?!ca_|crl_|role_allows|enable_auto)/],
   ['The messages are our own', /^pki health-check/, />message:/],
 ];
 

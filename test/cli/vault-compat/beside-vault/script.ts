@@ -193,7 +193,7 @@ const PKI: readonly Step[] = [
   ...both('patch', 'pki/roles/web max_ttl=2h'),
   'write -field=private_key_type pki/issue/web common_name=web.example',
   ...both('! pki health-check', 'pki'),
-  '! pki health-check -format=json -health-config=no-crl.json below',
+  '! pki health-check -format=json below',
   'pki health-check -list pki',
   'pki health-check -format=json -default-disabled -health-config=health.json -return-indicator=critical pki',
 ];

@@ -89,7 +89,6 @@ function writeFiles(home: string, port: number, postgres: Postgres): void {
       revocation_statements: 'DROP ROLE "{{name}}"',
     },
     'health.json': { ca_validity_period: { enabled: true, root_expiry_warning: '4000d' } },
-    'no-crl.json': { crl_validity_period: { enabled: false } },
     'reader.hcl': POLICY,
     'written.hcl': POLICY,
     'key.b64': Buffer.alloc(32, 7).toString('base64'),
