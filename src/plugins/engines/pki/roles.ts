@@ -1,10 +1,12 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type CertificatePolicy, isObjectId } from '../../../formats/x509/index.ts';
-import { isNetwork } from '../../../lib/index.ts';
+import { isNetwork, type Payload } from '../../../lib/index.ts';
 import {
   changedFields,
   changeOf,
   defineOperation,
   eachAlone,
+  httpNames,
   NamedRecords,
   type Operation,
   revision,
@@ -56,6 +58,19 @@ function store(c: WriteContext, requested: string, wanted: Role) {
   return { ...role, warnings: isBoth ? [...usageWarnings, NO_LEASES] : usageWarnings };
 }
 
+/** Names the settings that a write has changed by omitting them, because many defaults allow more. */
+function resetWarnings(sent: Payload, role: Payload, before: Payload = {}): readonly string[] {
+  const derived = role['keyType'] === before['keyType'] ? [] : ['keyBits', 'signatureBits'];
+  const names = Object.entries(roleFields)
+    .filter(([field]) => sent[field] === undefined && field in before && !derived.includes(field))
+    .filter(([field]) => !isDeepStrictEqual(role[field], before[field]))
+    .map(([field, spec]) => httpNames(field, spec)[0]);
+  if (names.length === 0) return [];
+  return [
+    `Omitted settings were reset to their defaults: ${names.join(', ')}. Use "patch" to change single settings`,
+  ];
+}
+
 const NO_LEASES = 'no_store and generate_lease exclude each other; there will be no leases';
 
 export const roleOperations: readonly Operation[] = [
@@ -73,8 +88,12 @@ export const roleOperations: readonly Operation[] = [
     response,
     run: {
       kind: 'write',
-      handle: (c, request) =>
-        store(c, request.name, changedFields(roleFields, request, undefined, roleDefaults)),
+      handle(c, request) {
+        const before = roles.read(c, request.name);
+        const wanted = changedFields(roleFields, request, undefined, roleDefaults);
+        const role = store(c, request.name, wanted);
+        return { ...role, warnings: [...role.warnings, ...resetWarnings(request, role, before)] };
+      },
     },
   }),
   defineOperation({

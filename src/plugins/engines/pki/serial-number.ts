@@ -23,10 +23,6 @@ export function folderOfHour(ms: number): string {
   return (0x40_0000 + hour).toString(16);
 }
 
-/** Returns the end of the hour in which a folder's certificates expire. */
-export const endOfFolder = (folder: string): number =>
-  EPOCH_MS + (Number.parseInt(folder, 16) - 0x40_0000 + 1) * HOUR_MS;
-
 /** Where the record of a serial number is stored. This also works for numbers of other programs. */
 export const pathOfSerial = (serial: string): readonly [folder: string, serial: string] => [
   serial.slice(0, FOLDER_DIGITS).padStart(FOLDER_DIGITS, '0'),

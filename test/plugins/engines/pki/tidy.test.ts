@@ -44,6 +44,19 @@ it('tidying removes certificates that expired long enough ago, also from the rev
   await pki.until(async () => (await listed()) === 1);
 });
 
+it('a short safety buffer deletes an expired certificate, but no valid one of the same hour', async () => {
+  const { clock } = pki.vault;
+  clock.advance(HOUR_MS - (clock.nowMs % HOUR_MS));
+  const expired = await issue('1m');
+  const valid = await issue('50m');
+  clock.advance(HOUR_MS / 3);
+  await pki.ask('POST pki/tidy', { tidy_cert_store: true, safety_buffer: '1s' });
+  await finished();
+  const { keys } = await pki.data('LIST pki/certs');
+  expect(keys).toContain(valid.serial_number);
+  expect(keys).not.toContain(expired.serial_number);
+});
+
 it('revoking a certificate that has expired says in the body that nothing was revoked', async () => {
   const { serial_number } = await issue('1h');
   pki.vault.clock.advance(3 * HOUR_MS);

@@ -15,7 +15,7 @@ import {
 } from '../mount-records.ts';
 import type { CertificateRecord, LatestRecord, RevocationRecord } from '../records.ts';
 import { freeName } from '../references.ts';
-import { endOfFolder, pathOfSerial } from '../serial-number.ts';
+import { folderOfHour, pathOfSerial } from '../serial-number.ts';
 import { type AutoTidy, type TidyOptions, type TidyStatus, tidyStatus } from './tidy-config.ts';
 
 const AT_ONCE = 1000;
@@ -113,7 +113,7 @@ function nextStep(status: TidyStatus, nowMs: number): TidyStatus {
 type Step = (c: TidyContext, status: TidyStatus) => Promise<TidyStatus>;
 
 const steps: Readonly<Record<TidyStatus['step'], Step>> = {
-  /** Deletes expired certificates. They are stored in the order in which they end, so valid ones are not read. */
+  /** Deletes expired certificates. They are stored by the hour in which they expire, so later hours are not read. */
   async certificates(c, status) {
     const endedMs = c.earliestMs - status.options.safetyBufferMs;
     const { names, more } = await nextSerials(c, 'certificate', status.after);
@@ -121,7 +121,7 @@ const steps: Readonly<Record<TidyStatus['step'], Step>> = {
       (storage) => readRecord({ storage, mount: c.mount }, 'config', FOREIGN_SERIALS) !== undefined,
     );
     const due = names.filter(
-      (serial) => readsAll || endOfFolder(pathOfSerial(serial)[0]) <= endedMs,
+      (serial) => readsAll || pathOfSerial(serial)[0] <= folderOfHour(endedMs),
     );
     const certificates = await c.transact((storage) => {
       const at = { storage, mount: c.mount };
