@@ -42,6 +42,7 @@ export type { ClusterControls } from './core-operations/cluster/cluster-controls
 export { bringsForeignRights } from './core-operations/cluster/cluster-operations.ts';
 export { awaitsCutOver } from './core-operations/import/awaits-cut-over.ts';
 export type { Rehearse } from './core-operations/import/import-plugin.ts';
+export { foldedLogin, forgetGuessed } from './core-operations/lockout/guessed-names.ts';
 export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts';
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';

@@ -2,9 +2,13 @@ import { type Cancellation, invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
   eachAlone,
+  foldedLogin,
+  forgetGuessed,
   NamedRecords,
   type Operation,
   revision,
+  unlessDamaged,
+  type WriteContext,
 } from '../../../vault/index.ts';
 import { assignable } from '../assignable-policies.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
@@ -67,12 +71,19 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
     ...users.others({
       get: 'Shows the settings of a user, but never the password',
       delete: 'Deletes a user; existing tokens stay valid',
+      dropped: unlock,
+      droppedDamaged: unlock,
       describe(user) {
         const { password: _, ...rest } = user;
         return rest;
       },
     }),
   ];
+}
+
+/** A lock is deleted with its user. Creating a user must not lift it, because an import stores locks before users. */
+function unlock({ storage, mount, nowMs }: WriteContext, name: string): void {
+  unlessDamaged(() => forgetGuessed(storage, { mount, name: foldedLogin(name) }, nowMs));
 }
 
 /** Each setting has its own path, so a policy can let people change their password and nothing else. */
