@@ -67,6 +67,17 @@ it('files are private, and only a renewal of the same client replaces them', asy
   ).toBe(true);
 });
 
+it.each([
+  ['pg-tde', true],
+  ['mongodb', false],
+])('a new scope for %s has unique names: %s', async (product, uniqueNames) => {
+  const { vault, connect } = await start();
+  await connect(`${product} shop`);
+  expect(await vault.call('kmip.getScope', { mount, scope: 'shop' })).toMatchObject({
+    uniqueNames,
+  });
+});
+
 it('an existing role is not widened, and a port of another mount does not count', async () => {
   const kmipPorts = [
     { ...port, namespace: 'tenant' },

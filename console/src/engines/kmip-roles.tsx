@@ -41,6 +41,8 @@ export function NewKmipRole(props: {
       : !(await isMissing(call('kmip.getRole', at)));
     const message = `This ${isNewScope ? 'scope' : 'role'} already exists`;
     if (isTaken) throw new CallError({ code: 'request.invalid', message });
+    if (isNewScope && kmipClients.get(product)?.needsUniqueNames)
+      await call('kmip.putScope', { mount, scope: at.scope, uniqueNames: true });
     await call('kmip.putRole', { ...at, ...newRole(operations) });
     onDone(`${mount}/${at.scope}`);
   };

@@ -59,6 +59,11 @@ export interface Listener extends ServerSettings {
   readonly tlsMaxVersion: string;
 }
 
+interface Scope {
+  readonly createdAtMs: number;
+  readonly uniqueNames?: boolean | undefined;
+}
+
 export interface Role {
   /** The flags that are set, such as "operationGet". */
   readonly operations: readonly string[];
@@ -95,7 +100,7 @@ export interface StoredObject {
 export const configs = new MountRecords<Config>(kinds.config);
 export const cas = new MountRecords<Ca>(kinds.ca);
 export const listeners = new MountRecords<Listener>(kinds.listener);
-export const scopes = new MountRecords<{ readonly createdAtMs: number }>(kinds.scope);
+export const scopes = new MountRecords<Scope>(kinds.scope);
 export const roles = new MountRecords<Role>(kinds.role);
 export const credentials = new MountRecords<Credential>(kinds.credential);
 export const revocations = new MountRecords<Revocation>(kinds.revocation);
@@ -118,8 +123,8 @@ export function requireConfig(c: ReadsMount): Config {
   return configs.read(c, CONFIG) ?? missing('configuration', 'write "config" of the mount first');
 }
 
-export function requireScope(c: ReadsMount, scope: string): void {
-  if (find(scopes, c, scope) === undefined) missing('scope');
+export function requireScope(c: ReadsMount, scope: string): Scope {
+  return find(scopes, c, scope) ?? missing('scope');
 }
 
 export function requireRole(c: ReadsMount, scope: string, role: string): Role {

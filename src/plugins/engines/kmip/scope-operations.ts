@@ -10,7 +10,13 @@ import {
   type ReadContext,
   revision,
 } from '../../../vault/index.ts';
-import { flag, mountField as mount, recordNames, texts } from '../common-fields.ts';
+import {
+  flag,
+  mountField as mount,
+  recordNames,
+  texts,
+  warningsField as warnings,
+} from '../common-fields.ts';
 import type { PrepareUse } from '../first-use.ts';
 import {
   find,
@@ -27,6 +33,8 @@ export const inScope = {
   mount,
   scope: { type: 'string', max: 128, isName: true, about: 'The scope' },
 } as const;
+
+const uniqueNames = flag('Refuse a Name that another object of the same type has');
 
 export const listing = {
   engine: 'kmip',
@@ -53,19 +61,34 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
     defineOperation({
       ...atScope,
       name: 'kmip.putScope',
-      summary: 'Creates a scope, whose objects only its own clients can reach',
+      summary: 'Creates or changes a scope, whose objects only its own clients can reach',
       capability: 'create-or-update',
       isCreatedByEither: true,
       exists: (storage, at, { scope }) => find(scopes, { storage, mount: at }, scope) !== undefined,
-      request: inScope,
+      request: { ...inScope, uniqueNames: { ...uniqueNames, optional: true } },
+      response: { revision, warnings },
       run: {
         kind: 'write',
-        async handle(c, { scope }) {
-          if (scopes.read(c, recordNames.check(scope)) !== undefined) return {};
-          await prepareUse('kmip', c.signal);
-          scopes.write(c, [scope], { createdAtMs: c.nowMs });
+        async handle(c, request) {
+          const before = scopes.read(c, recordNames.check(request.scope));
+          if (before === undefined) await prepareUse('kmip', c.signal);
+          else if (request.uniqueNames === undefined) return {};
+          const createdAtMs = before?.createdAtMs ?? c.nowMs;
+          scopes.write(c, [request.scope], { createdAtMs, uniqueNames: request.uniqueNames });
           return {};
         },
+      },
+    }),
+    defineOperation({
+      ...atScope,
+      name: 'kmip.getScope',
+      summary: "Reads a scope's settings",
+      capability: 'read',
+      request: inScope,
+      response: { revision, uniqueNames },
+      run: {
+        kind: 'read',
+        handle: (c, { scope }) => ({ uniqueNames: requireScope(c, scope).uniqueNames === true }),
       },
     }),
     defineOperation({

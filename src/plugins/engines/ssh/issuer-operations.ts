@@ -10,8 +10,9 @@ import {
   type Operation,
   type ProcedureContext,
   revision,
+  type WritesMount,
 } from '../../../vault/index.ts';
-import { mountField as mount } from '../common-fields.ts';
+import { mountField as mount, warningsField as warnings } from '../common-fields.ts';
 import {
   addIssuer,
   deleteAllIssuers,
@@ -84,10 +85,10 @@ function authorityOperations(managed: ManagedKeys): readonly Operation[] {
       capability: 'update',
       addsData: true,
       request: { mount, ...keyFields },
-      response: { revision, ...issuerResponse },
+      response: { revision, ...issuerResponse, warnings },
       run: {
         kind: 'procedure',
-        handle: (c, request) => submit(c, request, { managed, name: '', isDefault: true }),
+        handle: (c, request) => submit(c, request, { managed, name: '', add: replaceDefault }),
       },
     }),
     defineOperation({
@@ -132,20 +133,41 @@ function authorityOperations(managed: ManagedKeys): readonly Operation[] {
       run: {
         kind: 'procedure',
         handle: (c, request) =>
-          submit(c, request, { managed, name: request.issuerName, isDefault: request.setDefault }),
+          submit(c, request, {
+            managed,
+            name: request.issuerName,
+            add: (at, issuer) => report(addIssuer(at, issuer, request.setDefault)),
+          }),
       },
     }),
   ];
 }
 
-async function submit(
+/** Adds the default issuer. Hosts that trust only the previous one will refuse new certificates. */
+function replaceDefault(c: WritesMount, issuer: Issuer) {
+  const { defaultId } = issuerList(c);
+  const added = report(addIssuer(c, issuer, true));
+  if (defaultId === '' || defaultId === added.issuerId) return { ...added, warnings: [] };
+  if (requireIssuer(c, defaultId).isFromVault === true)
+    throw invalidRequest(
+      'keys are already configured, and were imported from Vault: add another at issuers/import with set_default=true',
+    );
+  const warning = `The new key replaces the default CA, so hosts must trust it. To undo this, write default=${defaultId} to config/issuers`;
+  return { ...added, warnings: [warning] };
+}
+
+async function submit<Response extends ReturnType<typeof report>>(
   c: ProcedureContext,
   request: MessageOf<typeof keyFields>,
   {
     managed,
     name,
-    isDefault,
-  }: { readonly managed: ManagedKeys; readonly name: string; readonly isDefault: boolean },
+    add,
+  }: {
+    readonly managed: ManagedKeys;
+    readonly name: string;
+    readonly add: (c: WritesMount, issuer: Issuer) => Response;
+  },
 ) {
   const { mount: at, nowMs } = c;
   const named = request.managedKeyId || request.managedKeyName;
@@ -158,7 +180,7 @@ async function submit(
       const issuer =
         created ??
         newIssuer(bindManagedKey(c, managed.find(storage, at, named), 'sign'), name, nowMs);
-      return report(addIssuer({ storage, mount: at }, issuer, isDefault));
+      return add({ storage, mount: at }, issuer);
     },
     { answer: (result) => result },
   );

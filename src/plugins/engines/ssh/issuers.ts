@@ -28,6 +28,8 @@ export interface Issuer {
   /** The id of the key in the HSM. */
   readonly managedKey?: string;
   readonly createdAtMs: number;
+  /** It was imported from Vault, whose set-up scripts rely on `config/ca` never replacing a key. */
+  readonly isFromVault?: true | undefined;
 }
 
 /** All issuers with their names, so that a reference is resolved with a single read. */

@@ -66,6 +66,27 @@ test('an item without an id never reaches an object from before a failure or an 
   );
 });
 
+test('a scope with unique names refuses a second key with a name, and earlier duplicates can be repaired', async () => {
+  const { v, client, enrol } = await servedVault();
+  const at = { mount: 'kmip', scope: 'db' };
+  const outcomeOf = async (...steps: Step[]) => (await client.batch(steps)).outcome;
+  const { id } = await client.call(...creation(named('old')));
+  expect(await outcomeOf(creation(named('old')))).toBe('ok');
+  await v.call('kmip.putScope', { ...at, uniqueNames: true });
+  const second = (await enrol('db')).client;
+  expect(await v.call('kmip.getScope', at)).toMatchObject({ uniqueNames: true });
+
+  const race = await Promise.all([client, second].map((one) => one.batch([creation(named('a'))])));
+  expect(race.map(({ outcome }) => outcome).sort()).toEqual(['InvalidField', 'ok']);
+  expect(await outcomeOf(['activate', uid(id)], ['modifyAttribute', named('a')])).toBe(
+    'ok InvalidField',
+  );
+  expect(await outcomeOf(['modifyAttribute', uid(id), named('b')], ['rekey'])).toBe('ok ok');
+  expect(await outcomeOf(creation(named('c')), ['destroy'], creation(named('c')))).toBe('ok ok ok');
+  const unnamed = creation(named('Symmetric Key'));
+  expect(await outcomeOf(unnamed, unnamed)).toBe('ok ok');
+});
+
 test('what is not supported or beyond a limit is refused, and changes nothing', async () => {
   const { v, client } = await servedVault();
   const { id } = await client.call(...creation(attribute('Extractable', 'boolean', false)));

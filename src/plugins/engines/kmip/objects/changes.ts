@@ -82,11 +82,11 @@ function changing(
   change: (object: ManagedObject, payload: readonly Item[], now: bigint) => Attribute | void,
   event?: 'revoked' | 'destroyed',
 ) {
-  return (c: WriteContext, call: Call): Item[] => {
+  return async (c: WriteContext, call: Call): Promise<Item[]> => {
     const object = loadObject(c, call);
     const attribute = change(object, call.payload, dateOf(c.nowMs));
     if (event !== undefined) object.event = { kind: event, atMs: c.nowMs };
-    saveObject(c, call.scope, object);
+    await saveObject(c, call.scope, object);
     const id = item('UniqueIdentifier', 'text', call.id);
     return attribute === undefined ? [id] : [id, attributeItem(attribute)];
   };

@@ -18,7 +18,7 @@ const links = { publicKey: 0x102, privateKey: 0x103, replacement: 0x106, replace
 const SHA_256 = 6;
 const PLANNED_DATES = ['Process Start Date', 'Protect Stop Date', 'Deactivation Date'] as const;
 
-export function create(c: WriteContext, { scope, payload }: Call): Item[] {
+export async function create(c: WriteContext, { scope, payload }: Call): Promise<Item[]> {
   const fields = new Fields(payload, ['ObjectType', 'TemplateAttribute']);
   if (fields.required('ObjectType', 'enumeration') !== objectTypes.SymmetricKey)
     refuse('InvalidField', 'Create makes only symmetric keys');
@@ -28,7 +28,7 @@ export function create(c: WriteContext, { scope, payload }: Call): Item[] {
     readTemplate(fields.required('TemplateAttribute', 'structure')),
   );
   generateSymmetric(c, key);
-  saveObject(c, scope, key);
+  await saveObject(c, scope, key);
   return [fields.any('ObjectType'), item('UniqueIdentifier', 'text', key.id)];
 }
 
@@ -59,15 +59,15 @@ export async function createKeyPair(c: WriteContext, { scope, payload }: Call): 
   setKey(publicKey, 'PublicKey', keyFormats.pkcs1, createPublicKey(pair).export(der));
   link(privateKey, links.publicKey, publicKey);
   link(publicKey, links.privateKey, privateKey);
-  saveObject(c, scope, privateKey);
-  saveObject(c, scope, publicKey);
+  await saveObject(c, scope, privateKey);
+  await saveObject(c, scope, publicKey);
   return [
     item('PrivateKeyUniqueIdentifier', 'text', privateKey.id),
     item('PublicKeyUniqueIdentifier', 'text', publicKey.id),
   ];
 }
 
-export function register(c: WriteContext, { scope, payload }: Call): Item[] {
+export async function register(c: WriteContext, { scope, payload }: Call): Promise<Item[]> {
   const type =
     nameIn(objectTypes, fieldIn(payload, 'ObjectType', 'enumeration')) ??
     refuse('InvalidField', 'The Object Type is missing or not supported');
@@ -95,12 +95,12 @@ export function register(c: WriteContext, { scope, payload }: Call): Item[] {
     addInitial(object, template);
     registerKey(object, content);
   }
-  saveObject(c, scope, object);
+  await saveObject(c, scope, object);
   return [item('UniqueIdentifier', 'text', object.id)];
 }
 
 /** Creates a replacement, which takes over the names. The existing key stays usable, because data may still need it. */
-export function rekey(c: WriteContext, call: Call): Item[] {
+export async function rekey(c: WriteContext, call: Call): Promise<Item[]> {
   const fields = new Fields(call.payload, ['Offset', 'TemplateAttribute']);
   const existing = loadObject(c, call);
   if (existing.requireContent().tag !== tags.SymmetricKey)
@@ -112,8 +112,8 @@ export function rekey(c: WriteContext, call: Call): Item[] {
   existing.remove(existing.all('Name'));
   link(existing, links.replacement, key);
   link(key, links.replaced, existing);
-  saveObject(c, call.scope, existing);
-  saveObject(c, call.scope, key);
+  await saveObject(c, call.scope, existing);
+  await saveObject(c, call.scope, key);
   return [item('UniqueIdentifier', 'text', key.id)];
 }
 

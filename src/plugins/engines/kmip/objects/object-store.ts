@@ -1,7 +1,12 @@
 /** Reads and writes the objects of one scope. The index changes in the same transaction as its object. */
 import { createHash } from 'node:crypto';
 import { hex } from '../../../../lib/index.ts';
-import { MountRecords, type ReadContext, type WriteContext } from '../../../../vault/index.ts';
+import {
+  decodeRecord,
+  MountRecords,
+  type ReadContext,
+  type WriteContext,
+} from '../../../../vault/index.ts';
 import { limits } from '../protocol/limits.ts';
 import { refuse } from '../protocol/refuse.ts';
 import { dateOf, encode, type Item, structure } from '../protocol/ttlv.ts';
@@ -71,15 +76,20 @@ export function requireCertainAbsence({ inOutage }: ReadContext): void {
     );
 }
 
-export function saveObject(c: WriteContext, scope: string, object: ManagedObject): void {
+export async function saveObject(
+  c: WriteContext,
+  scope: string,
+  object: ManagedObject,
+): Promise<void> {
   // This read makes the transaction conflict with a deletion of the scope.
-  requireScope(c, scope);
+  const { uniqueNames } = requireScope(c, scope);
   object.followDates(c.nowMs);
   object.set('Last Change Date', dateOf(c.nowMs));
   requireWithinLimits(object);
   const { id, content, attributes } = object;
   const before = indexKeys(findObject(c, scope, id));
   const after = indexKeys(object);
+  if (uniqueNames === true) await requireFreeNames(c, scope, object, before);
   for (const key of before) if (!after.has(key)) index.delete(c, scope, key, id);
   for (const key of after)
     if (!before.has(key)) index.write(c, [scope, key, id], { type: object.get('Object Type') });
@@ -90,6 +100,27 @@ export function saveObject(c: WriteContext, scope: string, object: ManagedObject
   });
   // No write reads the stamp, so it causes no conflicts.
   stamps.write(c, [scope, STAMP], { stamp: hex(c.random.bytes(12)) });
+}
+
+/** The names that PyKMIP gives to objects whose owner chose none. */
+const DEFAULT_NAME =
+  /^(?:(?:Symmetric|Public|Private) Key|Secret Data|Opaque Object|(?:X\.509 )?Certificate)$/;
+
+/**
+ * Refuses a name that another object of the same type has (KMIP 1.4, 3.2). Only added names count, so that earlier
+ * duplicates can still be renamed or destroyed. Reading the index makes two concurrent claims conflict.
+ */
+async function requireFreeNames(
+  c: WriteContext,
+  scope: string,
+  object: ManagedObject,
+  keysBefore: ReadonlySet<string>,
+): Promise<void> {
+  const names = object.all('Name').filter((name) => !DEFAULT_NAME.test(textOf(name)));
+  for (const key of names.map(indexKey).filter((one) => !keysBefore.has(one)))
+    for await (const { value } of c.storage.walk(c.mount.area(kinds.index), [scope, key]))
+      if (decodeRecord<IndexEntry>(value).type === object.get('Object Type'))
+        refuse('InvalidField', 'Another object has this Name, and the scope has unique_names');
 }
 
 /** Counts only what clients can add at will, so that a full object can still be revoked and destroyed. */
