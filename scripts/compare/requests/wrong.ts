@@ -24,6 +24,35 @@ export const bodies = stepList('bodies that clients get wrong', [
   ['DELETE secret/metadata/a'],
 ]);
 
+export const looseForms = stepList('loose forms of values', [
+  [
+    'POST sys/mounts/loose',
+    { type: 'ssh', config: [{ default_lease_ttl: '.5h' }, { max_lease_ttl: '+1.h' }] },
+  ],
+  ['GET sys/mounts/loose/tune'],
+  [
+    'POST loose/roles/a',
+    {
+      key_type: 'ca',
+      allow_user_certificates: 'T',
+      default_extensions: [{ 'permit-pty': '' }],
+      default_critical_options: [{ a: '1' }, { a: 2, b: '3' }],
+      allowed_user_key_lengths: [{ rsa: [2048, '4096'] }],
+    },
+  ],
+  ['GET loose/roles/a'],
+  ['DELETE sys/mounts/loose'],
+  ['POST secret/data/loose', { data: [{ a: 1 }, { b: [{ c: 2 }] }], options: [{ cas: 0 }] }],
+  ['POST secret/data/loose', { data: { a: 2 }, options: [{ cas: 0 }] }],
+  ['POST secret/metadata/loose', { custom_metadata: [{ a: 'b' }], max_versions: '0x10' }],
+  ['GET secret/data/loose'],
+  ['DELETE secret/metadata/loose'],
+  ['POST identity/group/name/org/devs', { metadata: [{ a: null }], policies: {} }],
+  ['POST identity/group/name/org/devs', { metadata: [{ a: '1' }, 'b=2'] }],
+  ['GET identity/group/name/org/devs'],
+  ['DELETE identity/group/name/org/devs'],
+]);
+
 export const paths = stepList('paths that clients get wrong', [
   ['GET secret/data/../metadata/a'],
   ['GET secret/data/%2e%2e/a'],

@@ -5,6 +5,7 @@ import {
 } from '../../client/vault-http/index.ts';
 import { hasCode, type Payload, type RequestPace, StrongroomError } from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
+import { pathlessName } from './pathless-names.ts';
 import type { SourceWindow } from './source-window.ts';
 
 type Query = Readonly<Record<string, string>>;
@@ -35,6 +36,8 @@ export class SourceVault {
   readonly #signal: AbortSignal | undefined;
   /** The namespace of the token. */
   readonly #home: string;
+  /** The ids of entities and of groups by their names, listed at first use. */
+  readonly #ids = new Map<string, Promise<ReadonlyMap<unknown, string>>>();
 
   constructor(
     http: VaultHttp,
@@ -88,9 +91,25 @@ export class SourceVault {
 
   /** Reads the data at a path. @returns undefined if there is none. @throws StrongroomError the server's refusal. */
   async read<Data = Payload>(path: string, query?: Query): Promise<Data | undefined> {
+    const named = pathlessName(path);
+    if (named !== undefined) return await this.#readById(`identity/${named.kind}/id`, named.name);
     const response = await this.get(path, query);
     if (response.status === 404) return undefined;
     return dataOf(requireResponse(response, `Cannot read ${path}`));
+  }
+
+  /** Finds the id in a list, because the source's token may only read, and a lookup needs `update`. */
+  async #readById<Data>(list: string, name: string): Promise<Data | undefined> {
+    const ids = this.#ids.get(list) ?? this.#listIds(list);
+    this.#ids.set(list, ids);
+    const id = (await ids).get(name);
+    return id === undefined ? undefined : await this.read<Data>(`${list}/${id}`);
+  }
+
+  async #listIds(list: string): Promise<ReadonlyMap<unknown, string>> {
+    const ids = new Map<unknown, string>();
+    for await (const { name: id, info } of this.names(list)) ids.set(info?.['name'], id);
+    return ids;
   }
 
   names(path: string): AsyncGenerator<ListedName> {

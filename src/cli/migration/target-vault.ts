@@ -1,6 +1,7 @@
 import { requireResponse, type VaultHttp } from '../../client/vault-http/index.ts';
 import type { Payload } from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
+import { withNameInBody } from './pathless-names.ts';
 import { bodyOf, dataOf } from './source-vault.ts';
 
 /** Asks for the ignored fields that change nothing, and names them in the response. */
@@ -52,7 +53,7 @@ export class TargetVault {
   }
 
   #send(method: 'GET' | 'POST' | 'DELETE', path: string, body?: Payload) {
-    return this.#http.send({
+    const request = withNameInBody({
       method,
       path,
       namespace: this.#namespace,
@@ -60,5 +61,6 @@ export class TargetVault {
       headers: { [NEEDLESS]: 'list' },
       ...(body === undefined ? {} : { body }),
     });
+    return this.#http.send(request);
   }
 }

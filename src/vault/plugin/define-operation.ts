@@ -14,7 +14,12 @@ import type { GuardedAction } from './guarded-action.ts';
 import type { MessageOf, ResponseFields } from './message.ts';
 import type { MessageSpec, OperationFace } from './operation.ts';
 import type { BoundRun, OperationRun, UndeclaredFields } from './operation-run.ts';
-import { type OtherPathFinder, otherPathFinder, type RequestScope } from './other-paths.ts';
+import {
+  type KnownNames,
+  type OtherPathFinder,
+  otherPathFinder,
+  type RequestScope,
+} from './other-paths.ts';
 import { authMountPath, pathFinder, templateParts, templatesOf } from './path-template.ts';
 import type { PortClient, PortClientContext } from './port-client.ts';
 import {
@@ -60,7 +65,7 @@ export interface OperationOptions<
   knownAs?(
     request: MessageOf<Request>,
     scope: RequestScope,
-  ): { readonly [Name in keyof Request & string]?: string | null | undefined };
+  ): { readonly [Name in keyof Request & string]?: KnownNames[string] };
   /** Returns the further rights that the request needs because of stored data. @throws StrongroomError */
   alsoNeeds?(request: MessageOf<Request>, scope: RequestScope): AlsoNeeded;
   /**

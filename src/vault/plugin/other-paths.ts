@@ -30,7 +30,7 @@ export interface OtherPathFinder {
 }
 
 /** Names by field. `null` if the thing has no such name, so there is no path with it. */
-export type KnownNames = Readonly<Record<string, string | null | undefined>>;
+export type KnownNames = Readonly<Record<string, string | readonly string[] | null | undefined>>;
 
 export interface PathOptions {
   readonly request: MessageSpec;
@@ -81,9 +81,9 @@ export function otherPathFinder(options: PathOptions): OtherPathFinder | undefin
       const allowing = allowingFor(request, scope);
       const known = scope && unlessInvalid(() => knownAs?.(request, scope));
       const namesOf = (field: string): readonly string[] => {
-        const names = [textOfValue(request[field]), known?.[field] ?? ''].filter(
-          (name) => name !== '',
-        );
+        const names = [textOfValue(request[field]), known?.[field] ?? '']
+          .flat()
+          .filter((name) => name !== '');
         if (names.length === 0 && known?.[field] === null) return [];
         const first = names.length === 0 ? [pathDefaults[field] ?? UNKNOWN] : names;
         const all = first.flatMap((name) => [name, ...otherNames(field, name, scope)]);

@@ -56,8 +56,8 @@ export class CollectionItem implements SettingsItem {
   }
 
   #written(data: Payload): Payload {
-    const { without = [], written = (same: Payload) => same } = this.#collection;
-    const members = Object.entries(written(data)).filter(
+    const { without = [], imported, written = (same: Payload) => same } = this.#collection;
+    const members = Object.entries(written(imported?.(data) ?? data)).filter(
       ([name]) => !without.includes(name) && !SCHEDULE.includes(name),
     );
     return Object.fromEntries(members);

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Payload } from '../../../lib/index.ts';
+import { importedSshRole } from '../imported-ssh-role.ts';
 import { writableDetails } from './connection-details.ts';
 import type { Advice } from './settings-item.ts';
 
@@ -15,6 +16,8 @@ export interface Collection {
   readonly without?: readonly string[];
   /** Converts a response to a request, if their formats differ. */
   readonly written?: (data: Payload) => Payload;
+  /** For imports only: converts settings that would mean something else here. */
+  readonly imported?: (data: Payload) => Payload;
   /** Additional fields for a new item. */
   readonly first?: () => Payload;
   /** Secrets that no server returns, so a person has to supply them. */
@@ -270,7 +273,7 @@ export const engineCollections: Readonly<Record<string, Collections>> = {
     left: [{ list: 'keys', ...PKI_BY_HAND }],
   },
   ssh: {
-    collections: [{ list: 'roles', item: 'roles/{name}' }],
+    collections: [{ list: 'roles', item: 'roles/{name}', imported: importedSshRole }],
     left: [
       {
         list: 'issuers',

@@ -14,7 +14,7 @@ import type { RequestScope } from '../../plugin/other-paths.ts';
 import { pageOfItems } from '../../plugin/page-of-items.ts';
 import type { StorageView } from '../../storage/storage.ts';
 import * as messages from './identity-messages.ts';
-import { notFound } from './identity-settings.ts';
+import { namesInRules, notFound } from './identity-settings.ts';
 
 interface IdentityRecord {
   readonly id: string;
@@ -62,7 +62,8 @@ export function identityOperations<
   const knownAs = (request: Payload, { storage, namespace }: RequestScope) => {
     const { id, name } = { id: String(request['id']), name: String(request['name']) };
     const found = id + name === '' ? undefined : find({ storage, namespace }, { id, name });
-    return { id: found?.id ?? null, name: found?.name ?? null };
+    const names = [name, found?.name ?? ''].flatMap(namesInRules).filter((one) => one !== name);
+    return { id: found?.id ?? null, name: names.length === 0 ? null : names };
   };
   const at = { pathTemplate: namedBy.id, namedBy, knownAs } as const;
   const put = (

@@ -48,12 +48,17 @@ export function checkTexts(
   return input;
 }
 
-/** Returns the name as people will see it. It must fit into a path as a single segment. */
+/** Returns the name as people will see it. In lists, a final "/" would mean a folder. */
 export function checkIdentityName(input: string): string {
   const name = input.trim().normalize('NFC');
-  const isValid = /^[^/\p{Cc}]+$/u.test(name) && name !== '.' && name !== '..';
+  const isValid = /^\P{Cc}+(?<!\/)$/u.test(name) && name !== '.' && name !== '..';
   if (isValid && Buffer.byteLength(name.toLowerCase()) <= SEGMENT_BYTES_MAX) return name;
-  throw invalid('a name must have no "/" and no control characters, and at most 512 bytes');
+  throw invalid('a name must have no "/" at its end, no control characters, and at most 512 bytes');
+}
+
+/** A name with "/" also counts as one segment, so that a rule that restricts `name/+` covers every name. */
+export function namesInRules(name: string): readonly string[] {
+  return name === '' ? [] : [...new Set([name, name.replaceAll('/', '%2f')])];
 }
 
 /** Requires the right to change each of these entities or groups, because their permissions are passed on. */
@@ -74,7 +79,7 @@ export function requireRightTo(
     const question = {
       path: `${base}/id/${id}`,
       alsoLimitedAt: [
-        ...(name === '' ? [] : [`${base}/name/${name}`]),
+        ...namesInRules(name).map((one) => `${base}/name/${one}`),
         ...(aliasId === undefined
           ? []
           : [`${base}-alias/id/${aliasId}`, `${identity}/alias/id/${aliasId}`]),

@@ -5,6 +5,7 @@ import {
 } from '../../../../client/vault-http/index.ts';
 import { invalidRequest, type Payload, StrongroomError } from '../../../../lib/index.ts';
 import type { http } from '../../../../lib/wire/index.ts';
+import { withNameInBody } from '../../pathless-names.ts';
 import { bodyOf, dataOf } from '../../source-vault.ts';
 import { joined } from '../exported-namespace.ts';
 
@@ -94,7 +95,11 @@ export class Target implements Reader {
 
   async #send<Data>(request: VaultHttpRequest, verb: string): Promise<Data | undefined> {
     const { client, signal } = this.server;
-    const response = await client.send({ ...request, namespace: this.namespace, signal });
+    const response = await client.send({
+      ...withNameInBody(request),
+      namespace: this.namespace,
+      signal,
+    });
     const { status, body } = response;
     if (status === 404 && request.method !== 'POST') return undefined;
     const what = `Cannot ${verb} ${request.path} in the target`;

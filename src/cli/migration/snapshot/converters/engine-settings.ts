@@ -1,4 +1,5 @@
 import { invalidRequest, type Payload } from '../../../../lib/index.ts';
+import { importedSshRole } from '../../imported-ssh-role.ts';
 import { msOfTime } from '../converter.ts';
 import {
   AZURE_SECRET_STATE,
@@ -93,6 +94,7 @@ export const engineSettings = {
       renamed: 'allowed_user_key_types_lengths:allowed_user_key_lengths',
       durations: 'not_before_duration',
       dropped: 'role_version',
+      adjust: importedSshRole,
     },
     { stored: 'config/zeroaddress' },
   ],

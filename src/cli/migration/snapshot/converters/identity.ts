@@ -14,16 +14,21 @@ export const identitiesConverter: Converter = {
     const { storage } = mount;
     yield* entityItems(mount);
     yield* groupItems(mount);
+    const groupIds = new Set<string>();
     yield* eachPacked(storage, GROUPS, 'members', (group) => {
+      groupIds.add(group.text(1));
       // The membership in an external group holds for one alias of the group.
       const alias = [4, 7].map((number) => group.message(11).text(number));
       const names = textsOf(group, 5).map((entity) => `${group.text(1)}/${entity}`);
       return names.map((name) => record('member', 'members', name, { alias }));
     });
     yield* eachPacked(storage, GROUPS, 'groups in groups', (group) =>
-      textsOf(group, 4).map((parent) =>
-        record('memberGroup', 'groups in groups', `${parent}/${group.text(1)}`, {}),
-      ),
+      // Vault leaves the id of a deleted group in its subgroups.
+      textsOf(group, 4)
+        .filter((parent) => groupIds.has(parent))
+        .map((parent) =>
+          record('memberGroup', 'groups in groups', `${parent}/${group.text(1)}`, {}),
+        ),
     );
     yield* secondFactorItems(mount);
     yield* oidcItems(mount);
@@ -96,9 +101,9 @@ class Names {
 
   /** Returns the name, or else the id. */
   *name(id: string, name: string): Generator<Item, string> {
-    const isValid = /^[^/\p{Cc}]{1,128}$/u.test(name);
+    const isValid = /^\P{Cc}{1,128}$/u.test(name) && !name.trim().endsWith('/');
     if (isValid && this.#take(folded(name))) return name;
-    const fault = isValid ? 'differs from another only in case' : 'is too long or has a "/"';
+    const fault = isValid ? 'differs from another only in case' : 'is too long or ends with "/"';
     const why = `its name ${fault}, so its id is its name here`;
     yield { kind: 'left', what: 'names', path: `${this.#kind}/id/${id}`, why };
     return id;

@@ -1,0 +1,91 @@
+// Requests that the set-up scripts of Vault's users send, often more than once.
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { plugins } from '../../../src/server/plugins.ts';
+import { type HttpVault, startHttpVault } from './http-vault.ts';
+
+const ENGINES = ['ssh', 'pki', 'database', 'rabbitmq'];
+
+let http: HttpVault;
+const post = (path: string, body: object, token = http.vault.rootToken) =>
+  http.ask(`POST /v1/${path}`, body, { 'x-vault-token': token });
+
+beforeAll(async () => {
+  http = await startHttpVault(
+    plugins().filter(({ type }) => [...ENGINES, 'userpass'].includes(type)),
+  );
+  for (const type of ENGINES) await post(`sys/mounts/${type}`, { type });
+});
+afterAll(() => http[Symbol.asyncDispose]());
+
+it('a second SSH CA becomes the default, with a warning that names the first', async () => {
+  const first = (await post('ssh/config/ca', { key_type: 'ed25519' })).json;
+  const second = (await post('ssh/config/ca', { key_type: 'ed25519' })).json;
+  expect(first.warnings).toBeNull();
+  expect(second.warnings).toEqual([expect.stringContaining(`default=${first.data.issuer_id}`)]);
+  expect((await http.ask('GET /v1/ssh/config/ca')).json.data).toEqual(second.data);
+});
+
+it('replacing a PKI role warns about exactly the settings that were lost', async () => {
+  const role = { client_flag: false, allowed_domains: 'a.example', ttl: '1h' };
+  for (const key_type of ['rsa', 'rsa', 'ec'])
+    expect((await post('pki/roles/web', { ...role, key_type })).json.warnings).toBeNull();
+  const { json } = await post('pki/roles/web', { key_type: 'ec', ttl: '2h' });
+  expect(json.warnings).toEqual([expect.stringContaining(': allowed_domains, client_flag. ')]);
+});
+
+it("an issuer without a key has an empty CRL, except for requests like those of Vault's health check", async () => {
+  const root = await post('pki/root/generate/internal', { common_name: 'Root', key_type: 'ec' });
+  await post('sys/mounts/below', { type: 'pki' });
+  const { json } = await post('below/issuers/import/cert', {
+    pem_bundle: root.json.data.certificate,
+  });
+  const line = `GET /v1/below/issuer/${json.data.imported_issuers[0]}/crl`;
+  const hvac = { 'x-vault-request': 'true', 'x-vault-token': '' };
+  expect((await http.ask(line, undefined, hvac)).json.data).toEqual({ crl: '' });
+  const refused = await http.ask(line, undefined, { ...hvac, 'user-agent': 'Go-http-client/1.1' });
+  expect([refused.status, refused.text]).toEqual([400, expect.stringContaining('unable to find')]);
+});
+
+it.each([
+  ['database/roles/app', { db_name: 'pg', default_ttl: '2h', max_ttl: '1h' }],
+  ['rabbitmq/config/lease', { ttl: '2h', max_ttl: '1h' }],
+])('%s accepts a TTL over its maximum with a warning', async (path, body) => {
+  expect((await post(path, body)).json.warnings).toEqual([expect.stringContaining('after 3600 s')]);
+});
+
+it('a locked user stays locked when changed, but not when deleted and created again', async () => {
+  const config = { user_lockout_config: [{ lockout_threshold: 1 }] };
+  await post('sys/auth/userpass', { type: 'userpass', config });
+  const write = () => post('auth/userpass/users/Ana', { password: 'right' });
+  const login = async (password: string) =>
+    (await post('auth/userpass/login/ana', { password })).status;
+  await write();
+  await login('wrong');
+  await write();
+  expect(await login('right')).toBe(403);
+  await http.ask('DELETE /v1/auth/userpass/users/ana');
+  await write();
+  expect(await login('right')).toBe(200);
+});
+
+it.each(['group', 'entity'])(
+  '%s names may have slashes, which get around no rule',
+  async (kind) => {
+    const base = `identity/${kind}`;
+    const token = await http.vault.tokenWith(`
+    path "identity/*" { capabilities = ["update"] }
+    path "${base}/name/+" {
+      capabilities = ["update"]
+      denied_parameters = { policies = [] }
+    }`);
+    for (const name of ['/org/devs', 'org/ops']) {
+      expect((await post(base, { name, policies: 'admin' }, token)).status).toBe(403);
+      const { id } = (await post(base, { name }, token)).json.data;
+      expect((await post(`${base}/id/${id}`, { policies: 'admin' }, token)).status).toBe(403);
+      expect((await post(`identity/lookup/${kind}`, { name })).json.data.id).toBe(id);
+      expect((await http.ask(`LIST /v1/${base}/name`)).json.data.keys).toContain(name);
+      expect((await http.ask(`DELETE /v1/${base}/id/${id}`)).status).toBe(204);
+    }
+    expect((await post(base, { name: 'org/' })).status).toBe(400);
+  },
+);
