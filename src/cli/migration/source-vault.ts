@@ -59,6 +59,8 @@ export class SourceVault {
 
   /** Sends a GET request. @returns the response, even if it is a refusal. */
   async get(path: string, query: Query = {}): Promise<VaultResponse> {
+    const named = pathlessName(path);
+    if (named !== undefined) return await this.#getById(`identity/${named.kind}/id`, named.name);
     const response = await this.#send(path, query, this.namespace);
     // An expired token ends the import here. Otherwise all remaining requests would be refused one by one.
     if (response.status === 403) await this.requireToken();
@@ -91,19 +93,19 @@ export class SourceVault {
 
   /** Reads the data at a path. @returns undefined if there is none. @throws StrongroomError the server's refusal. */
   async read<Data = Payload>(path: string, query?: Query): Promise<Data | undefined> {
-    const named = pathlessName(path);
-    if (named !== undefined) return await this.#readById(`identity/${named.kind}/id`, named.name);
     const response = await this.get(path, query);
     if (response.status === 404) return undefined;
     return dataOf(requireResponse(response, `Cannot read ${path}`));
   }
 
   /** Finds the id in a list, because the source's token may only read, and a lookup needs `update`. */
-  async #readById<Data>(list: string, name: string): Promise<Data | undefined> {
+  async #getById(list: string, name: string): Promise<VaultResponse> {
     const ids = this.#ids.get(list) ?? this.#listIds(list);
     this.#ids.set(list, ids);
     const id = (await ids).get(name);
-    return id === undefined ? undefined : await this.read<Data>(`${list}/${id}`);
+    return id === undefined
+      ? { status: 404, headers: {}, body: undefined, bytes: Buffer.alloc(0) }
+      : await this.get(`${list}/${id}`);
   }
 
   async #listIds(list: string): Promise<ReadonlyMap<unknown, string>> {
