@@ -52,6 +52,11 @@ const CORRECTIONS: readonly Difference[] = [
   },
   // Vault and all other releases answer 204, which some clients require.
   { releases: ['0b370333e'], what: /\bDELETE plain\/\S+ (?:as root:|\|) status was 200, is 204$/ },
+  // A list of maps was refused where a map is meant, although Vault accepts it.
+  {
+    releases: ['7405ab97', '0b370333e', '322c15bc7'],
+    what: /^POST \S+ .*"(?:data|options|custom_metadata)":\[\{\}\].* as root: status was 400, is 20[04]$/,
+  },
   // The facts of a union are merged. Only the login by AppRole needs this field, and these releases don't have it.
   {
     releases: ['7405ab97', '0b370333e'],
