@@ -26,7 +26,7 @@ const QUANTILES = [0.5, 0.9, 1] as const;
 /** The leader regularly checks how old secrets are, how many of them people can read, and what expires soon. */
 export async function takeInventory(
   parts: Needs<'participation'>,
-  keyring: KeyringKeeper,
+  keyring: Pick<KeyringKeeper, 'barrier'>,
   inventory: Inventory,
 ): Promise<BackgroundJob> {
   const check = await inventoryRun(parts, keyring, inventory);
@@ -41,7 +41,7 @@ export async function takeInventory(
 /** @returns a function that takes the inventory once, for Prometheus and, in signed messages, for the webhooks. */
 export async function inventoryRun(
   parts: Needs<'participation'>,
-  keyring: KeyringKeeper,
+  keyring: Pick<KeyringKeeper, 'barrier'>,
   inventory: Inventory,
 ): Promise<(signal: Cancellation) => Promise<void>> {
   const { config, participation, clock, log, metrics } = parts;

@@ -10,7 +10,6 @@ import { type PromMetrics, promMetrics, quietLogger } from '../../../src/lib/tel
 import { kmipEngine } from '../../../src/plugins/engines/index.ts';
 import { inventoryRun } from '../../../src/server/monitoring/inventory.ts';
 import type { Foundation } from '../../../src/server/node/foundation.ts';
-import type { Service } from '../../../src/server/node/service.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 
@@ -74,10 +73,10 @@ async function inventoryOf(metrics = promMetrics()) {
     log: quietLogger,
     metrics,
   };
-  const service = { inventory: v.inventory, keyring: { barrier: v.barrier } };
   const once = await inventoryRun(
     foundation as unknown as Foundation,
-    service as unknown as Service,
+    { barrier: v.barrier },
+    v.inventory,
   );
   const leads = (isLeader: boolean) => {
     state.isLeader = isLeader;

@@ -33,4 +33,4 @@ export {
 export { caAt, chainOf, checkPinnedCa, fetchPinnedCa } from './pinned-ca.ts';
 export { type CertificateRequest, checkRequest, createCertificateRequest } from './request.ts';
 export { loadNodeTls, type NodeTls, saveNodeTls, tlsPaths } from './tls-store.ts';
-export { certificatesIn, issuerAmong } from './trusted.ts';
+export { certificatesIn, issuerAmong, issuerFirst } from './trusted.ts';

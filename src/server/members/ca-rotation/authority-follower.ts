@@ -3,11 +3,11 @@ import {
   createCertificateRequest,
   describeCertificate,
   issuerAmong,
+  issuerFirst,
   isValidAt,
   type NodeTls,
   saveNodeTls,
 } from '../../cluster/certificates/index.ts';
-import { issuerFirst } from '../../cluster/certificates/trusted.ts';
 import type { ClusterParts } from '../../cluster/needs.ts';
 import type { PeerRequest } from '../../cluster/peers/peer-request.ts';
 import { type Authority, readAuthority, trustedOf } from '../../cluster/records/authority.ts';

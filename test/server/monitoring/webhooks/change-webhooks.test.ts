@@ -17,7 +17,6 @@ import { kvEngine } from '../../../../src/plugins/engines/index.ts';
 import { SystemRecords } from '../../../../src/server/cluster/records/system-records.ts';
 import { openChangeWebhooks } from '../../../../src/server/monitoring/webhooks/change-webhooks.ts';
 import type { Foundation } from '../../../../src/server/node/foundation.ts';
-import type { Service } from '../../../../src/server/node/service.ts';
 import { watchForNode } from '../../../../src/vault/index.ts';
 import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 import { json, startVault, type VaultFixture } from '../../../harness/vault.ts';
@@ -58,10 +57,11 @@ async function listen() {
   return { server, messages, state, to: `http://127.0.0.1:${port}/hook` };
 }
 
-const watch: Service['changes'] = (asked) => watchForNode(v.backend, [kvEngine()], asked);
+const watch: Parameters<typeof openChangeWebhooks>[1] = (asked) =>
+  watchForNode(v.backend, [kvEngine()], asked);
 
 /** Sends notifications like the leader. */
-async function report(path = 'secret/app', changes: Service['changes'] = watch, leads = true) {
+async function report(path = 'secret/app', changes = watch, leads = true) {
   const signingKeyFile = join(temporaryFolder(), 'key');
   writeFileSync(signingKeyFile, `whsec_${KEY.toString('base64')}\n`);
   const hook = { name: 'deploy', to: receiver.to, signingKeyFile, namespace: '', path };
@@ -75,10 +75,7 @@ async function report(path = 'secret/app', changes: Service['changes'] = watch, 
     log: quietLogger,
     metrics: quietMetrics,
   };
-  const telling = await openChangeWebhooks(
-    foundation as unknown as Foundation,
-    { changes } as unknown as Service,
-  );
+  const telling = await openChangeWebhooks(foundation as unknown as Foundation, changes);
   await expect.poll(() => records.get('changes/told/deploy') !== undefined).toBe(true);
   return telling;
 }
@@ -136,7 +133,7 @@ it('an idle follower retains the changes that a webhook has not got, and sends t
 
 it('a webhook is notified when changes were missed, because they are not retained forever', async () => {
   let isAway = true;
-  const changes: Service['changes'] = (asked) => {
+  const changes: typeof watch = (asked) => {
     if (!isAway) return watch(asked);
     isAway = false;
     throw new StrongroomError('store.compacted', 'Changes up to 7 are no longer available');
