@@ -9,5 +9,5 @@ export type { Source } from './feed/shared-backlog.ts';
 export { followsAnother, serveSource } from './feed/source-query.ts';
 export { duplex, openStream } from './peer-channel.ts';
 export { requireMember } from './peer-member.ts';
-export { AgeTracker } from './regions/index.ts';
+export { AgeTracker, ageText, mayLackLeader, OutageGuard, RegionLinks } from './regions/index.ts';
 export { SharedRound } from './shared-round.ts';

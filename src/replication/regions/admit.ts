@@ -42,9 +42,9 @@ interface Request {
 /** The admission of a request whose state a majority has just confirmed. */
 export const PROVEN: Admitted = { inOutage: false, usesOutageLimit: false, mayRecheck: false };
 /** How often a request that waits for the leader checks whether an outage has begun. */
-const LOOK_MS = 200;
+export const LOOK_MS = 200;
 /** A proof can fail before the node counts as being in an outage, so a request keeps trying for this long. */
-const RETRY_MS = 6_000;
+export const RETRY_MS = 6_000;
 
 /** Waits until the state is within a request's limits, or proved fresh. @throws StrongroomError */
 export async function admit(deps: Deps, request: Request): Promise<Admitted> {

@@ -13,5 +13,7 @@ export {
   effectiveRule,
   leaseDeferralMsMax,
 } from './consistency-rule.ts';
-export { LeaseDeferral, type RegionLink } from './lease-deferral.ts';
+export { LeaseDeferral } from './lease-deferral.ts';
+export { ageText, mayLackLeader, OutageGuard } from './outage-guard.ts';
+export { type RegionLink, RegionLinks } from './region-links.ts';
 export { RegionRules, type RuleChoice } from './region-rules.ts';

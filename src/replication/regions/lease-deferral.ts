@@ -1,18 +1,11 @@
 import { leaseDeferralMsMax } from './consistency-rule.ts';
+import type { RegionLink } from './region-links.ts';
 import type { Mount, RegionRules } from './region-rules.ts';
 
 /** A connected region confirms its state within about this time. */
 const CONFIRMATION_MS = 2_000;
 /** A change of the rule reaches waiting leases within this time. Each check costs a write. */
 const CHECK_MS_MAX = 180_000;
-
-/** What the leader knows about its link to a region. */
-export interface RegionLink {
-  /** The time since a node there last confirmed that it is current; infinite if none has to this leader. */
-  readonly silentMs: number;
-  /** For how long the region has been connected without a break; undefined while it is cut off. */
-  readonly connectedMs: number | undefined;
-}
 
 type Leader = { readonly regions?: { linkTo(region: string): RegionLink | undefined } };
 

@@ -1,6 +1,7 @@
 import { goDuration, hasCode } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { FileSink } from '../../plugins/audit-sinks/index.ts';
+import { ageText } from '../../replication/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import type { RunningVault } from '../../vault/index.ts';
 import { onHealthOf } from '../audit/audit-log.ts';
@@ -8,7 +9,6 @@ import { clockFault } from '../cluster/clock/clock-fault.ts';
 import { auditFailure, noSpaceReason, SEAL_WRAP_CLOSED } from '../cluster/leadership/fitness.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
-import { ageText } from '../regions/outage-guard.ts';
 
 const LOOK_MS = 500;
 

@@ -1,9 +1,9 @@
+import { OutageGuard } from '../../replication/index.ts';
 import type { RunningVault } from '../../vault/index.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { PeerCalls } from '../cluster/peers/peer-exchange.ts';
 import { CONSISTENCY } from '../cluster/upgrades/formats-in-use.ts';
 import type { Closers } from '../machine/process/closers.ts';
-import { OutageGuard } from './outage-guard.ts';
 import { UnconfirmedRegions } from './unconfirmed-regions.ts';
 
 interface LocalReadDeps {

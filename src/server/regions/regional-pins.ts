@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { jsonObjectIn, writeAtomically } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
+import { mayLackLeader } from '../../replication/index.ts';
 import { RegionalPinGuard } from '../../seal/index.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { LastContacts } from '../cluster/peers/last-contacts.ts';
@@ -98,10 +99,8 @@ function openNeighbours(
   });
 }
 
-/** A voter that knows a leader is only slow. */
 function isCutOff({ participation }: NodeParts): boolean {
-  const mayBeCutOff = participation.isNonVoter() || participation.leader() === 0;
-  return mayBeCutOff && participation.stateAge().inOutage;
+  return mayLackLeader(participation) && participation.stateAge().inOutage;
 }
 
 function mayLogIn({ members, identity, participation }: NodeParts): boolean {

@@ -1,8 +1,7 @@
 import { type Cancellation, type Clock, sleep } from '../../lib/index.ts';
 import { BackgroundJob, type JobDeps } from '../../lib/jobs/index.ts';
-import { SharedRound } from '../../replication/index.ts';
+import { RegionLinks, SharedRound } from '../../replication/index.ts';
 import type { RegionLink, UnconfirmedRegion } from '../../vault/index.ts';
-import { RegionLinks } from './region-links.ts';
 
 export interface UnconfirmedRegionsOptions extends JobDeps {
   readonly clock: Clock;

@@ -40,6 +40,7 @@ import { MixedRandom } from '../../hsm/index.ts';
 import { CancelSource } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import { grownTogether, type LogLevel } from '../../lib/telemetry/index.ts';
+import { OutageGuard } from '../../replication/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import type { Needs } from '../cluster/needs.ts';
 import {
@@ -47,7 +48,6 @@ import {
   copiesFolder,
   deleteCopies,
 } from '../machine/data-directory/state-copies.ts';
-import { OutageGuard } from '../regions/outage-guard.ts';
 import { Load, sampleLoad } from './load.ts';
 import { MainPort, type MainPortDeps } from './main-port.ts';
 import type { RootKey, ToWorker, WorkerFacts } from './messages.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { sshEngine } from '../../../src/plugins/engines/index.ts';
-import { RegionLinks } from '../../../src/server/regions/region-links.ts';
+import { RegionLinks } from '../../../src/replication/regions/region-links.ts';
 import { systemArea, systemKind } from '../../../src/vault/records/record-areas.ts';
 import { AccountFolder, accounts } from '../../harness/accounts.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';

@@ -1,10 +1,10 @@
 import { type Late, withTimeout } from '../../../lib/index.ts';
+import { OutageGuard } from '../../../replication/index.ts';
 import type { RunningVault, VaultBackend } from '../../../vault/index.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import type { PeerCalls } from '../../cluster/peers/peer-exchange.ts';
 import { KEY_RECORDS } from '../../cluster/upgrades/formats-in-use.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
-import { OutageGuard } from '../../regions/outage-guard.ts';
 import type { ClusterAccess } from '../open-vault.ts';
 import { forwardToLeader } from './forward-to-leader.ts';
 
@@ -13,7 +13,6 @@ import { forwardToLeader } from './forward-to-leader.ts';
  * is cut off soon learns to ask another one.
  */
 const LEADERLESS_TIMEOUTS = 1.5;
-const LINEARIZABLE = { kind: 'linearizable' } as const;
 
 /** Connects the vault of the main process to Raft and the other nodes. */
 export function clusterAccessOf(
@@ -40,9 +39,7 @@ export function clusterAccessOf(
     forwardTo: (node, request) => calls.forwardTo(node, request),
     async forward(request) {
       guard.requireLeader(request.operation);
-      // A voter on the way must not respond from its own state, which may be older than this node's.
-      const isDefault = request.consistency === undefined || request.consistency.isDefault === true;
-      const consistency = isDefault && guard.hasRule ? LINEARIZABLE : request.consistency;
+      const consistency = guard.toForward(request.consistency);
       const sent = { ...request, consistency, region: request.region ?? identity.region };
       using limit = withTimeout(request.signal, timeoutMs);
       const first = await participation.whenLeaderKnown(limit, 'others');

@@ -6,12 +6,12 @@ import {
   type PortIdentity,
 } from '../../../api/index.ts';
 import { type Cancellation, deferred, StrongroomError } from '../../../lib/index.ts';
+import { OutageGuard } from '../../../replication/index.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import { type LastContacts, lastReportedLeader } from '../../cluster/peers/last-contacts.ts';
 import { type NodeConfig, readNamedFile } from '../../config/index.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
 import { portGate } from '../../machine/process/port-gate.ts';
-import { OutageGuard } from '../../regions/outage-guard.ts';
 import { type SnapshotDeps, snapshotControls } from '../operations/snapshot-controls.ts';
 import { apiSettings, fixedProcesses } from './api-settings.ts';
 

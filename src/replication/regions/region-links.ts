@@ -1,5 +1,12 @@
 import type { Clock } from '../../lib/index.ts';
-import type { RegionLink } from '../../vault/index.ts';
+
+/** What the leader knows about its link to a region. */
+export interface RegionLink {
+  /** The time since a node there last confirmed that it is current; infinite if none has to this leader. */
+  readonly silentMs: number;
+  /** For how long the region has been connected without a break; undefined while it is cut off. */
+  readonly connectedMs: number | undefined;
+}
 
 /** A region counts as cut off if none of its nodes has confirmed for this long. They are polled every second or two. */
 const SILENCE_MS_MAX = 5_000;

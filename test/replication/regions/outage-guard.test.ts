@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { OutageGuard } from '../../../src/server/regions/outage-guard.ts';
+import { OutageGuard } from '../../../src/replication/regions/outage-guard.ts';
 import type { Revision } from '../../../src/store/index.ts';
 import type { VaultRequest } from '../../../src/vault/index.ts';
 

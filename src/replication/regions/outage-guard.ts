@@ -3,30 +3,41 @@ import {
   type Clock,
   type Consistency,
   goDuration,
+  type Payload,
+  type StateAge,
   StrongroomError,
   sleep,
   withTimeout,
 } from '../../lib/index.ts';
-import type { LogIndex } from '../../raft/index.ts';
-import type { Revision, Store } from '../../store/index.ts';
-import type { RunningVault, VaultRequest, VaultResponse } from '../../vault/index.ts';
-import type { Participation } from '../cluster/consensus/participation.ts';
+import { LOOK_MS, RETRY_MS } from './admit.ts';
+import {
+  type AgeLimits,
+  greatestAgeMs,
+  NO_AGE,
+  namesNoLevel,
+  type RequestedConsistency,
+} from './age-limits.ts';
+import type { AgeTracker } from './age-tracker.ts';
 
 interface GuardedNode {
-  readonly participation: Pick<
-    Participation,
-    'stateAge' | 'age' | 'leader' | 'freshen' | 'isNonVoter'
-  >;
-  readonly store: Pick<Store, 'revision' | 'whenApplied' | 'persist'>;
+  readonly participation: {
+    readonly age: Pick<AgeTracker, 'resume' | 'requireRevision'>;
+    stateAge(): StateAge;
+    leader(): number;
+    isNonVoter(): boolean;
+    freshen(consistency: Consistency, signal: Cancellation): Promise<void>;
+  };
+  readonly store: {
+    readonly revision: number;
+    whenApplied(revision: number, signal: Cancellation): Promise<void>;
+    persist(revision: number): Promise<void>;
+  };
   readonly identity: { readonly region: string };
 }
 
 /** These may end an outage or its risk, so they always try to reach the leader. */
 const REPAIRS = /^(cluster|seal|recovery|consistency|damage)\./;
 const APPLY_MS = 1_000;
-/** A connection can fail this long before the node is in an outage. */
-const RECONNECT_MS = 6_000;
-const LOOK_MS = 200;
 
 /**
  * Handles requests that need the leader, under the operator's consistency setting: clients read their own writes at their
@@ -34,16 +45,20 @@ const LOOK_MS = 200;
  */
 export class OutageGuard {
   readonly #node: GuardedNode;
-  readonly #vault: () => Pick<RunningVault, 'ageLimits'> | undefined;
+  readonly #vault: () => { ageLimits(): AgeLimits } | undefined;
 
-  constructor(node: GuardedNode, vault: () => Pick<RunningVault, 'ageLimits'> | undefined) {
+  constructor(node: GuardedNode, vault: () => { ageLimits(): AgeLimits } | undefined) {
     this.#node = node;
     this.#vault = vault;
   }
 
   get hasRule(): boolean {
-    const limits = this.#vault()?.ageLimits();
-    return limits !== undefined && limits.stalenessMs + limits.outageMs > 0;
+    return greatestAgeMs(this.#vault()?.ageLimits() ?? NO_AGE) > 0;
+  }
+
+  /** A voter on the way to the leader must not respond from its own state, which may be older than this node's. */
+  toForward(consistency: RequestedConsistency | undefined): RequestedConsistency | undefined {
+    return namesNoLevel(consistency) && this.hasRule ? { kind: 'linearizable' } : consistency;
   }
 
   /** Like `Participation.freshen`, but doesn't wait for a proof that cannot come. */
@@ -63,7 +78,7 @@ export class OutageGuard {
 
   /** Whether a new proof of freshness arrives before an outage begins. */
   async reconnects(clock: Clock, signal: Cancellation): Promise<boolean> {
-    for (let waitedMs = 0; waitedMs <= RECONNECT_MS && !signal.aborted; waitedMs += LOOK_MS) {
+    for (let waitedMs = 0; waitedMs <= RETRY_MS && !signal.aborted; waitedMs += LOOK_MS) {
       const { inOutage, ageMs } = this.#node.participation.stateAge();
       if (inOutage || ageMs < waitedMs) return !inOutage;
       await sleep(clock, LOOK_MS, signal);
@@ -81,8 +96,8 @@ export class OutageGuard {
    * @throws StrongroomError `replication.outcome-unknown`
    */
   async whenReadable(
-    { operation, signal }: VaultRequest,
-    { payload }: VaultResponse,
+    { operation, signal }: { readonly operation: string; readonly signal: Cancellation },
+    { payload }: { readonly payload: Payload },
   ): Promise<void> {
     const { participation, store } = this.#node;
     const { revision } = payload;
@@ -97,7 +112,7 @@ export class OutageGuard {
     if (store.revision < revision) participation.age.requireRevision(revision);
     // A node without a vote may have to restart without the others.
     else if (this.#allowsOutages && participation.isNonVoter())
-      await store.persist(revision as LogIndex).catch((cause: unknown) => {
+      await store.persist(revision).catch((cause: unknown) => {
         throw notApplied(cause);
       });
   }
@@ -106,7 +121,7 @@ export class OutageGuard {
     const { store } = this.#node;
     if (store.revision >= revision) return true;
     using limit = withTimeout(signal, APPLY_MS);
-    await store.whenApplied(revision as Revision, limit).catch((cause: unknown) => {
+    await store.whenApplied(revision, limit).catch((cause: unknown) => {
       if (!limit.aborted) throw notApplied(cause);
     });
     return store.revision >= revision;
@@ -119,7 +134,7 @@ export class OutageGuard {
   get #isCutOff(): boolean {
     const { participation } = this.#node;
     return (
-      (participation.leader() === 0 || participation.isNonVoter()) &&
+      mayLackLeader(participation) &&
       this.#allowsOutages &&
       participation.stateAge().isCutOff === true
     );
@@ -134,6 +149,11 @@ export class OutageGuard {
       { details: { because: 'outage', region } },
     );
   }
+}
+
+/** Whether an outage can mean that the node is cut off. A voter that knows a leader is only slow. */
+export function mayLackLeader(node: { leader(): number; isNonVoter(): boolean }): boolean {
+  return node.leader() === 0 || node.isNonVoter();
 }
 
 /** Such as "4m10s old". */
