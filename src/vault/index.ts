@@ -186,6 +186,7 @@ export {
   type StorageView,
 } from './storage/index.ts';
 export { folderSegments, pathSegments } from './storage/paths.ts';
+export type { Effect } from './storage/storage.ts';
 export { SYSTEM_MOUNT } from './storage/system-record.ts';
 export { throwIfAborted } from './storage/transaction-runner.ts';
 export { TOKEN_KEY_LOCATION } from './tokens/authenticator.ts';

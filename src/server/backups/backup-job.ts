@@ -1,10 +1,12 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
+  ANY_CODE,
   type Cancellation,
   type Clock,
   LinkedCancel,
   type Payload,
+  rethrowUnless,
   StrongroomError,
 } from '../../lib/index.ts';
 import { runGuarded } from '../../lib/jobs/index.ts';
@@ -119,7 +121,9 @@ export class BackupJob {
         return;
       } catch (error) {
         signal.throwIfAborted();
-        if (!(error instanceof StrongroomError) || tries >= REPORT_TRIES_MAX) throw error;
+        // The last attempt reports the failure, whatever it is.
+        rethrowUnless(error, ANY_CODE);
+        if (tries >= REPORT_TRIES_MAX) throw error;
         await new Promise<void>((resolve) => clock.after(REPORT_RETRY_MS, resolve));
       }
     }

@@ -1,10 +1,11 @@
 import { PermitScope } from '../../lib/jobs/index.ts';
 import type { Transaction } from '../../store/index.ts';
+import type { Effect } from '../storage/storage.ts';
 
 /** The right to make changes that dual control otherwise refuses. */
 export interface Permit {
-  /** An effect such as `slot` also covers the narrower `slot:NAME`. */
-  readonly effects: readonly string[];
+  /** `root-token` and `member` cover all effects that begin with them. */
+  readonly effects: readonly (Effect | 'root-token' | 'member')[];
   /** The id of the consent that gave this right, for the audit log. */
   readonly consent?: string;
   /** Conditions and writes that are added to the transaction with the effect. They use up the consent. */

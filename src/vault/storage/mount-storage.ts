@@ -1,5 +1,5 @@
 import { equalBytes, StrongroomError } from '../../lib/index.ts';
-import type { RecordArea, StorageTransaction } from './storage.ts';
+import type { Effect, RecordArea, StorageTransaction } from './storage.ts';
 
 /** A transaction that can only reach the data of one mount, for work without an authenticated caller. */
 export class MountStorage implements StorageTransaction {
@@ -42,7 +42,7 @@ export class MountStorage implements StorageTransaction {
   deleteBelow: StorageTransaction['deleteBelow'] = (area, folder) =>
     this.#storage.deleteBelow(this.#own(area), folder);
 
-  declare(effect: string): void {
+  declare(effect: Effect): void {
     this.#storage.declare(effect);
   }
 

@@ -19,7 +19,13 @@ import { ListingPage, storedChildren } from './children.ts';
 import { listedPastDamage, type OnDamagedName, unlessDamagedName } from './damaged-names.ts';
 import { KeyMap } from './key-map.ts';
 import { PendingWrites } from './pending-writes.ts';
-import { type Listing, locationIn, type RecordArea, type StorageTransaction } from './storage.ts';
+import {
+  type Effect,
+  type Listing,
+  locationIn,
+  type RecordArea,
+  type StorageTransaction,
+} from './storage.ts';
 import { type StorageOptions, storedBelow } from './storage-view.ts';
 import { KEYRING_RECORD, systemKey } from './system-record.ts';
 
@@ -61,7 +67,7 @@ class SealedTransaction implements OpenTransaction {
   readonly #onDamagedName: OnDamagedName;
   /** The namespace whose keys were remembered last. */
   #keysOf: Uuid | undefined;
-  #effects: readonly string[] | undefined;
+  #effects: readonly Effect[] | undefined;
 
   constructor({ view, barrier, onDamagedName = () => {} }: StorageOptions) {
     this.#view = view;
@@ -208,7 +214,7 @@ class SealedTransaction implements OpenTransaction {
     this.#pending.addRange(start, end);
   }
 
-  declare(effect: string): void {
+  declare(effect: Effect): void {
     this.#effects = [...(this.#effects ?? []), effect];
   }
 

@@ -95,9 +95,21 @@ export interface StorageTransaction extends StorageView {
   ): void;
   delete(area: RecordArea, path: readonly string[]): void;
   /** Names an effect that needs the custodians' consent. Under dual control, the commit fails without a permit. */
-  declare(effect: string): void;
+  declare(effect: Effect): void;
   /** Deletes everything below `folder`, at all depths. */
   deleteBelow(area: RecordArea, folder: readonly string[]): void;
   /** Deletes all records of a mount, of every kind; without a mount, of the whole namespace. */
   deleteAll(scope: { readonly namespace: Uint8Array; readonly mount?: Uint8Array }): void;
 }
+
+/** A change that needs the custodians under dual control. */
+export type Effect =
+  /** Turns dual control on or off. */
+  | 'switch'
+  | 'restore'
+  | 'plug-in'
+  | `slot:${string}`
+  | `namespace-key:${string}`
+  | `root-token:${string}`
+  | `member:${'join' | 'join-token'}`
+  | `member:${'promote' | 'hosts'}:${number}`;

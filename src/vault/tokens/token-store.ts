@@ -4,7 +4,7 @@ import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';
-import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import type { Effect, StorageTransaction, StorageView } from '../storage/storage.ts';
 import { putToken } from './token-uses.ts';
 
 interface AccessorRecord {
@@ -61,7 +61,7 @@ export function limitsOfRoot(record: TokenRecord) {
   };
 }
 
-export function rootTokenEffect(record: TokenRecord): string {
+export function rootTokenEffect(record: TokenRecord): Effect {
   return `root-token:${JSON.stringify(limitsOfRoot(record))}`;
 }
 

@@ -27,7 +27,7 @@ export async function restorePermit(
   if (key === undefined)
     throw new StrongroomError('seal.sealed', 'Cannot restore: this node is sealed');
   const value = createHmac('sha256', key.reveal()).update(encodeRecord(facts)).digest();
-  const effects = ['restore'];
+  const effects = ['restore'] as const;
   if (records.get(RESTORING_RECORD) === undefined) {
     return await ask({
       effects,

@@ -42,7 +42,7 @@ interface Pinned {
 }
 
 /** Custodians who have entered their shares for a root token have consented to it. */
-export const ROOT_BY_SHARES = { effects: ['root-token'] };
+export const ROOT_BY_SHARES = { effects: ['root-token'] } as const;
 
 type SlotShares = Pick<NewShares, 'slot' | 'set'>;
 

@@ -1,8 +1,8 @@
 import { hasCustodians, systemKey } from '../../../barrier/index.ts';
-import { StrongroomError, utf8Text } from '../../../lib/index.ts';
+import { rethrowUnless, utf8Text } from '../../../lib/index.ts';
 import { changedSlots } from '../../../seal/index.ts';
 import type { Write } from '../../../store/index.ts';
-import { decodeRecord, KEYRING_RECORD } from '../../../vault/index.ts';
+import { decodeRecord, type Effect, KEYRING_RECORD } from '../../../vault/index.ts';
 import {
   decodeMember,
   HOSTS_RECORDS,
@@ -19,6 +19,7 @@ const IRREPLACEABLE = [SEAL_RECORDS, KEYRING_RECORD].map(systemRange);
 /** No permit names this effect. */
 const UNKNOWN = 'unknown';
 
+type Effects = readonly (Effect | typeof UNKNOWN)[];
 type ReadRecord = (name: string) => Uint8Array | undefined;
 type Change = readonly [name: string, value: Uint8Array | undefined];
 
@@ -28,7 +29,7 @@ export function mayHaveEffect(write: Write): boolean {
 }
 
 /** Derives from a transaction's writes what it does that needs the custodians, whichever code has built it. */
-export function effectsOf(writes: readonly Write[], read: ReadRecord): readonly string[] {
+export function effectsOf(writes: readonly Write[], read: ReadRecord): Effects {
   const changes = new Map<string, Uint8Array | undefined>();
   for (const write of writes.filter(mayHaveEffect)) {
     if (write.kind !== 'delete-range')
@@ -54,19 +55,19 @@ export function effectsOf(writes: readonly Write[], read: ReadRecord): readonly 
   return effects;
 }
 
-function onSlots(changes: readonly Change[], read: ReadRecord): readonly string[] {
+function onSlots(changes: readonly Change[], read: ReadRecord): Effects {
   const ofSeal = new Map(changes.filter(([name]) => name.startsWith(SEAL_RECORDS)));
   try {
-    return changedSlots({ read }, ofSeal)?.map((slot) => `slot:${slot}`) ?? [UNKNOWN];
+    return changedSlots({ read }, ofSeal)?.map((slot) => `slot:${slot}` as const) ?? [UNKNOWN];
   } catch (error) {
-    if (error instanceof StrongroomError) return [UNKNOWN];
-    throw error;
+    rethrowUnless(error, ['seal.envelope-corrupt', 'store.corrupt', 'store.disk-failed']);
+    return [UNKNOWN];
   }
 }
 
 /** Removals and demotions have no effect, because a stolen node must be expelled quickly. */
-function onMembers(changes: readonly Change[], read: ReadRecord): readonly string[] {
-  const effects: string[] = [];
+function onMembers(changes: readonly Change[], read: ReadRecord): Effects {
+  const effects: Effect[] = [];
   const puts = (prefix: string) =>
     changes.flatMap(([name, value]) =>
       name.startsWith(prefix) && value !== undefined ? [{ name, value, before: read(name) }] : [],

@@ -127,7 +127,7 @@ function replacingRoot(
     )
     .map(({ name }) => name);
   return {
-    effects: [slot, ...drops].map((name) => `slot:${name}`),
+    effects: [slot, ...drops].map((name) => `slot:${name}` as const),
     consequence:
       'The root key is replaced, and your shares become void. The holders below get new ones, and become the custodians.',
     facts: { threshold, drops },

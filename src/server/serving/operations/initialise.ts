@@ -29,7 +29,7 @@ export interface InitialiseDeps {
 type InitRequest = Parameters<SealControls['init']>[1];
 
 /** A vault without its first token is empty, so nobody has to consent. */
-const FOUNDING = { effects: ['switch', 'root-token'] };
+const FOUNDING = { effects: ['switch', 'root-token'] } as const;
 
 /** Implements `seal.init`. Dual control is on before the first token exists. */
 export async function initialise(

@@ -111,7 +111,7 @@ test('a permit covers only its own effect, and works once', async () => {
 });
 
 test('neither a task nor a callback that began under a permit can use it', async () => {
-  const permit = { effects: ['member'] };
+  const permit = { effects: ['member'] } as const;
   const later = deferred<void>();
   const { left } = await permits.run(permit, async () => {
     await expect(runTask(() => k.raft.commit(joinToken))).rejects.toMatchObject(refused);
