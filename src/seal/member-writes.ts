@@ -49,7 +49,7 @@ interface MemberProof {
   /** Whether this node accepts the proof; it may be sealed itself. */
   readonly isProof: (proof: Uint8Array) => boolean;
   /** Whether the proof is the token that sealed by hand. It may lift that seal, and nothing else. */
-  readonly isLifter?: ((proof: Uint8Array) => boolean) | undefined;
+  readonly isSealersToken?: ((proof: Uint8Array) => boolean) | undefined;
 }
 
 /**
@@ -64,7 +64,7 @@ interface MemberProof {
 export function allowedOfMember(
   records: Readable,
   changes: Changes,
-  { member, proof, isProof, isLifter }: MemberProof,
+  { member, proof, isProof, isSealersToken }: MemberProof,
 ): Changes {
   const order = proofHashIn(records.read(MANUAL_RECORD));
   const isProven =
@@ -73,7 +73,8 @@ export function allowedOfMember(
   const layout = bytes === undefined ? undefined : decodeLayout(bytes);
   const allowed = new Map<string, Uint8Array | undefined>();
   for (const [name, value] of changes) {
-    const mayLift = name === MANUAL_RECORD && proof !== undefined && isLifter?.(proof) === true;
+    const mayLift =
+      name === MANUAL_RECORD && proof !== undefined && isSealersToken?.(proof) === true;
     const verdict =
       layout === undefined
         ? 'refuse'

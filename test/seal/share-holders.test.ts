@@ -166,7 +166,7 @@ it('the token that sealed replaces no envelope, and no member brings other share
   const { records, seal } = await cluster();
   const name = slotRecord('people');
   const change = new Map([[name, records.read(name)]]);
-  const member = { member: 2, proof: new Uint8Array(32), isLifter: () => true };
+  const member = { member: 2, proof: new Uint8Array(32), isSealersToken: () => true };
   expect(allowedOfMember(records, change, { ...member, isProof: () => false }).size).toBe(0);
   await seal.rotateKek('people', { shares: 3, threshold: 2 });
   expect(allowedOfMember(records, change, { ...member, isProof: () => true }).size).toBe(0);

@@ -15,10 +15,10 @@ export interface SealRecordsDeps {
   readonly callLeader: (request: SealWrite) => Promise<void>;
   /** Resolves once this node's own copy shows everything that was committed until now. */
   readonly catchUp: (signal: Cancellation) => Promise<void>;
-  /** Whether the proof shows that another member has opened the root. */
+  /** Whether the proof shows that the sending member has the root key. */
   readonly isProof?: (proof: Uint8Array) => boolean;
   /** Whether it shows that the member acts for the person who sealed by hand. */
-  readonly isLifter?: (proof: Uint8Array) => boolean;
+  readonly isSealersToken?: (proof: Uint8Array) => boolean;
 }
 
 /**
@@ -79,7 +79,7 @@ export class ReplicatedSealRecords implements SealRecords {
       member,
       proof: proof === undefined ? undefined : new Uint8Array(Buffer.from(proof, 'base64')),
       isProof: this.#deps.isProof ?? (() => false),
-      isLifter: this.#deps.isLifter,
+      isSealersToken: this.#deps.isSealersToken,
     });
     if (allowed.size > 0) await this.writeHere(allowed, fromBase64(request.expected));
   }

@@ -19,7 +19,7 @@ import { retire } from '../members/removal/removal.ts';
 import { openOutageRestarts } from '../regions/outage-restarts.ts';
 import { openRegionalPins } from '../regions/regional-pins.ts';
 import { Gate } from '../serving/gate.ts';
-import { isLifter } from '../serving/operations/seal-controls.ts';
+import { isSealersToken } from '../serving/operations/seal-controls.ts';
 import type { Foundation } from './foundation.ts';
 
 const HSM_RANDOM_MS = 5_000;
@@ -81,7 +81,7 @@ function openSealRecords(foundation: Foundation, keyring: KeyringKeeper) {
   return new ReplicatedSealRecords(records, {
     isLeader: () => participation.isLeader(),
     callLeader: async (request) => void (await late.exchange.get().callLeader(request)),
-    isLifter: (proof) => isLifter(records, proof),
+    isSealersToken: (proof) => isSealersToken(records, proof),
     isProof: (proof) =>
       keyring.root !== undefined && equalBytes(proofOfRoot(keyring.root.key), proof),
     async catchUp(signal) {

@@ -36,11 +36,11 @@ type RestoreSecrets = BackupControls['restoreSecrets'];
 type RestoreContext = Parameters<RestoreSecrets>[0];
 type RestoredSecret = NonNullable<RestoreSecretsResponse['secrets']>[number];
 
-const DAMAGED_THEN = 'it cannot be decrypted in this snapshot; use an earlier one';
+const DAMAGED_IN_SNAPSHOT = 'it cannot be decrypted in this snapshot; use an earlier one';
 const DAMAGED_WITH_CAS =
   'its metadata cannot be decrypted, and the mount requires check-and-set; first run "strongroom kv metadata delete"';
 
-const ABOUT_ONE = [
+const SINGLE_SECRET_CODES = [
   'auth.permission-denied',
   'barrier.tampered',
   'kv.check-and-set-required',
@@ -199,7 +199,7 @@ async function takeOne(
   const data = unlessDamaged(
     () => one.stored && backup.data(backup.dataPlace(mount, one.path, one.stored.place)),
   );
-  if (data === DAMAGED) return { ...resultOf(one), state: 'gone', reason: DAMAGED_THEN };
+  if (data === DAMAGED) return { ...resultOf(one), state: 'gone', reason: DAMAGED_IN_SNAPSHOT };
   if (data === undefined) return { ...resultOf(one), state: 'gone' };
   context.signal.throwIfAborted();
   try {
@@ -226,7 +226,7 @@ async function takeOne(
     return { ...response, ...visible, written: version?.version ?? 0, warnings };
   } catch (error) {
     // A secret that may not be written must not stop the others in its folder.
-    if (!hasCode(error, ...ABOUT_ONE)) throw error;
+    if (!hasCode(error, ...SINGLE_SECRET_CODES)) throw error;
     const needsCas = one.state === DAMAGED && error.code === 'kv.check-and-set-required';
     return { ...resultOf(one), reason: needsCas ? DAMAGED_WITH_CAS : error.message };
   } finally {
@@ -322,7 +322,7 @@ function candidate(
       stored: undefined,
       present: undefined,
       state: 'gone',
-      reason: DAMAGED_THEN,
+      reason: DAMAGED_IN_SNAPSHOT,
     };
   const version = request.version === 0 ? (history?.currentVersion ?? 0) : request.version;
   const stored = history === undefined ? undefined : versionOf(history, version);

@@ -26,7 +26,7 @@ export function openMemberSearch(parts: NodeParts): Search {
   return new Search({
     self,
     members,
-    isWell() {
+    isParticipating() {
       const { healthy, isCatchingUp = false } = participation.position();
       return healthy || isCatchingUp;
     },

@@ -16,7 +16,7 @@ export interface SearchDeps extends JobDeps {
     'all' | 'get' | 'met' | 'peerAddressOf' | 'announced' | 'routeTo'
   >;
   /** Whether this node takes part: it knows a leader, or another node feeds it. */
-  readonly isWell: () => boolean;
+  readonly isParticipating: () => boolean;
   /**
    * Sends this node's address to the member at `contact`.
    * @returns the members and addresses that it knows; undefined if a certificate does not prove that it is there.
@@ -63,9 +63,9 @@ export class Search implements AsyncDisposable {
 
   /** Checks whether to search. Even a healthy node sends its address, because members it reaches may not reach it. */
   async #check(): Promise<void> {
-    const { members, self, isWell, clock } = this.#deps;
+    const { members, self, isParticipating, clock } = this.#deps;
     const isKnown = members.get(self.node)?.peerAddress === self.peerAddress;
-    if (!this.#hasAnnounced || !isKnown || !isWell()) {
+    if (!this.#hasAnnounced || !isKnown || !isParticipating()) {
       await this.round();
       this.#hasAnnounced = true;
     } else if (this.#uninformed.size > 0 && clock.monotonicMs() >= this.#announceAgainMs) {

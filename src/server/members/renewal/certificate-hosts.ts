@@ -2,7 +2,7 @@ import { describeCertificate, hostNamesOf } from '../../cluster/certificates/ind
 import type { Needs } from '../../cluster/needs.ts';
 import { grantedHosts } from '../../cluster/records/members.ts';
 
-/** The pause after a request for a certificate, because the leader may find that a host does not lead here. */
+/** The pause after a request for a certificate, because the leader may find that a host name does not reach this node. */
 const AGAIN_MS = 5 * 60_000;
 /** How long after the start a missing host is not reported, because there may be no leader yet. */
 const LEADER_WAIT_MS = 30_000;

@@ -409,7 +409,7 @@ function requireMayReset(
   share: string,
 ): void {
   const isNothingLost = seal.status().sharesGiven === 0;
-  if (isNothingLost || share !== '' || isLifter(records, utf8Bytes(token ?? ''))) return;
+  if (isNothingLost || share !== '' || isSealersToken(records, utf8Bytes(token ?? ''))) return;
   throw new StrongroomError(
     'auth.permission-denied',
     'Cannot discard the submitted shares: provide one of your own (strongroom operator unseal --reset -), or the token that sealed the cluster. They are discarded 15 minutes after the last one anyway',
@@ -419,7 +419,7 @@ function requireMayReset(
 /** @returns proof for the leader that the caller is the one who sealed the cluster. */
 function requireLifter(records: SystemRecords, token: string | undefined): Uint8Array {
   const proof = utf8Bytes(token ?? '');
-  if (token !== undefined && isLifter(records, proof)) return proof;
+  if (token !== undefined && isSealersToken(records, proof)) return proof;
   throw new StrongroomError(
     'auth.permission-denied',
     'Cannot lift the seal: provide the token that sealed the cluster, or enough shares of a shamir slot',
@@ -427,7 +427,7 @@ function requireLifter(records: SystemRecords, token: string | undefined): Uint8
 }
 
 /** Whether this is the token that sealed the cluster by hand. */
-export function isLifter(records: Pick<SystemRecords, 'get'>, token: Uint8Array): boolean {
+export function isSealersToken(records: Pick<SystemRecords, 'get'>, token: Uint8Array): boolean {
   const wanted = records.get(LIFT_RECORD)?.value;
   return wanted !== undefined && timingSafeEqual(wanted, hashOf(token));
 }

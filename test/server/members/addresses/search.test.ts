@@ -25,7 +25,7 @@ function searchFor(
   const search = new Search({
     self: at(1, 'n1:2'),
     members,
-    isWell: () => false,
+    isParticipating: () => false,
     // Only the member itself has the expected certificate.
     announce: async ({ node, peerAddress }) =>
       real.some((place) => place.node === node && place.peerAddress === peerAddress)
@@ -66,7 +66,7 @@ test('a member that was down when this one moved learns its new address once it 
   const shown: number[] = [];
   searchFor(real, {
     self: at(1, 'n1:2'),
-    isWell: () => true,
+    isParticipating: () => true,
     clock,
     async announce({ node }) {
       const isThere = real.some((place) => place.node === node);
