@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorTable } from '../src/lib/index.ts';
 import { allPlugins } from '../src/server/plugins.ts';
+import { catchAlls } from './catch-alls.ts';
 import { deadLinks, deadReferences, unlistedPages } from './dead-links.ts';
 import { unclearFolders } from './plain-comments.ts';
 import { compileDescriptors, DESCRIPTORS } from './protocol/descriptors.ts';
@@ -165,5 +166,8 @@ noLeftovers();
 problems.push(...unclearFolders(sources));
 noUrlForAPath();
 secretsComparedInConstantTime();
+for (const file of sources)
+  for (const line of catchAlls(readFileSync(file, 'utf8')))
+    problems.push(`${file}:${line}: every failure is discarded, name the codes with rethrowUnless`);
 for (const problem of problems) console.log(problem);
 process.exitCode = problems.length > 0 ? 1 : 0;
