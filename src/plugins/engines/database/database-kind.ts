@@ -49,6 +49,8 @@ export interface ReadDetails {
   readonly login: Partial<Login>;
   /** Warnings about the configuration. */
   readonly warnings: readonly string[];
+  /** Names a protection that the address requests, but that cannot be provided. */
+  readonly unsupported?: string;
 }
 
 export interface DatabaseSettings {

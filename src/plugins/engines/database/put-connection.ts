@@ -143,7 +143,7 @@ async function put(
   if (wanted.pluginName === '') throw invalidRequest('empty plugin name');
   const kind = databases.kindOf(wanted.pluginName);
   const external = await externalDetails(databases, c, wanted, request, before);
-  const read = kind.read({
+  const read = readDetails(kind, before, {
     ...changedDetails(kind, wanted.pluginName, request, before),
     ...external,
   });
@@ -194,6 +194,19 @@ async function put(
   databases.drop(mount, connection);
   const unfilled = placeholderWarnings('root_rotation_statements', wanted.rootRotationStatements);
   return { warnings: [...read.warnings, ...warnings, ...policyWarnings, ...unfilled] };
+}
+
+/**
+ * Rejects a new address that requests an unsupported protection. A stored one only gets a warning, because it is in use
+ * anyway, and its password and roles must remain changeable.
+ * @throws StrongroomError `request.invalid`
+ */
+function readDetails(kind: DatabaseKind, before: Connection | undefined, wanted: Details) {
+  const { unsupported, ...read } = kind.read(wanted);
+  if (unsupported === undefined) return read;
+  if (read.details.connectionUrl !== before?.details.connectionUrl)
+    throw invalidRequest(unsupported);
+  return { ...read, warnings: [unsupported, ...read.warnings] };
 }
 
 /**

@@ -1,5 +1,5 @@
 import { goTime } from '../../../../formats/go-template/index.ts';
-import { hasCode, invalidRequest } from '../../../../lib/index.ts';
+import { hasCode } from '../../../../lib/index.ts';
 import {
   afterChange,
   type Login,
@@ -63,10 +63,9 @@ export const mysql: DatabaseKind = {
     const { connectionUrl, tlsCa, tlsCertificateKey, tlsSkipVerify } = details;
     const isTlsSet = tlsCa !== '' || tlsCertificateKey !== '';
     const { hosts, login, tls } = readAddress(connectionUrl, isTlsSet);
-    if (/[?&](?:serverPubKey=[^&]|allowNativePasswords=(?:false|0))/i.test(connectionUrl))
-      throw invalidRequest(
-        'serverPubKey and allowNativePasswords=false are not supported: protect the login with tls=true or tls_ca',
-      );
+    const limitsLogin = /[?&](?:serverPubKey=[^&]|allowNativePasswords=(?:false|0))/i.test(
+      connectionUrl,
+    );
     const isNear = hosts.every(
       (host) => 'socketPath' in host || /^(?:localhost|127\.|::1$)/.test(host.host),
     );
@@ -74,6 +73,10 @@ export const mysql: DatabaseKind = {
     return {
       details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
       login,
+      ...(limitsLogin && {
+        unsupported:
+          'serverPubKey and allowNativePasswords=false are not supported: protect the login with tls=true or tls_ca',
+      }),
       warnings: [
         ...ignoredParameters(withoutPassword(connectionUrl), IGNORED),
         ...(login.password === undefined

@@ -58,13 +58,15 @@ export const postgresql: DatabaseKind = {
     const address = readAddress(connectionUrl, !disableEscaping);
     if (!['', 'password', 'scram-sha-256'].includes(passwordAuthentication))
       throw invalidRequest('\'password_authentication\' must be "password" or "scram-sha-256"');
-    if (/[?&\s]gssencmode\s*=\s*'?require\b/.test(` ${connectionUrl}`))
-      throw invalidRequest('gssencmode=require is not supported: use sslmode=verify-full');
+    const needsGss = /[?&\s]gssencmode\s*=\s*'?require\b/.test(` ${connectionUrl}`);
     const isNear = address.hosts.every(({ host }) => /^(?:localhost|127\.|::1$|\/)/.test(host));
     const isOpen = !isNear && !address.sslmode.startsWith('verify') && details.tlsCa === '';
     return {
       details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
       login: address.login,
+      ...(needsGss && {
+        unsupported: 'gssencmode=require is not supported: use sslmode=verify-full',
+      }),
       warnings: [
         ...ignoredParameters(withoutPassword(connectionUrl), IGNORED),
         ...(address.login.password === undefined
