@@ -10,6 +10,7 @@ import { pathToFileURL } from 'node:url';
 import { enableCompileCache } from './compile-cache.ts';
 import { everydayCommand } from './everyday/everyday-command.ts';
 import { runEveryday } from './everyday/run-everyday.ts';
+import { trustSystemCas } from './system-cas.ts';
 
 const root = pathToFileURL(`${process.execPath}/`).href;
 /** Only a module that Node has loaded itself may use `import()`. */
@@ -37,6 +38,7 @@ const hooks: RegisterHooksOptions = {
   },
 };
 
+trustSystemCas(process.env['NODE_OPTIONS']);
 const [module, args] = requested(process.argv.slice(2));
 process.argv = [process.execPath, join(process.execPath, module), ...args];
 const command = module === MAIN ? everydayCommand(args) : undefined;

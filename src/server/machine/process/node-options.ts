@@ -3,8 +3,8 @@ import type { Logger } from '../../../lib/telemetry/index.ts';
 
 const DEBUGGER = /^--inspect/;
 const LOADS_CODE = /^(?:-r|--require|--import|--(?:experimental.)?loader|--openssl.config)$/;
-/** `YoungGeneration` reads this option itself. */
-const STILL_READ = /^--max.semi.space.size$/;
+/** `YoungGeneration` and `trustSystemCas` read these options themselves. */
+const STILL_READ = /^--(?:max.semi.space.size|use.(?:openssl|system).ca)$/;
 
 /**
  * Limits what NODE_OPTIONS does to a node, before it reads a key. The executable ignores the variable. Under npm, Node
