@@ -239,7 +239,7 @@ class KeyringBarrier implements Barrier {
       'barrier.tampered',
       opened.kind === 'changed'
         ? 'Cannot decrypt a stored value: its bytes were changed'
-        : 'Cannot decrypt a stored value: it was encrypted for another location or under another key; "strongroom doctor" says what to do',
+        : 'Cannot decrypt a stored value: it was encrypted for another location or under another key (docs/guides/problems/damaged-records.md)',
       // After a restore, the latest keyring may have another key for the same epoch.
       { details: this.#held.isKeyringOld?.() === true ? { epoch, isKeyringOld: true } : { epoch } },
     );
@@ -470,7 +470,7 @@ function tamperedName(): StrongroomError {
 function unknownEpoch(epoch: number, isKeyringOld: boolean): StrongroomError {
   return new StrongroomError(
     'barrier.tampered',
-    `Cannot decrypt a stored value: the keyring has no epoch ${epoch}, the value was changed or the keyring is older than it; "strongroom doctor" says what to do`,
+    `Cannot decrypt a stored value: the keyring has no epoch ${epoch}, the value was changed or the keyring is older than it (docs/guides/problems/damaged-records.md)`,
     { details: { epoch, ...(isKeyringOld && { isKeyringOld }) } },
   );
 }

@@ -24,6 +24,18 @@ async function rewrite(file: string, change: (store: Store) => unknown): Promise
   );
 }
 
+/** Gives records an epoch that the keyring doesn't have. */
+async function damage(store: Store, isChosen: (revision: number) => boolean): Promise<void> {
+  using view = store.view();
+  const sealed = { start: Uint8Array.of(SEALED_SPACE), end: Uint8Array.of(SEALED_SPACE + 1) };
+  for (const entry of await view.range({ ...sealed, limit: 1_000 })) {
+    const value = Buffer.from(entry.value);
+    value.writeUInt32BE(2, 1);
+    if (isChosen(entry.revision))
+      commit(store, { writes: [{ kind: 'put', key: entry.key, value }] });
+  }
+}
+
 test('damaged secrets are named, stop no backup, and come back from the last whole one', async () => {
   const to = temporaryFolder();
   const file = join(temporaryFolder(), 'damaged.snapshot');
@@ -35,16 +47,7 @@ test('damaged secrets are named, stop no backup, and come back from the last who
   await run('operator backup');
   const whole = (await client.call('cluster.backups', {})).proved?.name ?? '';
   await run(`operator snapshot save ${file}`);
-  await rewrite(file, async (store) => {
-    using view = store.view();
-    const sealed = { start: Uint8Array.of(SEALED_SPACE), end: Uint8Array.of(SEALED_SPACE + 1) };
-    for (const entry of await view.range({ ...sealed, limit: 1_000 })) {
-      const value = Buffer.from(entry.value);
-      value.writeUInt32BE(2, 1);
-      if (entry.revision === revision)
-        commit(store, { writes: [{ kind: 'put', key: entry.key, value }] });
-    }
-  });
+  await rewrite(file, (store) => damage(store, (written) => written === revision));
   expect(await run(`operator snapshot restore ${file} --yes`)).toMatchObject({ status: 0 });
   expect((await run('operator damaged list')).out).toContain('metadata "team/db" in secret/');
 
@@ -77,4 +80,17 @@ test('damaged secrets are named, stop no backup, and come back from the last who
     'taken during a restore',
   );
   expect((await client.kv.get('team/db')).data).toEqual({ a: 2 });
+});
+
+test('doctor advises a new cluster if no record can be decrypted', async () => {
+  const file = join(temporaryFolder(), 'damaged.snapshot');
+  await using cluster = await TestCluster.start({ voters: 1 });
+  const run = (line: string) => strongroom(cluster, line.split(' '));
+  await run(`operator snapshot save ${file}`);
+  await rewrite(file, (store) => damage(store, () => true));
+  await run(`operator snapshot restore ${file} --yes --revive-tokens`);
+  const { status, out } = await run('doctor');
+  expect(out).toContain('restore the snapshot into a new cluster');
+  expect(out).not.toMatch(/strongroom doctor| 0 failed/);
+  expect(status).toBe(3);
 });

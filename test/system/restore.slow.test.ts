@@ -5,6 +5,7 @@ import type { StrongroomClient } from '../../src/client/index.ts';
 import { hasCode } from '../../src/lib/index.ts';
 import { readControlKey } from '../../src/server/cluster/lost-majority/control-key.ts';
 import { insist, TestCluster } from '../harness/cluster.ts';
+import { strongroom } from '../harness/command.ts';
 
 const HOUR_MS = 3_600_000;
 let cluster: TestCluster;
@@ -143,6 +144,14 @@ test('the control key finishes a restore whose node was killed, and is no token 
     end();
     await node.start();
   }
+  for (const [line, status] of [
+    ['status', 2],
+    ['vault status', 1],
+  ] as const)
+    expect(await strongroom(own, line.split(' '))).toMatchObject({
+      status,
+      out: expect.stringContaining('a restore was interrupted'),
+    });
   const operator = await own.client({ token: await readControlKey(node.dataDir) });
   await insist(() => operator.restoreSnapshot(Readable.from(chunks)), 'the restore ends');
   expect((await root.kv.get('small')).data).toEqual({ a: 1 });

@@ -110,6 +110,7 @@ function mendOf(error: StrongroomError): string {
     return 'use a token with the required permissions: strongroom doctor --show-policy';
   if (hasCode(error, 'client.unreachable'))
     return 'run it from a machine that can reach every node';
+  if (hasCode(error, 'barrier.tampered')) return 'repair the damaged records first';
   if (hasCode(error, 'replication.unreachable')) return 'strongroom operator regions';
   // A usage error can only concern the address of Prometheus, because no other value comes from the arguments.
   return hasCode(error, 'cli.usage')

@@ -5,6 +5,8 @@ import type { Check, Trouble } from './check.ts';
 const NAMED_MAX = 20;
 const LIST = 'strongroom operator damaged list';
 const OF_DAMAGED = `restore it from a backup, write it again, or delete it (docs/guides/problems/damaged-records.md). For its id: ${LIST}`;
+const OF_UNREADABLE =
+  'try another token. If none works, restore the snapshot into a new cluster (docs/guides/problems/damaged-records.md)';
 const OF_WRAPPED =
   'repair its HSM. If that is lost for good, add a new one and disable the mount (docs/guides/operations/hsm-failures.md)';
 
@@ -32,6 +34,15 @@ export const recordsCheck: Check = {
           });
       }
     } catch (error) {
+      if (hasCode(error, 'barrier.tampered'))
+        return [
+          ...troubles,
+          {
+            found:
+              'Even the records that this request needs are damaged, such as its token or policies',
+            mend: OF_UNREADABLE,
+          },
+        ];
       // Tokens that were made for the doctor of an earlier release lack this right.
       const isUnavailable = hasCode(error, 'auth.permission-denied', 'request.unknown-operation');
       if (isUnavailable && troubles.length === 0) return 'skipped';

@@ -13,6 +13,8 @@ export const hints: Readonly<Record<string, string>> = {
   'client.unreachable':
     'check the address (STRONGROOM_ADDR, --address), the CA (STRONGROOM_CACERT), and that the node is running',
   'cluster.join-refused': 'create a new join token: "strongroom operator members join-token"',
+  'cluster.restoring':
+    'wait for the restore to end; if it was interrupted, run "strongroom operator snapshot restore" again',
   'config.invalid': 'fix the file; docs/reference/configuration.md lists every field',
   'config.unreadable': "check the file's path, given with -c or in the configuration",
   'kv.already-there':

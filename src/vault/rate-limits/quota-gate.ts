@@ -243,6 +243,7 @@ function isClosed(backend: { barrier(): unknown }, { access, run }: Operation): 
     return backend.barrier() === undefined;
   } catch (error) {
     // An interrupted restore can be repeated only with a leader, so the recovery of a lost majority must not wait for it.
+    // Neither must the status, which reports it.
     const isForOutage =
       access === 'anonymous' && run.kind === 'node' && run.answersWhenCutOff === true;
     if (isForOutage && hasCode(error, 'cluster.restoring')) return true;

@@ -64,6 +64,7 @@ function openOperations(seal: SealControls): readonly Operation[] {
       run: {
         kind: 'node',
         at: 'here',
+        answersWhenCutOff: true,
         handle: async (context) => visibleTo(context, await seal.status(context)),
       },
     }),
