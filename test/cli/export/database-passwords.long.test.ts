@@ -36,6 +36,7 @@ describe.runIf(hasHashicorpVault && hasPostgres && hasMariadb && hasMongodb)(
       await postgres.query(`CREATE ROLE owner LOGIN SUPERUSER PASSWORD E${QUOTED}`);
       await mariadb.query(`GRANT ALL ON *.* TO owner IDENTIFIED BY ${QUOTED}`);
       await mongodb.run('admin', { createUser: 'owner', pwd: PASSWORD, roles: ['root'] });
+      await postgres.query("CREATE ROLE plain LOGIN SUPERUSER PASSWORD 'plain'");
       ports = {
         postgresql: postgres.port,
         mysql: mariadb.port,
@@ -46,13 +47,19 @@ describe.runIf(hasHashicorpVault && hasPostgres && hasMariadb && hasMongodb)(
     afterAll(() => started.disposeAsync());
 
     /** @returns the new mount. */
-    async function connect(vault: VaultApi, kind: Kind, address: string): Promise<string> {
+    async function connect(
+      vault: VaultApi,
+      kind: Kind,
+      address: string,
+      login = {},
+    ): Promise<string> {
       const mount = `db-${crypto.randomUUID()}`;
       await vault.write(`sys/mounts/${mount}`, { type: 'database' });
       await vault.write(`${mount}/config/main`, {
         plugin_name: `${kind}-database-plugin`,
         connection_url: address.replace('PORT', String(ports[kind])),
         allowed_roles: ['app'],
+        ...login,
       });
       await vault.write(`${mount}/roles/app`, {
         db_name: 'main',
@@ -60,6 +67,18 @@ describe.runIf(hasHashicorpVault && hasPostgres && hasMariadb && hasMongodb)(
       });
       return mount;
     }
+
+    it('may be a placeholder among keywords, which Vault returns percent-encoded', async () => {
+      const address =
+        'host=127.0.0.1 port=PORT dbname=postgres user={{username}} password={{password}}';
+      const mount = await connect(pair.node.api, 'postgresql', address, {
+        username: 'plain',
+        password: 'plain',
+      });
+      for (const flags of ['--with-keys', '--verify'])
+        expect(await pair.run(`${mount} ${flags}`)).toMatchObject({ status: 0, faults: '' });
+      expect(await pair.target.read(`${mount}/creds/app`)).toHaveProperty('username');
+    });
 
     it.each(ADDRESSES)(
       'survives a write-back, and works in Vault: %s, %s',

@@ -23,7 +23,7 @@ export async function startNode(
   const http = new VaultHttp({ addresses: [url], token: rootToken });
   const api = new VaultApi(http);
   const share = Buffer.from(node.unsealKey, 'base64').toString();
-  const run = (line: string, token = rootToken) =>
+  const run = (line: string, token = rootToken, variables = {}) =>
     runWith(
       {
         HOME: home,
@@ -32,6 +32,7 @@ export async function startNode(
         STRONGROOM_TOKEN: token,
         OTHER: rootToken,
         SHARE: share,
+        ...variables,
       },
       ...line.split(' '),
     );

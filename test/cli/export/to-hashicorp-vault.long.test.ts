@@ -323,6 +323,20 @@ describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
       expect(await run('--verify')).toEqual(DONE);
     });
 
+    it.each(['kv/metadata/a', 'kv/config'])(
+      'brings the versions above a lowered limit in %s',
+      async (path) => {
+        const { source, target, run } = await pair.fresh();
+        await mountVersioned(source, 'kv');
+        for (const n of [1, 2, 3, 4, 5, 6]) await source.write('kv/data/a', { data: { n } });
+        await source.write(path, { max_versions: 2 });
+        expect(await run()).toEqual(DONE);
+        expect(await run('--verify')).toEqual(DONE);
+        expect((await target.read('kv/data/a?version=1')).data).toEqual({ n: 1 });
+        expect((await target.read(path)).max_versions).toBe(2);
+      },
+    );
+
     it('leaves no key that Vault would misread, and nothing without its restriction', async () => {
       const { source, target, run } = await pair.fresh();
       for (const type of ['transit', 'pki']) await mount(source, type);

@@ -88,6 +88,26 @@ describe('export to-vault', { timeout: 240_000 }, () => {
     expect((await target.api.send('GET secret/data/team/deleted')).status).toBe(404);
   });
 
+  it('appends a version despite other custom metadata, which follow only with STRONGROOM_COMPAT', async () => {
+    const run = (variables = {}) => source.run(command('secret/tagged'), undefined, variables);
+    for (const n of ['1', '2']) {
+      await source.api.write('secret/data/tagged/a', { data: { n } });
+      await source.api.write('secret/metadata/tagged/a', { custom_metadata: { n } });
+      expect((await run()).status).toBe(n === '1' ? 0 : 2);
+    }
+    const read = () => target.api.read('secret/data/tagged/a');
+    expect(await read()).toMatchObject({
+      data: { n: '2' },
+      metadata: { custom_metadata: { n: '1' } },
+    });
+    expect((await run({ STRONGROOM_COMPAT: '0.2.0' })).status).toBe(0);
+    expect((await read()).metadata.custom_metadata).toEqual({ n: '2' });
+
+    await target.api.write('secret/data/tagged/a', { data: { n: 'own' } });
+    expect((await run({ STRONGROOM_COMPAT: '0.2.0' })).status).toBe(2);
+    expect((await read()).data).toEqual({ n: 'own' });
+  });
+
   it('does not take another key with the same name and settings for the same', async () => {
     await Promise.all(
       [source, target].map(async ({ api }, at) => {

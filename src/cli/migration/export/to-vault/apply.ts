@@ -39,6 +39,11 @@ async function write(plan: Plan, rules: Rules, step: Step): Promise<void> {
     return plan.leave(step, outdated);
   }
   await item.write(current?.kind === 'missing');
+  if (current?.remaining !== undefined) {
+    step.difference = current.remaining;
+    const why = `it was written, but ${current.remaining.why}`;
+    return plan.leave(step, { why, next: '--overwrite replaces them' });
+  }
   const left = item.isExact === true ? undefined : await item.compare();
   if (left !== undefined) return plan.leave(step, { why: `it was written, but ${left.why}` });
   step.state = 'written';

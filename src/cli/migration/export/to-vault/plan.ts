@@ -27,6 +27,8 @@ export interface Difference {
   /** `behind`: writing only adds to the target's item. `different`: writing changes or deletes something. */
   readonly kind: 'missing' | 'behind' | 'different';
   readonly why: string;
+  /** What still differs after the write. */
+  readonly remaining?: Difference | undefined;
 }
 
 export interface Reason {

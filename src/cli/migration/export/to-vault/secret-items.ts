@@ -35,6 +35,8 @@ interface Continuation {
   readonly after?: number;
   /** The versions that are readable only in the target. */
   readonly surplus?: readonly number[];
+  /** Whether the target's metadata stay as they are. */
+  readonly appendsOnly?: boolean;
 }
 
 /**
@@ -71,20 +73,26 @@ async function continuation(plan: Plan, mount: string, name: string): Promise<Co
   const surplus = readableIn(inTarget).filter((one) => one >= oldest && !wanted.includes(one));
   const after = lastOf(inTarget);
   const last = lastOf(inSource);
-  const result = (difference?: Difference) => ({ difference, metadata, after, surplus });
+  const known = { metadata, after, surplus };
+  const kind = source.options.updatesSecrets === true ? 'behind' : 'different';
+  const changing = (why: string): Continuation => ({ ...known, difference: { kind, why } });
   if (surplus.length > 0)
-    return result(different(`its version ${surplus.join(', ')} is deleted only in the source`));
-  if (differingFields(settingsOf(metadata), stored).length > 0)
-    return result(different('its metadata differ'));
-  if (after === last) return result();
+    return changing(`its version ${surplus.join(', ')} is deleted only in the source`);
+  const fields = differingFields(settingsOf(metadata), stored);
+  // Custom metadata hold no version back, but settings do, because they decide how long it is readable.
+  const isPartial =
+    fields.join() === 'custom_metadata' && after < last && kind === 'different' && !plan.overwrites;
+  if (fields.length > 0 && !isPartial) return changing('its metadata differ');
+  if (after === last) return { ...known, difference: undefined };
   const why = `its version ${last} is missing there`;
   const limit = inTarget.maxVersions || (await versionsMax(plan, mount, inTarget));
   const live = inTarget.versions.filter(({ destroyed }) => !destroyed);
   if (live.some(({ version }) => version <= last - limit))
-    return result(different(`${why}, and would push out an older one`));
+    return changing(`${why}, and would push out an older one`);
   if (live.length > 0 && !wanted.includes(last))
-    return result(different('its latest version is deleted in the source'));
-  return result({ kind: 'behind', why });
+    return changing('its latest version is deleted in the source');
+  const remaining = isPartial ? different('its custom metadata differ') : undefined;
+  return { ...known, difference: { kind: 'behind', why, remaining }, appendsOnly: true };
 }
 
 /** The engine's limit. If the token may not read it, a history that has lost its beginning shows it. */
@@ -125,13 +133,16 @@ async function writeVersions(plan: Plan, mount: string, name: string, found: Con
   const wanted = readableIn(history).filter((version) => version > after);
   // The newest value is read first, so that a secret that may not be read leaves the target as it is.
   if (wanted.length > 0) await source.version(mount, name, wanted.at(-1) ?? 0);
+  const settings = settingsOf(metadata);
+  const raised = found.appendsOnly ? undefined : await raisedLimit(plan, mount, history);
   if (found.isForked === true) await target.delete(at('metadata'));
-  if (found.difference?.kind !== 'behind') await target.write(at('metadata'), settingsOf(metadata));
+  if (!found.appendsOnly) await target.write(at('metadata'), { ...settings, ...raised });
   for (let version = after + 1; version <= lastOf(history); version++) {
     const data = wanted.includes(version) ? await source.version(mount, name, version) : {};
     await target.write(at('data'), { data, options: { cas: version - 1 } });
     if (!wanted.includes(version)) await target.write(at('destroy'), { versions: [version] });
   }
+  if (raised !== undefined) await target.write(at('metadata'), settings);
   for (const { version, destroyed } of history.versions) {
     if (surplus.includes(version))
       await target.write(at(destroyed ? 'destroy' : 'delete'), { versions: [version] });
@@ -146,6 +157,20 @@ async function writeVersions(plan: Plan, mount: string, name: string, found: Con
     throw invalidRequest(
       `the target has not retained its version ${lost.join(', ')}: raise max_versions there`,
     );
+}
+
+/**
+ * A lowered limit removes versions only at the next write, so a secret may have more than its limit allows.
+ * @returns the limit under which such a history can be written.
+ */
+async function raisedLimit({ source }: Plan, mount: string, history: History) {
+  const count = lastOf(history) - (readableIn(history)[0] ?? lastOf(history)) + 1;
+  if (count === 1) return undefined;
+  const config = history.maxVersions
+    ? undefined
+    : await source.source.read(`${mount}/config`).catch(unlessRejected);
+  const limit = history.maxVersions || Number(config?.['max_versions']) || VERSIONS_DEFAULT;
+  return count > limit ? { max_versions: count } : undefined;
 }
 
 function readableIn({ versions }: History): readonly number[] {
