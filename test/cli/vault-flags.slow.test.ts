@@ -132,6 +132,8 @@ const words = [...vaultCommands].filter(
   // Commands that start servers and sessions have tests of their own. Absent commands have no flags.
   ([name, { isAbsent }]) =>
     isAbsent !== true &&
+    // `beside-vault` has a real snapshot for it.
+    name !== 'operator raft snapshot inspect' &&
     !['server', 'agent', 'agent generate-config', 'proxy', 'ssh'].includes(name),
 );
 

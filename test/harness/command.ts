@@ -12,6 +12,7 @@ export function strongroom(
   cluster: TestCluster,
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
+  program = 'dist/cli/main.js',
 ): Promise<Outcome> {
   const env = {
     PATH: process.env['PATH'],
@@ -22,7 +23,7 @@ export function strongroom(
     ...environment,
   };
   return new Promise((resolve) => {
-    const command = ['dist/cli/main.js', ...args];
+    const command = [program, ...args];
     execFile(process.execPath, command, { env, encoding: 'utf8' }, (error, out, err) =>
       resolve({ status: Number(error?.code ?? 0), out, err }),
     );

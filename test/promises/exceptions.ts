@@ -30,9 +30,9 @@ const EXCEPTIONS: readonly Difference[] = [
     what: /^upgraded, \w+ (?:\S+ with \w+_parameters|AppRole .*token_bound_cidrs)/,
   },
   {
-    // 322c15bc7 changed these results.
+    // 322c15bc7 calls a malformed TOTP code invalid, as Vault does. The mount option `compat=0.2.0` refuses it.
     releases: ['0b370333e'],
-    what: /\| (?:kv diff|kv rollback|vault list .*-detailed|vault .*--field=(?:token_duration|wrapping_token_ttl)|POST codes\/code)/,
+    what: /\| POST codes\/code\S+ .* status was 400, is 200$/,
   },
 ];
 

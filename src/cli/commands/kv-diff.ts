@@ -2,6 +2,8 @@ import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { isUnknownField } from '../errors/unknown-field.ts';
+import { isLike020 } from '../input/compat.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 
 type Compared = ResponseOf<'kv.diff'>;
@@ -26,7 +28,14 @@ export const kvDiffCommand: CommandTable = {
 async function diff(cli: Cli, ...paths: string[]): Promise<number> {
   const { io, options } = cli;
   const namesOnly = options.flag('names-only');
-  const compared = await cli.call('kv.diff', { paths, namesOnly }, { complete: true });
+  const compare = (more = {}) =>
+    cli.call('kv.diff', { paths, namesOnly, ...more }, { complete: true });
+  const compared = await compare(isLike020(io) ? { markedOptional: true } : {}).catch(
+    (error: unknown) => {
+      if (!isUnknownField(error)) throw error;
+      return compare();
+    },
+  );
   cli.print({
     document: compared,
     table: () => tableOf(compared, options.flag('all')) + summaryOf(compared),

@@ -52,6 +52,7 @@ import {
 } from './kv-path.ts';
 import { kvPromoteCommand } from './kv-promote.ts';
 import { kvRestoreCommand } from './kv-restore.ts';
+import { kvRollback } from './kv-rollback.ts';
 
 const dataHelp = 'key=value, key=@FILE, key=-, or a whole .env, JSON or YAML file as @FILE or -';
 const versionsFlag = { about: 'versions, such as 1,2', parse: parseVersions };
@@ -208,13 +209,7 @@ export const kvCommands: CommandTable = {
       }),
       '--cas <version>': flag.count('only write if this is the current version'),
     },
-    operation: 'kv.rollback',
-    request: (cli, path: string) => ({
-      ...secretOf(cli, path),
-      version: cli.options.number('version') ?? 0,
-      cas: cli.options.number('cas'),
-    }),
-    print: printWritten,
+    run: async (cli, path: string) => printWritten(cli, await kvRollback(cli, secretOf(cli, path))),
     vault: vaultForm({
       flags: { ...mounted, ...printed, version: flag.count('the version to restore') },
       run: rollBack,

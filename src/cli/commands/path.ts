@@ -109,8 +109,9 @@ export const pathCommands: CommandTable = {
           c.out.warn(body.warnings);
           throw new CommandFailure(`Error deleting ${path}: this path does not support deleting`);
         }
-        if (body === undefined) c.out.done(`Success! Data deleted (if it existed) at: ${path}`);
-        else await c.out.envelope(body);
+        if (body !== undefined) await c.out.envelope(body);
+        else if (c.out.isTable || c.out.isLike020)
+          c.out.line(`Success! Data deleted (if it existed) at: ${path}`);
       },
       failure: 'deleting PATH',
     }),

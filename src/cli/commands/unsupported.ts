@@ -31,7 +31,7 @@ export const unsupportedCommands: CommandTable = Object.fromEntries(
   Object.entries(ABSENT).map(([name, why]) => [name, { vault: unsupported(name, why) }]),
 );
 
-export function unsupported(name: string, why: string): VaultForm {
+function unsupported(name: string, why: string): VaultForm {
   return vaultForm({
     about: `not supported: ${why}`,
     args: ['[data...]'],

@@ -42,7 +42,7 @@ export const versionCommand: CommandTable = {
         String(info?.[version]?.timestamp_installed),
         info?.[version]?.build_date || 'n/a',
       ]);
-      await c.out.rows(body, ['Version', 'Installation Time', 'Build Date'], rows);
+      await c.out.rows(body, ['Version', 'Installation Time', 'Build Date'], rows, ['Build Date']);
     },
   }),
 };

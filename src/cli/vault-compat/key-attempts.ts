@@ -54,19 +54,17 @@ export async function generateRoot(c: VaultCall<RootFlag>): Promise<void> {
 
 async function printRootAttempt(c: VaultCall, status: http.Ceremony): Promise<void> {
   if (await c.out.field(status)) return;
-  await c.out.print(status, () =>
-    withoutHead(
-      keyValues({
-        Nonce: status.nonce,
-        Started: status.started,
-        Progress: `${status.progress}/${status.required}`,
-        Complete: status.complete,
-        ...(status.encoded_token ? { 'Encoded Token': status.encoded_token } : {}),
-        ...(status.otp ? { OTP: status.otp } : {}),
-        ...(status.otp_length ? { 'OTP Length': status.otp_length } : {}),
-      }),
-    ),
-  );
+  const { isLike020 } = c.out;
+  const table = keyValues({
+    Nonce: status.nonce,
+    Started: status.started,
+    Progress: `${status.progress}/${status.required}`,
+    Complete: status.complete,
+    ...(status.encoded_token ? { 'Encoded Token': status.encoded_token } : {}),
+    ...(status.otp ? { OTP: status.otp } : {}),
+    ...(status.otp_length || isLike020 ? { 'OTP Length': status.otp_length } : {}),
+  });
+  await c.out.print(status, () => (isLike020 ? table : withoutHead(table)));
 }
 
 /** Runs `operator rekey`, which starts the creation of new key shares and submits old ones until there are enough. */
@@ -110,12 +108,30 @@ type Rekey = http.Ceremony & {
 
 async function printRekeyAttempt(c: VaultCall, status: Rekey, table = rekeyTable): Promise<void> {
   if (await c.out.field(status)) return;
-  await c.out.print({ verification_nonce: '', ...status }, () => table(status));
+  await c.out.print({ verification_nonce: '', ...status }, () =>
+    c.out.isLike020 ? rekeyTable020(status) : table(status),
+  );
+}
+
+function keyLines({ keys_base64: keys }: Rekey): string {
+  return (keys ?? []).map((key, at) => `Key ${at + 1}: ${key}\n`).join('');
+}
+
+function rekeyTable020(status: Rekey): string {
+  const progress = keyValues({
+    Nonce: status.nonce,
+    Started: status.started,
+    Complete: status.complete ?? false,
+    'Rekey Progress': `${status.progress}/${status.required ?? status.t}`,
+    'New Shares': status.n,
+    'New Threshold': status.t,
+  });
+  return keyLines(status) || progress;
 }
 
 function rekeyTable(status: Rekey): string {
   const { nonce, started, verification_nonce: next } = status;
-  const keys = (status.keys_base64 ?? []).map((key, at) => `Key ${at + 1}: ${key}\n`).join('');
+  const keys = keyLines(status);
   const verification = next ? { 'Verification Nonce': next } : {};
   if (keys !== '') {
     const pending = `\nKeep the old shares until these are verified with -verify.\n\n${keyValues(verification)}`;

@@ -41,7 +41,7 @@ export async function getSecret(c: VaultCall<'mount' | 'version' | 'field'>): Pr
   if (await c.out.field(field === 'data' && data && !('data' in data) ? { data } : data)) return;
   await c.out.sections(body, {
     ...(metadata && { 'Secret Path': `${at}\n`, Metadata: keyValues(sorted(metadata)) }),
-    ...(data && { Data: keyValues(sorted(data)) }),
+    ...(data && { Data: c.out.keyValues(sorted(data)) }),
   });
 }
 
@@ -77,7 +77,7 @@ export async function patchSecret(
   const at = pathIn(secret, 'data');
   const current = await c.api.getData<http.KvSecret>(at);
   if (!current?.data) throw noValue(c, at);
-  const merged = Object.entries({ ...current.data, ...data }).filter(([, value]) => value !== null);
+  const merged = Object.entries({ ...current.data, ...data }).filter(([key]) => data[key] !== null);
   const options = { cas: cas ?? current.metadata.version };
   await writeSecret(c, secret, 'PUT', { data: Object.fromEntries(merged), options });
 }
@@ -101,6 +101,7 @@ export async function rollBack(c: VaultCall<'mount' | 'version'>): Promise<void>
   const { data } = (await c.api.getData<http.KvSecret>(`${at}?version=${version}`)) ?? {};
   if (data == null) throw noValue(c, at);
   const options = { cas: current?.metadata?.version };
+  if (c.out.isLike020) return await writeSecret(c, secret, 'PUT', { data, options });
   await c.out.envelope(await c.api.fetch('PUT', at, { data, options }));
 }
 

@@ -11,7 +11,7 @@ import { UNWRAPPED } from './api.ts';
 import { required, Wrapped } from './failures.ts';
 import type { VaultCall } from './form.ts';
 import { hiddenArgument } from './hidden-argument.ts';
-import { documentOf, fieldsOf, keyValues, quoted, rawFieldsOf } from './printer.ts';
+import { documentOf, fieldsOf, keyValues, quoted } from './printer.ts';
 import { storeToken } from './token-file.ts';
 
 const LOGGED_IN = `Success! You are now authenticated. The token information displayed below
@@ -60,7 +60,7 @@ export async function login(
     if (variable !== undefined)
       io.err(`WARNING! The ${variable} environment variable is set! It takes precedence.\n`);
   }
-  if (options.flag('no-print') || (await out.field(rawFieldsOf(body)))) return;
+  if (options.flag('no-print') || (await out.fieldOf(body))) return;
   await out.print(
     { ...body, ...documentOf(body) },
     () => `${isStored ? LOGGED_IN : ''}${keyValues(quoted(fieldsOf(body)))}`,

@@ -16,7 +16,9 @@ export async function keyStatus(c: VaultCall): Promise<void> {
 
 export async function rotateKey(c: VaultCall): Promise<void> {
   await c.api.send('PUT', 'sys/rotate');
-  c.out.done('Success! Rotated key\n');
+  c.out.done('Success! Rotated key');
+  if (c.out.isLike020) return;
+  c.out.done('');
   // The rotation has succeeded, even if the token may not read the status.
   const body = await c.api.get('sys/key-status').catch(() => undefined);
   if (body !== undefined) await printKeyStatus(c, body);
@@ -35,6 +37,7 @@ function printKeyStatus(c: VaultCall, body: http.Envelope): Promise<void> {
 
 export async function autopilotConfig(c: VaultCall): Promise<void> {
   const body = await c.api.fetch('GET', `${AUTOPILOT}/configuration`);
+  if (c.out.isLike020) return await c.out.envelope(body);
   const data = { disable_upgrade_migration: false, ...body.data };
   const rows = labelled(data, [
     'Cleanup Dead Servers',
@@ -59,6 +62,7 @@ const OF_SERVER = ['Name', 'Address', 'Status', 'Node Status', 'Healthy', 'Last 
 
 export async function autopilotState(c: VaultCall): Promise<void> {
   const body = await c.api.fetch<http.Envelope<State>>('GET', `${AUTOPILOT}/state`);
+  if (c.out.isLike020) return await c.out.envelope(body);
   const state = required(body.data);
   if (await c.out.field(state)) return;
   const servers = Object.entries(state.servers ?? {});

@@ -47,6 +47,12 @@ describe.runIf(hasHashicorpVault && hasPostgres)('the same script', () => {
 
   testSteps(SCRIPT);
 
+  test('our "raft snapshot inspect" has the rows of Vault\'s', async () => {
+    const labels = async ({ run }: Session) =>
+      (await run('operator raft snapshot inspect -details=false a.snap')).stdout.match(/^ \w+/gm);
+    expect(await labels(own)).toEqual(await labels(reference));
+  });
+
   test('both agents run the configuration that we generate, whatever the names of the fields', async () => {
     await own.run('kv put two/app/odd "}}{{a${=3');
     await own.run('agent generate-config -type=env-template -exec=./app -path=two/app/*');
@@ -79,7 +85,7 @@ const LACKING = [
   'dr-token', 'snapshot-id', 'disable-upgrade-migration', 'stored-shares', 'consul-auto', 'consul-service',
   'identity-token-key', 'delegated-auth-accessors', 'trim-request-trailing-slashes',
   'override-pinned-version', 'download', 'oci_image', 'runtime', 'experiment', 'pprof-dump-dir',
-  'dev-cluster-json', 'dev-tls-san',
+  'dev-cluster-json', 'dev-tls-san', 'depth', 'filter',
 ];
 
 test.runIf(hasHashicorpVault)("no command or flag in Vault's help is forgotten", async () => {

@@ -29,3 +29,9 @@ test.each([
   expect((await vault.run(`kv ${command} one/a`)).status).not.toBe(0);
   expect((await vault.run('kv get -field=pin one/a')).out).toBe('7');
 });
+
+test('"vault kv patch -method=rw" removes only the named keys, also beside a null', async () => {
+  await server.ask('POST /v1/secret/data/a', { data: { empty: null, pin: 1 } });
+  await vault.run('kv patch -method=rw -remove-data=pin secret/a');
+  expect((await server.ask('GET /v1/secret/data/a')).json.data.data).toEqual({ empty: null });
+});

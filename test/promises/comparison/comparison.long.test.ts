@@ -29,7 +29,7 @@ describe.runIf(softHsmInstalled)('random policies, roles, settings and commands'
     async (release) => {
       const found = await compare(await baseline(release, seed), {
         root: '.',
-        runOne: inProcess({}),
+        runOne: inProcess(release === '0b370333e' ? { STRONGROOM_COMPAT: '0.2.0' } : {}),
       });
       expect(withoutExceptions(release, found)).toEqual([]);
     },

@@ -56,7 +56,7 @@ export const membersCommands: CommandTable = {
         ]);
         const head = ['Host Name', 'API Address', 'Cluster Address', 'Active Node', 'Version'];
         const more = ['Upgrade Version', 'Redundancy Zone', 'Last Echo'];
-        await c.out.rows({ ...body, Nodes: nodes }, [...head, ...more], rows);
+        await c.out.rows({ ...body, Nodes: nodes }, [...head, ...more], rows, more);
       },
     }),
   },

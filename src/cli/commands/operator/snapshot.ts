@@ -20,10 +20,9 @@ import {
   safeForTerminal,
 } from '../../output/table.ts';
 import { timeText } from '../../output/times.ts';
-import { newDestination, writeTo } from '../../output/write-file.ts';
+import { writeTo } from '../../output/write-file.ts';
 import { printed } from '../../vault-compat/flags.ts';
 import { vaultForm } from '../../vault-compat/form.ts';
-import { unsupported } from '../unsupported.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const NO_LEADER =
@@ -44,7 +43,7 @@ const saveOverHttp = vaultForm({
   flags: { format: printed.format },
   async run(c) {
     const [file = ''] = c.args;
-    const to = newDestination(file);
+    const to = destinationOf(file);
     await writeTo(c.io, to, await c.api.download('sys/storage/raft/snapshot'));
   },
 });
@@ -64,6 +63,29 @@ const restoreOverHttp = vaultForm({
     // redirects.
     await c.api.upload(`sys/storage/raft/snapshot${isForced ? '-force' : ''}`, file, (sent) =>
       pipeline(createReadStream(homePath(file)), sent),
+    );
+  },
+});
+
+/** Vault also counts the keys by their prefixes, which are encrypted here. */
+const inspectLikeVault = vaultForm({
+  about: 'check a snapshot file, and show its index and term',
+  flags: { format: printed.format, details: flag.switch('also count its records; default: true') },
+  async run({ args: [file = ''], io, options, out }) {
+    const { describeSnapshot } = await snapshotTools();
+    const { header, bytes, records, format } = await describeSnapshot(snapshotAt(io, file));
+    const Meta = {
+      ID: header.clusterId,
+      Size: bytes,
+      Index: header.index,
+      Term: header.term,
+      Version: format,
+    };
+    const details = options.value('details') === false ? {} : { TotalCountKV: records };
+    await out.print({ Meta, ...details }, () =>
+      Object.entries({ ...Meta, ...details })
+        .map(([name, value]) => safeForTerminal(` ${name.padEnd(13)}${value}\n`))
+        .join(''),
     );
   },
 });
@@ -94,7 +116,7 @@ export const snapshotCommands = (group: 'operator' | 'operator raft'): CommandTa
     args: { '<file>': SOURCE },
     isLocal: true,
     run: inspect,
-    vault: unsupported(`${group} snapshot inspect`, 'use "strongroom operator snapshot inspect"'),
+    vault: group === 'operator raft' ? inspectLikeVault : undefined,
   },
   [`${group} snapshot copy`]: {
     about: 'copy a backup into a single file; needs no server',
@@ -111,7 +133,11 @@ async function restore(cli: Cli, file: string): Promise<void> {
   const shares = await readShares(io, options.list('shares-from'));
   const warnings: string[] = [];
   const how = {
-    onWarning: (warning: string) => warnings.push(warning),
+    onWarning(warning: string) {
+      if (warnings.includes(warning)) return;
+      warnings.push(warning);
+      cli.warn({ warnings: [warning] });
+    },
     foreign: options.flag('foreign'),
     shares,
     reviveTokens: options.flag('revive-tokens'),
@@ -121,7 +147,6 @@ async function restore(cli: Cli, file: string): Promise<void> {
   const revision = await (file === '-'
     ? client.restoreSnapshot(snapshotAt(io, file), io.signal, how)
     : restoreSnapshot(client, () => snapshotAt(io, file), io.signal, { ...how, onWait }));
-  for (const warning of warnings) io.err(safeForTerminal(`Warning: ${warning}\n`));
   cli.printDone(`Restored from ${file}`, {
     revision,
     ...(warnings.length > 0 ? { warnings } : {}),

@@ -31,6 +31,7 @@ export const OF_SERVERS: readonly Known[] = [
   ['The current month is counted', /^operator usage/, /\| \d+$|^- >(?:data>(?:total|months|by_namespace)|warnings)/],
   ['Autopilot only reports', /autopilot/, /Last ?Contact:|Node ?Type|StableSince|min.quorum/i],
   ['A mistyped node must not seem removed', /remove-peer/, /^- (?:exit 0|Peer removed)|^\+ (?:exit 2|Code: 400)/],
+  ['Only our command line reads our snapshots', /snapshot inspect/, /^- |^\+ exit 1/],
   ['The length is in every response', /generate-root.*KEY/, /otp.length/i],
 ];
 
@@ -45,6 +46,7 @@ export const OF_COMMAND_LINES: readonly Known[] = [
   ['"-verify -status" shows the progress', /^operator rekey -nonce/, /^- (?:Started|New |Verification Progress)/],
   ['Both exit with 2, with other words', /^(?:read nowhere|kv patch two\/missing)/, /Code: 404/],
   ['-remove-data removes the key, and does not store null', /^kv get -field=data/, /^- >pin: null/],
+  ['Only our command line reads our snapshots', /snapshot inspect/, /^- exit 1|^\+ (?:exit 0| \w+ \|)/],
   ['A sentence is not JSON', /^kv enable-versioning -format/, /^- Success/],
   ['Released output', /^path-help -format/, /^- >openapi: /],
   ['An empty list stays a list', /^plugin list/, /^- >details: null/],

@@ -232,6 +232,8 @@ const OPERATOR: readonly Step[] = [
   ...both('operator raft autopilot get-config'),
   ...both('operator raft remove-peer', 'missing'),
   'operator raft snapshot save -format=json a.snap',
+  'operator raft snapshot save a.snap',
+  ...both('operator raft snapshot inspect', '-details=false a.snap'),
   ...both('operator generate-root', '-generate-otp'),
   'operator generate-root -init -format=json',
   'operator generate-root -cancel',

@@ -26,7 +26,7 @@ export const diff = defineOperation({
   response: diffResponse,
   run: {
     kind: 'read',
-    async handle(c, { paths, namesOnly }) {
+    async handle(c, { paths, ...rules }) {
       const environments = await environmentsOf(c, paths);
       requireComparable(environments);
       const listings = [];
@@ -40,7 +40,7 @@ export const diff = defineOperation({
       for await (const some of inTurns(names, SECRETS_A_TURN)) {
         c.signal.throwIfAborted();
         for (const name of some) {
-          const compared = await compareSecret(c, environments, name, namesOnly);
+          const compared = await compareSecret(c, environments, name, rules);
           if (compared === undefined) continue;
           const { isComplete, ...secret } = compared;
           count([secret, ...secret.fields]);

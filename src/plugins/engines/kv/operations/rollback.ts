@@ -19,8 +19,13 @@ export const rollback = defineOperation({
     kind: 'write',
     handle(c, { path, version, cas }) {
       requireAsApproved(c.storage, { mount: c.mount, path }, c.approvedRevision);
-      const { content, rotated } = versionToRestore(c, { mount: c.mount, path }, version);
-      const written = writeSecret(c, path, { content, cas });
+      const { content, currentVersion, rotated } = versionToRestore(
+        c,
+        { mount: c.mount, path },
+        version,
+      );
+      // This satisfies `cas_required` as `vault kv rollback` does, which also reads the current version itself.
+      const written = writeSecret(c, path, { content, cas: cas ?? currentVersion });
       return rotated.length === 0
         ? written
         : { ...written, warnings: [...(written.warnings ?? []), ROTATED] };
