@@ -189,12 +189,12 @@ it.each([
   );
 });
 
-it('a rollback without cas satisfies cas_required, but no rule that requires it', async () => {
+it('a rollback without cas satisfies cas_required, but no rule that requires or denies it', async () => {
   const at = { mount: 'secret', path: 'checked' };
   for (const a of [1, 2]) await http.ask('POST /v1/secret/data/checked', { data: { a } });
   await http.vault.call('kv.putMetadata', { ...at, casRequired: true });
-  for (const name of ['cas', 'options']) {
-    const token = await http.vault.tokenWith(rule('secret/data/checked', required(name)));
+  for (const limits of [required('cas'), required('options'), 'denied_parameters = { cas = [] }']) {
+    const token = await http.vault.tokenWith(rule('secret/data/checked', limits));
     expect(await http.vault.codeOf('kv.rollback', at, { token })).toBe(DENIED);
   }
   expect(await http.vault.codeOf('kv.rollback', { ...at, cas: 1 })).toBe(

@@ -8,7 +8,7 @@ import type {
 import { PLAIN_READ } from '../links/permissions.ts';
 import { openVersion, Sources } from '../links/sources.ts';
 import { requireResolved } from '../links/write-linked.ts';
-import { Secret } from '../secret.ts';
+import { Secret, storedConfig } from '../secret.ts';
 import type { VersionContent } from '../version-content.ts';
 import { writeVersion } from '../write-version.ts';
 
@@ -17,6 +17,8 @@ interface SecretWrite {
   readonly content: VersionContent | Uint8Array;
   /** The version that the caller has named as the current one. */
   readonly cas: number | undefined;
+  /** Without `cas`, the current version is used if the secret requires one. The caller must be allowed to send it. */
+  readonly suppliesCas?: boolean;
   /** The changed fields, if the write retains others that the caller may not read. It then counts as a patch. */
   readonly patch?: Uint8Array | undefined;
   /** No old version is erased, even at `max_versions`. */
@@ -29,7 +31,7 @@ interface SecretWrite {
  */
 export function writeSecret(c: WriteContext, path: string, write: SecretWrite) {
   const { storage, nowMs, mount, caller, secrets } = c;
-  const { content, cas, patch, retainsAll = false } = write;
+  const { content, patch, retainsAll = false } = write;
   const location = { mount, path };
   const data = content instanceof Uint8Array ? content : content.data;
   const links = content instanceof Uint8Array ? {} : Object.fromEntries(content.links);
@@ -38,7 +40,9 @@ export function writeSecret(c: WriteContext, path: string, write: SecretWrite) {
     patch === undefined
       ? { as: 'put', creates, fields: { data, links } }
       : { as: 'patch', fields: { data: patch } };
-  requireWrite(secrets, location, plain, cas);
+  const cas = write.cas ?? (write.suppliesCas ? requiredCas(c, path) : undefined);
+  if (cas !== write.cas) secrets.require(location, { ...plain, fields: { ...plain.fields, cas } });
+  requireWrite(secrets, location, plain, write.cas);
   if (patch === undefined) refuseErasingHidden(c, path);
   const context = { storage, nowMs, mount, caller, secrets, retainsAll };
   if (content instanceof Uint8Array) return writeVersion(context, path, content, cas);
@@ -49,6 +53,11 @@ export function writeSecret(c: WriteContext, path: string, write: SecretWrite) {
     requireResolved(c, new Sources(c), openVersion(path, content), counts);
   }
   return writeVersion(context, path, () => content, cas);
+}
+
+function requiredCas({ storage, mount }: WriteContext, path: string): number | undefined {
+  const { casRequired, currentVersion } = new Secret(storage, mount, path).requireRecord();
+  return casRequired || storedConfig(storage, mount).casRequired ? currentVersion : undefined;
 }
 
 /** Requires a plain write with or without `cas`, because the caller could send either. @throws StrongroomError */

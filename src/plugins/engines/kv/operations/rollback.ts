@@ -19,13 +19,9 @@ export const rollback = defineOperation({
     kind: 'write',
     handle(c, { path, version, cas }) {
       requireAsApproved(c.storage, { mount: c.mount, path }, c.approvedRevision);
-      const { content, currentVersion, rotated } = versionToRestore(
-        c,
-        { mount: c.mount, path },
-        version,
-      );
+      const { content, rotated } = versionToRestore(c, { mount: c.mount, path }, version);
       // This satisfies `cas_required` as `vault kv rollback` does, which also reads the current version itself.
-      const written = writeSecret(c, path, { content, cas: cas ?? currentVersion });
+      const written = writeSecret(c, path, { content, cas, suppliesCas: true });
       return rotated.length === 0
         ? written
         : { ...written, warnings: [...(written.warnings ?? []), ROTATED] };

@@ -126,8 +126,9 @@ async function tryOperation(trial: Trial, operation: OperationFace): Promise<rea
     .filter((mark) => hidden.has(mark))
     .map((mark) => `reveals ${mark}`);
   await reset(v, random.secrets, withLinked(stored, changed));
-  // A request that could have named the current version, and did not, must obey `cas_required`.
-  const withCas = !('cas' in operation.request) || request['cas'] !== undefined;
+  // A request that could have named the current version, and did not, must obey `cas_required`. A rollback supplies it.
+  const withCas =
+    name === 'kv.rollback' || !('cas' in operation.request) || request['cas'] !== undefined;
   for (const whole of GRANTED_CHANGES.includes(name) ? [] : changed)
     for (const what of await caller.cannotMake(
       whole,
