@@ -25,6 +25,7 @@ export async function runCommand(
     } finally {
       // Submitted requests are also printed if a later step has failed.
       if (cli.approvals.submitted.length > 0) {
+        cli.warn({ warnings: [...cli.approvals.warnings] });
         cli.print(cli.approvals.view((...words) => cli.commandLine(...words)));
         status = exitStatus.failedCheck;
       }

@@ -72,7 +72,12 @@ export { lifeTimes, lifeTimeWarnings } from './mounts/tuning.ts';
 export { movedAway } from './namespaces/moved-namespaces.ts';
 export { newPassword, warningsOfPolicy } from './password-policies/password-operations.ts';
 export { absentPolicies, isAboutAbsentPolicy } from './plugin/absent-policies.ts';
-export { IGNORED_PARAMETERS, REPLICATED_SECRET_IDS, UNTESTED_PASSWORD } from './plugin/advice.ts';
+export {
+  IGNORED_PARAMETERS,
+  REPLICATED_SECRET_IDS,
+  UNFINISHED_UPGRADE,
+  UNTESTED_PASSWORD,
+} from './plugin/advice.ts';
 export { authResponse } from './plugin/auth-response.ts';
 export { changedFields, changeOf } from './plugin/changed-fields.ts';
 export {
@@ -175,6 +180,12 @@ export {
   unlessDamaged,
   unlessProvedDamaged,
 } from './storage/damaged.ts';
+export {
+  ALLOWED_FORMAT_RECORD,
+  type EarlierReleases,
+  FINISHED_030_RECORD,
+  FROM_020_RECORD,
+} from './storage/earlier-releases.ts';
 export {
   type Census,
   isUnused,

@@ -25,9 +25,14 @@ const EXCEPTIONS: readonly Difference[] = [
     what: /^command strongroom operator members join-token --ttl: lost default:3600000$/,
   },
   {
-    // 322c15bc7 gave parameter rules and an AppRole's networks the meaning that they have in Vault.
+    // New rules and roles mean what they did in 322c15bc7. `# parameters: 0.2.0` and `bind_login_to_token_cidrs` undo that.
     releases: ['0b370333e'],
-    what: /^upgraded, \w+ (?:\S+ with \w+_parameters|AppRole .*token_bound_cidrs)/,
+    what: /^upgraded, new (?:sys\/mounts\S+ with [^|]*"kv"|sys\/wrapping\/wrap with allowed[^|]*"body"|AppRole .*token_bound_cidrs.*\/login .* was 400, is 200$)/,
+  },
+  {
+    // In a new rule that names no other field, `data` is the whole secret, as in all other releases.
+    releases: ['322c15bc7'],
+    what: /^upgraded, new (?:plain|cubbyhole)\S+ with (?:allowed_parameters = \{ "data" = \[\] \}|required_parameters = \["data"\]) .* was 403, is 204$/,
   },
   {
     // 322c15bc7 calls a malformed TOTP code invalid, as Vault does. The mount option `compat=0.2.0` refuses it.
@@ -57,6 +62,14 @@ const CORRECTIONS: readonly Difference[] = [
     releases: ['7405ab97', '0b370333e', '322c15bc7'],
     what: /^POST \S+ .*"(?:data|options|custom_metadata)":\[\{\}\].* as root: status was 400, is 20[04]$/,
   },
+  // These names and values of rules were accepted, but matched nothing.
+  ...[
+    /^upgraded, \w+ (?:plain|cubbyhole)\S+ with [^|]*(?:"(?:user|admin|path|mount|body)"|"data" = \["a"\])/,
+    /^upgraded, \w+ sys\/wrapping\/wrap with [^|]*"(?:user|admin|path|data)"/,
+    /^upgraded, \w+ secret\/data\S+ with [^|]*"options"/,
+    /^upgraded, \w+ sys\/mounts\S+ with [^|]*"(?:config|kv-v2)"/,
+    /^upgraded, \w+ sys\/capabilities-self with [^|]*"path"/,
+  ].map((what) => ({ releases: ['0b370333e'], what })),
   // The facts of a union are merged. Only the login by AppRole needs this field, and these releases don't have it.
   {
     releases: ['7405ab97', '0b370333e'],

@@ -67,7 +67,7 @@ test('an upgraded cluster stores a new format only after the upgrade is finished
   for (const line of [NEW_FEATURE, restoreNewer])
     expect(await refused(line)).toMatch(/needs data format .+ operator finish-upgrade/);
   expect(await ok('status')).toMatch(/upgrade +not finished/);
-  expect(await doctor()).toMatch(/TROUBLE +An upgrade is not finished/);
+  expect(await doctor()).toMatch(/advice +An upgrade is not finished/);
   await ok(`operator snapshot save ${older}`);
 
   // The previous release still joins, and starts on the data of a node that has led.

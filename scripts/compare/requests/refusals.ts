@@ -52,7 +52,8 @@ const RULES = {
   others: { allowed_parameters: { env: ['dev'], '*': [] } },
   required: { required_parameters: ['user'] },
   options: { required_parameters: ['options'] },
-  data: { allowed_parameters: { data: [] } },
+  // Without the comment, `data` stands for the whole secret on KV 1, as docs/reference/vault-differences.md says.
+  data: { allowed_parameters: { data: [] }, comment: 'parameters: 0.2.1' },
   version: { denied_parameters: { version: [] } },
 };
 const SECRETS = [

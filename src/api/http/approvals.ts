@@ -44,7 +44,7 @@ export async function requestApproval(
     reason: reasonOf(request),
     form: JSON.stringify(form),
   });
-  return { wrapInfo: wrapInfoOf(pending) };
+  return { wrapInfo: wrapInfoOf(pending), warnings: pending.warnings ?? [] };
 }
 
 /**

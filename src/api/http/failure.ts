@@ -15,7 +15,6 @@ const texts: Readonly<Record<string, string>> = {
   'kv.check-and-set-required': 'check-and-set parameter required for this call',
   'seal.sealed': 'Vault is sealed',
   'seal.already-initialized': 'Vault is already initialized',
-  'token.not-renewable': 'lease is not renewable',
   'lease.not-found': 'invalid lease',
   'policy.password-not-found': 'policy does not exist',
   'transit.unknown-key': 'encryption key not found',
@@ -150,8 +149,17 @@ function textOf(failure: StrongroomError, path: string): string {
     return failure.details['because'] === 'no-token' ? 'permission denied' : INVALID_TOKEN;
   const { code, message } = failure;
   const preflight = code === 'auth.permission-denied' ? PREFLIGHT.exec(path)?.[1] : undefined;
+  if (code === 'token.not-renewable') return notRenewable(message);
   if (preflight === undefined) return texts[code] ?? withHttpNames(message);
   return `preflight capability check returned 403, please ensure client's policies grant access to path "${preflight}/"`;
+}
+
+/** Clients look for Vault's phrase, and people need the reason if the token itself is renewable. */
+function notRenewable(message: string): string {
+  const reason = message.replace(/^Cannot renew the token: /, '');
+  return reason.startsWith('it is ')
+    ? 'lease is not renewable'
+    : `lease is not renewable: ${reason}`;
 }
 
 /** The message that Vault's clients expect for a failed login. `strongroom why` shows the real reason. */

@@ -1,6 +1,7 @@
 import { hasCode, StrongroomError } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { isLike020 } from '../input/compat.ts';
 import { safeForTerminal } from '../output/table.ts';
 import { accessChecks } from './access-checks.ts';
 import { alertCheck } from './alert-check.ts';
@@ -8,6 +9,7 @@ import { azureRolesCheck } from './azure-roles-check.ts';
 import type { Check, Trouble } from './check.ts';
 import { clusterChecks } from './cluster-checks.ts';
 import { dualControlCheck, sharesCheck } from './custodian-checks.ts';
+import { earlierMeaningsCheck } from './earlier-meanings-check.ts';
 import { Facts } from './facts.ts';
 import { kmipCheck } from './kmip-check.ts';
 import { pluginCheck } from './plugin-check.ts';
@@ -29,6 +31,7 @@ const checks: readonly Check[] = [
   pluginCheck,
   upgradeCheck,
   ...accessChecks,
+  earlierMeaningsCheck,
 ];
 
 interface Result extends Pick<Check, 'id' | 'fromDay' | 'about' | 'why'> {
@@ -78,7 +81,8 @@ async function resultOf(check: Check, facts: Facts): Promise<Result> {
   try {
     const troubles = await check.look(facts);
     if (troubles === 'skipped') return { ...known, result: 'skipped', troubles: [] };
-    const result = check.isAdvice === true ? 'advice' : 'trouble';
+    const isAdvice = check.isAdvice ?? (check.isAdviceFor020 && isLike020(facts.cli.io));
+    const result = isAdvice ? 'advice' : 'trouble';
     if (troubles.length > 0) return { ...known, result, title: check.problem, troubles };
     const unchecked = check.isOfEachNode === true ? await unreachableNodes(facts) : [];
     if (unchecked.length > 0) return { ...known, result: 'unknown', troubles: unchecked };

@@ -6,6 +6,7 @@ export const upgradeCheck: Check = {
   fromDay: 0,
   isOfCluster: true,
   isOfEachNode: true,
+  isAdvice: true,
   subject: 'the data format',
   about: 'No data format waits for an upgrade to be finished',
   problem: 'An upgrade is not finished',

@@ -19,6 +19,7 @@ export const NOT_SUBMITTED =
 /** The writes that one command has submitted for approval, because it has a `--reason`. */
 export class ApprovalRequests {
   readonly submitted: Submitted[] = [];
+  readonly warnings = new Set<string>();
   /** Further fields of the command's output for programs. */
   document: Payload = {};
   readonly #reason: string | undefined;
@@ -41,12 +42,12 @@ export class ApprovalRequests {
         const reason = this.#reason;
         if (reason === undefined) throw cause;
         const request = JSON.stringify(payload, bytesAsBase64);
-        const { token, accessor, ttlMs } = await client.call(
+        const { token, accessor, ttlMs, warnings } = await client.call(
           'approval.ask',
           { operation, request, reason },
           options,
         );
-        throw this.add({ token, accessor, ttl: Math.round(ttlMs / 1000) });
+        throw this.add({ token, accessor, ttl: Math.round(ttlMs / 1000) }, warnings);
       }
     };
     return call as ApiClient['call'];
@@ -60,7 +61,8 @@ export class ApprovalRequests {
   }
 
   /** @returns the error that ends the command. */
-  add(request: Submitted): AwaitingApproval {
+  add(request: Submitted, warnings?: readonly string[] | null): AwaitingApproval {
+    for (const warning of warnings ?? []) this.warnings.add(warning);
     this.submitted.push(request);
     return new AwaitingApproval('Waiting for approval');
   }

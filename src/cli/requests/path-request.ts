@@ -29,7 +29,7 @@ export async function sendPathRequest<Data = Payload>(
   if (reason === undefined || !isWrite || expectsToken || response.wrap_info == null)
     return response;
   const { token, accessor, ttl } = response.wrap_info;
-  throw approvals.add({ token, accessor, ttl });
+  throw approvals.add({ token, accessor, ttl }, response.warnings);
 }
 
 /** Prints an HTTP response, or only the field that `--field` names, and its warnings. */

@@ -1,4 +1,4 @@
-import { revision, textList } from '../plugin/common-fields.ts';
+import { revision, textList, warnings } from '../plugin/common-fields.ts';
 import { defaultHttpName } from '../plugin/http-names.ts';
 import { message } from '../plugin/message.ts';
 import type { MessageSpec } from '../plugin/operation.ts';
@@ -170,6 +170,7 @@ export const mountResponse = message('MountResponse', {
     optional: true,
     about: 'Whether its logins can lock a user out; only after tuning an auth method',
   },
+  warnings,
 });
 export const placeRequest = message('MountPlaceRequest', { path });
 export const remountRequest = message('RemountRequest', {

@@ -101,6 +101,7 @@ export function declaredParameters(
       label: sentNames[0] ?? canonical,
       scope: isInPath ? 'if-named' : own.includes(name) ? 'unlisted' : scope,
       partOf: whole && REBUILT + whole,
+      isUncheckedIn020: !isInPath && (name === 'path' || name === 'mount'),
     });
   }
   return { byName, traits };

@@ -5,7 +5,6 @@ import { BoundedAcl } from '../policy/bounded-acl.ts';
 import { type CompiledPolicy, compilePolicy } from '../policy/compile-policy.ts';
 import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { fillTemplates } from '../policy/fill-templates.ts';
-import { parsePolicy } from '../policy/parse-policy.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
 import { isAccessorOf } from '../records/mount-record.ts';
@@ -17,6 +16,7 @@ import type { RecordCache, RecordKind } from '../storage/record-cache.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { unstoredPolicy } from './default-policy.ts';
 import { type PolicyUses, RuleUses, usesOfPolicy } from './rule-uses.ts';
+import { rulesOf } from './stored-rules.ts';
 
 /** Limit on cached sets of policies. Many tokens share a few sets. */
 const SETS_MAX = 4096;
@@ -24,7 +24,7 @@ const SETS_MAX = 4096;
 const FEW = 8;
 const TIME_SLICE_MS = 5;
 
-interface PolicyRecords extends Pick<RecordCache, 'policies'> {
+interface PolicyRecords extends Pick<RecordCache, 'policies' | 'earlierReleases'> {
   read(kind: RecordKind<readonly PolicyRule[]>, name: string): readonly PolicyRule[] | undefined;
 }
 
@@ -69,6 +69,7 @@ export class AclSource {
   edited(edit: (name: string, rules: readonly PolicyRule[]) => readonly PolicyRule[]): AclSource {
     const records = this.#records;
     return new AclSource({
+      earlierReleases: records.earlierReleases,
       get policies() {
         return records.policies;
       },
@@ -135,7 +136,7 @@ export class AclSource {
   }
 
   async #compileAll(namespace: NamespaceRef, policies: readonly string[]): Promise<void> {
-    const kind = policyKind(namespace);
+    const kind = policyKind(namespace, this.#records);
     let sinceMs = performance.now();
     for (const name of policies) {
       if (performance.now() - sinceMs > TIME_SLICE_MS) {
@@ -189,7 +190,7 @@ export class AclSource {
   }
 
   #build(namespace: NamespaceRef, policies: readonly string[]): PolicySet {
-    const kind = policyKind(namespace);
+    const kind = policyKind(namespace, this.#records);
     const found: (readonly [name: string, policy: CompiledPolicy])[] = [];
     for (const name of policies) {
       const rules = this.#records.read(kind, name) ?? unstoredPolicy(name)?.rules;
@@ -238,7 +239,10 @@ function withIdentityPolicies(
   return added.length === 0 ? own : [...own, ...added];
 }
 
-function policyKind(namespace: NamespaceRef): RecordKind<readonly PolicyRule[]> {
+function policyKind(
+  namespace: NamespaceRef,
+  { earlierReleases }: PolicyRecords,
+): RecordKind<readonly PolicyRule[]> {
   return {
     prefix: `policy:${hex(namespace.uuid)}:`,
     // Tokens can name policies that don't exist yet. Caching their absence is safe, because only callers who may create
@@ -251,12 +255,6 @@ function policyKind(namespace: NamespaceRef): RecordKind<readonly PolicyRule[]> 
       kind: systemKind.policy,
       path: [name],
     }),
-    decode: (bytes) => rulesOf(decodeRecord<PolicyRecord>(bytes)),
+    decode: (bytes) => rulesOf(decodeRecord<PolicyRecord>(bytes), earlierReleases),
   };
-}
-
-/** The rules of a stored policy. Those from before wrapping limits were enforced are parsed again from the text. */
-export function rulesOf({ text, rules }: PolicyRecord): readonly PolicyRule[] {
-  const isOlder = rules.some((rule) => rule.wrappedOnly === true && rule.wrapping === undefined);
-  return isOlder ? parsePolicy(text) : rules;
 }

@@ -5,5 +5,8 @@ export {
   policy as policyTextField,
   readOfPolicy,
 } from './policy-fields.ts';
+export { policyScope } from './policy-scope.ts';
 export { type ProposedPolicy, proposedPolicy } from './proposed-policy.ts';
+export { ReleaseDifferences } from './release-differences.ts';
+export { markedPolicy, needsParsing, rulesOf } from './stored-rules.ts';
 export { DAY_MS, USES, usesOf, usesRecordedSince } from './stored-uses.ts';

@@ -28,6 +28,16 @@ export function lostRules(rules: readonly PolicyRule[], scope: PolicyScope): rea
   });
 }
 
+export function routeTreeOf({ routes, engines, mounts }: PolicyScope): RouteTree {
+  const all = new RouteTree(routes);
+  const inside = new Map([...engines].map(([type, own]) => [type, new RouteTree(own)]));
+  for (const { path, type } of mounts) {
+    const tree = inside.get(type);
+    if (tree !== undefined) all.mount(path, tree);
+  }
+  return all;
+}
+
 /** Larger policies are generated, and checking all their rules would hold up other requests. */
 const CHECKED_MAX = 1024;
 
@@ -43,18 +53,14 @@ class KnownScope {
   /** The length of the longest mount path. */
   readonly #charsMax: number;
 
-  constructor({ routes, engines, mounts, namespaces }: PolicyScope) {
+  constructor(scope: PolicyScope) {
+    const { mounts, namespaces } = scope;
     const paths = mounts.map(({ path }) => path);
     const methods = [`${AUTH}/token`, ...paths.filter((path) => path.startsWith(`${AUTH}/`))];
     this.methods = new RouteTree(
       methods.map((path) => ({ path: `${path}/{path}`, capabilities: [] })),
     );
-    this.routes = new RouteTree(routes);
-    const inside = new Map([...engines].map(([type, all]) => [type, new RouteTree(all)]));
-    for (const { path, type } of mounts) {
-      const tree = inside.get(type);
-      if (tree !== undefined) this.routes.mount(path, tree);
-    }
+    this.routes = routeTreeOf(scope);
     this.namespaces = new Set(namespaces);
     this.#mounts = new Set(paths);
     this.#folded = new Map(paths.map((path) => [path.toLowerCase(), path]));

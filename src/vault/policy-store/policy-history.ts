@@ -4,6 +4,7 @@
  * policy's own record decides what is current.
  */
 
+import { hash } from 'node:crypto';
 import type { Uuid } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import type { WriteContext } from '../plugin/contexts.ts';
@@ -24,6 +25,8 @@ export interface PolicyVersion {
   readonly version: number;
   /** Absent if this version is a deletion. */
   readonly text?: string;
+  /** Stored instead of a text that only the policy's own record has. */
+  readonly digest?: string;
   /** 0 and "" if the vault itself or an earlier release made the change. */
   readonly writtenAtMs: number;
   readonly writtenBy: string;
@@ -42,9 +45,16 @@ export function versionsOf(
 ): readonly PolicyVersion[] {
   const versions = storedVersions(c, name);
   const last = versions.at(-1);
-  if (last?.text === current?.text) return versions;
+  if (last?.digest !== undefined && current && last.digest === hash('sha256', current.text)) {
+    const { digest: _, ...facts } = last;
+    return versions.with(-1, { ...facts, text: current.text });
+  }
+  if (last?.digest === undefined && last?.text === current?.text) return versions;
   const unrecorded = { version: (last?.version ?? 0) + 1, writtenAtMs: 0, writtenBy: '' };
-  return [...versions, { ...unrecorded, ...(current && { text: current.text }) }];
+  return [
+    ...versions.filter(({ digest }) => digest === undefined),
+    { ...unrecorded, ...(current && { text: current.text }) },
+  ];
 }
 
 /** A damaged history starts again, because it grants nothing, and must not keep a policy from being changed. */
@@ -58,16 +68,21 @@ export function storedVersions(
     : decodeRecord<HistoryRecord>(bytes).versions;
 }
 
-/** Adds a version, and drops the oldest ones beyond the limits. One without a text is a deletion. */
+/**
+ * Adds a version, and drops the oldest ones beyond the limits. One without a text is a deletion.
+ * @param bytesMax what the policy's own record leaves of the log entry.
+ */
 export function addVersion(
   c: WriteContext,
   name: string,
   before: readonly PolicyVersion[],
   { text, writtenBy }: { readonly text: string | undefined; readonly writtenBy: string },
+  bytesMax = HISTORY_BYTES_MAX,
 ): void {
+  const isTooLarge = encodeRecord({ text }).length > bytesMax;
   const added: PolicyVersion = {
     version: (before.at(-1)?.version ?? 0) + 1,
-    ...(text !== undefined && { text }),
+    ...(text !== undefined && (isTooLarge ? { digest: hash('sha256', text) } : { text })),
     writtenAtMs: c.nowMs,
     writtenBy,
   };
@@ -75,7 +90,7 @@ export function addVersion(
   let bytes = encodeRecord(added).length;
   for (const older of before.slice(1 - VERSIONS_MAX).reverse()) {
     bytes += encodeRecord(older).length;
-    if (bytes > HISTORY_BYTES_MAX) break;
+    if (bytes > Math.min(bytesMax, HISTORY_BYTES_MAX)) break;
     versions.unshift(older);
   }
   const deadline = text === undefined ? { expiresAtMs: c.nowMs + AFTER_DELETION_MS } : {};

@@ -1,18 +1,19 @@
 import { type Payload, StrongroomError } from '../../lib/index.ts';
 import { passwordErrors, passwordOperations } from '../password-policies/password-operations.ts';
 import { revision } from '../plugin/common-fields.ts';
+import type { WriteContext } from '../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 import { message } from '../plugin/message.ts';
 import { NamedRecords } from '../plugin/named-records.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { eachAlone } from '../plugin/record-store.ts';
+import { rollbackWarnings } from '../plugin/rollback-warnings.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
-import { parsePolicy } from '../policy/parse-policy.ts';
 import { checkPolicyName, isPolicyName } from '../policy/policy-name.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import type { Caller } from '../records/caller.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
-import { systemArea, systemKind } from '../records/record-areas.ts';
+import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { unstoredPolicy } from './default-policy.ts';
 import { lostRules } from './lost-rules.ts';
 import { name, policy, readOfPolicy } from './policy-fields.ts';
@@ -25,8 +26,13 @@ import {
   versionsOf,
 } from './policy-history.ts';
 import { policyScope } from './policy-scope.ts';
+import { ReleaseDifferences } from './release-differences.ts';
+import { needsParsing, recordOf, rulesOf, UNSTORED_RULES } from './stored-rules.ts';
 import { DAY_MS, forgetUses } from './stored-uses.ts';
 import { failedTests, testOperation } from './test-operation.ts';
+
+/** Limit on a policy's record and its history together, because they share a log entry of 1.5 MiB. */
+const STORED_BYTES_MAX = 1532 * 1024;
 
 const change = message('PolicyChangeResponse', {
   revision,
@@ -123,22 +129,22 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
         // A request without this field would take all permissions from the tokens with this policy.
         if (text.trim() === '')
           throw new StrongroomError('policy.invalid', 'Cannot write the policy: it is empty');
-        const rules = parsePolicy(text);
+        const parsed = recordOf(text, before, c.earlierReleases);
         const versions = versionsOf(c, own, before);
         const wasRequired = before?.casRequired === true;
         checkAndSet(currentVersion(versions), cas, wasRequired || required === true);
+        const since = daysOf(parsed.rules, before, Math.floor(c.nowMs / DAY_MS));
+        const fits = encodeRecord({ ...parsed, since }).length <= STORED_BYTES_MAX;
+        const record = fits ? { ...parsed, since } : { ...parsed, rules: UNSTORED_RULES };
+        const bytesLeft = STORED_BYTES_MAX - encodeRecord(record).length;
         // Tools that write the same text again and again must not push the real changes out of the history. With
         // check-and-set, only one of two writers may succeed, and clients count on the next number.
         if (text !== before?.text || cas !== undefined)
-          addVersion(c, own, versions, { text, writtenBy: nameOf(c.caller) });
-        const since = daysOf(rules, before, Math.floor(c.nowMs / DAY_MS));
-        return { text, rules, since, ...((required ?? wasRequired) && { casRequired: true }) };
+          addVersion(c, own, versions, { text, writtenBy: nameOf(c.caller) }, bytesLeft);
+        return { ...record, ...((required ?? wasRequired) && { casRequired: true }) };
       },
       answer: (c, record, own) => ({ version: currentVersion(versionsOf(c, own, record)) }),
-      warnings: async ({ storage, namespace }, { rules, text }) => [
-        ...lostRules(rules, await policyScope(all(), storage, namespace)),
-        ...failedTests(text),
-      ],
+      warnings: (c, record) => warningsOf(c, record, all()),
     }),
     testOperation(all),
     history,
@@ -177,6 +183,22 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
           });
       },
     }),
+  ];
+}
+
+async function warningsOf(
+  { storage, namespace, earlierReleases }: WriteContext,
+  record: PolicyRecord,
+  operations: readonly Operation[],
+): Promise<readonly string[]> {
+  const rules = rulesOf(record, earlierReleases);
+  const scope = await policyScope(operations, storage, namespace);
+  const would = 'refuse all requests of tokens with a policy of this size';
+  return [
+    ...(await new ReleaseDifferences(scope).warnings(rules, earlierReleases)),
+    ...(needsParsing(record) ? rollbackWarnings(earlierReleases, { release: '0.2.0', would }) : []),
+    ...lostRules(rules, scope),
+    ...failedTests(record.text),
   ];
 }
 

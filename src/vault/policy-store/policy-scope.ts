@@ -47,11 +47,11 @@ export function scopeOfMounts(
     if (capability === 'none') continue;
     const capabilities = capability === 'create-or-update' ? ['create', 'update'] : [capability];
     if (engine === undefined)
-      routes.push(...templatesOf(operation).map((path) => ({ path, capabilities })));
+      routes.push(...templatesOf(operation).map((path) => ({ path, capabilities, operation })));
     else {
       const inside = engines.get(engine) ?? [];
       engines.set(engine, inside);
-      inside.push({ path: pathTemplate.replace(IN_MOUNT, ''), capabilities });
+      inside.push({ path: pathTemplate.replace(IN_MOUNT, ''), capabilities, operation });
     }
   }
   return { mounts, namespaces: [], routes, engines };

@@ -1,11 +1,10 @@
-import type { ReadIn } from '../plugin/record-store.ts';
+import type { ReadContext } from '../plugin/contexts.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
-import { parsePolicy } from '../policy/parse-policy.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
-import { rulesOf } from './acl-source.ts';
 import { unstoredPolicy } from './default-policy.ts';
 import { currentVersion, versionsOf } from './policy-history.ts';
 import { isProtected, policies } from './policy-operations.ts';
+import { recordOf, rulesOf } from './stored-rules.ts';
 
 /** A change of a policy that isn't written yet. */
 export interface ProposedPolicy {
@@ -21,18 +20,16 @@ export interface ProposedPolicy {
 }
 
 /** Compares a text with the stored policy. @param text "" for a deletion. @throws StrongroomError */
-export function proposedPolicy(
-  c: ReadIn<'namespace'>,
-  input: string,
-  text: string,
-): ProposedPolicy {
+export function proposedPolicy(c: ReadContext, input: string, text: string): ProposedPolicy {
   const name = policies.spelled(input);
   const isDeletion = text.trim() === '';
   if (name === ROOT_POLICY_NAME || (isDeletion && name === DEFAULT_POLICY_NAME))
     throw isProtected(isDeletion ? 'deleted' : 'written');
   const stored = policies.read(c, name);
-  const before = stored === undefined ? [] : rulesOf(stored);
-  const after = isDeletion ? (unstoredPolicy(name)?.rules ?? []) : parsePolicy(text);
+  const before = stored === undefined ? [] : rulesOf(stored, c.earlierReleases);
+  const after = isDeletion
+    ? (unstoredPolicy(name)?.rules ?? [])
+    : rulesOf(recordOf(text, stored, c.earlierReleases), c.earlierReleases);
   return {
     name,
     version: currentVersion(versionsOf(c, name, stored)),

@@ -1,8 +1,11 @@
+import type { Operation } from '../plugin/define-operation.ts';
+
 /** The path of an operation, and the capabilities that it needs there. */
 export interface PolicyRoute {
   /** The route's path, such as "secret/data/{path}". The last part can match several segments. */
   readonly path: string;
   readonly capabilities: readonly string[];
+  readonly operation?: Operation;
 }
 
 interface Branch {

@@ -3,7 +3,7 @@ import { type CompiledPolicy, compilePolicy } from './compile-policy.ts';
 import { appliesTo } from './control-group.ts';
 import type { Grant } from './grant.ts';
 import type { ParameterFields } from './parameter-fields.ts';
-import { mergeRules, withinLimits } from './parameters.ts';
+import { mergeLimits, withinLimits } from './parameters.ts';
 import type { Capability, Factor, PartialRights } from './policy-rule.ts';
 import { byPriority, isOfFolder, type PolicyRule, reportedCapabilities } from './policy-rule.ts';
 import { SegmentTree } from './segment-tree.ts';
@@ -435,11 +435,7 @@ function merged(a: Grant, b: Grant): Grant {
     limits:
       a.limits === undefined || b.limits === undefined
         ? (a.limits ?? b.limits)
-        : {
-            allowed: mergeRules(a.limits.allowed, b.limits.allowed),
-            denied: mergeRules(a.limits.denied, b.limits.denied),
-            required: [...new Set([...a.limits.required, ...b.limits.required])],
-          },
+        : mergeLimits(a.limits, b.limits),
     wrappedOnly: a.wrappedOnly || b.wrappedOnly,
     ...(a.uses === undefined && b.uses === undefined
       ? {}

@@ -1,5 +1,6 @@
 import type { Grant } from './grant.ts';
 import { type Capability, type PolicyRule, pathForm, type UseNote } from './policy-rule.ts';
+import { limitsOf } from './rule-limits.ts';
 
 /**
  * The rules of one policy, prepared for all tokens that have it. Combining the policies of a token then takes little
@@ -42,19 +43,11 @@ export function compilePolicy(
 }
 
 function grantOf(rule: PolicyRule, policies: readonly string[], use: UseNote | undefined): Grant {
-  const { path, allowedParameters, deniedParameters, requiredParameters } = rule;
-  const isLimited = (allowedParameters ?? deniedParameters ?? requiredParameters) !== undefined;
   return {
-    path,
+    path: rule.path,
     policies,
     capabilities: setOf(rule.capabilities),
-    limits: isLimited
-      ? {
-          allowed: allowedParameters ?? {},
-          denied: deniedParameters ?? {},
-          required: requiredParameters ?? [],
-        }
-      : undefined,
+    limits: limitsOf(rule),
     wrappedOnly: rule.wrappedOnly === true,
     ...(rule.wrapping === undefined ? undefined : { wrapping: rule.wrapping }),
     ...(rule.controlled === undefined ? undefined : { controlled: rule.controlled }),

@@ -17,6 +17,7 @@ export {
 export { Reach } from './reach.ts';
 export type { RefusedQuestion } from './refused-question.ts';
 export { readableFields } from './response-part.ts';
+export { declaredRelease } from './rule-limits.ts';
 export { smallestChange } from './smallest-change.ts';
 export type { PolicyVerdict } from './test-policy.ts';
 export { testsInPolicy } from './tests-in-policy.ts';

@@ -26,6 +26,8 @@ export interface ParameterTraits {
   readonly scope?: ParameterScope | undefined;
   /** The canonical name of the parameter that contains this one. A rule that allows that one allows this one. */
   readonly partOf?: string | undefined;
+  /** Whether 0.2.0 took it for a part of the path. */
+  readonly isUncheckedIn020?: boolean;
 }
 
 export interface DeclaredParameters {

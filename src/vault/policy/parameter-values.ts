@@ -15,7 +15,10 @@ export class ParameterValues {
   readonly #hasUnreadable: boolean;
 
   constructor(written: readonly unknown[], { values, asJson, folded = unchanged }: ParameterField) {
-    const read = written.map((one) => (values === undefined ? [one] : values(one)));
+    const read = written.map((one) => {
+      if (one instanceof ProtocolValue) return [one.text];
+      return values === undefined ? [one] : values(one);
+    });
     this.#patterns = read.flatMap((some) => some ?? []);
     this.#fold = folded;
     this.#asJson = asJson;
@@ -68,6 +71,15 @@ export class ParameterValues {
         (name) => Object.hasOwn(value, name) && this.#isSame(pattern[name], value[name]),
       ) && names.length === Object.keys(value).length
     );
+  }
+}
+
+/** A value in a rule that is compared as the protocol has it, and not as Vault's clients send it. */
+export class ProtocolValue {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Payload } from '../../lib/index.ts';
-import { ParameterFields } from './parameter-fields.ts';
+import { ParameterFields, type ParameterScope, SPREAD } from './parameter-fields.ts';
 import { ParameterValues } from './parameter-values.ts';
 import type { ParameterRules } from './policy-rule.ts';
 
@@ -8,6 +8,12 @@ export interface ParameterLimits {
   readonly allowed: ParameterRules;
   readonly denied: ParameterRules;
   readonly required: readonly string[];
+  /** Where a secret is the body of a request: whether `allowed` has `data` for all its fields. */
+  readonly allowsWholeSecret: boolean;
+  /** Whether `required` has `data` for a field of such a secret. */
+  readonly requiresDataField: boolean;
+  /** Whether all the rules were written for 0.2.0. */
+  readonly isOf020: boolean;
 }
 
 /** The problems with a request's fields. */
@@ -80,14 +86,20 @@ class CompiledLimits {
   readonly #allowed: ValuesByName | undefined;
   readonly #deniesAll: boolean;
   readonly #allowsOthers: boolean;
+  readonly #allowsWholeSecret: boolean;
+  readonly #isOf020: boolean;
 
-  constructor({ required, denied, allowed }: ParameterLimits, fields: ParameterFields) {
+  constructor(limits: ParameterLimits, fields: ParameterFields) {
+    const { required, denied, allowed, requiresDataField, allowsWholeSecret } = limits;
+    const isSecret = (name: string) => fields.traitsOf(name).scope === 'if-denied';
+    this.#allowsWholeSecret = allowsWholeSecret && isSecret('data');
+    this.#isOf020 = limits.isOf020;
     this.#fields = fields;
     const namesOf = (written: string) =>
       fields
         .find(written)
         .map(({ name }) => name)
-        .filter((name) => fields.traitsOf(name).scope !== 'if-denied');
+        .filter((name) => !(requiresDataField && isSecret(name)));
     const expected = required.filter((written) => !fields.supplied.includes(written));
     this.#required = new Map(expected.map((written) => [written, namesOf(written)]));
     this.#denied = valuesByName(denied, fields);
@@ -120,14 +132,24 @@ class CompiledLimits {
 
   #refuses(name: string, parameters: Payload): boolean {
     const value = parameters[name];
-    const { scope, partOf } = this.#fields.traitsOf(name);
+    const scope = this.#scopeOf(name);
     if (this.#deniesAll && scope !== 'if-named') return true;
     if (this.#denied.get(name)?.some((values) => values.deny(value)) === true) return true;
     if (this.#allowed === undefined || scope === 'if-denied') return false;
     const allowed = this.#allowed.get(name);
     if (allowed !== undefined) return !allowed.some((values) => values.allow(value));
     if (this.#allowsOthers || scope !== undefined) return false;
+    const { partOf } = this.#fields.traitsOf(name);
     return partOf === undefined || !this.#allowed.has(partOf) || !Object.hasOwn(parameters, partOf);
+  }
+
+  #scopeOf(name: string): ParameterScope | undefined {
+    if (this.#allowsWholeSecret && name.startsWith(SPREAD)) return 'unlisted';
+    const { scope, isUncheckedIn020 } = this.#fields.traitsOf(name);
+    if (!this.#isOf020) return scope;
+    // A rule that allowed the `body` of `sys/wrapping/wrap` also had to allow its TTL.
+    if (name === 'ttl_ms' && this.#allowed?.has('body') === true) return undefined;
+    return isUncheckedIn020 === true ? 'if-named' : scope;
   }
 }
 
@@ -148,8 +170,20 @@ function valuesByName(rules: ParameterRules, fields: ParameterFields): ValuesByN
   return byName;
 }
 
-/** Merges two policies' parameter rules for one path. Lists are combined, and an empty one (any value) wins. */
-export function mergeRules(a: ParameterRules, b: ParameterRules): ParameterRules {
+/** Merges two policies' limits for one path. */
+export function mergeLimits(a: ParameterLimits, b: ParameterLimits): ParameterLimits {
+  return {
+    allowed: mergeRules(a.allowed, b.allowed),
+    denied: mergeRules(a.denied, b.denied),
+    required: [...new Set([...a.required, ...b.required])],
+    allowsWholeSecret: a.allowsWholeSecret || b.allowsWholeSecret,
+    requiresDataField: a.requiresDataField || b.requiresDataField,
+    isOf020: a.isOf020 && b.isOf020,
+  };
+}
+
+/** Lists are combined, and an empty one (any value) wins. */
+function mergeRules(a: ParameterRules, b: ParameterRules): ParameterRules {
   const merged: Record<string, readonly unknown[]> = Object.assign(
     Object.create(null) as Record<string, readonly unknown[]>,
     a,

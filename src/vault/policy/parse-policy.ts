@@ -28,6 +28,7 @@ import type {
   PartialRights,
   PolicyRule,
 } from './policy-rule.ts';
+import { declaredRelease, hasLimits } from './rule-limits.ts';
 
 /** As in Vault's integrated storage. */
 export const POLICY_BYTES_MAX = 1024 * 1024;
@@ -67,7 +68,8 @@ export function parsePolicy(text: string): readonly PolicyRule[] {
     }
   }
   if (rules.length > POLICY_PATHS_MAX) throw invalid(`it has over ${POLICY_PATHS_MAX} paths`);
-  return rules;
+  const release = declaredRelease(text);
+  return rules.map((rule) => (release && hasLimits(rule) ? { ...rule, release } : rule));
 }
 
 function read(text: string): HclBlock {

@@ -26,6 +26,8 @@ export interface PolicyRule {
   readonly allowedParameters?: ParameterRules;
   readonly deniedParameters?: ParameterRules;
   readonly requiredParameters?: readonly string[];
+  /** The release whose meaning the parameters have; absent: this one. */
+  readonly release?: RuleRelease;
   /** Only wrapped responses are allowed. */
   readonly wrappedOnly?: true;
   /** The limits on the wrapping time; 0: no limit. */
@@ -119,6 +121,8 @@ export function reportedCapabilities(
 export interface UseNote {
   note(capability: Capability, withSudo: boolean): void;
 }
+
+export type RuleRelease = '0.2.0' | '0.2.1' | '0.3.0';
 
 export type ParameterRules = Readonly<Record<string, readonly unknown[]>>;
 

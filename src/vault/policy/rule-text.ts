@@ -1,3 +1,4 @@
+import { ProtocolValue } from './parameter-values.ts';
 import { type Controlled, everyCapability, type Factor, type PolicyRule } from './policy-rule.ts';
 
 /** A rule as HCL that can be pasted into a policy. */
@@ -55,6 +56,7 @@ function factorText(factor: Factor): readonly string[] {
 }
 
 function literal(value: unknown): string {
+  if (value instanceof ProtocolValue) return literal(value.text);
   if (Array.isArray(value)) return `[${value.map(literal).join(', ')}]`;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   const items = Object.entries(value).map(

@@ -6,6 +6,7 @@ import type { SecretGuard } from '../plugin/secret-guard.ts';
 import type { Caller } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
+import type { EarlierReleases } from '../storage/earlier-releases.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { knownName } from '../tokens/known-name.ts';
 import type { ResponsePart } from './partial-response.ts';
@@ -47,6 +48,10 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
 
   get secrets(): SecretGuard {
     return new RequestGuard(this.#deps.operations, this.#authorised);
+  }
+
+  get earlierReleases(): EarlierReleases {
+    return this.#deps.records.earlierReleases;
   }
 
   get approvedRevision(): number | undefined {

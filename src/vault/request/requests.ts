@@ -4,6 +4,7 @@ import { PROVEN } from '../../replication/regions/index.ts';
 import type { VaultRequest, VaultResponse } from '../contract/vault.ts';
 import { Traffic } from '../core-operations/traffic/traffic.ts';
 import type { Operation } from '../plugin/define-operation.ts';
+import { warningOfRollback } from '../plugin/rollback-warnings.ts';
 import { writingRead } from '../plugin/writing-read.ts';
 import { QuotaGate } from '../rate-limits/quota-gate.ts';
 import { TransactionRunner, throwIfAborted } from '../storage/transaction-runner.ts';
@@ -137,7 +138,8 @@ export class Requests {
   }
 
   #prepare(operation: Operation): PreparedOperation {
-    const run = prepareOperation(this.deps, this.#runParts, operation);
+    const prepared = prepareOperation(this.deps, this.#runParts, operation);
+    const run = warningOfRollback(this.deps.records.earlierReleases, operation.name, prepared);
     return { operation, run, metrics: this.#metrics.of(operation.name) };
   }
 }

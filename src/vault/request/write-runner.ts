@@ -195,6 +195,7 @@ export class WriteRunner {
         random,
         remoteAddress,
         clientCertificates: request.clientCertificates ?? [],
+        earlierReleases: records.earlierReleases,
         isReadOnly: resolved.issuing !== undefined,
         activePerson: (home, id) => activePerson(storage, home, id),
         issueToken: (grant) =>

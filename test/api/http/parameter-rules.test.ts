@@ -50,7 +50,6 @@ it.each<[string, Payload, boolean]>([
   [allowed('user = []'), { path: 1 }, false],
   [allowed('user = []'), { body: 1 }, false],
   [required('user'), { user: '' }, true],
-  [required('data'), { user: 1 }, false],
 ])('%s decides about a secret that is the body %j', async (limits, body, isAllowed) => {
   const data = utf8Bytes(JSON.stringify(body));
   for (const [path, operation, request] of [
@@ -71,6 +70,15 @@ const withCas = { data: { a: 1 }, options: { cas: 0 } };
 const withConfig = { type: 'kv', config: { max_lease_ttl: '1h' } };
 it.each<[string, string, Payload, boolean]>([
   ['plain/a', denied('data = []'), { a: 1 }, false],
+  ['plain/a', required('data'), { a: 1 }, true],
+  ['plain/a', allowed('data = [], cas = []'), { a: 1 }, true],
+  ['plain/a', allowed('data = [], user = []'), { a: 1 }, false],
+  ['plain/a', allowed('data = ["x"]'), { a: 1 }, false],
+  ['plain/a', `${allowed('data = []')}\n${denied('a = []')}`, { a: 1 }, false],
+  ['plain/a', `${allowed('data = [], user = []')}\n# parameters: 0.2.0\r`, { a: 1 }, true],
+  ['plain/a', `${allowed('data = []')}\n# parameters: 0.2.1`, { a: 1 }, false],
+  ['plain/a', `${required('data')}\n# parameters: 0.2.1`, { a: 1 }, false],
+  ['sys/mounts/b', `${allowed('type = ["kv"]')}\n# parameters: 0.2.0`, { type: 'kv-v1' }, false],
   ['secret/data/a', required('options'), withCas, true],
   ['secret/data/b', required('cas'), withCas, true],
   ['secret/data/c', allowed('data = [], options = []'), withCas, true],
@@ -201,4 +209,17 @@ it('a rollback without cas satisfies cas_required, but no rule that requires or 
     'kv.check-and-set-mismatch',
   );
   expect(await http.vault.codeOf('kv.rollback', at)).toBe('ok');
+});
+
+it('a policy in JSON names its release in the comment of a rule', async () => {
+  const limited = {
+    capabilities: ['create'],
+    allowed_parameters: { data: [] },
+    comment: 'parameters: 0.2.1',
+  };
+  const token = await http.vault.tokenWith(JSON.stringify({ path: { 'plain/*': limited } }));
+  const write = (body: Payload) =>
+    http.ask('POST /v1/plain/json', body, { 'x-vault-token': token });
+  expect((await write({ a: 1 })).status).toBe(403);
+  expect((await write({ data: 1 })).status).toBe(204);
 });

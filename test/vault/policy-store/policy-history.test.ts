@@ -89,6 +89,7 @@ describe('the history of a policy', () => {
       expect(stored).toEqual({
         text: rule('b'),
         rules: parsePolicy(rule('b')),
+        releases: [],
         since: { b: expect.any(Number) },
       });
     });

@@ -2,6 +2,7 @@ import {
   IGNORED_PARAMETERS,
   isAboutAbsentPolicy,
   REPLICATED_SECRET_IDS,
+  UNFINISHED_UPGRADE,
   UNTESTED_PASSWORD,
 } from '../../../vault/index.ts';
 import type { Reply } from '../route.ts';
@@ -40,6 +41,7 @@ export function onlyWarnings(
       (text) =>
         text.startsWith(UNTESTED_PASSWORD) ||
         text.startsWith(IGNORED_PARAMETERS) ||
+        text.startsWith(UNFINISHED_UPGRADE) ||
         text === REPLICATED_SECRET_IDS ||
         isAboutAbsentPolicy(text),
     );

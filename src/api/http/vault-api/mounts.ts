@@ -148,7 +148,9 @@ async function enable(c: RouteCall, kind: MountKind): Promise<Reply | undefined>
   if (!wanted.sealWrap || made.sealWrap === true)
     return withTtlWarnings(
       c.fields.inside('config'),
-      made.pluginName ? undefined : ignoredOptions(wanted),
+      made.pluginName
+        ? undefined
+        : onlyWarnings(kind.enable, [...(made.warnings ?? []), ...ignoredOptions(wanted)]),
     );
   throw new StrongroomError(
     'cluster.change-refused',
@@ -163,11 +165,9 @@ function requestedType(fields: Fields): string {
   return fields.text('plugin_name') || fields.inside('config').text('plugin_name') || type;
 }
 
-function ignoredOptions({ type, options }: ReturnType<typeof newMount>): Reply | undefined {
+function ignoredOptions({ type, options }: ReturnType<typeof newMount>): readonly string[] {
   const isUsed = type === 'kv' || type === 'kv1' || Object.keys(options ?? {}).length === 0;
-  return isUsed
-    ? undefined
-    : onlyWarnings('namespace.mount', [`The options have no effect: ${type} has none`]);
+  return isUsed ? [] : [`The options have no effect: ${type} has none`];
 }
 
 async function tune(c: RouteCall, kind: MountKind): Promise<Reply | undefined> {

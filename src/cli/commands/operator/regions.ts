@@ -35,6 +35,7 @@ async function preferRegion(cli: Cli, region = ''): Promise<void> {
   const holdDownMs = cli.options.number('hold-down');
   if (holdDownMs === 0) throw usageError('Invalid --hold-down: it must be from 1s to 1h');
   const response = await cli.call('cluster.preferRegion', { region, holdDownMs: holdDownMs ?? 0 });
+  cli.warn(response);
   const done = `Region ${safeForTerminal(region)} leads once a voter there has been healthy for the hold-down time`;
   cli.printDone(region === '' ? 'No region is preferred' : done, response);
 }

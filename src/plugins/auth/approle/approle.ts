@@ -11,6 +11,7 @@ import {
 import { isWithin } from '../bound-addresses.ts';
 import { grantOf, policiesOf } from '../token-settings.ts';
 import { secretIdImporter } from './importers.ts';
+import { bindsLogin, unmarkedRoles } from './login-networks.ts';
 import * as messages from './messages.ts';
 import {
   dropSecretId,
@@ -56,7 +57,13 @@ export function approle(): Plugin {
     importers: { secretId: secretIdImporter },
     errors: { 'approle.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: {
-      role: { number: kinds.role, exportedTo: 'all', policiesOf, droppedDamaged: dropSecretIds },
+      role: {
+        number: kinds.role,
+        exportedTo: 'all',
+        policiesOf,
+        unmarked: unmarkedRoles,
+        droppedDamaged: dropSecretIds,
+      },
       roleId: { number: kinds.roleId, exportedTo: 'all' },
       importedKey: { number: kinds.importedKey, exportedTo: 'all' },
       secretId: {
@@ -150,7 +157,8 @@ function login(): Operation {
           ...grantOf(role),
           boundCidrs,
           // Without a secret id, only the networks restrict who can log in.
-          isIssuedAnywhere: role.bindSecretId,
+          isIssuedAnywhere:
+            role.bindSecretId && boundCidrs.length > 0 && !bindsLogin(role, c.earlierReleases),
           ...(Object.keys(metadata).length === 0 ? {} : { aliasMetadata: metadata }),
           ...(madeBy === undefined ? {} : { credentialMadeBy: madeBy }),
         };

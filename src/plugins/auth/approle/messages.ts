@@ -50,6 +50,13 @@ export const roleFields = {
 } as const satisfies MessageSpec;
 const { localSecretIds, ...ofSecretIds } = changeOf(roleFields);
 
+const bindLoginToTokenCidrs = {
+  type: 'bool',
+  optional: true,
+  httpUnset: 'left-out',
+  about: 'Also refuses logins outside `token_bound_cidrs`, and not only the use of their tokens',
+} as const;
+
 export const roleChange = {
   ...ofSecretIds,
   boundCidrList: {
@@ -60,10 +67,12 @@ export const roleChange = {
   ...tokenSettings,
   roleId: { ...roleId, optional: true },
   localSecretIds,
+  bindLoginToTokenCidrs,
 } as const satisfies MessageSpec;
 export const readableRole = {
   ...roleFields,
   ...readableTokenSettings,
+  bindLoginToTokenCidrs,
 } as const satisfies MessageSpec;
 
 const field = {

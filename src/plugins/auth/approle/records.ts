@@ -32,6 +32,8 @@ export type Role = TokenSettings &
     readonly roleId: string;
     /** Whether secret ids are local to this cluster. Absent in older records. */
     readonly localSecretIds?: boolean;
+    /** Absent in roles of earlier releases: see `bindsLogin`. */
+    readonly bindLoginToTokenCidrs?: boolean | undefined;
   };
 
 export interface SecretId {

@@ -31,8 +31,9 @@ export function roleOperations(): readonly Operation[] {
     ...roles.others({
       delete: 'Deletes a role with its secret ids; existing tokens stay valid',
       describe(role) {
-        const { roleId: _, localSecretIds = false, ...rest } = role;
-        return { ...rest, localSecretIds };
+        const { roleId: _, localSecretIds = false, bindLoginToTokenCidrs, ...rest } = role;
+        // Vault has no such setting, so programs that copy or compare roles see it only where somebody has set it.
+        return { ...rest, localSecretIds, ...(bindLoginToTokenCidrs && { bindLoginToTokenCidrs }) };
       },
       dropped(c, name, { roleId }) {
         c.storage.delete(c.mount.area(kinds.roleId), [roleId]);
@@ -67,6 +68,8 @@ export function changedRole(
     ...settingsFrom(request, before),
     ...own,
     secretIdBoundCidrs: networks,
+    bindLoginToTokenCidrs:
+      request.bindLoginToTokenCidrs ?? (before ? before.bindLoginToTokenCidrs : false),
     roleId,
   });
 }

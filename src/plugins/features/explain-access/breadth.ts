@@ -9,7 +9,13 @@ import {
   systemKind,
 } from '../../../vault/index.ts';
 import { everyCapability } from '../../../vault/policy/index.ts';
-import { DAY_MS, usesOf, usesRecordedSince } from '../../../vault/policy-store/index.ts';
+import {
+  DAY_MS,
+  needsParsing,
+  rulesOf,
+  usesOf,
+  usesRecordedSince,
+} from '../../../vault/policy-store/index.ts';
 import { type PolicyRecord, systemArea } from '../../../vault/records/index.ts';
 import { SEGMENT_BYTES_MAX } from '../../../vault/storage/index.ts';
 import {
@@ -92,7 +98,7 @@ export function breadth(deps: HolderDeps): Operation {
           if (who !== '' && found.name !== who && found.id !== who) return true;
           const ofOther = () => (brief ? [] : grantsOf(found));
           const grants =
-            kind === 'policy' ? rulesOf(context, found.name, since, before) : ofOther();
+            kind === 'policy' ? usedRules(context, found.name, since, before) : ofOther();
           holders.push(describeHolder(kind, found, grants));
           count += grants.length + 1;
           return count < GRANTS_MAX;
@@ -133,24 +139,25 @@ function grantsOf({ acl }: RightsHolder): readonly GrantDescription[] {
 }
 
 /** Returns the rules of a policy as they are written, and when each was last used. */
-function rulesOf(
-  { storage, namespace }: ReadContext,
+function usedRules(
+  { storage, namespace, earlierReleases }: ReadContext,
   policy: string,
   countedSince: number | undefined,
   before: number,
 ): readonly GrantDescription[] {
   const bytes = storage.get(systemArea(namespace.uuid, systemKind.policy), [policy]);
   if (bytes === undefined) return [];
-  const { rules, since = {} } = decodeRecord<PolicyRecord>(bytes);
+  const record = decodeRecord<PolicyRecord>(bytes);
+  // Uses are only recorded for stored rules.
+  const isCounted = countedSince !== undefined && !needsParsing(record);
   const uses = new Map(Object.entries(usesOf(storage, namespace.uuid, policy)));
-  const sinceByPolicy = new Map(Object.entries(since));
-  return rules.map((rule) => {
+  const sinceByPolicy = new Map(Object.entries(record.since ?? {}));
+  return rulesOf(record, earlierReleases).map((rule) => {
     const { path } = rule;
     const capabilities = everyCapability(rule);
     const used = uses.get(path) ?? {};
     // It is too early to know whether a recent rule is unused.
-    const isOld =
-      countedSince !== undefined && Math.max(countedSince, sinceByPolicy.get(path) ?? 0) <= before;
+    const isOld = isCounted && Math.max(countedSince, sinceByPolicy.get(path) ?? 0) <= before;
     return {
       path,
       capabilities,

@@ -8,9 +8,11 @@ import {
 } from '../../../vault/index.ts';
 import { relativePath } from '../../../vault/namespaces/index.ts';
 import { emptyTemplates, isDefaultPolicy, smallestChange } from '../../../vault/policy/index.ts';
+import { rulesOf } from '../../../vault/policy-store/index.ts';
 import { type PolicyRecord, systemArea } from '../../../vault/records/index.ts';
 import type { Authenticator } from '../../../vault/tokens/index.ts';
 import { breadth } from './breadth.ts';
+import { earlierMeanings } from './earlier-meanings.ts';
 import { explanationOf, remedyOf } from './explanation.ts';
 import { linkingPaths } from './linking-paths.ts';
 import { policyManagers } from './policy-managers.ts';
@@ -21,6 +23,7 @@ import { type WhoCanDeps, whoCan } from './who-can.ts';
 import { whyRequest, whyResponse } from './why-messages.ts';
 
 export interface WhyDeps extends WhoCanDeps {
+  readonly plugins: () => readonly Plugin[];
   readonly refusals: RememberedRefusals;
   readonly authenticator: Authenticator;
   readonly acls: PreviewDeps['acls'];
@@ -49,6 +52,7 @@ export function whyPlugin(deps: WhyDeps): Plugin {
       breadth(deps),
       policyManagers(deps),
       previewPolicy(deps),
+      earlierMeanings(() => deps.plugins()),
     ],
   };
 }
@@ -101,7 +105,7 @@ function responseOf(deps: WhyDeps, context: ReadContext, id: string) {
 
 /** Returns those of the named policies that have a rule for exactly this path now. */
 function policiesWith(
-  { storage }: ReadContext,
+  { storage, earlierReleases }: ReadContext,
   { who }: StoredRefusal,
   path: string,
   policies: readonly string[],
@@ -109,7 +113,8 @@ function policiesWith(
   const area = systemArea(who.namespace.uuid, systemKind.policy);
   return policies.filter((name) => {
     const bytes = storage.get(area, [name]);
-    const rules = bytes === undefined ? [] : decodeRecord<PolicyRecord>(bytes).rules;
+    const rules =
+      bytes === undefined ? [] : rulesOf(decodeRecord<PolicyRecord>(bytes), earlierReleases);
     return rules.some((rule) => rule.path === path);
   });
 }
@@ -117,7 +122,7 @@ function policiesWith(
 /** Describes the rules that would apply to the path if their templates had a value for this caller. */
 function silentRules(
   { authenticator }: WhyDeps,
-  { storage, nowMs }: ReadContext,
+  { storage, nowMs, earlierReleases }: ReadContext,
   { who }: StoredRefusal,
   path: string,
 ): readonly string[] {
@@ -127,7 +132,8 @@ function silentRules(
   const area = systemArea(who.namespace.uuid, systemKind.policy);
   return [...new Set([...who.policies, ...(identity?.policies ?? [])])].flatMap((name) => {
     const bytes = storage.get(area, [name]);
-    const rules = bytes === undefined ? [] : decodeRecord<PolicyRecord>(bytes).rules;
+    const rules =
+      bytes === undefined ? [] : rulesOf(decodeRecord<PolicyRecord>(bytes), earlierReleases);
     return rules.flatMap((rule) => {
       const empty = emptyTemplates(rule, identity, path);
       const have = empty.length === 1 ? 'has' : 'have';

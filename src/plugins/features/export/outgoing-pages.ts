@@ -4,6 +4,7 @@ import {
   awaitsCutOver,
   CallerRights,
   decodeRecord,
+  encodeRecord,
   type MountRef,
   mountsOf,
   type NamespaceRef,
@@ -19,6 +20,8 @@ import {
   readNamespace,
   requireUnlocked,
 } from '../../../vault/namespaces/index.ts';
+import { markedPolicy } from '../../../vault/policy-store/index.ts';
+import type { PolicyRecord } from '../../../vault/records/index.ts';
 import { type MountRecord, relativePath, systemArea } from '../../../vault/records/index.ts';
 import { openStorageView } from '../../../vault/storage/index.ts';
 import { TOKEN_KEY_PATH } from '../../../vault/tokens/index.ts';
@@ -212,7 +215,7 @@ function tokenKeyOf(storage: StorageView, { uuid }: NamespaceRef): CarriedRecord
 }
 
 function carriedRecord(
-  { exported }: ExportDeps,
+  { exported, core }: ExportDeps,
   outgoing: Outgoing,
   from: SentNamespace,
   record: PlainRecord,
@@ -229,10 +232,24 @@ function carriedRecord(
   }
   if (mount !== undefined && secret !== undefined)
     outgoing.asking().secrets.read({ namespace: from.ref, mount, path: secret.readAt }, 'read');
-  const carried = carry(from, record);
+  const carried = carry(from, { ...record, value: marked(core, mount, record) });
   if (carried === undefined) return undefined;
   const { kind, path, value, expiresAtMs = null } = carried;
   return [hex(carried.mount), kind, path, base64(value), expiresAtMs];
+}
+
+/** Writes out what a policy or role means, because the other cluster may come from another release. */
+function marked(
+  { records, engines }: ExportDeps['core'],
+  mount: MountRef | undefined,
+  record: PlainRecord,
+): Uint8Array {
+  const { kind, value } = record;
+  if (kind === systemKind.policy && hex(record.mount) === hex(SYSTEM_MOUNT))
+    return encodeRecord(markedPolicy(decodeRecord<PolicyRecord>(value), records.earlierReleases));
+  const kinds = Object.values(engines.find(({ type }) => type === mount?.type)?.records ?? {});
+  const unmarked = kinds.find(({ number }) => number === kind)?.unmarked;
+  return unmarked?.marked(value, records.earlierReleases) ?? value;
 }
 
 async function* storedIn(view: StoreView, range: ReturnType<typeof sealedRange>) {

@@ -9,7 +9,12 @@ import {
   utf8Text,
 } from '../../../lib/index.ts';
 import type { Read, Store, Write } from '../../../store/index.ts';
-import type { SpendableRange, Survival } from '../../../vault/index.ts';
+import {
+  ALLOWED_FORMAT_RECORD,
+  FROM_020_RECORD,
+  type SpendableRange,
+  type Survival,
+} from '../../../vault/index.ts';
 import {
   hasRecord,
   RESTORED_RECORD,
@@ -108,7 +113,7 @@ export class StateReplacement {
 
   /** Replaces the content, and removes the marker. @returns the new revision. */
   async finish(): Promise<number> {
-    const { revivesTokens, last, sources } = this.#plan;
+    const { revivesTokens, last, sources, staged } = this.#plan;
     await this.#clear(revivesTokens ? [] : await this.#spareTokens());
     await this.#fill(this.#restored());
     // In one transaction, so that no crash leaves keys that do not fit the records.
@@ -124,6 +129,9 @@ export class StateReplacement {
       { kind: 'delete', key: systemKey(RESTORING_RECORD) },
       { kind: 'put', key: systemKey(RESTORED_RECORD), value: Uint8Array.of(1) },
     ];
+    // The cluster retains its own format, which then no longer shows where the content comes from.
+    if (!hasRecord(staged, ALLOWED_FORMAT_RECORD))
+      writes.push({ kind: 'put', key: systemKey(FROM_020_RECORD), value: Uint8Array.of(1) });
     return await this.#write(writes, sources);
   }
 

@@ -13,6 +13,11 @@ import { type Cancellation, StrongroomError, utf8Bytes, utf8Text } from '../../.
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import type { Revision } from '../../../store/index.ts';
+import {
+  ALLOWED_FORMAT_RECORD,
+  FINISHED_030_RECORD,
+  FROM_020_RECORD,
+} from '../../../vault/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import {
   ACME_FORMAT,
@@ -58,8 +63,7 @@ type WritingDeps = FormatDeps & { readonly records: Pick<SystemRecords, 'write'>
 
 const WRITE_MS = 15_000;
 
-/** The record with the newest format that the cluster may store, in decimal. It exists only for formats after 4. */
-export const ALLOWED_FORMAT_RECORD = 'format/allowed';
+export { ALLOWED_FORMAT_RECORD };
 
 export const SEAL_WRAPPED: Feature = {
   format: SEAL_WRAPPED_FORMAT,
@@ -131,26 +135,33 @@ export function formatStatus(records: Records) {
 }
 
 /**
- * On the leader: allows this release's format, if every node runs this release.
+ * On the leader: allows this release's format and ends the warnings about a rollback, if every node runs this release.
  * @returns false if the format was already allowed.
  * @throws StrongroomError `cluster.change-refused`
  */
 export async function finishUpgrade(
   { records, reports }: WritingDeps,
   signal: Cancellation,
+  { isNewCluster = false } = {},
 ): Promise<boolean> {
-  const allowed = new Map([[ALLOWED_FORMAT_RECORD, utf8Bytes(String(DATA_FORMAT))]]);
   for (;;) {
     const expected = untilNextJoin(records, ALLOWED_FORMAT_RECORD);
     requireOneRelease(await reports(signal));
-    if (allowedFormat(records) >= DATA_FORMAT) return false;
-    if (await records.write(allowed, expected, signal)) return true;
+    const before = allowedFormat(records);
+    const isChanged = before < DATA_FORMAT;
+    if (!isChanged && records.get(FINISHED_030_RECORD) !== undefined) return false;
+    const changes = new Map<string, Uint8Array>([[FINISHED_030_RECORD, Uint8Array.of(1)]]);
+    if (isChanged) changes.set(ALLOWED_FORMAT_RECORD, utf8Bytes(String(DATA_FORMAT)));
+    if (before === AUTOMATIC_FORMAT_MAX && !isNewCluster)
+      changes.set(FROM_020_RECORD, Uint8Array.of(1));
+    if (await records.write(changes, expected, signal)) return isChanged;
   }
 }
 
 /** On the only node of a new cluster, which has no release to go back to. */
 export async function allowOwnFormat(records: WritingDeps['records']): Promise<void> {
-  await finishUpgrade({ records, reports: async () => new Map() }, AbortSignal.timeout(WRITE_MS));
+  const deps = { records, reports: async () => new Map() };
+  await finishUpgrade(deps, AbortSignal.timeout(WRITE_MS), { isNewCluster: true });
 }
 
 /** Compares the nodes with each other, because the leader may be the one that is not upgraded yet. */

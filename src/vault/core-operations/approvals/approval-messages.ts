@@ -1,4 +1,4 @@
-import { longPageFields, moreField, revision } from '../../plugin/common-fields.ts';
+import { longPageFields, moreField, revision, warnings } from '../../plugin/common-fields.ts';
 import { message } from '../../plugin/message.ts';
 import type { MessageSpec } from '../../plugin/operation.ts';
 import { participantFields } from './approvable-request.ts';
@@ -76,6 +76,7 @@ export const askResponse = {
   ttlMs: { type: 'uint64', about: 'How long it can be approved and used' },
   createdAtMs: { type: 'uint64', about: 'When it was submitted' },
   path,
+  warnings,
 } as const satisfies MessageSpec;
 
 export const one = message('ApprovalRequest', { accessor });

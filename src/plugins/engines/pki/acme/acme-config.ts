@@ -7,7 +7,7 @@ import {
   type Operation,
   revision,
 } from '../../../../vault/index.ts';
-import { flag, texts } from '../../common-fields.ts';
+import { flag, texts, warningsField as warnings } from '../../common-fields.ts';
 import { refused } from '../errors.ts';
 import { requireIssuer } from '../issuers.ts';
 import { mount } from '../messages.ts';
@@ -75,7 +75,7 @@ export const acmeConfigOperations: readonly Operation[] = [
     capability: 'update',
     engine: 'pki',
     request: { mount, ...changeOf(fields) },
-    response: { revision, ...fields },
+    response: { revision, ...fields, warnings },
     run: {
       kind: 'write',
       handle(c, request) {

@@ -1,4 +1,5 @@
 import { defineOperation, type Operation, revision } from '../../../../vault/index.ts';
+import { warningsField as warnings } from '../../common-fields.ts';
 import type { EncryptionSampling } from '../keys/encryption-count.ts';
 import { invalid } from '../keys/faults.ts';
 import type { KeyInUse } from '../keys/use-key.ts';
@@ -40,6 +41,7 @@ export function dataKeyOperation(sampling: EncryptionSampling): Operation {
     },
     response: {
       revision,
+      warnings,
       ...encrypted,
       ciphertext: newCiphertext,
       plaintext: { ...plaintext, about: 'The data key in plain text' },

@@ -7,6 +7,7 @@ import {
   revision,
   type WriteContext,
 } from '../../../../vault/index.ts';
+import { warningsField as warnings } from '../../common-fields.ts';
 import {
   batchOf,
   itemFields,
@@ -87,7 +88,7 @@ export function encryptOperation(sampling: EncryptionSampling): Operation {
       batchInput: batchOf(item),
       ...partialFailure,
     },
-    response: { revision, ...encrypted, batchResults: resultsOf(encryptedItem) },
+    response: { revision, warnings, ...encrypted, batchResults: resultsOf(encryptedItem) },
     run: encryptingRun(sampling, encryptRequested, { missing: makeMissing }),
   });
 }

@@ -6,6 +6,7 @@ import {
   type Operation,
   revision,
 } from '../../../../vault/index.ts';
+import { warningsField as warnings } from '../../common-fields.ts';
 import { batchOf, itemFields, resultFields, resultsOf, resultsOfItems } from '../batch.ts';
 import type { EncryptionSampling } from '../keys/encryption-count.ts';
 import type { KeyInUse } from '../keys/use-key.ts';
@@ -45,7 +46,7 @@ export function rewrapOperation(sampling: EncryptionSampling, managed: ManagedKe
     capability: 'update',
     engine: ENGINE,
     request: { ...keyFields, ...fields, batchInput: batchOf(item) },
-    response: { revision, ...rewrapped, batchResults: resultsOf(result) },
+    response: { revision, warnings, ...rewrapped, batchResults: resultsOf(result) },
     run: encryptingRun(sampling, rewrapRequested, { managed }),
   });
 }

@@ -1,0 +1,45 @@
+import { shellWord } from '../../lib/index.ts';
+import type { ResponseOf } from '../../lib/wire/index.ts';
+import type { Check, Trouble } from './check.ts';
+
+type Affected = ResponseOf<'why.earlierMeanings'>['objects'][number];
+
+const MORE = { found: 'There are more', mend: 'settle these, and run strongroom doctor again' };
+
+/** Names the stored policies and roles whose meaning the cluster has inferred from its data format. */
+export const earlierMeaningsCheck: Check = {
+  id: 'earlier-meanings',
+  fromDay: 0,
+  isAdvice: true,
+  subject: 'policies and roles of earlier releases',
+  about: 'No stored policy or role depends on the release that wrote it',
+  problem: 'Releases 0.2.0 and 0.2.1 read a stored policy or role differently',
+  why: 'Neither marked what it wrote, so confirm the meaning: docs/guides/operations/upgrade.md#policies-and-roles-of-earlier-releases',
+  // So an earlier node, or a token without the right, never changes the exit status.
+  applies: async (facts) => (await facts.query('why.earlierMeanings', {})).objects.length > 0,
+  async look(facts) {
+    const { objects, more } = await facts.query('why.earlierMeanings', {});
+    return [...objects.map(troubleOf), ...(more ? [MORE] : [])];
+  },
+};
+
+function troubleOf(affected: Affected): Trouble {
+  const { namespace, mount, name, path, parameter, release, wasIgnored } = affected;
+  const where = namespace === '' ? '' : ` in namespace ${namespace}`;
+  const flag = namespace === '' ? '' : ` --namespace ${shellWord(namespace)}`;
+  if (mount === '') {
+    const policy = `${shellWord(name)}${flag}`;
+    return {
+      found: wasIgnored
+        ? `Policy ${name}${where} now obeys "${parameter}" at ${path}, which 0.2.0 ignored`
+        : `Policy ${name}${where} reads "${parameter}" at ${path} as ${release} did`,
+      mend: `confirm it, or ${wasIgnored ? 'remove that parameter first' : 'name the other release'}: text=$(strongroom policy read ${policy}) && printf '%s\\n# parameters: ${release}\\n' "$text" | strongroom policy write ${policy} -`,
+    };
+  }
+  const role = `${mount}/role/${name}`;
+  const isBound = release === '0.2.0';
+  return {
+    found: `${role}${where} ${isBound ? 'refuses' : 'accepts'} logins outside ${parameter}, as ${release} did`,
+    mend: `confirm it, or choose the opposite: strongroom write${flag} ${shellWord(role)} bind_login_to_token_cidrs=${isBound}`,
+  };
+}

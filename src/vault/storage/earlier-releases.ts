@@ -1,0 +1,46 @@
+/**
+ * What a cluster's own records say about the releases that it ran before.
+ *
+ * 0.2.1 changed the meaning of some policies and roles, but marked neither them nor its own version. Its only trace is
+ * data format 5, which it stores when it initialises a cluster or finishes an upgrade. So data without that format
+ * counts as that of 0.2.0. Later releases mark what they write.
+ *
+ * Whatever gives such data format 5 also writes {@link FROM_020_RECORD} in the same transaction: the end of an upgrade,
+ * or of a restore. So all nodes agree at each revision, whichever disk or leader is lost, and no clock is involved. The
+ * result changes only with a restore, which clears all caches.
+ */
+import type { Store } from '../../store/index.ts';
+import { KEYRING_RECORD, systemKey } from './system-record.ts';
+
+export type EarlierRelease = '0.2.0' | '0.2.1';
+
+/** The newest data format that the cluster may store. Absent: format 4. */
+export const ALLOWED_FORMAT_RECORD = 'format/allowed';
+/** Exists once 0.3.0 or a later release has initialised the cluster or finished an upgrade. */
+export const FINISHED_030_RECORD = 'format/finished-0.3.0';
+/** Exists if the data comes from 0.2.0. It describes the content, so a restore takes it from the snapshot. */
+export const FROM_020_RECORD = 'content/from-0.2.0';
+
+export class EarlierReleases {
+  readonly #store: Store;
+
+  constructor(store: Store) {
+    this.#store = store;
+  }
+
+  /** The release whose meaning a policy or role without a mark has. */
+  get ofUnmarked(): EarlierRelease {
+    return this.#has(FROM_020_RECORD) || this.mayGoBackTo('0.2.0') ? '0.2.0' : '0.2.1';
+  }
+
+  /** Whether the upgrade from this release is unfinished. A vault without a cluster has no stored keyring. */
+  mayGoBackTo(release: EarlierRelease): boolean {
+    const finished = release === '0.2.0' ? ALLOWED_FORMAT_RECORD : FINISHED_030_RECORD;
+    return !this.#has(finished) && this.#has(KEYRING_RECORD);
+  }
+
+  #has(record: string): boolean {
+    using view = this.#store.view();
+    return view.get(systemKey(record)) !== undefined;
+  }
+}
