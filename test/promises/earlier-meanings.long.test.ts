@@ -169,6 +169,17 @@ describe.runIf(softHsmInstalled)('stored policies and roles', () => {
     await back.must({ call: 'approle.getRole', request: { mount: 'approle', role: 'far' } });
   });
 
+  test('that guard an imported SSH CA warn until the upgrade is finished', async () => {
+    await using old = await nodeOf(V021);
+    await using node = await nodeOf(CURRENT, old);
+    await node.must(http('POST sys/mounts/ssh', { type: 'ssh' }));
+    const item = { importer: 'ssh.issuer', name: 'a', value: { isFromVault: true } };
+    const body = { mount: 'ssh', items: btoa(JSON.stringify({ items: [item] })) };
+    expect(await warned(node, 'sys/import/store', body)).toBe('200 0.2.1');
+    await node.must(command('operator finish-upgrade --yes'));
+    expect(await warned(node, 'sys/import/store', body)).toBe('200');
+  });
+
   test('in a namespace are named by doctor, and keep their meaning in another cluster', async () => {
     await using old = await nodeOf(V020);
     await old.must(http('POST sys/namespaces/shop', {}));

@@ -2,7 +2,7 @@
  * Everything that an earlier release would ignore after a rollback. These requests succeed with a warning until the
  * upgrade is finished. What an earlier release would misread or damage is refused instead, by `prepareFormat`.
  */
-import { isPayload, type Payload } from '../../lib/index.ts';
+import { isPayload, type Payload, utf8Text } from '../../lib/index.ts';
 import type { EarlierRelease, EarlierReleases } from '../storage/earlier-releases.ts';
 import { UNFINISHED_UPGRADE } from './advice.ts';
 
@@ -46,6 +46,12 @@ const NEWER_SETTINGS: Readonly<Record<string, NewerSetting>> = {
     release: '0.2.1',
     isIn: ({ outageLeaseGraceMs }) => Number(outageLeaseGraceMs) > 0,
     would: 'ignore the lease grace, and revoke the expired leases of a cut-off region',
+  },
+  'import.store': {
+    release: '0.2.1',
+    isIn: ({ items }) =>
+      items instanceof Uint8Array && utf8Text(items).includes('"isFromVault":true'),
+    would: 'let a write to config/ca replace the imported SSH CA',
   },
   'kmip.putScope': {
     release: '0.2.1',

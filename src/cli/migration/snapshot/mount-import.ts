@@ -245,6 +245,7 @@ export class MountImport {
       { mount, run, overwrite, items },
       { namespace, signal },
     );
+    for (const why of response.warnings) this.#run.report.remark({ path: this.#pathOf(''), why });
     return JSON.parse(response.outcomes) as readonly Outcome[];
   }
 

@@ -13,7 +13,7 @@ import {
   StrongroomError,
   utf8Text,
 } from '../../../lib/index.ts';
-import { revision } from '../../plugin/common-fields.ts';
+import { revision, warnings } from '../../plugin/common-fields.ts';
 import type { ProcedureContext, ReadContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { type MessageOf, message } from '../../plugin/message.ts';
@@ -195,6 +195,7 @@ function store({ plugins }: ImportDeps): Operation {
         about:
           'A JSON list with "new", "changed", "same", "removed", or "!" and why it was refused',
       },
+      warnings,
     },
     run: {
       kind: 'procedure',
