@@ -155,7 +155,7 @@ test.each(releases)(
   },
 );
 
-// "To a release before 0b370333e" in docs/guides/operations/upgrade.md.
+// "To a release before 0.2.0" in docs/guides/operations/upgrade.md.
 test('an upgrade that stops at its first node is rolled back by replacing that node', async () => {
   const program = programIn(await buildRelease(BEFORE_KEY_RECORDS));
   await using cluster = await TestCluster.start({ voters: 3, program });
