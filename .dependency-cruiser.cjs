@@ -398,7 +398,7 @@ const vaultFloors = [
   'records',
   'plugin',
   'contract',
-  'dual-control',
+  'consents',
   'identity',
   'password-policies',
   'policy-store',
@@ -409,7 +409,7 @@ const vaultFloors = [
   'rate-limits',
   'core-operations',
   'background-jobs',
-  'restore',
+  'retained-in-restore',
   'request',
 ];
 // The same inside server/. Only its index.ts imports node/, which builds a node from the others.

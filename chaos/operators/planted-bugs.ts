@@ -2,7 +2,7 @@ import type { Patch } from '../seeded/seeded-fault.ts';
 
 /** Lets the transactions for which `condition` holds pass the fence around a restore. */
 const unfenced = (condition: string): Patch => ({
-  file: 'server/backups/snapshots/restore-fence',
+  file: 'server/backups/restore/restore-fence',
   search: 'if (writes.length > 0 && writes.every(isOperational))',
   replacement: `if (${condition} || writes.every(isOperational))`,
 });

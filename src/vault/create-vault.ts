@@ -1,9 +1,9 @@
 import { Late } from '../lib/index.ts';
 import { LeaseDeferral } from '../replication/regions/index.ts';
 import { DutyWorker } from './background-jobs/duty-worker.ts';
+import { Consents } from './consents/consents.ts';
 import { nobodyListens } from './core-operations/approvals/step-events.ts';
 import { type OwnParts, operationsOf, ownPlugins } from './core-operations/own-plugins.ts';
-import { Consents } from './dual-control/consents.ts';
 import { IdentitySource } from './identity/identity-source.ts';
 import { OAuthProfiles } from './identity/oauth-profiles.ts';
 import { LeaseEnder } from './leases/lease-ender.ts';
@@ -26,8 +26,8 @@ import {
   detailsForApprovers,
   requestOnBehalf,
 } from './request/requests-on-behalf.ts';
-import { Survival } from './restore/survival.ts';
-import { TokenSurvival } from './restore/token-survival.ts';
+import { Survival } from './retained-in-restore/survival.ts';
+import { TokenSurvival } from './retained-in-restore/token-survival.ts';
 import { type FullVault, runningVault } from './running-vault.ts';
 import { damagedNames } from './storage/damaged-names.ts';
 import { RecordCache } from './storage/record-cache.ts';
@@ -36,9 +36,9 @@ import { TransactionRunner } from './storage/transaction-runner.ts';
 import { Authenticator } from './tokens/authenticator.ts';
 import { LocalTokens } from './tokens/local/local-tokens.ts';
 import { LoginReports } from './tokens/local/login-reports.ts';
+import { SignedCallers } from './tokens/oauth/signed-callers.ts';
+import { SignedTokens } from './tokens/oauth/signed-tokens.ts';
 import { RemovedTokens } from './tokens/removed-tokens.ts';
-import { SignedCallers } from './tokens/signed/signed-callers.ts';
-import { SignedTokens } from './tokens/signed/signed-tokens.ts';
 import type { VaultFeatures } from './vault-features.ts';
 import type { VaultOptions } from './vault-options.ts';
 

@@ -1,4 +1,5 @@
 export type { RegionLink } from '../replication/regions/index.ts';
+export type { Consent, Custodians } from './consents/consents.ts';
 export { type AuditRecord, type AuditSink, sinksThatCount } from './contract/audit-sink.ts';
 export type {
   SignedClaims,
@@ -47,7 +48,6 @@ export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts'
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
 export { createVault } from './create-vault.ts';
-export type { Consent, Custodians } from './dual-control/consents.ts';
 export { activePerson } from './identity/active-person.ts';
 export { isSameRedirect } from './identity/redirect-address.ts';
 export { isSameSecret } from './identity/same-secret.ts';
@@ -169,7 +169,7 @@ export { TOKEN_LIFE_MAX_MS } from './records/token-record.ts';
 export type { TouchedSecret } from './request/audit-records/touched-secrets.ts';
 export { withEnd } from './request/authorise-stream.ts';
 export { watchForNode } from './request/node-watch.ts';
-export type { SpendableRange, Survival } from './restore/survival.ts';
+export type { SpendableRange, Survival } from './retained-in-restore/survival.ts';
 export type { FullVault, RunningVault } from './running-vault.ts';
 export {
   conditionOf,

@@ -1,12 +1,12 @@
 import { type Clock, type Random, StrongroomError } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import type { RegionRules } from '../replication/regions/index.ts';
+import type { Consents } from './consents/consents.ts';
 import type { Vault } from './contract/vault.ts';
 import type { VaultBackend } from './contract/vault-backend.ts';
 import type { AuditNames } from './core-operations/audit-api/audit-names.ts';
 import type { ClusterControls } from './core-operations/cluster/cluster-controls.ts';
 import type { Refusals } from './core-operations/refusals.ts';
-import type { Consents } from './dual-control/consents.ts';
 import type { IdentitySource } from './identity/identity-source.ts';
 import type { OperationPaths } from './mounts/operation-paths.ts';
 import type { EndOfNamespace } from './mounts/unmount.ts';

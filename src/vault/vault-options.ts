@@ -1,5 +1,6 @@
 import type { Cancellation, Clock, Random } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
+import type { Custodians } from './consents/consents.ts';
 import type { AuditSink } from './contract/audit-sink.ts';
 import type { SignedTokenVerifier } from './contract/signed-token-verifier.ts';
 import type { VaultBackend } from './contract/vault-backend.ts';
@@ -10,7 +11,6 @@ import type { ClusterControls } from './core-operations/cluster/cluster-controls
 import type { Rehearse } from './core-operations/import/import-plugin.ts';
 import type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 import type { SealControls } from './core-operations/seal/seal-controls.ts';
-import type { Custodians } from './dual-control/consents.ts';
 import type { Plugin } from './plugin/plugin.ts';
 import type { TokenForm } from './tokens/token-name.ts';
 import type { VaultCore, VaultFeatures } from './vault-features.ts';

@@ -20,7 +20,7 @@ export const operationsFaults: readonly SeededFault[] = [
     what: 'now and then a record of a snapshot is not restored',
     patches: [
       {
-        file: 'server/backups/snapshots/state-replacement',
+        file: 'server/backups/restore/state-replacement',
         search: '!isLeftOut(put.key))',
         replacement: '!isLeftOut(put.key) && (put.key.at(-1) ?? 0) % 8 !== 7)',
       },

@@ -9,9 +9,9 @@ import {
 import { ALL_NAMES, proofName } from './backup-name.ts';
 import { readNote } from './backup-note.ts';
 import type { BackupStorage } from './backup-storage.ts';
+import { firstComplete } from './incremental/first-complete.ts';
+import { readBackup } from './incremental/read-backup.ts';
 import { openBackupStorage, storageConfigOf } from './open-backup-storage.ts';
-import { firstComplete } from './pieces/first-complete.ts';
-import { readBackup } from './pieces/read-backup.ts';
 import { backupsAmong, lastWhole } from './stored-backups.ts';
 
 export interface FoundBackup {

@@ -32,8 +32,8 @@ import {
   TOKEN_KEY_LOCATION,
 } from '../../vault/index.ts';
 import { contextOf } from '../keys/keyring-keeper.ts';
+import { readBackup } from './incremental/read-backup.ts';
 import { openBackupStorage } from './open-backup-storage.ts';
-import { readBackup } from './pieces/read-backup.ts';
 import type { ProofOrder, ProofResponse, TakenBackup } from './proof.ts';
 import { READ_ONCE } from './snapshots/read-once.ts';
 import { failureOfFile, openSnapshotFile } from './snapshots/snapshot-file.ts';

@@ -8,7 +8,7 @@ import {
 } from '../../lib/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import type { Store } from '../../store/index.ts';
-import { RestoreFence } from '../backups/snapshots/restore-fence.ts';
+import { RestoreFence } from '../backups/restore/restore-fence.ts';
 import type { NodeTls } from '../cluster/certificates/index.ts';
 import type { RestoreFenceDeps } from '../cluster/consensus/participation.ts';
 import { startReplica } from '../cluster/consensus/replica.ts';

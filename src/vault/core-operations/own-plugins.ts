@@ -1,8 +1,8 @@
 import type { Clock } from '../../lib/index.ts';
+import { consentPlugin } from '../consents/consent-plugin.ts';
+import type { Consents } from '../consents/consents.ts';
 import type { SignedTokenVerifier } from '../contract/signed-token-verifier.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
-import { consentPlugin } from '../dual-control/consent-plugin.ts';
-import type { Consents } from '../dual-control/consents.ts';
 import { issuedByMounts } from '../leases/issued-by-mounts.ts';
 import type { LeaseDeps } from '../leases/lease-deps.ts';
 import { leasePlugin } from '../leases/lease-plugin.ts';

@@ -1,6 +1,6 @@
 import { invariant, type Payload } from '../../lib/index.ts';
+import { withRequest } from '../consents/facts.ts';
 import type { VaultRequest } from '../contract/vault.ts';
-import { withRequest } from '../dual-control/facts.ts';
 import type { GuardedAction, Permit } from '../plugin/guarded-action.ts';
 import { endOf, type StreamEnd } from './authorise-stream.ts';
 import { HandlerContext } from './handler-context.ts';

@@ -1,9 +1,9 @@
 import type { Clock, Payload, Random } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
+import type { Consents } from '../consents/consents.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { Refusals } from '../core-operations/refusals.ts';
-import type { Consents } from '../dual-control/consents.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { Operation } from '../plugin/define-operation.ts';

@@ -22,9 +22,9 @@ import { isWithin } from './bound-addresses.ts';
 import { foreignToken } from './foreign-token.ts';
 import type { LocalTokens } from './local/local-tokens.ts';
 import type { LoginReports } from './local/login-reports.ts';
+import { isSignedRecord, type SignedCallers } from './oauth/signed-callers.ts';
+import { isSignedToken, type SignedTokens } from './oauth/signed-tokens.ts';
 import type { RemovedTokens } from './removed-tokens.ts';
-import { isSignedRecord, type SignedCallers } from './signed/signed-callers.ts';
-import { isSignedToken, type SignedTokens } from './signed/signed-tokens.ts';
 import { isOfRemovedAiAgent, type TokenFault, TokenLife } from './token-life.ts';
 import { hashToken, namespaceOfToken, newToken, type TokenForm } from './token-name.ts';
 

@@ -8,7 +8,7 @@ import type { Needs } from '../../cluster/needs.ts';
 import type { KeyringKeeper, Root } from '../../keys/keyring-keeper.ts';
 import { externalRecords, openRoot } from '../../keys/open-root.ts';
 import { type AskPin, slotConfigOf } from '../../keys/slots.ts';
-import { Resealer } from './resealer.ts';
+import { Resealer } from '../restore/resealer.ts';
 import type { ForeignState } from './snapshot-keeper.ts';
 
 /** The seal's notes about tokens, above all rejected PINs. By record name. */

@@ -5,7 +5,7 @@ import { encodeRecord, type GuardedAction, type Permit } from '../../../vault/in
 import { RESTORING_RECORD, type SystemRecords } from '../../cluster/records/system-records.ts';
 import { notAllowed } from '../../keys/dual-control/dual-control.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
-import { CONSENTED_RECORD } from './retained-records.ts';
+import { CONSENTED_RECORD } from '../restore/retained-records.ts';
 import type { RestoreFacts } from './snapshot-keeper.ts';
 
 /**

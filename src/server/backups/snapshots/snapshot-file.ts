@@ -8,7 +8,7 @@ import { invalid } from './snapshot-failure.ts';
 
 export const SNAPSHOT_FILE_FORMAT = 1;
 const MAGIC = `strongroom snapshot ${SNAPSHOT_FILE_FORMAT}\n`;
-/** The format of the list of a backup in pieces, which is not a snapshot by itself: see `backups/pieces/`. */
+/** The format of the list of a backup in pieces, which is not a snapshot by itself: see `backups/incremental/`. */
 export const PIECE_LIST_FORMAT = 2;
 /** Matches the first line of a snapshot in any format. A later format has a higher number. */
 const ANY_MAGIC = /^strongroom snapshot (\d{1,6})\n/;

@@ -35,16 +35,16 @@ import {
   requireRestorable,
 } from '../../cluster/upgrades/formats-in-use.ts';
 import { sealedRecords } from '../../keys/sealed-records.ts';
-import { READ_ONCE } from './read-once.ts';
-import { unarchived } from './snapshot-archive.ts';
-import { invalid } from './snapshot-failure.ts';
-import { openSnapshotFile, snapshotHeader, toFile } from './snapshot-file.ts';
 import {
   interruptedRestore,
   type ReplacementDeps,
   StateReplacement,
   storedSpendable,
-} from './state-replacement.ts';
+} from '../restore/state-replacement.ts';
+import { READ_ONCE } from './read-once.ts';
+import { unarchived } from './snapshot-archive.ts';
+import { invalid } from './snapshot-failure.ts';
+import { openSnapshotFile, snapshotHeader, toFile } from './snapshot-file.ts';
 
 const SNAPSHOT_BYTES_MAX = 1024 ** 4;
 const WRITE_MS = 60_000;

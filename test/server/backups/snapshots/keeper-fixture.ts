@@ -8,8 +8,8 @@ import { runTask } from '../../../../src/lib/jobs/index.ts';
 import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../../src/raft/index.ts';
 import { createSeal } from '../../../../src/seal/index.ts';
+import { RestoreFence } from '../../../../src/server/backups/restore/restore-fence.ts';
 import { ForeignSeals } from '../../../../src/server/backups/snapshots/foreign-seal.ts';
-import { RestoreFence } from '../../../../src/server/backups/snapshots/restore-fence.ts';
 import { SnapshotKeeper } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
 import {
   type SystemCommit,

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { CancelSource, systemClock } from '../../../../src/lib/index.ts';
 import { proofName } from '../../../../src/server/backups/backup-name.ts';
 import { findBackup } from '../../../../src/server/backups/find-backup.ts';
-import { readBackup } from '../../../../src/server/backups/pieces/read-backup.ts';
+import { readBackup } from '../../../../src/server/backups/incremental/read-backup.ts';
 import type { ProofOrder } from '../../../../src/server/backups/proof.ts';
 import { prove } from '../../../../src/server/backups/prove.ts';
 import { describeSnapshot } from '../../../../src/server/backups/snapshots/describe-snapshot.ts';

@@ -6,7 +6,7 @@ import { caKey } from '../../../../src/server/cluster/records/ca-key.ts';
 import { RESTORING_RECORD } from '../../../../src/server/cluster/records/system-records.ts';
 import type { Transaction } from '../../../../src/store/index.ts';
 import { KEYRING_RECORD } from '../../../../src/vault/index.ts';
-import { signal, startKeeper } from './keeper-fixture.ts';
+import { signal, startKeeper } from '../snapshots/keeper-fixture.ts';
 
 const REFUSED = { code: 'cluster.restoring' };
 const COMMITTED = { kind: 'committed' };

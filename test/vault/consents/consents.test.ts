@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { factsAsText } from '../../../src/vault/dual-control/facts.ts';
+import { factsAsText } from '../../../src/vault/consents/facts.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 import { askedBy } from '../../server/keys/dual-control/guarded-cluster.ts';
 

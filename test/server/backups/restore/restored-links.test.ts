@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { NodeReport } from '../../../../src/server/cluster/peers/peer-request.ts';
 import { LINKS } from '../../../../src/server/cluster/upgrades/formats-in-use.ts';
-import { signal, startKeeper } from './keeper-fixture.ts';
+import { signal, startKeeper } from '../snapshots/keeper-fixture.ts';
 
 it('a snapshot with links is refused, and changes nothing, until every node knows links', async () => {
   let node = { version: '2.0', details: { dataFormat: 2 } };

@@ -3,7 +3,7 @@ import { DEFAULT_TUNING } from '../../../../src/raft/index.ts';
 import {
   BATCH_BYTES_MAX,
   batchesOf,
-} from '../../../../src/server/backups/snapshots/restore-batches.ts';
+} from '../../../../src/server/backups/restore/restore-batches.ts';
 import { encodeTransaction } from '../../../../src/store/index.ts';
 
 const MIB = 1024 * 1024;
