@@ -32,7 +32,7 @@ export class ReleaseDifferences {
     const refusesUnnamed = (name: string) =>
       '*' in denied || (Object.keys(allowed).length > 0 && !('*' in allowed || name in allowed));
     const isDataDifferent =
-      own.allowsWholeSecret !== others.allowsWholeSecret ||
+      own.allowsAllFields !== others.allowsAllFields ||
       own.requiresDataField !== others.requiresDataField;
     const namesKv = [allowed, denied].some(({ type }) => type?.includes('kv'));
     for (const { name, parameterFields: fields } of this.#operationsAt(rule)) {

@@ -9,7 +9,7 @@ export interface ParameterLimits {
   readonly denied: ParameterRules;
   readonly required: readonly string[];
   /** Where a secret is the body of a request: whether `allowed` has `data` for all its fields. */
-  readonly allowsWholeSecret: boolean;
+  readonly allowsAllFields: boolean;
   /** Whether `required` has `data` for a field of such a secret. */
   readonly requiresDataField: boolean;
   /** Whether all the rules were written for 0.2.0. */
@@ -86,13 +86,13 @@ class CompiledLimits {
   readonly #allowed: ValuesByName | undefined;
   readonly #deniesAll: boolean;
   readonly #allowsOthers: boolean;
-  readonly #allowsWholeSecret: boolean;
+  readonly #allowsAllFields: boolean;
   readonly #isOf020: boolean;
 
   constructor(limits: ParameterLimits, fields: ParameterFields) {
-    const { required, denied, allowed, requiresDataField, allowsWholeSecret } = limits;
+    const { required, denied, allowed, requiresDataField, allowsAllFields } = limits;
     const isSecret = (name: string) => fields.traitsOf(name).scope === 'if-denied';
-    this.#allowsWholeSecret = allowsWholeSecret && isSecret('data');
+    this.#allowsAllFields = allowsAllFields && isSecret('data');
     this.#isOf020 = limits.isOf020;
     this.#fields = fields;
     const namesOf = (written: string) =>
@@ -144,7 +144,7 @@ class CompiledLimits {
   }
 
   #scopeOf(name: string): ParameterScope | undefined {
-    if (this.#allowsWholeSecret && name.startsWith(SPREAD)) return 'unlisted';
+    if (this.#allowsAllFields && name.startsWith(SPREAD)) return 'unlisted';
     const { scope, isUncheckedIn020 } = this.#fields.traitsOf(name);
     if (!this.#isOf020) return scope;
     // A rule that allowed the `body` of `sys/wrapping/wrap` also had to allow its TTL.
@@ -176,7 +176,7 @@ export function mergeLimits(a: ParameterLimits, b: ParameterLimits): ParameterLi
     allowed: mergeRules(a.allowed, b.allowed),
     denied: mergeRules(a.denied, b.denied),
     required: [...new Set([...a.required, ...b.required])],
-    allowsWholeSecret: a.allowsWholeSecret || b.allowsWholeSecret,
+    allowsAllFields: a.allowsAllFields || b.allowsAllFields,
     requiresDataField: a.requiresDataField || b.requiresDataField,
     isOf020: a.isOf020 && b.isOf020,
   };

@@ -26,7 +26,7 @@ export function limitsOf(rule: PolicyRule): ParameterLimits | undefined {
     allowed: isOf020 ? withProtocolType(allowed) : allowed,
     denied: isOf020 ? withProtocolType(denied) : denied,
     required,
-    allowsWholeSecret: isDataWhole && allowed['data']?.length === 0,
+    allowsAllFields: isDataWhole && allowed['data']?.length === 0,
     requiresDataField: !isDataWhole && required.includes('data'),
     isOf020,
   };

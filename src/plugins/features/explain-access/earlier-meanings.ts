@@ -28,7 +28,11 @@ const object = message('EarlierMeaning', {
   mount: { type: 'string', about: 'The auth method of a role; empty for a policy' },
   name: { type: 'string', about: 'The name of the policy or role' },
   path: { type: 'string', sensitive: true, about: 'The first such rule of a policy' },
-  parameter: { type: 'string', about: 'The parameter or setting that the releases disagree about' },
+  parameter: {
+    type: 'string',
+    sensitive: true,
+    about: 'The parameter or setting that the releases disagree about',
+  },
   release: { type: 'string', about: 'The release whose meaning is in force' },
   wasIgnored: {
     type: 'bool',
