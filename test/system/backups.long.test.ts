@@ -6,9 +6,9 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import {
   openBackupStorage,
   storageConfigOf,
-} from '../../src/server/backups/open-backup-storage.ts';
-import { S3Client } from '../../src/server/backups/s3-client.ts';
-import { s3Settings } from '../../src/server/backups/s3-settings.ts';
+} from '../../src/server/backups/storage/open-backup-storage.ts';
+import { S3Client } from '../../src/server/backups/storage/s3-client.ts';
+import { s3Settings } from '../../src/server/backups/storage/s3-settings.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { S3Server, s3Installed } from '../harness/s3-server.ts';

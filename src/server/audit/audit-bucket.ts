@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { type Clock, errorMessage } from '../../lib/index.ts';
 import { type Receiver, undelivered } from '../../plugins/audit-sinks/index.ts';
-import { openBackupStorage, storageConfigOf } from '../backups/open-backup-storage.ts';
+import { openBackupStorage, storageConfigOf } from '../backups/storage/open-backup-storage.ts';
 import type { NodeConfig } from '../config/index.ts';
 
 const WRITE_MS_MAX = 10_000;

@@ -24,11 +24,15 @@ import type { NodeConfig } from '../config/index.ts';
 import type { Root } from '../keys/keyring-keeper.ts';
 import { backupMetrics } from './backup-metrics.ts';
 import { damageName, proofName } from './backup-name.ts';
-import { type BackupStorage, once } from './backup-storage.ts';
 import { TURN_LOST_MS } from './backup-turns.ts';
-import { openBackupStorage, storageConfigOf, variablesForStores } from './open-backup-storage.ts';
 import type { ProofResponse, TakenBackup } from './proof.ts';
 import { proveInProcess } from './proof-process.ts';
+import { type BackupStorage, once } from './storage/backup-storage.ts';
+import {
+  openBackupStorage,
+  storageConfigOf,
+  variablesForStores,
+} from './storage/open-backup-storage.ts';
 import { prune } from './stored-backups.ts';
 import { takeBackup } from './take-backup.ts';
 

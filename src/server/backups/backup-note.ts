@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Cancellation } from '../../lib/index.ts';
-import type { BackupStorage } from './backup-storage.ts';
+import type { BackupStorage } from './storage/backup-storage.ts';
 
 const noteSchema = z.object({ pack: z.string().optional(), undecryptable: z.number().optional() });
 

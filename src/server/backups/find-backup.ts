@@ -8,10 +8,10 @@ import {
 } from '../../lib/index.ts';
 import { ALL_NAMES, proofName } from './backup-name.ts';
 import { readNote } from './backup-note.ts';
-import type { BackupStorage } from './backup-storage.ts';
 import { firstComplete } from './incremental/first-complete.ts';
 import { readBackup } from './incremental/read-backup.ts';
-import { openBackupStorage, storageConfigOf } from './open-backup-storage.ts';
+import type { BackupStorage } from './storage/backup-storage.ts';
+import { openBackupStorage, storageConfigOf } from './storage/open-backup-storage.ts';
 import { backupsAmong, lastWhole } from './stored-backups.ts';
 
 export interface FoundBackup {

@@ -1,4 +1,4 @@
-import type { StorageConfig } from './open-backup-storage.ts';
+import type { StorageConfig } from './storage/open-backup-storage.ts';
 
 /** The input of the process that proves a backup. It comes through a pipe, because it contains the root key. */
 export interface ProofOrder {

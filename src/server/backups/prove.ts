@@ -33,10 +33,10 @@ import {
 } from '../../vault/index.ts';
 import { contextOf } from '../keys/keyring-keeper.ts';
 import { readBackup } from './incremental/read-backup.ts';
-import { openBackupStorage } from './open-backup-storage.ts';
 import type { ProofOrder, ProofResponse, TakenBackup } from './proof.ts';
 import { READ_ONCE } from './snapshots/read-once.ts';
 import { failureOfFile, openSnapshotFile } from './snapshots/snapshot-file.ts';
+import { openBackupStorage } from './storage/open-backup-storage.ts';
 
 const PAGE = 500;
 const NAMESPACES = sealedRange(ROOT_NAMESPACE, SYSTEM_MOUNT, systemKind.namespace).start;

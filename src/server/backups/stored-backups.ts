@@ -2,8 +2,8 @@ import { type Cancellation, type Clock, earliestMs } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import { type BackupName, damageName, namesOf, parseBackupName, proofName } from './backup-name.ts';
 import { readNote } from './backup-note.ts';
-import type { BackupStorage, StoredFile } from './backup-storage.ts';
 import { firstComplete } from './incremental/first-complete.ts';
+import type { BackupStorage, StoredFile } from './storage/backup-storage.ts';
 
 export interface Retention {
   /** Every backup that is not damaged is retained for this many days. */

@@ -13,12 +13,12 @@ import {
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { Store } from '../../store/index.ts';
 import { backupName, namesOf } from './backup-name.ts';
-import type { BackupStorage } from './backup-storage.ts';
 import { baseAmong } from './incremental/base.ts';
 import { sweepPacks } from './incremental/sweep-packs.ts';
 import { writeInPieces } from './incremental/write-in-pieces.ts';
 import type { TakenBackup } from './proof.ts';
 import { snapshotHeader, toFile } from './snapshots/snapshot-file.ts';
+import type { BackupStorage } from './storage/backup-storage.ts';
 
 const TRIES_MAX = 20;
 const STEP_MS = 20;

@@ -8,7 +8,7 @@ import { CancelSource } from '../../../src/lib/index.ts';
 import { egressAgent } from '../../../src/outbound/egress/index.ts';
 import { sendByPost } from '../../../src/plugins/audit-sinks/ship/http-receiver.ts';
 import { requestJson } from '../../../src/plugins/auth/outside/request-json.ts';
-import { S3Client } from '../../../src/server/backups/s3-client.ts';
+import { S3Client } from '../../../src/server/backups/storage/s3-client.ts';
 import { testIdentity } from '../../harness/tls.ts';
 
 const HOST = 'login.example.org';

@@ -20,8 +20,8 @@ import {
   systemClock,
   utf8Bytes,
 } from '../../../src/lib/index.ts';
-import { DirectoryStorage } from '../../../src/server/backups/directory-storage.ts';
 import type { ProofOrder } from '../../../src/server/backups/proof.ts';
+import { DirectoryStorage } from '../../../src/server/backups/storage/directory-storage.ts';
 import { takeBackup } from '../../../src/server/backups/take-backup.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../../src/vault/index.ts';
 import { locationOf } from '../../barrier/fixture.ts';

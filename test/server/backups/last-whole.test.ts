@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { CancelSource, systemClock } from '../../../src/lib/index.ts';
 import { quietLogger } from '../../../src/lib/telemetry/index.ts';
 import { proofName } from '../../../src/server/backups/backup-name.ts';
-import { once } from '../../../src/server/backups/backup-storage.ts';
+import { once } from '../../../src/server/backups/storage/backup-storage.ts';
 import { backupsAmong, prune } from '../../../src/server/backups/stored-backups.ts';
 import { CLUSTER_ID } from '../../harness/seal.ts';
 import { backedUpState } from './fixture.ts';

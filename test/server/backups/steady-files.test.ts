@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { DirectoryStorage } from '../../../src/server/backups/directory-storage.ts';
+import { DirectoryStorage } from '../../../src/server/backups/storage/directory-storage.ts';
 import { run } from '../../cli/fake-io.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 

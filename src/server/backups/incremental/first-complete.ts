@@ -1,8 +1,8 @@
 import { type Cancellation, hasCode } from '../../../lib/index.ts';
 import { isDamageNote } from '../backup-name.ts';
 import { readNote } from '../backup-note.ts';
-import type { BackupStorage, StoredFile } from '../backup-storage.ts';
 import { openSnapshotFile } from '../snapshots/snapshot-file.ts';
+import type { BackupStorage, StoredFile } from '../storage/backup-storage.ts';
 import { packsOf } from './piece-list.ts';
 import { readBackup } from './read-backup.ts';
 

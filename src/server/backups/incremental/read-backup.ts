@@ -1,8 +1,8 @@
 import { type Cancellation, hasCode, StrongroomError } from '../../../lib/index.ts';
 import { type SnapshotPart, snapshotOf } from '../../../store/index.ts';
-import type { BackupStorage } from '../backup-storage.ts';
 import { invalid } from '../snapshots/snapshot-failure.ts';
 import { fileOf } from '../snapshots/snapshot-file.ts';
+import type { BackupStorage } from '../storage/backup-storage.ts';
 import { PackReader } from './pack.ts';
 import { isList, LIST_MAGIC, type PieceList, ROW_BYTES, readList, rowAt } from './piece-list.ts';
 

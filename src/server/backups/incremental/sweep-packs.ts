@@ -1,6 +1,6 @@
 import { type Cancellation, hasCode } from '../../../lib/index.ts';
 import { parsePackName } from '../backup-name.ts';
-import type { BackupStorage, StoredFile } from '../backup-storage.ts';
+import type { BackupStorage, StoredFile } from '../storage/backup-storage.ts';
 import { backupsAmong } from '../stored-backups.ts';
 import { packsOf } from './piece-list.ts';
 

@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import { systemKey } from '../../../../src/barrier/index.ts';
 import { CancelSource } from '../../../../src/lib/index.ts';
 import { backupName, proofName } from '../../../../src/server/backups/backup-name.ts';
-import { once } from '../../../../src/server/backups/backup-storage.ts';
 import { prove } from '../../../../src/server/backups/prove.ts';
 import { fileOf, snapshotHeader } from '../../../../src/server/backups/snapshots/snapshot-file.ts';
+import { once } from '../../../../src/server/backups/storage/backup-storage.ts';
 import {
   RESTORED_RECORD,
   RESTORING_RECORD,

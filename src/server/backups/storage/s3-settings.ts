@@ -4,10 +4,10 @@ import {
   awsCredentials,
   endpointOf as awsEndpointOf,
   hasOwnRole,
-} from '../../outbound/aws/index.ts';
-import type { GoogleCredentials } from '../../outbound/google/index.ts';
-import type { NodeConfig } from '../config/index.ts';
-import { readNamedCa } from '../config/index.ts';
+} from '../../../outbound/aws/index.ts';
+import type { GoogleCredentials } from '../../../outbound/google/index.ts';
+import type { NodeConfig } from '../../config/index.ts';
+import { readNamedCa } from '../../config/index.ts';
 import { folderIn, readSetting, unusable } from './store-settings.ts';
 
 /** The settings to reach one bucket. The process that proves a backup gets them through a pipe. */

@@ -1,7 +1,7 @@
-import { hasCode } from '../../lib/index.ts';
-import { type GoogleCredentials, googleCredentialsIn } from '../../outbound/google/index.ts';
-import type { NodeConfig } from '../config/index.ts';
-import { readNamedCa } from '../config/index.ts';
+import { hasCode } from '../../../lib/index.ts';
+import { type GoogleCredentials, googleCredentialsIn } from '../../../outbound/google/index.ts';
+import type { NodeConfig } from '../../config/index.ts';
+import { readNamedCa } from '../../config/index.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { folderIn, readSetting, tokenEndpoint, unusable } from './store-settings.ts';
 

@@ -1,6 +1,6 @@
-import { type AzureCredentials, azureCredentialsIn } from '../../outbound/azure/index.ts';
-import type { NodeConfig } from '../config/index.ts';
-import { readNamedCa } from '../config/index.ts';
+import { type AzureCredentials, azureCredentialsIn } from '../../../outbound/azure/index.ts';
+import type { NodeConfig } from '../../config/index.ts';
+import { readNamedCa } from '../../config/index.ts';
 import { folderIn, tokenEndpoint, unusable } from './store-settings.ts';
 
 /** The settings to reach one container. The process that proves a backup gets them through a pipe. */

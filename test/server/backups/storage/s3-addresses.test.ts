@@ -3,11 +3,11 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import aws4 from 'aws4';
 import { expect, it } from 'vitest';
-import { CancelSource } from '../../../src/lib/index.ts';
-import { S3Client } from '../../../src/server/backups/s3-client.ts';
-import { s3Settings } from '../../../src/server/backups/s3-settings.ts';
-import { bodyOf } from '../../../src/server/backups/store-body.ts';
-import type { StoreRequest } from '../../../src/server/backups/store-client.ts';
+import { CancelSource } from '../../../../src/lib/index.ts';
+import { S3Client } from '../../../../src/server/backups/storage/s3-client.ts';
+import { s3Settings } from '../../../../src/server/backups/storage/s3-settings.ts';
+import { bodyOf } from '../../../../src/server/backups/storage/store-body.ts';
+import type { StoreRequest } from '../../../../src/server/backups/storage/store-client.ts';
 
 const environment = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
 const signal = new CancelSource();

@@ -1,4 +1,4 @@
-import { type ErrorDetails, hasCode, StrongroomError } from '../../lib/index.ts';
+import { type ErrorDetails, hasCode, StrongroomError } from '../../../lib/index.ts';
 
 /** Builds the error for a failure of the backup storage. The message does not reveal its address. */
 export function storageFailed(

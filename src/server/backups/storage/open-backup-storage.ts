@@ -1,4 +1,4 @@
-import type { NodeConfig } from '../config/index.ts';
+import type { NodeConfig } from '../../config/index.ts';
 import type { AzureStorageSettings } from './azure-settings.ts';
 import type { BackupStorage } from './backup-storage.ts';
 import { DirectoryStorage } from './directory-storage.ts';

@@ -1,6 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
-import { isOpenToOthers, plainLines, StrongroomError, savedText } from '../../lib/index.ts';
-import { safeAddress } from '../../outbound/egress/index.ts';
+import { isOpenToOthers, plainLines, StrongroomError, savedText } from '../../../lib/index.ts';
+import { safeAddress } from '../../../outbound/egress/index.ts';
 
 const FILE_BYTES_MAX = 1024 * 1024;
 

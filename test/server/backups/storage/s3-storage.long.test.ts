@@ -2,17 +2,17 @@ import { createHash } from 'node:crypto';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CancelSource, StrongroomError } from '../../../src/lib/index.ts';
+import { CancelSource, StrongroomError } from '../../../../src/lib/index.ts';
 import {
   openBackupStorage,
   storageConfigOf,
-} from '../../../src/server/backups/open-backup-storage.ts';
-import { S3Client } from '../../../src/server/backups/s3-client.ts';
-import { s3Settings } from '../../../src/server/backups/s3-settings.ts';
-import { particularStore } from '../../harness/particular-store.ts';
-import { S3Server, s3Installed } from '../../harness/s3-server.ts';
-import { temporaryFolder } from '../../harness/temporary-folder.ts';
-import { testIdentity } from '../../harness/tls.ts';
+} from '../../../../src/server/backups/storage/open-backup-storage.ts';
+import { S3Client } from '../../../../src/server/backups/storage/s3-client.ts';
+import { s3Settings } from '../../../../src/server/backups/storage/s3-settings.ts';
+import { particularStore } from '../../../harness/particular-store.ts';
+import { S3Server, s3Installed } from '../../../harness/s3-server.ts';
+import { temporaryFolder } from '../../../harness/temporary-folder.ts';
+import { testIdentity } from '../../../harness/tls.ts';
 
 const MIB = 1024 * 1024;
 const signal = new CancelSource();

@@ -2,18 +2,22 @@ import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { CancelSource } from '../../../src/lib/index.ts';
-import type { BackupStorage } from '../../../src/server/backups/backup-storage.ts';
+import { CancelSource } from '../../../../src/lib/index.ts';
+import type { BackupStorage } from '../../../../src/server/backups/storage/backup-storage.ts';
 import {
   openBackupStorage,
   storageConfigOf,
-} from '../../../src/server/backups/open-backup-storage.ts';
-import { startGoogleApi } from '../../harness/google-api.ts';
-import { startAzureStorage } from '../../harness/servers/azure-storage.ts';
-import { startGoogleStorage } from '../../harness/servers/google-storage.ts';
-import { startMicrosoftGraph } from '../../harness/servers/microsoft-graph.ts';
-import type { StoreFault, StoreQuestion, StoreServer } from '../../harness/servers/store-server.ts';
-import { temporaryFolder } from '../../harness/temporary-folder.ts';
+} from '../../../../src/server/backups/storage/open-backup-storage.ts';
+import { startGoogleApi } from '../../../harness/google-api.ts';
+import { startAzureStorage } from '../../../harness/servers/azure-storage.ts';
+import { startGoogleStorage } from '../../../harness/servers/google-storage.ts';
+import { startMicrosoftGraph } from '../../../harness/servers/microsoft-graph.ts';
+import type {
+  StoreFault,
+  StoreQuestion,
+  StoreServer,
+} from '../../../harness/servers/store-server.ts';
+import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 
 const MIB = 1024 * 1024;
 const signal = new CancelSource();

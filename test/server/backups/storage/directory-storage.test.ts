@@ -1,8 +1,8 @@
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { DirectoryStorage } from '../../../src/server/backups/directory-storage.ts';
-import { temporaryFolder } from '../../harness/temporary-folder.ts';
+import { DirectoryStorage } from '../../../../src/server/backups/storage/directory-storage.ts';
+import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 
 it('a list of backups skips a file that is gone, but fails for one that cannot be examined', async () => {
   const folder = temporaryFolder();

@@ -9,9 +9,9 @@ import {
   sleep,
   waitingClock,
   whyNoResponse,
-} from '../../lib/index.ts';
-import { xmlTexts } from '../../outbound/aws/index.ts';
-import { egressAgent } from '../../outbound/egress/index.ts';
+} from '../../../lib/index.ts';
+import { xmlTexts } from '../../../outbound/aws/index.ts';
+import { egressAgent } from '../../../outbound/egress/index.ts';
 import { storageFailed } from './storage-failure.ts';
 import type { StoreBody } from './store-body.ts';
 import { CODE, Refused } from './store-refusal.ts';

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { type Cancellation, hasCode } from '../../lib/index.ts';
+import { type Cancellation, hasCode } from '../../../lib/index.ts';
 import type { BackupStorage, StoredFile } from './backup-storage.ts';
 import { S3Client } from './s3-client.ts';
 import type { S3Settings } from './s3-settings.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { type Cancellation, hasCode, systemClock } from '../../lib/index.ts';
-import { xmlTexts } from '../../outbound/aws/index.ts';
-import { azureToken } from '../../outbound/azure/index.ts';
+import { type Cancellation, hasCode, systemClock } from '../../../lib/index.ts';
+import { xmlTexts } from '../../../outbound/aws/index.ts';
+import { azureToken } from '../../../outbound/azure/index.ts';
 import type { AzureStorageSettings } from './azure-settings.ts';
 import type { BackupStorage, StoredFile } from './backup-storage.ts';
 import { storageFailed, unlessMissing } from './storage-failure.ts';

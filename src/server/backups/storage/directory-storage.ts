@@ -1,7 +1,12 @@
 import { createReadStream } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { asAbortSignal, type Cancellation, StrongroomError, syncFolder } from '../../lib/index.ts';
+import {
+  asAbortSignal,
+  type Cancellation,
+  StrongroomError,
+  syncFolder,
+} from '../../../lib/index.ts';
 import type { BackupStorage, StoredFile } from './backup-storage.ts';
 import { reasonOf, storageFailed } from './storage-failure.ts';
 

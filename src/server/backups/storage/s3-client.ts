@@ -1,5 +1,5 @@
-import { systemClock } from '../../lib/index.ts';
-import { sha256, signedHeaders } from '../../outbound/aws/index.ts';
+import { systemClock } from '../../../lib/index.ts';
+import { sha256, signedHeaders } from '../../../outbound/aws/index.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { encodedPath, type SentRequest, StoreClient, type StoreRequest } from './store-client.ts';
 
@@ -40,7 +40,7 @@ async function prepared(
   const origin = new URL(`${url.protocol}//${host}`);
   if ('kind' in credentials) {
     // Imported on demand, because other stores don't need it.
-    const { googleToken } = await import('../../outbound/google/index.ts');
+    const { googleToken } = await import('../../../outbound/google/index.ts');
     const { token } = await googleToken(credentials, GOOGLE_SCOPES, {
       isForNode: true,
       nowMs: systemClock.wallMs(),

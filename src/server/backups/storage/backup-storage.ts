@@ -1,4 +1,4 @@
-import type { Cancellation } from '../../lib/index.ts';
+import type { Cancellation } from '../../../lib/index.ts';
 
 /** A file in the backup storage, which has no folders. */
 export interface StoredFile {
