@@ -334,6 +334,7 @@ describe.runIf(hasHashicorpVault).each(VAULT_VERSIONS)(
         expect(await run('--verify')).toEqual(DONE);
         expect((await target.read('kv/data/a?version=1')).data).toEqual({ n: 1 });
         expect((await target.read(path)).max_versions).toBe(2);
+        expect((await target.read('kv/metadata/a')).custom_metadata ?? {}).toEqual({});
       },
     );
 

@@ -108,6 +108,35 @@ describe('export to-vault', { timeout: 240_000 }, () => {
     expect((await read()).data).toEqual({ n: 'own' });
   });
 
+  it("does not destroy the target's own version with STRONGROOM_COMPAT", async () => {
+    for (const [side, { api }] of [source, target].entries())
+      for (const n of ['same', side]) await api.write('secret/data/own/a', { data: { n } });
+    await source.api.write('secret/destroy/own/a', { versions: [2] });
+    const env = { STRONGROOM_COMPAT: '0.2.0' };
+    expect((await source.run(command('secret/own'), undefined, env)).status).toBe(0);
+    expect((await target.api.send('GET secret/data/own/a')).status).toBe(404);
+    await target.api.write('secret/undelete/own/a', { versions: [2] });
+    expect((await target.api.read('secret/data/own/a')).data).toEqual({ n: 1 });
+  });
+
+  it("resumes under a limit that it has raised, but leaves the target's own", async () => {
+    const path = 'secret/metadata/raised/a';
+    const run = (variables = {}) => source.run(command('secret/raised'), undefined, variables);
+    for (const n of [1, 2, 3]) await source.api.write('secret/data/raised/a', { data: { n } });
+    await source.api.write(path, { max_versions: 2 });
+    const policy = rule('secret/*', 'create', 'read', 'update') + rule('secret/data/*', 'read');
+    expect((await run({ OTHER: await target.tokenFor('no-versions', policy) })).status).toBe(2);
+    expect((await target.api.read(path)).max_versions).toBe(3);
+    await target.api.write('secret/data/raised/a', { data: { n: 1 } });
+
+    expect((await run()).status).toBe(0);
+    const stored = await target.api.read(path);
+    expect(stored).toMatchObject({ max_versions: 2, current_version: 3 });
+    expect(stored.custom_metadata ?? {}).toEqual({});
+    await target.api.write(path, { max_versions: 3 });
+    expect((await run()).out).toContain('its metadata differ');
+  });
+
   it('does not take another key with the same name and settings for the same', async () => {
     await Promise.all(
       [source, target].map(async ({ api }, at) => {

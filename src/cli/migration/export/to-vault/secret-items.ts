@@ -8,6 +8,9 @@ import { pathsOfSecret } from './policy-reach.ts';
 import { unlessRejected } from './target.ts';
 
 const VERSIONS_DEFAULT = 10;
+const CUSTOM_KEYS_MAX = 64;
+/** The key in the custom metadata that tells a limit that an export has raised from one that the target's owner chose. */
+const UNFINISHED = 'strongroom_export_unfinished';
 
 export function plainSecret({ source, target }: Plan, mount: string, name: string): Item {
   const path = `${mount}/${name}`;
@@ -78,6 +81,8 @@ async function continuation(plan: Plan, mount: string, name: string): Promise<Co
   const changing = (why: string): Continuation => ({ ...known, difference: { kind, why } });
   if (surplus.length > 0)
     return changing(`its version ${surplus.join(', ')} is deleted only in the source`);
+  if (await isInterrupted(plan, mount, metadata, stored))
+    return { ...known, difference: { kind: 'behind', why: 'its export was interrupted' } };
   const fields = differingFields(settingsOf(metadata), stored);
   // Custom metadata hold no version back, but settings do, because they decide how long it is readable.
   const isPartial =
@@ -93,6 +98,18 @@ async function continuation(plan: Plan, mount: string, name: string): Promise<Co
     return changing('its latest version is deleted in the source');
   const remaining = isPartial ? different('its custom metadata differ') : undefined;
   return { ...known, difference: { kind: 'behind', why, remaining }, appendsOnly: true };
+}
+
+/** Whether the target still has the settings under which an earlier export began to write this history. */
+async function isInterrupted(
+  plan: Plan,
+  mount: string,
+  metadata: http.KvMetadata,
+  stored: http.KvMetadata,
+): Promise<boolean> {
+  if (stored.custom_metadata?.[UNFINISHED] === undefined) return false;
+  const raised = await raisedSettings(plan, mount, metadata);
+  return raised !== undefined && differingFields(raised, stored).length === 0;
 }
 
 /** The engine's limit. If the token may not read it, a history that has lost its beginning shows it. */
@@ -134,9 +151,9 @@ async function writeVersions(plan: Plan, mount: string, name: string, found: Con
   // The newest value is read first, so that a secret that may not be read leaves the target as it is.
   if (wanted.length > 0) await source.version(mount, name, wanted.at(-1) ?? 0);
   const settings = settingsOf(metadata);
-  const raised = found.appendsOnly ? undefined : await raisedLimit(plan, mount, history);
+  const raised = found.appendsOnly ? undefined : await raisedSettings(plan, mount, metadata);
   if (found.isForked === true) await target.delete(at('metadata'));
-  if (!found.appendsOnly) await target.write(at('metadata'), { ...settings, ...raised });
+  if (!found.appendsOnly) await target.write(at('metadata'), raised ?? settings);
   for (let version = after + 1; version <= lastOf(history); version++) {
     const data = wanted.includes(version) ? await source.version(mount, name, version) : {};
     await target.write(at('data'), { data, options: { cas: version - 1 } });
@@ -144,8 +161,11 @@ async function writeVersions(plan: Plan, mount: string, name: string, found: Con
   }
   if (raised !== undefined) await target.write(at('metadata'), settings);
   for (const { version, destroyed } of history.versions) {
+    // A destroyed version can't be compared, so the target's may be the only copy of another value.
     if (surplus.includes(version))
-      await target.write(at(destroyed ? 'destroy' : 'delete'), { versions: [version] });
+      await target.write(at(destroyed && plan.overwrites ? 'destroy' : 'delete'), {
+        versions: [version],
+      });
     if (version > after && !destroyed && !wanted.includes(version))
       source.remark(`${mount}/${name}`, `not exported: the deleted version ${version}`);
   }
@@ -161,16 +181,20 @@ async function writeVersions(plan: Plan, mount: string, name: string, found: Con
 
 /**
  * A lowered limit removes versions only at the next write, so a secret may have more than its limit allows.
- * @returns the limit under which such a history can be written.
+ * @returns the settings under which such a history can be written.
  */
-async function raisedLimit({ source }: Plan, mount: string, history: History) {
+async function raisedSettings({ source }: Plan, mount: string, metadata: http.KvMetadata) {
+  const history = historyOf(metadata);
   const count = lastOf(history) - (readableIn(history)[0] ?? lastOf(history)) + 1;
   if (count === 1) return undefined;
   const config = history.maxVersions
     ? undefined
     : await source.source.read(`${mount}/config`).catch(unlessRejected);
   const limit = history.maxVersions || Number(config?.['max_versions']) || VERSIONS_DEFAULT;
-  return count > limit ? { max_versions: count } : undefined;
+  if (count <= limit) return undefined;
+  const custom = { ...metadata.custom_metadata };
+  if (Object.keys(custom).length < CUSTOM_KEYS_MAX) custom[UNFINISHED] = 'true';
+  return { ...settingsOf(metadata), max_versions: count, custom_metadata: custom };
 }
 
 function readableIn({ versions }: History): readonly number[] {
