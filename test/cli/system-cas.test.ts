@@ -4,17 +4,23 @@ import { expect, test } from 'vitest';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 test.runIf(process.platform === 'linux').each([
-  ['--no-warnings --use-openssl-ca', 1],
-  ['--use-system-ca', 1],
-  ['--no-use-system-ca', 0],
-])('NODE_OPTIONS=%s adds %i CA of the system', (options, count) => {
+  ['--no-warnings --use-openssl-ca', 'extra,system'],
+  ['--use-system-ca', 'bundled,extra,system'],
+  ['--no-use-system-ca', 'bundled,extra'],
+])('NODE_OPTIONS=%s trusts the CAs %s', (options, kinds) => {
   const cwd = temporaryFolder();
-  const create = 'req -x509 -newkey ed25519 -nodes -subj /CN=bank -keyout key -out ca.pem';
-  execFileSync('openssl', create.split(' '), { cwd, stdio: 'ignore' });
-  const script = `const count = () => new Set(tls.getCACertificates()).size;
-    const before = count();
-    require('./src/cli/system-cas.ts').trustSystemCas('${options}');
-    count() - before`;
-  const env = { SSL_CERT_FILE: join(cwd, 'ca.pem'), SSL_CERT_DIR: cwd };
-  expect(Number(execFileSync(process.execPath, ['-p', script], { env }))).toBe(count);
+  for (const name of ['system', 'extra']) {
+    const create = `req -x509 -newkey ed25519 -nodes -subj /CN=${name} -keyout key -out ${name}`;
+    execFileSync('openssl', create.split(' '), { cwd, stdio: 'ignore' });
+  }
+  const script = `require('./src/cli/system-cas.ts').trustSystemCas('${options}');
+    const { X509Certificate } = require('node:crypto');
+    const kindOf = (pem) => /^CN=(system|extra)$/.exec(new X509Certificate(pem).subject)?.[1] ?? 'bundled';
+    [...new Set(tls.getCACertificates().map(kindOf))].sort().join()`;
+  const env = {
+    SSL_CERT_FILE: join(cwd, 'system'),
+    SSL_CERT_DIR: temporaryFolder(),
+    NODE_EXTRA_CA_CERTS: join(cwd, 'extra'),
+  };
+  expect(String(execFileSync(process.execPath, ['-p', script], { env })).trim()).toBe(kinds);
 });
