@@ -16,21 +16,28 @@ const PERMISSIONS = 0o777;
 const UNSYNCED_BYTES_MAX = 8 * 1024 * 1024;
 
 type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+type Check = (path: string) => Promise<void>;
 type FileDestination = Extract<Destination, { readonly kind: 'file' }>;
 
 /**
  * Writes all of `chunks`, or leaves the file unchanged. The new file replaces the old one only when it is complete,
  * with the same owner and permissions.
  *
+ * @param check throws if the new file must not take the place. It isn't called for streams.
  * @returns the number of bytes.
  * @throws StrongroomError `cli.file-unwritable`, or the error of `chunks`.
  */
-export async function writeTo(io: CliIo, to: Destination, chunks: Chunks): Promise<number> {
+export async function writeTo(
+  io: CliIo,
+  to: Destination,
+  chunks: Chunks,
+  check?: Check,
+): Promise<number> {
   switch (to.kind) {
     case 'standard-output':
       return copy(chunks, (chunk) => io.outBytes(chunk));
     case 'file':
-      return replaceFile(to, chunks);
+      return replaceFile(to, chunks, check);
     case 'stream':
       try {
         await using stream = await open(to.path, 'w');
@@ -83,12 +90,17 @@ export async function writeNewSecret(io: CliIo, path: string, text: string): Pro
   }
 }
 
-async function replaceFile({ path, before }: FileDestination, chunks: Chunks): Promise<number> {
+async function replaceFile(
+  { path, before }: FileDestination,
+  chunks: Chunks,
+  check?: Check,
+): Promise<number> {
   // The temporary file's name has the process id, so that two processes with the same destination do not write to one
   // file.
   const beside = `${path}.${process.pid}.partial`;
   try {
     const bytes = await writeWhole(beside, before, chunks);
+    await check?.(beside);
     await rename(beside, path);
     return bytes;
   } catch (error) {

@@ -44,7 +44,9 @@ const saveOverHttp = vaultForm({
   async run(c) {
     const [file = ''] = c.args;
     const to = destinationOf(file);
-    await writeTo(c.io, to, await c.api.download('sys/storage/raft/snapshot'));
+    const { checkArchive } = await import('../../migration/index.ts');
+    const body = await c.api.download('sys/storage/raft/snapshot');
+    await writeTo(c.io, to, body, (saved) => checkArchive(saved, c.io.signal));
   },
 });
 

@@ -43,9 +43,7 @@ export async function openArchive(
   }: { readonly signal?: AbortSignal; readonly onBytes?: (bytes: number) => void } = {},
 ): Promise<Archive> {
   const state = new StateFile();
-  const unpacked = createGunzip({ chunkSize: CHUNK_BYTES });
-  // A failure of either stream ends the reading of `unpacked`.
-  pipeline(createReadStream(file, { highWaterMark: CHUNK_BYTES, signal }), unpacked, () => {});
+  const unpacked = unpack(file, signal);
   try {
     const [hash, small] = [createHash('sha256'), new Map<string, Buffer>()];
     let size = 0;
@@ -72,6 +70,39 @@ export async function openArchive(
   } finally {
     unpacked.destroy();
   }
+}
+
+/**
+ * Checks that a download is a whole archive of Vault, OpenBao or Strongroom: gzip's checksum matches, and it has the
+ * sealed checksums, which a server writes last. The state is not read, so it may be of any release.
+ * @throws StrongroomError `cli.invalid-file`
+ */
+export async function checkArchive(file: string, signal: AbortSignal): Promise<void> {
+  const unpacked = unpack(file, signal);
+  try {
+    const input = new Input(unpacked[Symbol.asyncIterator]());
+    let isSealed = false;
+    for await (const { name, length } of tarFiles(input))
+      for await (const _ of input.chunks(length)) isSealed ||= name === SEALED_SUMS;
+    if (!isSealed) throw cutOff();
+  } catch (cause) {
+    signal.throwIfAborted();
+    if (cause instanceof Error && 'syscall' in cause) throw failureOf(cause, file);
+    throw new StrongroomError(
+      'cli.invalid-file',
+      'Cannot save the snapshot: the response is incomplete, damaged or not a snapshot. No file was changed',
+      { cause },
+    );
+  } finally {
+    unpacked.destroy();
+  }
+}
+
+function unpack(file: string, signal: AbortSignal | undefined) {
+  const unpacked = createGunzip({ chunkSize: CHUNK_BYTES });
+  // A failure of either stream ends the reading of `unpacked`.
+  pipeline(createReadStream(file, { highWaterMark: CHUNK_BYTES, signal }), unpacked, () => {});
+  return unpacked;
 }
 
 function checkFiles(files: ReadonlyMap<string, Buffer>, stateHash: string) {
