@@ -58,7 +58,7 @@ export { type Deferred, deferred } from './deferred.ts';
 export { type DerValue, derInside, derValues } from './der.ts';
 export { durationMs } from './duration.ts';
 export { errorMessage } from './errors/error-message.ts';
-export { type ErrorCode, errorTable } from './errors/error-table.ts';
+export { type ErrorCode, errorTable, RESTORING_REFUSAL } from './errors/error-table.ts';
 export { afterUnknownOutcome, afterWrite, mayBeApplied, uncertainCode } from './errors/outcome.ts';
 export { type ReportedFailure, reportedError } from './errors/reported-failure.ts';
 export {

@@ -144,14 +144,16 @@ test('the control key finishes a restore whose node was killed, and is no token 
     end();
     await node.start();
   }
-  for (const [line, status] of [
-    ['status', 2],
-    ['vault status', 1],
-  ] as const)
-    expect(await strongroom(own, line.split(' '))).toMatchObject({
-      status,
-      out: expect.stringContaining('a restore was interrupted'),
-    });
+  expect(await strongroom(own, ['status'])).toMatchObject({
+    status: 2,
+    out: expect.stringContaining('a restore was interrupted'),
+  });
+  expect(await strongroom(own, ['vault', 'status'], { VAULT_MAX_RETRIES: '0' })).toMatchObject({
+    status: 1,
+    err: expect.stringMatching(/503.*a restore was interrupted/s),
+  });
+  const stranger = await own.client({ token: 'unknown' });
+  expect(await stranger.call('seal.status', {})).toMatchObject({ slots: [], nodes: [] });
   const operator = await own.client({ token: await readControlKey(node.dataDir) });
   await insist(() => operator.restoreSnapshot(Readable.from(chunks)), 'the restore ends');
   expect((await root.kv.get('small')).data).toEqual({ a: 1 });

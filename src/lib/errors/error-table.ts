@@ -222,3 +222,6 @@ export const errorTable = {
 } as const satisfies Record<string, ErrorTraits>;
 
 export type ErrorCode = keyof typeof errorTable;
+
+/** How the `refusal` of a node's status reports `cluster.restoring`. */
+export const RESTORING_REFUSAL = 'a snapshot is being restored, or a restore was interrupted';

@@ -1,4 +1,4 @@
-import { goDuration, hasCode } from '../../lib/index.ts';
+import { goDuration, hasCode, RESTORING_REFUSAL } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { FileSink } from '../../plugins/audit-sinks/index.ts';
 import { ageText } from '../../replication/index.ts';
@@ -67,7 +67,7 @@ export class NodeHealth implements Disposable {
       if (this.#deps.gate.barrier() === undefined) return 'it is sealed';
     } catch (error) {
       if (!hasCode(error, 'cluster.restoring')) throw error;
-      return 'a snapshot is being restored, or a restore was interrupted';
+      return RESTORING_REFUSAL;
     }
     this.#isBootstrapped ||= this.#deps.isBootstrapped();
     if (!this.#isBootstrapped) return 'its initialisation has not finished';

@@ -1,4 +1,4 @@
-import { invariant, type Payload } from '../../lib/index.ts';
+import { hasCode, invariant, type Payload } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { CallContext } from '../plugin/contexts.ts';
 import { neededCapability, type Operation } from '../plugin/define-operation.ts';
@@ -67,8 +67,9 @@ function isTrusted(
 ): boolean {
   try {
     records.barrier();
-  } catch {
-    return isLoopback(request.remoteAddress);
+  } catch (error) {
+    // No token can be checked during a restore either, but only a sealed node trusts its machine instead.
+    return !hasCode(error, 'cluster.restoring') && isLoopback(request.remoteAddress);
   }
   const caller = request.token === undefined ? undefined : authenticator.find(request.token, nowMs);
   if (caller === undefined || caller.namespace.path !== '') return false;

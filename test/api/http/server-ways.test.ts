@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Fields } from '../../../src/api/http/fields/fields.ts';
 import type { RouteCall } from '../../../src/api/http/route.ts';
 import { sealRoutes } from '../../../src/api/http/vault-api/seal.ts';
+import { RESTORING_REFUSAL } from '../../../src/lib/index.ts';
 import { aLeader } from '../fixture.ts';
 import { type HttpVault, startHttpVault } from './http-vault.ts';
 
@@ -146,4 +147,18 @@ describe('an attempt to unseal a node', () => {
     expect(await nonce(0)).toBe('');
     expect(await nonce(1)).not.toBe(first);
   });
+});
+
+it.each([
+  [503, RESTORING_REFUSAL],
+  [474, 'it has no leader'],
+])('sys/health of a voter without a leader is %i if %s', async (status, refusal) => {
+  const routes = sealRoutes(
+    () => ({ ...aLeader, isLeader: false, leaderAddress: undefined }),
+    () => 0,
+  );
+  const invoke = (() => Promise.resolve({ initialized: true, refusal })) as RouteCall['invoke'];
+  const health = routes.find(({ template }) => template === 'sys/health');
+  const reply = await health?.handle({ query: Fields.none, invoke } as RouteCall);
+  expect(reply).toMatchObject({ status, bare: { refusal } });
 });

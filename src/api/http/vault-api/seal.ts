@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import {
   invalidRequest,
   isShare,
+  RESTORING_REFUSAL,
   StrongroomError,
   shareIn,
   vaultVersion,
@@ -55,11 +56,11 @@ export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readon
   });
   return [
     route('read', 'sys/init', async (c) => ({
-      bare: { initialized: (await c.invoke('seal.status')).initialized === true },
+      bare: { initialized: (await sealStatus(c)).initialized === true },
     })),
     route('write', 'sys/init', init),
     route('read', 'sys/seal-status', async (c) => ({
-      bare: statusOf(await c.invoke('seal.status')),
+      bare: statusOf(await sealStatus(c)),
     })),
     route('write', 'sys/unseal', async (c) => ({ bare: statusOf(await unsealed(c)) })),
     route('read', 'sys/health', (c) => health(c, facts(), wallMs())),
@@ -71,9 +72,19 @@ export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readon
   ];
 }
 
+/** Fails during a restore, because readiness probes read only the HTTP status. */
+async function sealStatus(c: RouteCall): Promise<SealStatus> {
+  const status = await c.invoke('seal.status');
+  if (status.refusal !== RESTORING_REFUSAL) return status;
+  throw new StrongroomError(
+    'cluster.restoring',
+    `Cannot serve: ${RESTORING_REFUSAL} and must be run again (docs/guides/operations/backups.md)`,
+  );
+}
+
 async function init(c: RouteCall): Promise<Reply> {
   const { fields } = c;
-  const status = await c.invoke('seal.status');
+  const status = await sealStatus(c);
   const isShamir = status.sealType === 'shamir';
   if (status.initialized !== true && !isShamir && fields.count('secret_shares') !== undefined) {
     const type = String(status.sealType);
@@ -122,7 +133,7 @@ async function unsealed(c: RouteCall): Promise<SealStatus> {
     throw invalidRequest("'key' must be specified in request body as JSON, or 'reset' set to true");
   }
   const share = shareIn(key);
-  const before = await c.invoke('seal.status');
+  const before = await sealStatus(c);
   if (before.sealed === true) return await c.invoke('seal.unseal', { share, reset });
   // If somebody else has unsealed the node by now, a mistyped share is still reported.
   if (reset || isShare(share)) return before;
@@ -155,7 +166,7 @@ function faultsOf({ refusal = '', warnings = [] }: SealStatus) {
 }
 
 async function slotHealth(c: RouteCall): Promise<Reply> {
-  const { slots = [] } = await c.invoke('seal.status');
+  const { slots = [] } = await sealStatus(c);
   // Slots are hidden from callers who may not read `sys/seal-status`.
   if (slots.length === 0) throw new HttpFault(403, 'permission denied');
   // A stale slot still unseals.
@@ -194,6 +205,7 @@ async function health(c: RouteCall, facts: NodeFacts, wallMs: number): Promise<R
   const sealed = status.sealed === true;
   const standby = !facts.isLeader;
   const code = (): number => {
+    if (status.refusal === RESTORING_REFUSAL) return 503;
     if (!initialized) return requestedStatus(c, 'uninitcode', 501);
     if (sealed) return requestedStatus(c, 'sealedcode', 503);
     if ((status.refusal ?? '') !== '') {
