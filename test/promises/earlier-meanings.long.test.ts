@@ -180,6 +180,21 @@ describe.runIf(softHsmInstalled)('stored policies and roles', () => {
     expect(await warned(node, 'sys/import/store', body)).toBe('200');
   });
 
+  test('that would miss a name with a slash warn until the upgrade is finished', async () => {
+    await using old = await nodeOf(V021);
+    await using node = await nodeOf(CURRENT, old);
+    for (const kind of ['entity', 'group']) {
+      expect(await warned(node, `identity/${kind}`, { name: 'plain' })).toBe('200');
+      expect(await warned(node, `identity/${kind}`, { name: 'org/a' })).toBe('200 0.2.1');
+      expect(await warned(node, `identity/${kind}/name/org/a`, {})).toBe('204 0.2.1');
+      const items = [{ importer: `identity.${kind}`, name: 'a', value: { name: 'org/b' } }];
+      const body = { mount: 'identity', items: btoa(JSON.stringify({ items })) };
+      expect(await warned(node, 'sys/import/store', body)).toBe('200 0.2.1');
+    }
+    await node.must(command('operator finish-upgrade --yes'));
+    expect(await warned(node, 'identity/group', { name: 'org/c' })).toBe('200');
+  });
+
   test('in a namespace are named by doctor, and keep their meaning in another cluster', async () => {
     await using old = await nodeOf(V020);
     await old.must(http('POST sys/namespaces/shop', {}));

@@ -2,7 +2,7 @@
  * Everything that an earlier release would ignore after a rollback. These requests succeed with a warning until the
  * upgrade is finished. What an earlier release would misread or damage is refused instead, by `prepareFormat`.
  */
-import { isPayload, type Payload, utf8Text } from '../../lib/index.ts';
+import { isPayload, jsonObjectIn, type Payload } from '../../lib/index.ts';
 import type { EarlierRelease, EarlierReleases } from '../storage/earlier-releases.ts';
 import { UNFINISHED_UPGRADE } from './advice.ts';
 
@@ -25,8 +25,28 @@ const pkcs1 = (field: string): NewerSetting => {
   };
 };
 
+const nameWithSlash: NewerSetting = {
+  release: '0.2.1',
+  isIn: ({ name }) => typeof name === 'string' && name.includes('/'),
+  would: 'not apply restrictions for "name/+" or with templates to a name that contains "/"',
+};
+
+/** Tolerates invalid UTF-8, which the operation itself refuses. */
+const textOf = (bytes: unknown) =>
+  bytes instanceof Uint8Array ? new TextDecoder().decode(bytes) : '';
+
+function importsNameWithSlash({ items }: Payload): boolean {
+  const text = textOf(items);
+  const list = text.includes('"identity.') && jsonObjectIn(text)?.['items'];
+  const hasSlash = ({ importer, value }: Payload) =>
+    (importer === 'identity.entity' || importer === 'identity.group') &&
+    isPayload(value) &&
+    nameWithSlash.isIn(value);
+  return Array.isArray(list) && list.filter(isPayload).some(hasSlash);
+}
+
 /** By operation, whose response needs `warnings`. Those of policies depend on the mounts: see `ReleaseDifferences`. */
-const NEWER_SETTINGS: Readonly<Record<string, NewerSetting>> = {
+const NEWER_SETTINGS: Readonly<Record<string, NewerSetting | readonly NewerSetting[]>> = {
   'approle.putRole': {
     release: '0.2.1',
     isIn: ({ bindLoginToTokenCidrs }) => bindLoginToTokenCidrs === true,
@@ -47,12 +67,20 @@ const NEWER_SETTINGS: Readonly<Record<string, NewerSetting>> = {
     isIn: ({ outageLeaseGraceMs }) => Number(outageLeaseGraceMs) > 0,
     would: 'ignore the lease grace, and revoke the expired leases of a cut-off region',
   },
-  'import.store': {
-    release: '0.2.1',
-    isIn: ({ items }) =>
-      items instanceof Uint8Array && utf8Text(items).includes('"isFromVault":true'),
-    would: 'let a write to config/ca replace the imported SSH CA',
-  },
+  'identity.putEntity': nameWithSlash,
+  'identity.putEntityById': nameWithSlash,
+  'identity.putEntityByName': nameWithSlash,
+  'identity.putGroup': nameWithSlash,
+  'identity.putGroupById': nameWithSlash,
+  'identity.putGroupByName': nameWithSlash,
+  'import.store': [
+    {
+      release: '0.2.1',
+      isIn: ({ items }) => textOf(items).includes('"isFromVault":true'),
+      would: 'let a write to config/ca replace the imported SSH CA',
+    },
+    { ...nameWithSlash, isIn: importsNameWithSlash },
+  ],
   'kmip.putScope': {
     release: '0.2.1',
     isIn: ({ uniqueNames }) => uniqueNames === true,
@@ -89,8 +117,15 @@ export function warningOfRollback<Request>(
   operation: string,
   run: (request: Request, payload: Payload) => Promise<Payload>,
 ): typeof run {
-  const setting = NEWER_SETTINGS[operation];
-  if (setting === undefined) return run;
+  const settings = [NEWER_SETTINGS[operation] ?? []].flat();
+  return settings.reduce((inner, setting) => withWarning(releases, setting, inner), run);
+}
+
+function withWarning<Request>(
+  releases: EarlierReleases,
+  setting: NewerSetting,
+  run: (request: Request, payload: Payload) => Promise<Payload>,
+): typeof run {
   const warned: typeof run = async (request, payload) => {
     const response = await run(request, payload);
     const others: unknown[] = Array.isArray(response['warnings']) ? response['warnings'] : [];

@@ -1,4 +1,4 @@
-import type { PolicyRule } from './policy-rule.ts';
+import { everyCapability, type PolicyRule } from './policy-rule.ts';
 
 /** The facts about an identity that templates can use. */
 export interface TemplateFacts {
@@ -21,11 +21,12 @@ type Texts = Readonly<Record<string, string>>;
 
 export interface FilledRules {
   readonly rules: readonly PolicyRule[];
-  /** Paths that a rule may have been meant to deny. They are denied to be safe. */
+  /** Paths that a rule may have been meant to deny or restrict. They are denied to be safe. */
   readonly refused: readonly RegExp[];
 }
 
 const TEMPLATE = /\{\{\s*([^{}]*?)\s*\}\}/g;
+const IDENTITY_NAME = /^identity\.(?:entity|groups\.(?:ids|names)\.(?!.+\.metadata\.).+)\.name$/;
 const VALUE_BYTES_MAX = 512;
 /** Marks a missing value. Policies can't contain this character. */
 const MISSING = '\0';
@@ -33,7 +34,8 @@ const MISSING = '\0';
 /**
  * Fills in the templates in a policy's paths for one identity. A value must be a single literal part of a path,
  * otherwise it counts as missing. If a value is missing, a rule that allows something is ignored. A rule that denies
- * something then denies every path that it could mean.
+ * something then denies every path that it could mean. An entity or group with "/" in its name is denied the path of
+ * a rule with restrictions, because applying that rule would also grant its capabilities.
  * @param facts undefined if the identity is unknown.
  */
 export function fillTemplates(
@@ -46,8 +48,24 @@ export function fillTemplates(
     const path = filledTemplate(rule.path, facts);
     if (path !== undefined) rules.push({ ...rule, path });
     else if (rule.capabilities.includes('deny')) refused.push(anyOf(rule.path, facts));
+    if (path === undefined && restricts(rule) && hasNameWithSlash(rule.path, facts))
+      refused.push(anyOf(rule.path, facts, (value) => value.includes('/') || isLiteral(value)));
   }
   return { rules, refused };
+}
+
+function restricts(rule: PolicyRule): boolean {
+  const limit = rule.allowedParameters ?? rule.deniedParameters ?? rule.requiredParameters;
+  const condition = rule.controlled ?? rule.partial ?? rule.wrappedOnly;
+  const denies = rule.capabilities.includes('deny') || everyCapability(rule).length === 0;
+  return denies || limit !== undefined || condition !== undefined;
+}
+
+function hasNameWithSlash(path: string, facts: TemplateFacts | undefined): boolean {
+  if (facts === undefined) return false;
+  return [...path.matchAll(TEMPLATE)].some(
+    ([, words = '']) => IDENTITY_NAME.test(words) && lookUp(words, facts)?.includes('/') === true,
+  );
 }
 
 /** The templates without a value, if they prevent a rule from matching a path that it may have been meant for. */
@@ -151,11 +169,11 @@ function isLiteral(value: string): boolean {
  * Matches all paths that a rule could mean, whatever its missing values are. Within a part of the path, anything can be
  * between the text before the first missing value and the text after the last one.
  */
-function anyOf(path: string, facts: TemplateFacts | undefined): RegExp {
+function anyOf(path: string, facts: TemplateFacts | undefined, isValid = isLiteral): RegExp {
   const isGlob = path.endsWith('*');
   const text = (isGlob ? path.slice(0, -1) : path).replace(
     TEMPLATE,
-    (_, words: string) => valueOf(words, facts) ?? MISSING,
+    (_, words: string) => valueOf(words, facts, isValid) ?? MISSING,
   );
   const parts = text.split('/').map((part) => {
     if (part === '+') return '[^/]*';

@@ -70,6 +70,23 @@ describe('a template', () => {
     },
   );
 
+  it.each([
+    'capabilities = ["deny"]',
+    'capabilities = []',
+    'capabilities = ["read"]\nrequired_parameters = ["version"]',
+    'capabilities = ["read"]\nmin_wrapping_ttl = "1m"',
+    'capabilities = ["read"]\ncontrol_group { factor "hr" { identity { group_names = ["hr"]\napprovals = 1 } } }',
+  ])('of a name with a slash does not get around %j, and grants nothing', (body) => {
+    const name = 'org/ana';
+    const facts = { ...ana, name, groups: [{ id: 'g-1', name, metadata: {} }] };
+    for (const path of ['s/{{identity.entity.name}}', 's/{{identity.groups.ids.g-1.name}}']) {
+      const acl = aclOf(`${rule('s/*', 'read')}path "${path}" { ${body} }`, facts);
+      expect([may(acl, 's/org/ana'), may(acl, 's/org/bob')]).toEqual([false, true]);
+      const plain = aclOf(rule('s/*', 'read') + rule(path, 'update'), facts);
+      expect([may(plain, 's/org/ana', 'update'), may(plain, 's/org/ana')]).toEqual([false, true]);
+    }
+  });
+
   it('without a value in a deny refuses everything that it could mean, whatever else allows that', () => {
     const text =
       rule('s/*', 'read') +
