@@ -78,6 +78,15 @@ it.each([
   });
 });
 
+it('an existing scope without roles gets no unique names', async () => {
+  const { vault, connect } = await start();
+  const scope = { mount, scope: 'shop' };
+  await vault.call('kmip.putScope', scope);
+  await connect('pg-tde shop');
+  expect(await vault.call('kmip.listRoles', scope)).toMatchObject({ keys: ['pg-tde'] });
+  expect(await vault.call('kmip.getScope', scope)).toMatchObject({ uniqueNames: false });
+});
+
 it('an existing role is not widened, and a port of another mount does not count', async () => {
   const kmipPorts = [
     { ...port, namespace: 'tenant' },

@@ -77,5 +77,16 @@ it.skipIf(chromiumPath === undefined)(
     await press('Delete');
     await page.getByText('Hold the keys of databases').waitFor();
     expect(visitor.complaints).toEqual([]);
+
+    const creator = await fixture.visitor(
+      await vault.tokenWith('path "kmip/*" { capabilities = ["create", "read", "list"] }'),
+    );
+    await creator.open('/ui/kmip');
+    await creator.page.getByRole('button', { name: 'New scope' }).click();
+    await creator.page.getByRole('textbox', { name: 'Scope' }).fill('shop');
+    await creator.page.getByLabel('Client').selectOption('ceph');
+    await creator.page.getByRole('button', { name: 'Create', exact: true }).click();
+    await creator.page.getByText('may accept two keys with one name').waitFor();
+    expect(await vault.call('kmip.getRole', at)).toMatchObject({ operationLocate: true });
   },
 );

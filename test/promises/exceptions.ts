@@ -57,6 +57,12 @@ const CORRECTIONS: readonly Difference[] = [
   },
   // Vault and all other releases answer 204, which some clients require.
   { releases: ['0b370333e'], what: /\bDELETE plain\/\S+ (?:as root:|\|) status was 200, is 204$/ },
+  // An empty text is no CRL, and made Vault's health check fail. Only Vault's Go library gets the error, and only for an
+  // issuer without a key.
+  {
+    releases: ['7405ab97', '0b370333e', '322c15bc7'],
+    what: /^GET \S+\/issuer\/[\da-f-]{36}\/crl(?:\/delta)? .*Go-http-client.*status was 200, is 400$/,
+  },
   // A list of maps was refused where a map is meant, although Vault accepts it.
   {
     releases: ['7405ab97', '0b370333e', '322c15bc7'],

@@ -10,6 +10,7 @@ import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { CheckField, SelectField, TextField } from '../components/field.tsx';
 import { CallError } from '../components/post.ts';
+import { showWarnings } from '../components/toast.tsx';
 import { mountEngine } from './offered.ts';
 
 export type RoleRef = Readonly<Record<'mount' | 'scope' | 'role', string>>;
@@ -35,15 +36,14 @@ export function NewKmipRole(props: {
     if (mounts.length === 0) await mountEngine('kmip', 'Keys of KMIP clients');
     if (isNewScope && (await isMissing(call('kmip.getConfig', { mount }))))
       await call('kmip.putConfig', { mount, ...firstConfig });
-    if (isNewScope) await call('kmip.putScope', { mount, scope: at.scope });
+    const wasAbsent = isNewScope && (await call('kmip.putScope', { mount, scope: at.scope })).isNew;
     const isTaken = isNewScope
       ? (await call('kmip.listRoles', { mount, scope: at.scope })).keys.length > 0
       : !(await isMissing(call('kmip.getRole', at)));
     const message = `This ${isNewScope ? 'scope' : 'role'} already exists`;
     if (isTaken) throw new CallError({ code: 'request.invalid', message });
-    if (isNewScope && kmipClients.get(product)?.needsUniqueNames)
-      await call('kmip.putScope', { mount, scope: at.scope, uniqueNames: true });
     await call('kmip.putRole', { ...at, ...newRole(operations) });
+    if (wasAbsent && kmipClients.get(product)?.needsUniqueNames) await setUniqueNames(at);
     onDone(`${mount}/${at.scope}`);
   };
   return (
@@ -103,6 +103,18 @@ export function KmipOperations(props: {
       ))}
     </FormDialog>
   );
+}
+
+/** The client also works without the setting, which needs `update` on the scope. */
+async function setUniqueNames({ mount, scope }: RoleRef): Promise<void> {
+  try {
+    await call('kmip.putScope', { mount, scope, uniqueNames: true });
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error;
+    showWarnings([
+      `The scope may accept two keys with one name (${error.code}). To refuse them, write unique_names=true to ${mount}/scope/${scope}`,
+    ]);
+  }
 }
 
 async function isMissing(read: Promise<unknown>): Promise<boolean> {

@@ -24,14 +24,14 @@ export async function createRole(
   { operations, needsUniqueNames }: KmipClient,
 ): Promise<readonly string[]> {
   const { mount, scope } = at;
-  await cli.call('kmip.putScope', { mount, scope });
+  const { isNew } = await cli.call('kmip.putScope', { mount, scope });
   const { keys } = await cli.call('kmip.listRoles', { mount, scope });
   await cli.call('kmip.putRole', {
     ...at,
     ...newRole(operations, cli.options.number('ttl') || undefined),
   });
   if (keys.length > 0) return [`This client shares the scope's keys with: ${keys.join(', ')}`];
-  return needsUniqueNames ? await setUniqueNames(cli, at) : [];
+  return isNew && needsUniqueNames ? await setUniqueNames(cli, at) : [];
 }
 
 /** The client also works without the setting, which older nodes lack and policies may deny. @returns warnings. */

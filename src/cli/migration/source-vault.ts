@@ -38,6 +38,7 @@ export class SourceVault {
   readonly #home: string;
   /** The ids of entities and of groups by their names, listed at first use. */
   readonly #ids = new Map<string, Promise<ReadonlyMap<unknown, string>>>();
+  #version: string | undefined;
 
   constructor(
     http: VaultHttp,
@@ -80,6 +81,14 @@ export class SourceVault {
 
   async clusterId(): Promise<string | undefined> {
     return bodyOf<http.SealStatus>(await this.#send('sys/seal-status', {}, '')).cluster_id;
+  }
+
+  async isStrongroom(): Promise<boolean> {
+    const query = { standbyok: 'true', perfstandbyok: 'true' };
+    this.#version ??= bodyOf<{ version?: string }>(
+      await this.#send('sys/health', query, ''),
+    ).version;
+    return this.#version?.includes('strongroom') === true;
   }
 
   async #send(path: string, query: Query, namespace: string): Promise<VaultResponse> {

@@ -1,9 +1,10 @@
 // Requests that the set-up scripts of Vault's users send, often more than once.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { plugins } from '../../../src/server/plugins.ts';
+import { damageLast } from '../../harness/damage-last.ts';
 import { type HttpVault, startHttpVault } from './http-vault.ts';
 
-const ENGINES = ['ssh', 'pki', 'database', 'rabbitmq'];
+const ENGINES = ['ssh', 'pki', 'database', 'rabbitmq', 'kmip'];
 
 let http: HttpVault;
 const post = (path: string, body: object, token = http.vault.rootToken) =>
@@ -89,3 +90,33 @@ it.each(['group', 'entity'])(
     expect((await post(base, { name: 'org/' })).status).toBe(400);
   },
 );
+
+it('an exception from a denial of all names needs both spellings of a slash', async () => {
+  const token = await http.vault.tokenWith(`
+    path "identity/group/name/*" { capabilities = ["deny"] }
+    path "identity/group/name/org/*" { capabilities = ["update"] }
+    path "identity/group/name/org%2f*" { capabilities = ["update"] }`);
+  expect((await post('identity/group/name/org/devs', {}, token)).status).toBe(200);
+  expect((await post('identity/group/name/other/devs', {}, token)).status).toBe(403);
+});
+
+it("an issuer with a key but no CRL is no error for Vault's Go library", async () => {
+  await post('sys/mounts/keyed', { type: 'pki' });
+  const root = await post('keyed/root/generate/internal', { common_name: 'Root', key_type: 'ec' });
+  await post('keyed/config/crl', { auto_rebuild: true, enable_delta: true });
+  const line = `GET /v1/keyed/issuer/${root.json.data.issuer_id}/crl/delta`;
+  const headers = { 'x-vault-request': 'true', 'user-agent': 'Go-http-client/1.1' };
+  expect((await http.ask(line, undefined, headers)).json.data).toEqual({ crl: '' });
+});
+
+it('creating a KMIP scope returns no body', async () => {
+  expect((await post('kmip/scope/shop', {})).status).toBe(204);
+});
+
+it('a damaged PKI role can be replaced', async () => {
+  await post('pki/roles/damaged', {});
+  await damageLast(http.vault);
+  expect((await http.ask('GET /v1/pki/roles/damaged')).status).toBe(500);
+  expect((await post('pki/roles/damaged', {})).status).toBe(200);
+  expect((await http.ask('GET /v1/pki/roles/damaged')).status).toBe(200);
+});

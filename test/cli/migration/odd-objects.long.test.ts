@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { VaultHttp } from '../../../src/client/vault-http/index.ts';
+import { rootToken } from '../../harness/development-node.ts';
 import { VaultApi } from '../../harness/everything/vault-api.ts';
 import {
   type HashicorpVault,
@@ -65,6 +66,20 @@ describe.runIf(hasHashicorpVault)('odd groups and SSH roles of a real Vault', ()
     }
     expect(await to.vault.read('ssh/config/ca')).toMatchObject(await source.read('ssh/config/ca'));
     await to.vault.write('ssh/issuers/import', { ...KEY, set_default: true });
+  });
+
+  it('differ from a role that signs for its default user, which an import from Strongroom keeps', async () => {
+    await using ours = await startMovingIn();
+    await using to = await startMovingIn();
+    const words = ['import', 'vault', '--only', 'ssh'];
+    const fromVault = { VAULT_ADDR: vault.url, VAULT_TOKEN: vault.token };
+    await ours.run([...words, '--yes'], '', fromVault);
+    await ours.vault.write('ssh/roles/root', await source.read('ssh/roles/root'));
+    const { status, out, err } = await ours.run([...words, '--verify'], '', fromVault);
+    expect(status).not.toBe(0);
+    expect(out + err).toContain('ssh/roles/root');
+    await to.run([...words, '--yes'], '', { VAULT_ADDR: ours.address, VAULT_TOKEN: rootToken });
+    expect((await to.vault.read('ssh/roles/root')).allowed_users).toBe('');
   });
 
   it('keep their meaning through the API, in both directions', async () => {

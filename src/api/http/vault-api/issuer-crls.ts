@@ -21,9 +21,14 @@ function crlRoute(operation: 'pki.getCrl' | 'pki.getDeltaCrl', tail: string): Ro
     isOpen: true,
     async handle(c) {
       const { mount, issuerRef = '' } = c.path;
-      const { crl = '' } = await c.invoke(operation, { mount, issuerRef });
-      if (crl === '' && c.isFromGoLibrary === true && ISSUER_ID.test(issuerRef))
-        throw invalidRequest('unable to find a CRL of this issuer: it has not signed one here');
+      const { crl = '', lacksKey } = await c.invoke(operation, { mount, issuerRef });
+      if (
+        crl === '' &&
+        lacksKey === true &&
+        c.isFromGoLibrary === true &&
+        ISSUER_ID.test(issuerRef)
+      )
+        throw invalidRequest('unable to find a CRL of this issuer: the mount lacks its key');
       return { data: { crl } };
     },
   };

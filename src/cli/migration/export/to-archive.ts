@@ -1,10 +1,12 @@
 import { PassThrough, Readable } from 'node:stream';
+import { requireResponse } from '../../../client/vault-http/index.ts';
 import { invalidRequest, type Payload, stringifyExactly } from '../../../lib/index.ts';
 import type { http } from '../../../lib/wire/index.ts';
 import { historyOf, isReadable } from '../secrets/history.ts';
 import { type Collection, identityCollections, quotaCollections } from '../settings/collections.ts';
 import { writableDetails } from '../settings/connection-details.ts';
 import type { Mounted } from '../settings/mounts.ts';
+import { dataOf } from '../source-vault.ts';
 import {
   builtIn,
   collectionsOf,
@@ -137,11 +139,21 @@ async function addMount(namespace: ExportedNamespace, mount: Mounted, write: Wri
 function addScopes(namespace: ExportedNamespace, mount: Mount, write: Write): Promise<void> {
   const pathOf = (scope: string) => `${mount.at}/scope/${scope}`;
   return namespace.each(pathOf('*'), namespace.names(mount.at, 'scope'), pathOf, async (scope) => {
-    await write({ kind: 'item', path: pathOf(scope), data: {} });
+    const path = pathOf(scope);
+    await write({ kind: 'item', path, data: await scopeSettings(namespace, path) });
     for (const folder of ['role', 'object'])
       await addCollection(namespace, mount, listed(`scope/${scope}/${folder}`), write);
     return 'brought';
   });
+}
+
+/** Earlier releases cannot read a scope, and policies written for them may not allow it. Its keys are exported anyway. */
+async function scopeSettings(namespace: ExportedNamespace, path: string): Promise<Payload> {
+  const response = await namespace.source.get(path);
+  if (response.status === 403)
+    namespace.remark(path, 'not exported: unique_names, which needs "read" on the scope');
+  if ([403, 404, 405].includes(response.status)) return {};
+  return dataOf<Payload>(requireResponse(response, `Cannot read ${path}`)) ?? {};
 }
 
 async function addVersions(namespace: ExportedNamespace, at: string, name: string, write: Write) {

@@ -31,7 +31,7 @@ export class CollectionItem implements SettingsItem {
   async readSource(): Promise<Payload | undefined> {
     const data = await this.#sides.source.read(this.path);
     if (data === undefined) return undefined;
-    const { byHand } = this.#collection;
+    const { byHand, imported } = this.#collection;
     this.isByHand =
       byHand !== undefined && (byHand.ifSet === undefined || Boolean(data[byHand.ifSet]));
     const schedule = SCHEDULE.filter((name) => data[name]).map(
@@ -42,7 +42,8 @@ export class CollectionItem implements SettingsItem {
         why: 'its rotation schedule is not imported, because two vaults that rotate one credential lock each other out',
         next: `set it when you switch over: ${schedule.join(' ')}`,
       };
-    return this.#written(data);
+    const isSame = imported === undefined || (await this.#sides.source.isStrongroom());
+    return this.#written(isSame ? data : imported(data));
   }
 
   async readTarget(): Promise<Payload | undefined> {
@@ -56,8 +57,8 @@ export class CollectionItem implements SettingsItem {
   }
 
   #written(data: Payload): Payload {
-    const { without = [], imported, written = (same: Payload) => same } = this.#collection;
-    const members = Object.entries(written(imported?.(data) ?? data)).filter(
+    const { without = [], written = (same: Payload) => same } = this.#collection;
+    const members = Object.entries(written(data)).filter(
       ([name]) => !without.includes(name) && !SCHEDULE.includes(name),
     );
     return Object.fromEntries(members);

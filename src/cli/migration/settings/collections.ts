@@ -16,7 +16,7 @@ export interface Collection {
   readonly without?: readonly string[];
   /** Converts a response to a request, if their formats differ. */
   readonly written?: (data: Payload) => Payload;
-  /** For imports only: converts settings that would mean something else here. */
+  /** For imports from other products: converts settings that would mean something else here. */
   readonly imported?: (data: Payload) => Payload;
   /** Additional fields for a new item. */
   readonly first?: () => Payload;

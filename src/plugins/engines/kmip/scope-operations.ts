@@ -66,7 +66,8 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
       isCreatedByEither: true,
       exists: (storage, at, { scope }) => find(scopes, { storage, mount: at }, scope) !== undefined,
       request: { ...inScope, uniqueNames: { ...uniqueNames, optional: true } },
-      response: { revision, warnings },
+      response: { revision, warnings, isNew: { ...flag('Whether it was created'), httpName: [] } },
+      http: { responseForm: 'nothing' },
       run: {
         kind: 'write',
         async handle(c, request) {
@@ -75,7 +76,7 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
           else if (request.uniqueNames === undefined) return {};
           const createdAtMs = before?.createdAtMs ?? c.nowMs;
           scopes.write(c, [request.scope], { createdAtMs, uniqueNames: request.uniqueNames });
-          return {};
+          return { isNew: before === undefined };
         },
       },
     }),

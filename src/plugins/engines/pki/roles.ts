@@ -4,12 +4,14 @@ import { isNetwork, type Payload } from '../../../lib/index.ts';
 import {
   changedFields,
   changeOf,
+  DAMAGED,
   defineOperation,
   eachAlone,
   httpNames,
   NamedRecords,
   type Operation,
   revision,
+  unlessDamaged,
   type WriteContext,
 } from '../../../vault/index.ts';
 import { roleField } from '../common-fields.ts';
@@ -83,15 +85,16 @@ export const roleOperations: readonly Operation[] = [
     engine: 'pki',
     addsData: true,
     exists: (storage, at, request) =>
-      roles.read({ storage, mount: at }, request.name) !== undefined,
+      unlessDamaged(() => roles.read({ storage, mount: at }, request.name)) !== undefined,
     request,
     response,
     run: {
       kind: 'write',
       handle(c, request) {
-        const before = roles.read(c, request.name);
+        const before = unlessDamaged(() => roles.read(c, request.name));
         const wanted = changedFields(roleFields, request, undefined, roleDefaults);
         const role = store(c, request.name, wanted);
+        if (before === DAMAGED) return role;
         return { ...role, warnings: [...role.warnings, ...resetWarnings(request, role, before)] };
       },
     },

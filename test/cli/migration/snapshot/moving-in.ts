@@ -55,6 +55,7 @@ export async function startMovingIn({ hasTls = false, pluginFolder = '' } = {}) 
     file(packed(await snapshotFiles(entries, index)));
   return {
     home,
+    address,
     vault: new VaultApi(http),
     connect,
     file,

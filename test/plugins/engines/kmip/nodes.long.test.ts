@@ -209,6 +209,7 @@ test(
     };
     const identity = await generateIdentity();
     const file = join(temporaryFolder(), 'kmip.age');
+    await api.write('kmip/scope/db', { unique_names: true });
     const archived = await withConsent(
       `export to-archive ${file} kmip --with-keys --recipient ${await identityToRecipient(identity)}`,
     );
@@ -216,6 +217,7 @@ test(
     const decrypter = new Decrypter();
     decrypter.addIdentity(identity);
     const text = await decrypter.decrypt(readFileSync(file), 'text');
+    expect(text).toContain('"unique_names":true');
     const lines = text
       .trim()
       .split('\n')

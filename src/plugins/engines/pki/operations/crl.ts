@@ -171,12 +171,21 @@ export const getCrl = (files: CrlFiles): readonly Operation[] =>
       access: 'anonymous',
       engine: 'pki',
       request: { mount, issuerRef },
-      response: { revision, crl: { type: 'string', about: 'In PEM; empty: there is none' } },
+      response: {
+        revision,
+        crl: { type: 'string', about: 'In PEM; empty: there is none' },
+        lacksKey: {
+          type: 'bool',
+          httpName: [],
+          about: 'Whether the mount lacks the key of the issuer',
+        },
+      },
       run: {
         kind: 'read',
         async handle(c, request) {
-          const { crlId } = requireIssuer(c, request.issuerRef, 'pki.unknown-issuer').record;
-          return { crl: (await files.readPem(c, crlId, kind))?.toString('latin1') ?? '' };
+          const { crlId, keyId } = requireIssuer(c, request.issuerRef, 'pki.unknown-issuer').record;
+          const crl = (await files.readPem(c, crlId, kind))?.toString('latin1') ?? '';
+          return { crl, lacksKey: keyId === undefined };
         },
       },
     }),
