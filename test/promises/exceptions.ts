@@ -63,6 +63,11 @@ const CORRECTIONS: readonly Difference[] = [
     releases: ['7405ab97', '0b370333e', '322c15bc7'],
     what: /^GET \S+\/issuer\/[\da-f-]{36}\/crl(?:\/delta)? .*Go-http-client.*status was 200, is 400$/,
   },
+  // With `cas_required`, only this release refused a rollback without `--cas`, before it looked for the version.
+  {
+    releases: ['322c15bc7'],
+    what: /"cas_required":true.* \| kv rollback .* \| (?:status was 2, is 0|output\.error\.code: was "kv\.check-and-set-required", is "kv\.version-.*)$/,
+  },
   // A list of maps was refused where a map is meant, although Vault accepts it.
   {
     releases: ['7405ab97', '0b370333e', '322c15bc7'],
