@@ -153,7 +153,13 @@ test('the control key finishes a restore whose node was killed, and is no token 
     err: expect.stringMatching(/503.*a restore was interrupted/s),
   });
   const stranger = await own.client({ token: 'unknown' });
-  expect(await stranger.call('seal.status', {})).toMatchObject({ slots: [], nodes: [] });
+  expect(await stranger.call('seal.status', {}, { token: '' })).toMatchObject({
+    slots: [],
+    nodes: [],
+  });
+  await expect(stranger.call('seal.status', {}, { attemptsMax: 1 })).rejects.toMatchObject({
+    code: 'cluster.restoring',
+  });
   const operator = await own.client({ token: await readControlKey(node.dataDir) });
   await insist(() => operator.restoreSnapshot(Readable.from(chunks)), 'the restore ends');
   expect((await root.kv.get('small')).data).toEqual({ a: 1 });

@@ -1,4 +1,4 @@
-import { ANY_CODE, rethrowUnless } from '../../lib/index.ts';
+import { ANY_CODE, RESTORING_REFUSAL, rethrowUnless } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
@@ -48,7 +48,10 @@ export const statusCommand: CommandTable = {
 };
 
 async function status(cli: Cli): Promise<number> {
-  const response = await cli.call('seal.status', {});
+  const client = await cli.client();
+  // A request with a token would wait for the end of a restore.
+  const brief = await client.call('seal.status', {}, { token: '', signal: cli.io.signal });
+  const response = brief.refusal === RESTORING_REFUSAL ? brief : await cli.call('seal.status', {});
   const isServing = response.initialized && !response.sealed && !response.refusal;
   const backups = isServing && !response.outage ? await backupsOf(cli) : undefined;
   printSealStatus(cli, backups === undefined ? response : { ...response, backups });

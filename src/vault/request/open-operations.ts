@@ -68,8 +68,10 @@ function isTrusted(
   try {
     records.barrier();
   } catch (error) {
-    // No token can be checked during a restore either, but only a sealed node trusts its machine instead.
-    return !hasCode(error, 'cluster.restoring') && isLoopback(request.remoteAddress);
+    if (!hasCode(error, 'cluster.restoring')) return isLoopback(request.remoteAddress);
+    // A token cannot be checked during a restore. Its holder must retry, or would take hidden slots for none.
+    if (request.token) throw error;
+    return false;
   }
   const caller = request.token === undefined ? undefined : authenticator.find(request.token, nowMs);
   if (caller === undefined || caller.namespace.path !== '') return false;

@@ -5,6 +5,7 @@ import { numberOf, textOf } from '../fields/text-of.ts';
 import { seconds, timeText } from '../fields/vault-time.ts';
 import { type Route, type RouteCall, route } from '../route.ts';
 import type { NodeFacts } from './seal.ts';
+import { sealStatus } from './seal.ts';
 
 type ClusterStatus = HandlerResponseOf<'cluster.raftConfiguration'>;
 type Member = Input<messages.ClusterMember>;
@@ -81,14 +82,14 @@ export const clusterRoutes: readonly Route[] = [
   ),
   route('write', `${RAFT}/join`, async (c) => {
     // A node that answers here is already a member. New nodes join with a token before they serve requests.
-    if ((await c.invoke('seal.status')).initialized === true) return { bare: { joined: true } };
+    if ((await sealStatus(c)).initialized === true) return { bare: { joined: true } };
     throw invalidRequest(
       'Cannot join another cluster: this node already belongs to one; a new node joins with a token from "strongroom operator members join-token"',
     );
   }),
   // Vault has this route for nodes with external storage. Here it does nothing, because every unsealed node uses Raft.
   route('write', `${RAFT}/bootstrap`, async (c) => {
-    if ((await c.invoke('seal.status')).sealed !== true) return undefined;
+    if ((await sealStatus(c)).sealed !== true) return undefined;
     throw invalidRequest('node must be unsealed to bootstrap');
   }),
   route('write', 'sys/step-down', async (c) => {

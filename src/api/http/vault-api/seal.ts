@@ -73,7 +73,7 @@ export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readon
 }
 
 /** Fails during a restore, because readiness probes read only the HTTP status. */
-async function sealStatus(c: RouteCall): Promise<SealStatus> {
+export async function sealStatus(c: RouteCall): Promise<SealStatus> {
   const status = await c.invoke('seal.status');
   if (status.refusal !== RESTORING_REFUSAL) return status;
   throw new StrongroomError(
