@@ -126,14 +126,16 @@ describe.runIf(softHsmInstalled)('stored policies and roles', () => {
       expect(await decisions(node)).toEqual(expected);
       const checks = await doctor(node, 'doctor');
       expect(Object.values(checks).filter(({ result }) => result === 'unknown')).toEqual([]);
-      expect(checks['upgrade']?.result).toBe(release === V020 ? 'advice' : 'ok');
+      expect(checks['upgrade']?.result).toBe('advice');
       const { result, troubles = [] } = checks['earlier-meanings'] ?? {};
       expect(result).toBe('advice');
       expect(
         troubles.map(({ found }) => found.replace('Policy ', '').split(' ')[0] ?? '').sort(),
       ).toEqual(['allowed', ROLE, 'body', 'nokv', 'onlykv', 'required']);
 
-      await node.must(command('operator finish-upgrade --yes'));
+      for (const text of ['Finished the upgrade', 'Nothing to finish'])
+        expect(shell(node, CURRENT, 'strongroom operator finish-upgrade --yes')).toContain(text);
+      expect((await doctor(node))['upgrade']?.result).toBe('ok');
       await using finished = await nodeOf(CURRENT, node);
       expect(await decisions(finished)).toEqual(expected);
       await finished.must(command(`operator snapshot save ${old.folder}/new.snap`));
@@ -167,6 +169,11 @@ describe.runIf(softHsmInstalled)('stored policies and roles', () => {
     await using back = await nodeOf(V020, node);
     expect(await decisions(back)).toEqual(OF_020);
     await back.must({ call: 'approle.getRole', request: { mount: 'approle', role: 'far' } });
+    await back.must({ call: 'policy.history', request: { name: 'body' } });
+    for (const list of ['acl', 'history'])
+      expect(JSON.stringify(await back.must(http(`GET sys/policies/${list}/body`)))).not.toContain(
+        'releases',
+      );
   });
 
   test('that guard an imported SSH CA warn until the upgrade is finished', async () => {
@@ -212,6 +219,14 @@ describe.runIf(softHsmInstalled)('stored policies and roles', () => {
     ]);
 
     await using target = await nodeOf(CURRENT);
+    await using vault = await nodeOf(CURRENT);
+    const report = shell(
+      source,
+      CURRENT,
+      `OTHER=${vault.kept.get('root')} strongroom export to-vault http://${vault.address} shop --to-token env:OTHER 2>&1`,
+    );
+    expect(report).toContain('reads "type" as 0.2.0 did, which is not exported');
+    expect(report).toContain('refuses logins outside token_bound_cidrs, which is not exported');
     const transfer = `OTHER=${target.kept.get('root')} strongroom export to-cluster ${target.address} shop --to-token env:OTHER`;
     const [consent] =
       /\b[0-9a-f]{32}\b/.exec(shell(source, CURRENT, `${transfer} 2>&1 || true`)) ?? [];
@@ -222,6 +237,25 @@ describe.runIf(softHsmInstalled)('stored policies and roles', () => {
     expect(await target.must(http(`GET shop/${ROLE}`))).toHaveProperty(
       'data.bind_login_to_token_cidrs',
       true,
+    );
+  });
+
+  test('get advice that fits their form, and are restored by a rollback', async () => {
+    await using old = await nodeOf(V020);
+    const limited = { capabilities: ['create', 'update'], allowed_parameters: { data: [] } };
+    await grant(old, 'json', JSON.stringify({ path: { 'cubbyhole/*': limited } }));
+    for (const name of ['cas', 'mixed']) await grant(old, name, POLICIES.body);
+    await using node = await nodeOf(CURRENT, old);
+    await node.must(http('DELETE sys/policies/acl/mixed'));
+    await node.must(command('policy rollback mixed --yes'));
+    await grant(node, 'mixed', `${POLICIES.body}\n${POLICIES.noKv}`);
+    await node.must(
+      http('PUT sys/policies/acl/cas', { policy: POLICIES.body, cas: 1, cas_required: true }),
+    );
+    expect((await doctor(node))['earlier-meanings']?.troubles.map(({ mend }) => mend)).toEqual(
+      ['cas FILE --confirm', '"comment": "parameters: 0.2.0"', 'also changes its rules'].map(
+        (text) => expect.stringContaining(text),
+      ),
     );
   });
 
@@ -241,9 +275,10 @@ describe.runIf(softHsmInstalled)('stored policies and roles', () => {
     await using old = await nodeOf(V021, first);
     await grant(old, 'denied', rule('cubbyhole/*', 'denied_parameters = { admin = [] }'));
     await grant(old, 'listed', rule('cubbyhole/*', 'allowed_parameters = { user = [] }'));
+    await grant(old, 'both', rule('cubbyhole/*', 'allowed_parameters = { data = [], user = [] }'));
     await using node = await nodeOf(CURRENT, old);
-    expect((await doctor(node))['earlier-meanings']?.troubles).toHaveLength(2);
-    for (const token of ['denied', 'listed']) {
+    expect((await doctor(node))['earlier-meanings']?.troubles).toHaveLength(4);
+    for (const token of ['denied', 'listed', 'both']) {
       expect(await warned(node, 'cubbyhole/a', { user: 'a' }, token)).toBe('204');
       expect(await warned(node, 'cubbyhole/a', { admin: 'a' }, token)).toBe('403');
     }

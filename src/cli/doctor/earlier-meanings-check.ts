@@ -33,7 +33,7 @@ function troubleOf(affected: Affected): Trouble {
       found: wasIgnored
         ? `Policy ${name}${where} now obeys "${parameter}" at ${path}, which 0.2.0 ignored`
         : `Policy ${name}${where} reads "${parameter}" at ${path} as ${release} did`,
-      mend: `confirm it, or ${wasIgnored ? 'remove that parameter first' : 'name the other release'}: text=$(strongroom policy read ${policy}) && printf '%s\\n# parameters: ${release}\\n' "$text" | strongroom policy write ${policy} -`,
+      mend: `confirm it, or ${wasIgnored ? 'remove that parameter first' : 'name the other release'}: ${confirmation(affected, policy)}`,
     };
   }
   const role = `${mount}/role/${name}`;
@@ -42,4 +42,19 @@ function troubleOf(affected: Affected): Trouble {
     found: `${role}${where} ${isBound ? 'refuses' : 'accepts'} logins outside ${parameter}, as ${release} did`,
     mend: `confirm it, or choose the opposite: strongroom write${flag} ${shellWord(role)} bind_login_to_token_cidrs=${isBound}`,
   };
+}
+
+/** Gives a command only if it can be run as it is, and changes no decision. */
+function confirmation({ release, isJson, isMixed, casRequired }: Affected, policy: string): string {
+  const write = `strongroom policy write ${policy}`;
+  if (!isJson && !isMixed && !casRequired)
+    return `text=$(strongroom policy read ${policy}) && printf '%s\\n# parameters: ${release}\\n' "$text" | ${write} -`;
+  const edit = isJson
+    ? `"comment": "parameters: ${release}" to one of its rules`
+    : `the line "# parameters: ${release}"`;
+  const caution = isMixed
+    ? '. This also changes its rules from other releases, so first move those to another policy'
+    : '';
+  // The confirmation sends the version that it has shown as `cas`.
+  return `add ${edit}, and run "${write} FILE --confirm"${caution}`;
 }

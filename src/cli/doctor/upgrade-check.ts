@@ -10,16 +10,21 @@ export const upgradeCheck: Check = {
   subject: 'the data format',
   about: 'No data format waits for an upgrade to be finished',
   problem: 'An upgrade is not finished',
-  why: 'The cluster can still go back to the previous release, but refuses features that need the new data format',
+  why: 'The cluster can still go back to the previous release, but refuses features that need a new data format',
   // Earlier releases report no format.
   applies: async (facts) => (await facts.query('seal.status', {})).dataFormat > 0,
   async look(facts) {
     const nodes = [...(await facts.ofEachNode('seal.status')).values()];
-    const waiting = nodes.find(({ pendingDataFormat }) => pendingDataFormat > 0);
+    const waiting =
+      nodes.find(({ pendingDataFormat }) => pendingDataFormat > 0) ??
+      nodes.find(({ warnsOfRollback }) => warnsOfRollback);
     if (waiting === undefined) return [];
     return [
       {
-        found: `Release ${waiting.version} has data format ${waiting.pendingDataFormat}, and the cluster allows ${waiting.dataFormat}`,
+        found:
+          waiting.pendingDataFormat === 0
+            ? `Release ${waiting.version} needs no new data format, but warns of settings that a rollback would ignore`
+            : `Release ${waiting.version} has data format ${waiting.pendingDataFormat}, and the cluster allows ${waiting.dataFormat}`,
         mend: 'once all nodes run it, and you will not go back: strongroom operator finish-upgrade --yes',
       },
     ];

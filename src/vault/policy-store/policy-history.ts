@@ -27,6 +27,8 @@ export interface PolicyVersion {
   readonly text?: string;
   /** Stored instead of a text that only the policy's own record has. */
   readonly digest?: string;
+  /** What the text meant, for a rollback. Earlier releases ignore it. */
+  readonly releases?: PolicyRecord['releases'];
   /** 0 and "" if the vault itself or an earlier release made the change. */
   readonly writtenAtMs: number;
   readonly writtenBy: string;
@@ -45,16 +47,15 @@ export function versionsOf(
 ): readonly PolicyVersion[] {
   const versions = storedVersions(c, name);
   const last = versions.at(-1);
+  const inForce = current && { text: current.text, releases: current.releases };
   if (last?.digest !== undefined && current && last.digest === hash('sha256', current.text)) {
     const { digest: _, ...facts } = last;
-    return versions.with(-1, { ...facts, text: current.text });
+    return versions.with(-1, { ...facts, ...inForce });
   }
-  if (last?.digest === undefined && last?.text === current?.text) return versions;
+  if (last?.digest === undefined && last?.text === current?.text)
+    return last ? versions.with(-1, { ...last, ...inForce }) : versions;
   const unrecorded = { version: (last?.version ?? 0) + 1, writtenAtMs: 0, writtenBy: '' };
-  return [
-    ...versions.filter(({ digest }) => digest === undefined),
-    { ...unrecorded, ...(current && { text: current.text }) },
-  ];
+  return [...versions.filter(({ digest }) => digest === undefined), { ...unrecorded, ...inForce }];
 }
 
 /** A damaged history starts again, because it grants nothing, and must not keep a policy from being changed. */
@@ -76,13 +77,17 @@ export function addVersion(
   c: WriteContext,
   name: string,
   before: readonly PolicyVersion[],
-  { text, writtenBy }: { readonly text: string | undefined; readonly writtenBy: string },
+  {
+    text,
+    releases,
+    writtenBy,
+  }: Pick<PolicyVersion, 'releases' | 'writtenBy'> & { readonly text: string | undefined },
   bytesMax = HISTORY_BYTES_MAX,
 ): void {
-  const isTooLarge = encodeRecord({ text }).length > bytesMax;
+  const isTooLarge = encodeRecord({ text, releases }).length > bytesMax;
   const added: PolicyVersion = {
     version: (before.at(-1)?.version ?? 0) + 1,
-    ...(text !== undefined && (isTooLarge ? { digest: hash('sha256', text) } : { text })),
+    ...(text !== undefined && (isTooLarge ? { digest: hash('sha256', text) } : { text, releases })),
     writtenAtMs: c.nowMs,
     writtenBy,
   };

@@ -129,8 +129,8 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
         // A request without this field would take all permissions from the tokens with this policy.
         if (text.trim() === '')
           throw new StrongroomError('policy.invalid', 'Cannot write the policy: it is empty');
-        const parsed = recordOf(text, before, c.earlierReleases);
         const versions = versionsOf(c, own, before);
+        const parsed = recordOf(text, before, versions, c.earlierReleases);
         const wasRequired = before?.casRequired === true;
         checkAndSet(currentVersion(versions), cas, wasRequired || required === true);
         const since = daysOf(parsed.rules, before, Math.floor(c.nowMs / DAY_MS));
@@ -140,7 +140,7 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
         // Tools that write the same text again and again must not push the real changes out of the history. With
         // check-and-set, only one of two writers may succeed, and clients count on the next number.
         if (text !== before?.text || cas !== undefined)
-          addVersion(c, own, versions, { text, writtenBy: nameOf(c.caller) }, bytesLeft);
+          addVersion(c, own, versions, { ...parsed, writtenBy: nameOf(c.caller) }, bytesLeft);
         return { ...record, ...((required ?? wasRequired) && { casRequired: true }) };
       },
       answer: (c, record, own) => ({ version: currentVersion(versionsOf(c, own, record)) }),
@@ -153,7 +153,7 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
       delete: 'Deletes a policy; tokens with this policy lose its permissions',
       describe(record, c, own) {
         if (own === ROOT_POLICY_NAME) throw isProtected('read: it allows everything');
-        const { text: _, ...latest } = versionsOf(c, own, record).at(-1) ?? {};
+        const { text: _, releases: _marks, ...latest } = versionsOf(c, own, record).at(-1) ?? {};
         return {
           name: own,
           policy: record.text,
@@ -219,8 +219,10 @@ const history = defineOperation({
       const versions = versionsOf(c, own, policies.read(c, own));
       if (versions.length === 0) throw policies.notFound();
       return {
-        versions: versions.map(({ text, ...facts }) => ({
-          ...facts,
+        versions: versions.map(({ text, version: number, writtenAtMs, writtenBy }) => ({
+          version: number,
+          writtenAtMs,
+          writtenBy,
           policy: text ?? '',
           deleted: text === undefined,
         })),

@@ -26,13 +26,14 @@ export function proposedPolicy(c: ReadContext, input: string, text: string): Pro
   if (name === ROOT_POLICY_NAME || (isDeletion && name === DEFAULT_POLICY_NAME))
     throw isProtected(isDeletion ? 'deleted' : 'written');
   const stored = policies.read(c, name);
+  const versions = versionsOf(c, name, stored);
   const before = stored === undefined ? [] : rulesOf(stored, c.earlierReleases);
   const after = isDeletion
     ? (unstoredPolicy(name)?.rules ?? [])
-    : rulesOf(recordOf(text, stored, c.earlierReleases), c.earlierReleases);
+    : rulesOf(recordOf(text, stored, versions, c.earlierReleases), c.earlierReleases);
   return {
     name,
-    version: currentVersion(versionsOf(c, name, stored)),
+    version: currentVersion(versions),
     current: stored?.text ?? '',
     before,
     after,

@@ -1,9 +1,11 @@
 /** Converts between a policy's record and its rules, so that each rule keeps the meaning that it was written with. */
+import { limitsUnnamed } from '../policy/parameters.ts';
 import { parsePolicy } from '../policy/parse-policy.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
-import { declaredRelease, hasLimits } from '../policy/rule-limits.ts';
+import { declaredRelease, hasLimits, listsSecretFields } from '../policy/rule-limits.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import type { EarlierReleases } from '../storage/earlier-releases.ts';
+import type { PolicyVersion } from './policy-history.ts';
 
 /**
  * Stands for rules that don't fit into a log entry beside their text. It looks like a rule from before wrapping limits
@@ -20,33 +22,48 @@ export function needsParsing({ rules }: PolicyRecord): boolean {
 export function rulesOf(record: PolicyRecord, earlier: EarlierReleases): readonly PolicyRule[] {
   const rules = needsParsing(record) ? parsePolicy(record.text) : record.rules;
   if (!rules.some(hasLimits)) return rules;
-  const marks = record.releases && new Map(record.releases);
-  const ofAll = declaredRelease(record.text) ?? (marks ? undefined : earlier.ofUnmarked);
+  const declared = declaredRelease(record.text);
+  const marks = new Map(
+    record.releases ?? rules.filter(listsSecretFields).map(({ path }) => [path, '0.2.1'] as const),
+  );
+  const inferred = record.releases ? undefined : earlier.ofUnmarked;
   return rules.map((rule) => {
-    const release = ofAll ?? marks?.get(rule.path);
+    const release = declared ?? marks.get(rule.path) ?? inferred;
     return release !== undefined && hasLimits(rule) ? { ...rule, release } : rule;
   });
 }
 
-/** The record for a text that replaces a policy. Writing a rule again never makes it mean something else. */
+/** The record for a text that replaces a policy. A text from its history means what it meant then. */
 export function recordOf(
   text: string,
   before: PolicyRecord | undefined,
+  versions: readonly PolicyVersion[],
   earlier: EarlierReleases,
 ): PolicyRecord {
   const rules = parsePolicy(text);
-  if (before === undefined) return { text, rules, releases: [] };
-  const limited = rules.filter(hasLimits);
-  const paths = new Set(limited.map(({ path }) => path));
-  const unchanged = new Set(limited.map(dataLimitsOf));
-  // A rule of 0.2.1 differs from a new one only in what `data` means.
-  const retained = rulesOf(before, earlier).filter((rule) =>
-    rule.release === '0.2.0' ? paths.has(rule.path) : unchanged.has(dataLimitsOf(rule)),
-  );
+  const same = versions.findLast((version) => version.text === text);
+  if (same)
+    return markedPolicy(
+      { text, rules, ...(same.releases && { releases: same.releases }) },
+      earlier,
+    );
+  const previous = before ? rulesOf(before, earlier) : [];
+  const [had, has] = [disputesByPath(previous), disputesByPath(rules)];
+  const retained = previous.filter(({ path, release }) => {
+    const disputes = has.get(path);
+    if (disputes === undefined) return false;
+    const kept = [...disputes].filter((one) => had.get(path)?.has(one));
+    const added = [...disputes].filter((one) => !kept.includes(one));
+    // A rule of 0.2.1 differs from a new one only in what `data` means.
+    if (release !== '0.2.0') return kept.includes('data');
+    if (added.length === 0 || kept.includes('body')) return true;
+    // Whoever denies "kv" today means both versions.
+    return !added.includes('denied kv') && kept.some((one) => one !== 'closed list');
+  });
   return { text, rules, releases: marksOf(retained) };
 }
 
-/** Marks a policy that leaves for another cluster, which may come from another release. */
+/** Writes out what a policy means, so that it no longer depends on the cluster. */
 export function markedPolicy(record: PolicyRecord, earlier: EarlierReleases): PolicyRecord {
   return { ...record, releases: record.releases ?? marksOf(rulesOf(record, earlier)) };
 }
@@ -57,6 +74,20 @@ function marksOf(rules: readonly PolicyRule[]) {
   );
 }
 
-function dataLimitsOf({ path, allowedParameters, requiredParameters = [] }: PolicyRule): string {
-  return JSON.stringify([path, allowedParameters?.['data'], requiredParameters.includes('data')]);
+type Dispute = 'data' | 'body' | 'allowed kv' | 'denied kv' | 'closed list';
+
+/** For each path with limits, the parts of them that releases read differently. */
+function disputesByPath(rules: readonly PolicyRule[]) {
+  const byPath = new Map<string, Set<Dispute>>();
+  for (const rule of rules.filter(hasLimits)) {
+    const { allowedParameters: allowed = {}, deniedParameters: denied = {} } = rule;
+    const disputes = byPath.get(rule.path) ?? new Set();
+    if ('data' in allowed || rule.requiredParameters?.includes('data')) disputes.add('data');
+    if ('body' in allowed) disputes.add('body');
+    if (allowed['type']?.includes('kv')) disputes.add('allowed kv');
+    if (denied['type']?.includes('kv')) disputes.add('denied kv');
+    if (limitsUnnamed({ allowed, denied })) disputes.add('closed list');
+    byPath.set(rule.path, disputes);
+  }
+  return byPath;
 }

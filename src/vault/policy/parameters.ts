@@ -12,7 +12,7 @@ export interface ParameterLimits {
   readonly allowsAllFields: boolean;
   /** Whether `required` has `data` for a field of such a secret. */
   readonly requiresDataField: boolean;
-  /** Whether all the rules were written for 0.2.0. */
+  /** Whether the rules that limit unnamed fields were all written for 0.2.0. */
   readonly isOf020: boolean;
 }
 
@@ -170,15 +170,24 @@ function valuesByName(rules: ParameterRules, fields: ParameterFields): ValuesByN
   return byName;
 }
 
+/** Whether there is a list of allowed fields, or all are denied. */
+export function limitsUnnamed({
+  allowed,
+  denied,
+}: Pick<ParameterLimits, 'allowed' | 'denied'>): boolean {
+  return Object.keys(allowed).length > 0 || '*' in denied;
+}
+
 /** Merges two policies' limits for one path. */
 export function mergeLimits(a: ParameterLimits, b: ParameterLimits): ParameterLimits {
+  const deciding = [a, b].filter(limitsUnnamed);
   return {
     allowed: mergeRules(a.allowed, b.allowed),
     denied: mergeRules(a.denied, b.denied),
     required: [...new Set([...a.required, ...b.required])],
     allowsAllFields: a.allowsAllFields || b.allowsAllFields,
     requiresDataField: a.requiresDataField || b.requiresDataField,
-    isOf020: a.isOf020 && b.isOf020,
+    isOf020: deciding.length > 0 && deciding.every(({ isOf020 }) => isOf020),
   };
 }
 

@@ -2,10 +2,11 @@
  * Reports the stored records that an export into an archive or a vault doesn't contain. The server counts all kinds, so
  * a kind that is not declared as exported is reported by its name, and nothing is left out silently.
  */
+import { StrongroomError } from '../../../lib/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { isItemFailure } from '../item-failure.ts';
 import { kindOf, type Mount } from './exported-collections.ts';
-import type { ExportedNamespace } from './exported-namespace.ts';
+import { type ExportedNamespace, joined } from './exported-namespace.ts';
 
 export type Destination = 'archive' | 'vault';
 
@@ -61,6 +62,39 @@ export async function reportLeft(
   } catch (error) {
     if (!isItemFailure(error)) throw error;
     namespace.remark(at, `cannot list what else it contains: ${error.message}`);
+  }
+}
+
+/** Names the policies and roles whose meaning is not in their text or settings, also in inner namespaces. */
+export async function reportMeanings(top: ExportedNamespace): Promise<void> {
+  const { scope, findings, signal } = top.options;
+  if (!top.isWhole && scope.type !== 'approle') return;
+  const what = 'policies and roles that lose the meaning of an earlier release';
+  try {
+    const { objects, more } = await top.calls.call('why.earlierMeanings', {});
+    const lost = objects
+      .filter(({ mount, wasIgnored, release }) =>
+        mount === '' ? !wasIgnored : release === '0.2.0',
+      )
+      .filter(
+        ({ namespace, mount }) =>
+          top.isWhole || (namespace === scope.namespace && mount === scope.mount),
+      );
+    for (const { namespace, mount, name, parameter, release } of lost) {
+      const [list, why] =
+        mount === ''
+          ? ['sys/policies/acl', `it reads "${parameter}" as ${release} did`]
+          : [`${mount}/role`, `it refuses logins outside ${parameter}`];
+      findings.remark({
+        path: joined(namespace, `${list}/${name}`),
+        why: `${why}, which is not exported`,
+      });
+    }
+    if (more) top.remark(scope.mount, `there may be more ${what}`);
+  } catch (error) {
+    // Earlier releases don't have the operation, and an export doesn't need the right to it.
+    if (signal.aborted || !(error instanceof StrongroomError)) throw error;
+    top.remark(scope.mount, `cannot list ${what}: ${error.message}`);
   }
 }
 

@@ -14,7 +14,7 @@ import {
   throwIfAborted,
 } from '../../../vault/index.ts';
 import { namespacesWithin } from '../../../vault/namespaces/index.ts';
-import { declaredRelease } from '../../../vault/policy/index.ts';
+import { declaredRelease, type PolicyRule } from '../../../vault/policy/index.ts';
 import { policyScope, ReleaseDifferences, rulesOf } from '../../../vault/policy-store/index.ts';
 import { type PolicyRecord, systemArea } from '../../../vault/records/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
@@ -22,6 +22,13 @@ import { SearchPauses } from '../indexing/search-pauses.ts';
 /** `why.breadth` shows the same objects, and the policy for `doctor` has always allowed it. */
 const RIGHT = 'sys/policies/breadth';
 const OBJECTS_MAX = 1_000;
+const NO_POLICY = {
+  path: '',
+  wasIgnored: false,
+  isJson: false,
+  isMixed: false,
+  casRequired: false,
+};
 
 const object = message('EarlierMeaning', {
   namespace: { type: 'string', about: 'The full path of its namespace' },
@@ -38,6 +45,9 @@ const object = message('EarlierMeaning', {
     type: 'bool',
     about: 'The parameter matched nothing in 0.2.0, and now takes effect',
   },
+  isJson: { type: 'bool', about: 'The policy is written in JSON' },
+  isMixed: { type: 'bool', about: 'Naming this release would change other rules of the policy' },
+  casRequired: { type: 'bool', about: 'Writes of the policy must have `cas`' },
 });
 
 type Found = Omit<MessageOf<typeof object>, 'namespace'>;
@@ -92,24 +102,52 @@ async function* policiesIn(search: Search): AsyncIterable<Found | undefined> {
     const record = decodeRecord<PolicyRecord>(stored.value);
     yield undefined;
     if (declaredRelease(record.text) !== undefined) continue;
-    for (const rule of rulesOf(record, earlierReleases)) {
-      const { path, release } = rule;
-      if (release === undefined) continue;
-      differences ??= new ReleaseDifferences(
-        await policyScope(
-          plugins.flatMap(({ operations }) => operations),
-          storage,
-          namespace,
-        ),
-      );
-      const isOf020 = release === '0.2.0';
-      const ignored = isOf020 ? differences.unknownTo020(rule) : undefined;
-      const parameter = ignored ?? differences.contradiction(rule, isOf020 ? '0.2.1' : '0.2.0');
-      const found = { mount: '', name: stored.path.join('/'), path, release };
-      yield parameter ? { ...found, parameter, wasIgnored: ignored !== undefined } : undefined;
-      if (parameter !== undefined) break;
+    const rules = rulesOf(record, earlierReleases);
+    if (rules.every(({ release }) => release === undefined)) continue;
+    const operations = plugins.flatMap((plugin) => plugin.operations);
+    differences ??= new ReleaseDifferences(await policyScope(operations, storage, namespace));
+    const policy = {
+      mount: '',
+      name: stored.path.join('/'),
+      isJson: record.text.trimStart().startsWith('{'),
+      casRequired: record.casRequired === true,
+    };
+    for (const release of ['0.2.0', '0.2.1'] as const) {
+      const wasIn020 = [release, earlierReleases.ofUnmarked].includes('0.2.0');
+      for (const found of findingsIn(rules, release, wasIn020, differences))
+        yield found && { ...policy, ...found };
     }
   }
+}
+
+/** Among the rules of one release, finds the first that 0.2.0 ignored, and the first that the other one reads differently. */
+function* findingsIn(
+  rules: readonly PolicyRule[],
+  release: '0.2.0' | '0.2.1',
+  wasIn020: boolean,
+  differences: ReleaseDifferences,
+) {
+  const own = rules.filter((rule) => rule.release === release);
+  if (own.length === 0) return;
+  const other = release === '0.2.0' ? '0.2.1' : '0.2.0';
+  const changed = yield* firstOf(rules, (rule) => differences.contradiction(rule, release));
+  const facts = { release, isMixed: changed !== undefined };
+  const ignored = wasIn020 && (yield* firstOf(own, (rule) => differences.unknownTo020(rule)));
+  if (ignored) yield { ...facts, ...ignored, wasIgnored: true };
+  const disputed = yield* firstOf(own, (rule) => differences.contradiction(rule, other));
+  if (disputed) yield { ...facts, ...disputed, wasIgnored: false };
+}
+
+function* firstOf(
+  rules: readonly PolicyRule[],
+  parameterOf: (rule: PolicyRule) => string | undefined,
+) {
+  for (const rule of rules) {
+    const parameter = parameterOf(rule);
+    if (parameter !== undefined) return { path: rule.path, parameter };
+    yield undefined;
+  }
+  return undefined;
 }
 
 async function* rolesIn(search: Search): AsyncIterable<Found | undefined> {
@@ -122,9 +160,7 @@ async function* rolesIn(search: Search): AsyncIterable<Found | undefined> {
       for await (const { path, value } of storage.walk(mount.area(number), [])) {
         const name = path.join('/');
         const parameter = await unmarked.affectedSetting({ storage, mount }, name, value);
-        yield parameter
-          ? { mount: mount.path, name, path: '', parameter, release, wasIgnored: false }
-          : undefined;
+        yield parameter ? { ...NO_POLICY, mount: mount.path, name, parameter, release } : undefined;
       }
     }
   }

@@ -131,7 +131,11 @@ export function allowsForeignMounts(records: Records): boolean {
 
 export function formatStatus(records: Records) {
   const dataFormat = allowedFormat(records);
-  return { dataFormat, pendingDataFormat: DATA_FORMAT > dataFormat ? DATA_FORMAT : 0 };
+  return {
+    dataFormat,
+    pendingDataFormat: DATA_FORMAT > dataFormat ? DATA_FORMAT : 0,
+    warnsOfRollback: records.get(FINISHED_030_RECORD) === undefined,
+  };
 }
 
 /**

@@ -11,7 +11,7 @@ import type { Mounted } from '../../settings/mounts.ts';
 import { bodyOf, dataOf } from '../../source-vault.ts';
 import { builtIn } from '../exported-collections.ts';
 import { ExportedNamespace, type ExportOptions, mountPath } from '../exported-namespace.ts';
-import { reportLeft } from '../left-behind.ts';
+import { reportLeft, reportMeanings } from '../left-behind.ts';
 import { Access } from './access.ts';
 import { apply } from './apply.ts';
 import { namespaceItem, planMounts } from './mount-items.ts';
@@ -69,6 +69,7 @@ async function exportNamespace(run: Run, plan: Plan, above: Rules | undefined): 
   } else await apply(plan, rules);
   if (run.scope.folder === '') for (const mount of mounts) await reportLeft(source, 'vault', mount);
   if (source.isWhole) await reportLeft(source, 'vault');
+  if (source.below === '') await reportMeanings(source);
   for (const name of inner)
     if ((await target.read(`sys/namespaces/${name}`)) !== undefined) {
       const inside = await Target.open(run.target, target.inside(name).namespace, run.signal);
