@@ -146,6 +146,7 @@ export { testedParameters } from './plugin/tested-parameters.ts';
 export type { TokenGrant } from './plugin/token-grant.ts';
 export { failedCheck, withCheck, wrongCredentials } from './plugin/wrong-credentials.ts';
 export { filledTemplate } from './policy/fill-templates.ts';
+export { importedPolicy } from './policy/imported-policy.ts';
 export {
   formatPolicy,
   type PolicyVerdict,

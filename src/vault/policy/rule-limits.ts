@@ -18,7 +18,7 @@ const OTHER_ENGINE_PARAMETER =
   /^(?:plaintext|ciphertext|(?:batch_)?input|common_name|csr|valid_principals|(?:token_)?policies|lease_id|increment)$/;
 const WIDE_PATH = /^(?:\+\/)*(?:[^/]*\*$|(?:sys|auth)\/)/;
 const DECLARATION =
-  /(?:^[ \t]*(?:#|\/\/) *|"comment" *: *")parameters: *(0\.2\.[01]|0\.3\.0)(?:"|[ \t]*$)/m;
+  /(?:^[ \t]*(?:#|\/\/) *|"comment" *: *")parameters: *(0\.2\.[01]|0\.3\.0)(?:[";]|[ \t]*$)/m;
 
 export function limitsOf(rule: PolicyRule): ParameterLimits | undefined {
   if (!hasLimits(rule)) return undefined;

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { plugins } from '../../../src/server/plugins.ts';
+import { importedPolicy } from '../../../src/vault/index.ts';
 import { parsePolicy } from '../../../src/vault/policy/parse-policy.ts';
 import { listsSecretFields } from '../../../src/vault/policy/rule-limits.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
@@ -81,3 +82,18 @@ it.each([
   const rules = parsePolicy(rule(path, `allowed_parameters = { data = [], ${names} }`));
   expect(rules.some(listsSecretFields)).toBe(expected);
 });
+
+it.each([
+  own(DATA),
+  own('required_parameters = ["data"]'),
+  '{"path":{"cubbyhole/*":{"capabilities":["create"],"allowed_parameters":{"data":[]}}}}',
+  '{"path":{"cubbyhole/*":{"comment":"ours","capabilities":["create"],"allowed_parameters":{"data":[]}}}}',
+])('data stays a field in the imported policy %s', async (text) => {
+  expect(await statusOf('cubbyhole/a', [await written(text)])).toBe(204);
+  expect(await statusOf('cubbyhole/a', [await written(importedPolicy(text))])).toBe(403);
+});
+
+it.each([rule('secret/data/*', DATA), own('denied_parameters = { data = [] }'), 'path {'])(
+  'an import leaves the policy %s unchanged',
+  (text) => expect(importedPolicy(text)).toBe(text),
+);

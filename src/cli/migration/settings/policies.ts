@@ -23,7 +23,12 @@ function policyItem(sides: Identities, path: string): SettingsItem {
     path,
     async readSource() {
       const data = await sides.source.read<Policy>(path);
-      return data && { policy: await translated(sides, data.policy ?? '') };
+      if (data === undefined) return undefined;
+      const policy = await translated(sides, data.policy ?? '');
+      if (!policy.includes('_parameters') || (await sides.source.isStrongroom())) return { policy };
+      // Loaded on demand, because few policies need the parser.
+      const { importedPolicy } = await import('../../../vault/index.ts');
+      return { policy: importedPolicy(policy) };
     },
     async readTarget() {
       const data = await sides.settings.read<Policy>(path);

@@ -1,5 +1,6 @@
 /** Converts what a namespace stores below "sys/", apart from tokens and leases. */
 import { hex, sha256 } from '../../../../../lib/index.ts';
+import { importedPolicy } from '../../../../../vault/index.ts';
 import { eachEntry, type Item, msOfNs, msOfTime, type OldNamespace } from '../../converter.ts';
 import { unknownEntries } from '../../unknown-entries.ts';
 import { mayBeHeld } from './policy-uses.ts';
@@ -97,7 +98,7 @@ function policyItem(name: string, policy: OldPolicy): readonly Item[] {
     return [{ kind: 'left', what, path, why, next: 'remove its expiration, or delete it' }];
   }
   const body = {
-    policy: policy.Raw,
+    policy: importedPolicy(policy.Raw),
     ...(policy.AllowWildcardsInIdentityTemplates && {
       allow_wildcards_in_identity_templates: true,
     }),
