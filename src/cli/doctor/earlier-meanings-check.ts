@@ -19,7 +19,14 @@ export const earlierMeaningsCheck: Check = {
   applies: async (facts) => (await facts.query('why.earlierMeanings', {})).objects.length > 0,
   async look(facts) {
     const { objects, more } = await facts.query('why.earlierMeanings', {});
-    return [...objects.map(troubleOf), ...(more ? [MORE] : [])];
+    // The store lists them by their encrypted names.
+    const sorted = objects.toSorted(
+      (a, b) =>
+        a.namespace.localeCompare(b.namespace) ||
+        a.mount.localeCompare(b.mount) ||
+        a.name.localeCompare(b.name),
+    );
+    return [...sorted.map(troubleOf), ...(more ? [MORE] : [])];
   },
 };
 
