@@ -9,7 +9,7 @@ import { readyCodecs } from './ready-codecs.mjs';
 import { withoutGrpcServer } from './without-grpc-server.mjs';
 
 /** Modules that `everydayCommand` keeps out of reach. */
-const UNREACHABLE = /\/(?:server\/index|run-brokered|run-vault|procedures)\.ts$/;
+const UNREACHABLE = /\/(?:(?:server|migration)\/index|run-brokered|run-vault|procedures)\.ts$/;
 /** Every command needs these. */
 const BUNDLED = /^(?:commander|protobufjs\/.*|long)$/;
 

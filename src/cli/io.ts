@@ -22,6 +22,8 @@ export interface Target {
 }
 
 export interface CallOptions {
+  /** The token of this call, instead of the target's. "" sends none. */
+  readonly token?: string;
   /** The namespace of this call, instead of the target's. */
   readonly namespace?: string;
   readonly consistency?: Consistency | undefined;

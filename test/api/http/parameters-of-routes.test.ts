@@ -86,7 +86,15 @@ async function callOf(route: Route, body: Payload): Promise<Call | undefined> {
 
 function faultsOf({ operation, request }: Call, limits: Partial<ParameterLimits>) {
   const { lacking, refused } = parameterFaults(
-    { allowed: {}, denied: {}, required: [], ...limits },
+    {
+      allowed: {},
+      denied: {},
+      required: [],
+      allowsAllFields: false,
+      requiresDataField: false,
+      isOf020: false,
+      ...limits,
+    },
     operation.parameters(request),
     operation.parameterFields,
   );

@@ -149,6 +149,7 @@ function contextOf(
     namespace,
     caller,
     secrets: c.secrets,
+    earlierReleases: c.earlierReleases,
     wrapMs,
     remoteAddress,
     consumer,
