@@ -76,7 +76,7 @@ export interface RunningVault extends Vault {
   appendAudit(record: AuditRecord): Promise<void>;
   /** The requests to this process, for another one that reports them. */
   readonly traffic: Pick<Traffic, 'take' | 'join' | 'total'>;
-  /** What this node serves to clients that name no consistency. */
+  /** This node's ability to serve requests that specify no consistency. */
   serves(): 'all' | 'allowed-mounts' | 'nothing';
   /** How much longer some mount is served if the node gets no proof that it is current. */
   outageLeftMs(): number;

@@ -52,7 +52,7 @@ const RULES = {
   others: { allowed_parameters: { env: ['dev'], '*': [] } },
   required: { required_parameters: ['user'] },
   options: { required_parameters: ['options'] },
-  // Without the comment, `data` stands for the whole secret on KV 1, as docs/reference/vault-differences.md says.
+  // The rule's comment makes `data` a field of a KV 1 secret, as in Vault.
   data: { allowed_parameters: { data: [] }, comment: 'parameters: 0.2.1' },
   version: { denied_parameters: { version: [] } },
 };

@@ -101,7 +101,7 @@ export function createRecoveryControls(deps: RecoveryDeps): RecoveryControls {
   };
 }
 
-/** What the holder of a node's control key may do without a majority. */
+/** The operations that a node's control key allows without a majority. */
 function survivorControls(deps: RecoveryDeps) {
   const { records, clusterId } = deps;
   return {
