@@ -184,8 +184,8 @@ export {
 export {
   ALLOWED_FORMAT_RECORD,
   type EarlierReleases,
-  FINISHED_030_RECORD,
   FROM_020_RECORD,
+  formatIn,
 } from './storage/earlier-releases.ts';
 export {
   type Census,

@@ -15,16 +15,11 @@ export const upgradeCheck: Check = {
   applies: async (facts) => (await facts.query('seal.status', {})).dataFormat > 0,
   async look(facts) {
     const nodes = [...(await facts.ofEachNode('seal.status')).values()];
-    const waiting =
-      nodes.find(({ pendingDataFormat }) => pendingDataFormat > 0) ??
-      nodes.find(({ warnsOfRollback }) => warnsOfRollback);
+    const waiting = nodes.find(({ pendingDataFormat }) => pendingDataFormat > 0);
     if (waiting === undefined) return [];
     return [
       {
-        found:
-          waiting.pendingDataFormat === 0
-            ? `Release ${waiting.version} needs no new data format, but warns of settings that a rollback would ignore`
-            : `Release ${waiting.version} has data format ${waiting.pendingDataFormat}, and the cluster allows ${waiting.dataFormat}`,
+        found: `Release ${waiting.version} has data format ${waiting.pendingDataFormat}, and the cluster allows ${waiting.dataFormat}`,
         mend: 'once all nodes run it, and you will not go back: strongroom operator finish-upgrade --yes',
       },
     ];

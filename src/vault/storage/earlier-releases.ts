@@ -5,10 +5,11 @@
  * data format 5, which it stores when it initialises a cluster or finishes an upgrade. So data without that format
  * counts as that of 0.2.0. Later releases mark what they write.
  *
- * Whatever gives such data format 5 also writes {@link FROM_020_RECORD} in the same transaction: the end of an upgrade,
+ * Whatever gives such data a newer format also writes {@link FROM_020_RECORD} in the same transaction: the end of an upgrade,
  * or of a restore. So all nodes agree at each revision, whichever disk or leader is lost, and no clock is involved. The
  * result changes only with a restore, which clears all caches.
  */
+import { utf8Text } from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
 import { KEYRING_RECORD, systemKey } from './system-record.ts';
 
@@ -16,10 +17,15 @@ export type EarlierRelease = '0.2.0' | '0.2.1';
 
 /** The newest data format that the cluster may store. Absent: format 4. */
 export const ALLOWED_FORMAT_RECORD = 'format/allowed';
-/** Exists once 0.3.0 or a later release has initialised the cluster or finished an upgrade. */
-export const FINISHED_030_RECORD = 'format/finished-0.3.0';
 /** Exists if the data comes from 0.2.0. It describes the content, so a restore takes it from the snapshot. */
 export const FROM_020_RECORD = 'content/from-0.2.0';
+
+const FORMAT_OF = { '0.2.0': 4, '0.2.1': 5 } as const;
+
+/** Reads the {@link ALLOWED_FORMAT_RECORD}. */
+export function formatIn(allowed: { readonly value: Uint8Array } | undefined): number {
+  return allowed === undefined ? FORMAT_OF['0.2.0'] : Number(utf8Text(allowed.value));
+}
 
 export class EarlierReleases {
   readonly #store: Store;
@@ -35,8 +41,9 @@ export class EarlierReleases {
 
   /** Whether the upgrade from this release is unfinished. A vault without a cluster has no stored keyring. */
   mayGoBackTo(release: EarlierRelease): boolean {
-    const finished = release === '0.2.0' ? ALLOWED_FORMAT_RECORD : FINISHED_030_RECORD;
-    return !this.#has(finished) && this.#has(KEYRING_RECORD);
+    using view = this.#store.view();
+    const format = formatIn(view.get(systemKey(ALLOWED_FORMAT_RECORD)));
+    return format <= FORMAT_OF[release] && this.#has(KEYRING_RECORD);
   }
 
   #has(record: string): boolean {

@@ -75,9 +75,7 @@ export const operatorCommands: CommandTable = {
         table: () =>
           response.isChanged
             ? `Finished the upgrade: the cluster now has data format ${response.dataFormat}\n`
-            : response.hasEndedWarnings
-              ? `Finished the upgrade: requests no longer warn of a rollback, and the data format stays ${response.dataFormat}\n`
-              : `Nothing to finish: data format ${response.dataFormat} is the newest of this release, and is already allowed\n`,
+            : `Nothing to finish: data format ${response.dataFormat} is the newest of this release, and is already allowed\n`,
       }),
   },
   'operator step-down': {

@@ -9,15 +9,11 @@
  * each write expects the revision that it has read, and a restore retains `format/`. A replaced leader can therefore
  * only see a number that is too low, and refuses too much.
  */
-import { type Cancellation, StrongroomError, utf8Bytes, utf8Text } from '../../../lib/index.ts';
+import { type Cancellation, StrongroomError, utf8Bytes } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import type { Revision } from '../../../store/index.ts';
-import {
-  ALLOWED_FORMAT_RECORD,
-  FINISHED_030_RECORD,
-  FROM_020_RECORD,
-} from '../../../vault/index.ts';
+import { ALLOWED_FORMAT_RECORD, FROM_020_RECORD, formatIn } from '../../../vault/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import {
   ACME_FORMAT,
@@ -134,12 +130,11 @@ export function formatStatus(records: Records) {
   return {
     dataFormat,
     pendingDataFormat: DATA_FORMAT > dataFormat ? DATA_FORMAT : 0,
-    warnsOfRollback: records.get(FINISHED_030_RECORD) === undefined,
   };
 }
 
 /**
- * On the leader: allows this release's format and ends the warnings about a rollback, if every node runs this release.
+ * On the leader: allows this release's format, if every node runs this release.
  * @returns false if the format was already allowed.
  * @throws StrongroomError `cluster.change-refused`
  */
@@ -152,13 +147,11 @@ export async function finishUpgrade(
     const expected = untilNextJoin(records, ALLOWED_FORMAT_RECORD);
     requireOneRelease(await reports(signal));
     const before = allowedFormat(records);
-    const isChanged = before < DATA_FORMAT;
-    if (!isChanged && records.get(FINISHED_030_RECORD) !== undefined) return false;
-    const changes = new Map<string, Uint8Array>([[FINISHED_030_RECORD, Uint8Array.of(1)]]);
-    if (isChanged) changes.set(ALLOWED_FORMAT_RECORD, utf8Bytes(String(DATA_FORMAT)));
+    if (before >= DATA_FORMAT) return false;
+    const changes = new Map([[ALLOWED_FORMAT_RECORD, utf8Bytes(String(DATA_FORMAT))]]);
     if (before === AUTOMATIC_FORMAT_MAX && !isNewCluster)
       changes.set(FROM_020_RECORD, Uint8Array.of(1));
-    if (await records.write(changes, expected, signal)) return isChanged;
+    if (await records.write(changes, expected, signal)) return true;
   }
 }
 
@@ -319,10 +312,6 @@ function newestInUse(records: Records) {
   if (format > AUTOMATIC_FORMAT_MAX) return { format, what: `data format ${format}` };
   const feature = FEATURES.find(({ record }) => records.get(record) !== undefined);
   return feature && { format: feature.format, what: `${feature.name}s` };
-}
-
-function formatIn(allowed: Stored | undefined): number {
-  return allowed === undefined ? AUTOMATIC_FORMAT_MAX : Number(utf8Text(allowed.value));
 }
 
 function formatOf(report: NodeReport | undefined): number {

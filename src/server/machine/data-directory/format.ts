@@ -8,7 +8,7 @@ import { StrongroomError, writeAtomically } from '../../../lib/index.ts';
  * data only after `prepareFormat`. Up to format 4, a directory has the lowest number that fits its content. The first
  * releases with version 1 recorded no version.
  */
-export const DATA_FORMAT = 5;
+export const DATA_FORMAT = 6;
 /** The newest format that a cluster uses before its operator has finished an upgrade. Never raise it. */
 export const AUTOMATIC_FORMAT_MAX = 4;
 /** The format without later additions. */

@@ -24,11 +24,7 @@ import {
   memberRecord,
 } from '../../cluster/records/members.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
-import {
-  allowedFormat,
-  finishUpgrade,
-  formatStatus,
-} from '../../cluster/upgrades/formats-in-use.ts';
+import { allowedFormat, finishUpgrade } from '../../cluster/upgrades/formats-in-use.ts';
 import type { HostGrants } from '../../members/addresses/host-grants.ts';
 import type { CertificateIssuer } from '../../members/certificate-issuer.ts';
 import type { Admission } from '../../members/joining/admission.ts';
@@ -192,9 +188,8 @@ function changeControls(deps: ClusterControlsDeps) {
     },
     async finishUpgrade({ signal }) {
       using limit = withTimeout(signal, WRITE_MS);
-      const hasEndedWarnings = formatStatus(deps.records).warnsOfRollback;
       const isChanged = await finishUpgrade(deps, limit);
-      return { isChanged, hasEndedWarnings, dataFormat: allowedFormat(deps.records) };
+      return { isChanged, dataFormat: allowedFormat(deps.records) };
     },
     async preferRegion({ signal }, { region, holdDownMs }) {
       const record = region === '' ? undefined : encodePreference(deps, region, holdDownMs);

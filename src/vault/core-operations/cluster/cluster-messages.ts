@@ -194,7 +194,6 @@ export const finishUpgradeResponse = {
   revision,
   dataFormat: { type: 'uint32', about: 'The newest data format that the cluster may now store' },
   isChanged: { type: 'bool', about: 'False if that format was already allowed' },
-  hasEndedWarnings: { type: 'bool', about: 'Whether requests warned of a rollback until now' },
 } as const satisfies MessageSpec;
 
 export const saveSnapshotRequest = {} as const satisfies MessageSpec;

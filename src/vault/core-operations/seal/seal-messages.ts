@@ -81,10 +81,6 @@ export const sealStatusResponse = message('SealStatusResponse', {
     about:
       'The format of this node\'s release, if it waits for "operator finish-upgrade"; otherwise 0',
   },
-  warnsOfRollback: {
-    type: 'bool',
-    about: 'Whether requests warn of a rollback, because the upgrade is not finished',
-  },
   caKey: {
     type: 'string',
     about:
