@@ -4,6 +4,9 @@ import { DutyWorker } from './background-jobs/duty-worker.ts';
 import { Consents } from './consents/consents.ts';
 import { nobodyListens } from './core-operations/approvals/step-events.ts';
 import { type OwnParts, operationsOf, ownPlugins } from './core-operations/own-plugins.ts';
+import { GoingBack } from './going-back/going-back.ts';
+import { Survival } from './going-back/survival.ts';
+import { TokenSurvival } from './going-back/token-survival.ts';
 import { IdentitySource } from './identity/identity-source.ts';
 import { OAuthProfiles } from './identity/oauth-profiles.ts';
 import { LeaseEnder } from './leases/lease-ender.ts';
@@ -26,8 +29,6 @@ import {
   detailsForApprovers,
   requestOnBehalf,
 } from './request/requests-on-behalf.ts';
-import { Survival } from './retained-in-restore/survival.ts';
-import { TokenSurvival } from './retained-in-restore/token-survival.ts';
 import { type FullVault, runningVault } from './running-vault.ts';
 import { damagedNames } from './storage/damaged-names.ts';
 import { RecordCache } from './storage/record-cache.ts';
@@ -57,8 +58,9 @@ export function createVault<Features extends VaultFeatures>(
   const auditor = createAuditor(options, state);
   const { refusals } = features;
   const requests = late.requests.set(new Requests({ ...core, operations, auditor, refusals }));
+  const goingBack = new GoingBack(plugins);
   const survival = createSurvival(core, plugins);
-  return runningVault(options, { core, features, worker, survival, requests });
+  return runningVault(options, { core, features, worker, survival, goingBack, requests });
 }
 
 type LateParts = ReturnType<typeof lateParts>;

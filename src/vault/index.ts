@@ -48,6 +48,16 @@ export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts'
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
 export { createVault } from './create-vault.ts';
+export {
+  type CarryTarget,
+  type CompareOptions,
+  type Difference,
+  type Holding,
+  MEANINGS_WORST_FIRST,
+} from './going-back/difference.ts';
+export { GoingBack } from './going-back/going-back.ts';
+export type { StateMount } from './going-back/state-mounts.ts';
+export type { SpendableRange, Survival } from './going-back/survival.ts';
 export { activePerson } from './identity/active-person.ts';
 export { isSameRedirect } from './identity/redirect-address.ts';
 export { isSameSecret } from './identity/same-secret.ts';
@@ -95,12 +105,27 @@ export type { DeclaredKey, DeclaredKeys, KeyScope, UnseenKeys } from './plugin/d
 export { defineOperation, type Operation } from './plugin/define-operation.ts';
 export type { Delivering } from './plugin/delivering.ts';
 export { type DroppingContext, mayDropDamaged } from './plugin/drop-damaged.ts';
+export type { DutyContext } from './plugin/duty-context.ts';
 export { asDuty, type EndedContext } from './plugin/duty-context.ts';
 export type { Exported, ReadProtected } from './plugin/exported.ts';
 export { type GuardedAction, type Permit, permits } from './plugin/guarded-action.ts';
 export { defaultHttpName, httpNames, isDuration, SWITCHED_OFF_MS } from './plugin/http-names.ts';
 export type { ImportContext, Importer } from './plugin/importer.ts';
 export type { InForce } from './plugin/in-force.ts';
+export {
+  type CarryContext,
+  type Change,
+  type Described,
+  type InRestore,
+  type Meaning,
+  type MirrorRule,
+  type MountState,
+  type PasswordRule,
+  type RecordAddress,
+  type RecordPair,
+  type RestoreRule,
+  rulesOf,
+} from './plugin/in-restore.ts';
 export type {
   DescribedSecret,
   Ending,
@@ -140,6 +165,21 @@ export { PORT_MARK, type PortClient } from './plugin/port-client.ts';
 export type { IssuedToken, ProofContext } from './plugin/proof.ts';
 export type { Recognised } from './plugin/recognised.ts';
 export { eachAlone } from './plugin/record-store.ts';
+export {
+  copyChange,
+  decodePair,
+  describeChange,
+  describedAs,
+  fingerprintsOf,
+  firstName,
+  grantRule,
+  type Label,
+  latestRule,
+  namedKeyRule,
+  namespaceOf,
+  recordIn,
+  spendableRule,
+} from './plugin/restore-rules.ts';
 export type { PlainRequest, SecretGuard, SecretRef } from './plugin/secret-guard.ts';
 export type { Synced } from './plugin/synced.ts';
 export { testedParameters } from './plugin/tested-parameters.ts';
@@ -158,6 +198,7 @@ export type { Capability, PolicyRule } from './policy/policy-rule.ts';
 export { lostRules, NOTHING_MOUNTED } from './policy-store/lost-rules.ts';
 export { scopeOfMounts } from './policy-store/policy-scope.ts';
 export { areLoginsClosed, requireNotHeld, setLoginsClosed } from './records/hold.ts';
+export { mountedKind } from './records/lease-record.ts';
 export type { ManagedKey } from './records/managed-key.ts';
 export type { ManagedKeys } from './records/managed-keys.ts';
 export type { MountRef } from './records/mount-record.ts';
@@ -170,7 +211,6 @@ export { TOKEN_LIFE_MAX_MS } from './records/token-record.ts';
 export type { TouchedSecret } from './request/audit-records/touched-secrets.ts';
 export { withEnd } from './request/authorise-stream.ts';
 export { watchForNode } from './request/node-watch.ts';
-export type { SpendableRange, Survival } from './retained-in-restore/survival.ts';
 export type { FullVault, RunningVault } from './running-vault.ts';
 export {
   conditionOf,

@@ -7,6 +7,8 @@ import type { AuditRecord } from './contract/audit-sink.ts';
 import type { Vault, VaultRequest } from './contract/vault.ts';
 import { bootstrapVault, isBootstrapped, makeRootToken } from './core-operations/bootstrap.ts';
 import type { Traffic } from './core-operations/traffic/traffic.ts';
+import { type GoingBack } from './going-back/going-back.ts';
+import type { Survival } from './going-back/survival.ts';
 import { storeLifeTimes } from './mounts/life-times.ts';
 import type { Operation } from './plugin/define-operation.ts';
 import type { GuardedAction, Permit } from './plugin/guarded-action.ts';
@@ -20,7 +22,6 @@ import { lookups } from './request/lookups.ts';
 import { untilChanged } from './request/records-changed.ts';
 import type { Requests } from './request/requests.ts';
 import { watchSecrets } from './request/watching.ts';
-import type { Survival } from './retained-in-restore/survival.ts';
 import { unlessUnreadable } from './storage/unreadable.ts';
 import type { LoginReports } from './tokens/local/login-reports.ts';
 import type { VaultCore, VaultFeatures } from './vault-features.ts';
@@ -72,6 +73,7 @@ export interface RunningVault extends Vault {
   ): Promise<StreamEnd>;
   /** Checks which records may survive when an older state replaces this one. */
   readonly survival: Survival;
+  readonly goingBack: GoingBack;
   /** Writes a record that another process of this node has made. @throws StrongroomError `audit.sink-failed` */
   appendAudit(record: AuditRecord): Promise<void>;
   /** The requests to this process, for another one that reports them. */
@@ -108,13 +110,14 @@ interface VaultParts<Features extends VaultFeatures> {
   readonly features: Features;
   readonly worker: DutyWorker;
   readonly survival: Survival;
+  readonly goingBack: GoingBack;
   readonly requests: Requests;
 }
 
 /** Passes each call of the node and the API to the part that handles it. */
 export function runningVault<Features extends VaultFeatures>(
   options: VaultOptions,
-  { core, features, worker, survival, requests }: VaultParts<Features>,
+  { core, features, worker, survival, goingBack, requests }: VaultParts<Features>,
 ): FullVault<Features> {
   const { records, authenticator, acls, freshness } = core;
   const { deps, quotas } = requests;
@@ -126,6 +129,7 @@ export function runningVault<Features extends VaultFeatures>(
     operations: deps.operations,
     features,
     survival,
+    goingBack,
     consents: core.consents,
     loginReports: authenticator.local.reports,
     traffic: requests.traffic,

@@ -13,7 +13,7 @@ export function board(): Plugin {
     kind: 'secrets',
     type: 'board',
     about: 'Keeps pictures for everybody.',
-    records: { notice: { number: NOTICE } },
+    records: { notice: { number: NOTICE, inRestore: 'data' } },
     errors: { 'board.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     operations: [
       defineOperation({

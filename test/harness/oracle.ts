@@ -63,6 +63,6 @@ export function oracle(ask: Oracle): Plugin {
         },
       }),
     ],
-    records: { account: { number: ACCOUNT } },
+    records: { account: { number: ACCOUNT, inRestore: 'data' } },
   };
 }

@@ -75,6 +75,7 @@ export function reminders(ended?: RecordKind['ended'], type = 'reminders'): Plug
     records: {
       reminder: {
         number: REMINDER,
+        inRestore: 'data',
         ended:
           ended ?? ((c, at) => c.transact((storage) => storage.delete(c.mount.area(REMINDER), at))),
       },

@@ -88,6 +88,6 @@ export function riddle(): Plugin {
         },
       }),
     ],
-    records: { riddle: { number: RIDDLE } },
+    records: { riddle: { number: RIDDLE, inRestore: 'data' } },
   };
 }

@@ -28,7 +28,7 @@ export function tally(): Plugin {
     kind: 'secrets',
     type: 'tally',
     about: 'Counts things.',
-    records: { count: { number: COUNT } },
+    records: { count: { number: COUNT, inRestore: 'data' } },
     errors: { 'tally.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     operations: [
       counts.put({

@@ -27,6 +27,7 @@ export {
 export { isFirst } from './canary/first-consumers.ts';
 export { type HealthGate, healthGate } from './canary/health-gate.ts';
 export { judged, nextCheckMs, type Trial } from './canary/trial.ts';
+export { type AccountUse, cloudKeyInRestore, TRY_MS } from './in-restore.ts';
 export { issueAccountOperation, issuedAccountFields, nameTaken } from './issued-account.ts';
 export {
   type KeyRotation,

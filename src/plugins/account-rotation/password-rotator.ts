@@ -9,7 +9,14 @@ import {
 } from '../../vault/index.ts';
 import { isUnchangedAfter, type Login, type PasswordServer } from './account-server.ts';
 import { changePassword } from './change-password.ts';
-import { begun, failed, published, type RotatingAccount, wakeAtMs } from './rotating-account.ts';
+import {
+  begun,
+  failed,
+  published,
+  type RotatingAccount,
+  wakeAtMs,
+  wakeOf,
+} from './rotating-account.ts';
 
 /** The timeout for each request to the server. A slower server counts as unreachable. */
 const STEP_MS = 15_000;
@@ -81,6 +88,7 @@ export class PasswordRotator {
     await this.#locks.run(account.id, async () => {
       const stored = await c.transact((storage) => account.read(storage));
       if (stored === undefined) return;
+      if (stored.isInDoubt) return await this.#tryCandidates(c, account, stored);
       const isDue = stored.dueAtMs > 0 && stored.dueAtMs <= c.nowMs;
       const { windowMs = 0 } = account;
       const isMissed = isDue && windowMs > 0 && stored.dueAtMs + windowMs < c.nowMs;
@@ -113,6 +121,29 @@ export class PasswordRotator {
     });
     await Promise.race([idle, timeout]);
     clearTimeout(timer);
+  }
+
+  /** Lets the server decide between the passwords of two states. @throws StrongroomError if it is unreachable. */
+  async #tryCandidates(
+    c: RotationContext,
+    account: RotationOf,
+    { login, candidates = [] }: RotatingAccount,
+  ): Promise<void> {
+    let valid: Login | undefined;
+    for (const one of [login, ...candidates])
+      if (valid === undefined && (await account.server.tryLogin(one, limit())) === 'accepted')
+        valid = one;
+    await c.transact((storage) => {
+      const stored = account.read(storage);
+      if (stored === undefined || !isSameSecret(stored.login.password, login.password)) return;
+      const { isInDoubt: _, ...rest } = stored;
+      const others = [login, ...candidates].filter((one) => one !== valid);
+      const decided =
+        valid === undefined || valid === login
+          ? rest
+          : { ...rest, login: valid, candidates: others, rotatedAtMs: c.nowMs };
+      account.write(storage, decided, wakeOf(decided));
+    });
   }
 
   async #isHeldUp(c: RotationContext, account: RotationOf): Promise<boolean> {

@@ -4,12 +4,14 @@ import {
   defineOperation,
   type FieldSpec,
   type MountRecords,
+  namespaceOf,
   type Operation,
   type RecordKind,
   revision,
   type StorageTransaction,
 } from '../../vault/index.ts';
 import type { PasswordServer } from './account-server.ts';
+import { type AccountUse, accountInRestore } from './in-restore.ts';
 import { newLogins, type PasswordRotator, type RotationOf } from './password-rotator.ts';
 import type { RotatingAccount } from './rotating-account.ts';
 import { nextRotationMs, type RotationPlan } from './rotation-plan.ts';
@@ -40,6 +42,7 @@ interface RootRotationOptions {
   readonly request: Readonly<Record<string, FieldSpec & { readonly type: 'string' }>>;
   readonly roots: MountRecords<RotatingAccount>;
   readonly rotator: PasswordRotator;
+  readonly use: AccountUse;
   readonly random: Random;
   /** Returns the login that a request names. @throws StrongroomError `request.invalid` if there is none. */
   requested(at: MountTransaction, name: string): Promise<RootLogin>;
@@ -53,7 +56,7 @@ interface RootRotationOptions {
  */
 export function rootRotation(options: RootRotationOptions): {
   readonly operation: Operation;
-  readonly job: Pick<RecordKind, 'ended' | 'changesOutside'>;
+  readonly job: Pick<RecordKind, 'ended' | 'changesOutside' | 'inRestore'>;
 } {
   const { engine, summary, pathTemplate, request, roots, rotator, random } = options;
 
@@ -100,6 +103,14 @@ export function rootRotation(options: RootRotationOptions): {
       },
     }),
     job: {
+      inRestore: accountInRestore({
+        ...options.use,
+        server: async (at, key) => (await options.due(at, key))?.server,
+        async replacing(c, key, account) {
+          const root = await options.due({ ...c, namespace: namespaceOf(c) }, key);
+          root?.share(c.storage, account);
+        },
+      }),
       changesOutside: () => true,
       async ended(c, [key = '']) {
         const { mount, namespace } = c;

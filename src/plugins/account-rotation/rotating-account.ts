@@ -17,6 +17,10 @@ export interface RotatingAccount {
   readonly former?: Login & { readonly untilMs: number };
   /** If two accounts alternate: the credentials of the other one, which stay valid until it is changed. */
   readonly other?: Login;
+  /** Credentials from another state of the vault, which the server may have instead. */
+  readonly candidates?: readonly Login[];
+  /** Set until the server has decided between `login` and the candidates. */
+  readonly isInDoubt?: true;
   /** The number of consecutive failed changes, and the reason for the last failure. */
   readonly failures?: number;
   readonly why?: string;
@@ -29,7 +33,7 @@ export function firstAccount(username: string, password: string): RotatingAccoun
 
 /** When the background job must check an account whose settings have changed: at once if a rotation has begun. */
 export function wakeOf(account: RotatingAccount): number {
-  return account.next === undefined ? wakeAtMs(account) : 1;
+  return account.next === undefined && !account.isInDoubt ? wakeAtMs(account) : 1;
 }
 
 /** Starts a rotation, with the pending password of an interrupted attempt or with a new one. */

@@ -11,11 +11,13 @@ import {
   revision,
 } from '../../vault/index.ts';
 import {
+  cloudKeyInRestore,
   type KeyRotation,
   type KeyRotator,
   nextRotationMs,
   planOf,
   type RotatingKey,
+  TRY_MS,
 } from '../account-rotation/index.ts';
 import { mountField } from './common-fields.ts';
 
@@ -54,6 +56,8 @@ interface OwnKeyOptions<Known> {
   readonly rotated: (
     known: Known,
   ) => Pick<KeyRotation, 'what' | 'server'> & { readonly config: Planned };
+  /** The configuration that the key is written with: its kind of record, its path, and the key's fields as arguments. */
+  readonly config: { readonly kind: number; readonly path: string; readonly fields: string };
   readonly summary: string;
   readonly pathTemplate: string;
   /** The response fields that describe the new key. */
@@ -63,7 +67,7 @@ interface OwnKeyOptions<Known> {
 
 /** Replaces the key with which the vault manages a cloud: on request, and when it is due. */
 export function ownKey<Known>(options: OwnKeyOptions<Known>): {
-  readonly records: Pick<RecordKind, 'ended' | 'changesOutside'>;
+  readonly records: Pick<RecordKind, 'ended' | 'changesOutside' | 'inRestore'>;
   readonly rotateRoot: Operation;
 } {
   const { engine, rotator, keys, known, rotated, response = {}, answer } = options;
@@ -82,6 +86,16 @@ export function ownKey<Known>(options: OwnKeyOptions<Known>): {
   };
   return {
     records: {
+      inRestore: cloudKeyInRestore({
+        label: ['root credential', options.config.path],
+        settings: [{ kind: options.config.kind, path: [ONLY] }],
+        repair: (mount) =>
+          `strongroom write ${mount}/${options.config.path} ${options.config.fields}`,
+        async isAccepted({ mount, transact }, _, key) {
+          const found = await transact((storage) => known({ storage, mount }));
+          return await rotated(found).server.isAccepted(key, AbortSignal.timeout(TRY_MS));
+        },
+      }),
       changesOutside: () => true,
       // The background job rotates the key when it is due, and completes rotations that were interrupted.
       async ended(c) {

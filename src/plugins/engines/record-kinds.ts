@@ -1,22 +1,27 @@
-import type { RecordKind } from '../../vault/index.ts';
+import { type InRestore, mountedKind, type RecordKind } from '../../vault/index.ts';
 
 /**
  * Declares every kind of record in an engine's table of numbers, so that none can be forgotten.
- * @param traits the background jobs and other traits of the kinds that have any.
+ * @param traits each kind's `inRestore`, alone or among its background jobs and other traits.
  * @param exported the kinds for each value of `exportedTo`.
  */
 export function recordKinds<Name extends string>(
   numbers: Readonly<Record<Name, number>>,
-  traits: { readonly [One in NoInfer<Name>]?: Omit<RecordKind, 'number'> } = {},
+  traits: Readonly<Record<NoInfer<Name>, Traits>>,
   exported: { readonly [To in 'all' | 'archive']?: readonly NoInfer<Name>[] } = {},
 ): Readonly<Record<string, RecordKind>> {
-  const traitsByName: Readonly<Partial<Record<string, Omit<RecordKind, 'number'>>>> = traits;
-  const exportedTo = (name: string) =>
-    (['all', 'archive'] as const).find((to) => exported[to]?.some((one) => one === name));
+  const exportedTo = (name: Name) =>
+    (['all', 'archive'] as const).find((to) => exported[to]?.includes(name));
   return Object.fromEntries(
-    Object.entries<number>(numbers).map(([name, number]) => [
-      name,
-      { ...traitsByName[name], number, exportedTo: exportedTo(name) },
-    ]),
+    (Object.keys(numbers) as Name[]).map((name) => {
+      const one: Traits = traits[name];
+      const all = one !== 'data' && 'inRestore' in one ? one : { inRestore: one };
+      return [name, { ...all, number: numbers[name], exportedTo: exportedTo(name) }];
+    }),
   );
 }
+
+type Traits = InRestore | Omit<RecordKind, 'number'>;
+
+/** For the settings and notes that an engine needs to revoke its leases. */
+export const forLeases: InRestore = { partOf: mountedKind.lease, isBrought: true };

@@ -4,6 +4,7 @@ import {
   type Exported,
   encodeRecord,
   type LeaseKind,
+  latestRule,
   leaseImporter,
   type Operation,
   type Plugin,
@@ -153,9 +154,13 @@ function hosting(external: ExternalPlugins): Pick<Plugin, 'hostsExternal' | 'rec
     hostsExternal: true,
     mounted: schedule,
     records: {
-      entry: { number: kinds.entry },
+      entry: {
+        number: kinds.entry,
+        inRestore: { mirror: latestRule(['record of the plug-in', '']) },
+      },
       tick: {
         number: kinds.tick,
+        inRestore: { partOf: kinds.entry, isBrought: true },
         // Periodic work may rotate credentials or roll back accounts.
         changesOutside: () => true,
         async ended(c) {

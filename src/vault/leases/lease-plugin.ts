@@ -8,6 +8,7 @@ import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts
 import { overdueIn } from '../records/stored-folders.ts';
 import { markAll, notEnded } from './end-many.ts';
 import type { LeaseDeps } from './lease-deps.ts';
+import { leaseRule, leftMountRule } from './lease-in-restore.ts';
 import * as messages from './lease-messages.ts';
 import { findLost } from './lost-leases.ts';
 import { lookupOperations } from './operations/lookup.ts';
@@ -37,26 +38,31 @@ export function leasePlugin(deps: LeaseDeps): Plugin {
     records: {
       lease: {
         number: mountedKind.lease,
+        inRestore: { mirror: leaseRule },
         changesOutside: (value) => decodeRecord<LeaseRecord>(value).isImported === true,
         ended: async (c, path) => void (await deps.ender.end(c, path)),
         endedDamaged: async (c, path) => void (await deps.ender.end(c, path)),
       },
       awayServer: {
         number: mountedKind.awayServer,
+        inRestore: { partOf: mountedKind.lease },
         // All servers are tried in parallel, so that a slow one doesn't delay the others.
         atOnce: { all: 32, inFolder: 32 },
         ended: (c, [server = '']) => tryServer(deps, c, server),
       },
       leftMount: {
         number: systemKind.leftMount,
+        inRestore: { mirror: leftMountRule },
         ended: (c, [uuid = '']) => tidyLeftMount(deps, c, uuid),
       },
       lostLease: {
         number: systemKind.lostLease,
+        inRestore: { partOf: mountedKind.lease },
         ended: (c, note) => recheck(deps, c, note),
       },
       leftTokens: {
         number: systemKind.leftTokens,
+        inRestore: { partOf: systemKind.token },
         ended: (c, [uuid = ''], note) =>
           endLeftTokens(deps, c, uuid, decodeRecord<LeftTokens>(note)),
       },

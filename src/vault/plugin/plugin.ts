@@ -11,6 +11,7 @@ import type { DutyContext, EndedContext } from './duty-context.ts';
 import type { ExternalCatalogue } from './external-catalogue.ts';
 import type { Importer } from './importer.ts';
 import type { InForce } from './in-force.ts';
+import { type InRestore } from './in-restore.ts';
 import type { Endings, Inventoried } from './inventoried.ts';
 import type { LeaseKind } from './lease-kind.ts';
 import type { PendingChange, PendingRequest } from './pending-change.ts';
@@ -53,6 +54,8 @@ export interface Leftover {
 export interface RecordKind {
   /** The kind's number. It is part of every record's key, so it must never be changed or reused. */
   readonly number: number;
+  /** What an undelete or a restore means for these records. */
+  readonly inRestore: InRestore;
   /**
    * Where `strongroom export` writes these records, or those from which they follow. It reports every other kind as left
    * behind.
@@ -71,39 +74,10 @@ export interface RecordKind {
     /** The record with its meaning written out, for another cluster. */
     marked(value: Uint8Array, earlier: EarlierReleases): Uint8Array;
   };
-  /**
-   * For records that can be used up or revoked: whether a snapshot may bring back an older version of this one.
-   * Records that no longer exist are never brought back.
-   */
-  survives?(
-    c: {
-      readonly storage: StorageView;
-      readonly mount: Pick<MountRef, 'area'>;
-      readonly nowMs: number;
-    },
-    path: readonly string[],
-    value: Uint8Array,
-  ): boolean;
-  /**
-   * For records with a counter that must never go back: called for each of them after a snapshot was restored.
-   * @param replaced the record before the restore; undefined if there was none, or it is unknown.
-   */
-  restored?(
-    c: {
-      readonly storage: StorageTransaction;
-      readonly mount: Pick<MountRef, 'area'>;
-      readonly nowMs: number;
-    },
-    path: readonly string[],
-    replaced: Uint8Array | undefined,
-  ): void;
+
   /** The record grants access, and ends when the person who created it (`madeBy`) is offboarded. */
   readonly endsWithMaker?: boolean;
-  /** For records of a revocation: describes what was revoked, because restoring an older snapshot undoes it. */
-  endingOf?(
-    path: readonly string[],
-    value: Uint8Array,
-  ): { readonly what: string; readonly atMs: number };
+
   /**
    * Called when the deadline of a record has passed, and again after longer and longer pauses until the record is
    * gone or has a new deadline. To be called again later, it can throw.

@@ -126,6 +126,7 @@ export function checkAndSet(current: number, cas: number | undefined, isRequired
 
 export const historyKind: RecordKind = {
   number: systemKind.policyHistory,
+  inRestore: { partOf: systemKind.policy },
   // The policy may have been written again since its history became due.
   ended: ({ namespace, settle }, path) =>
     settle((storage) => storage.delete(areaOf(namespace), path)),

@@ -15,8 +15,7 @@ import type { TransactionRunner } from '../storage/transaction-runner.ts';
 import type { UsedRule } from './rule-uses.ts';
 
 export const DAY_MS = 86_400_000;
-/** The number of this kind among the vault's own records. On disk: never renumber. */
-export const USES = 50;
+export const USES = systemKind.ruleUses;
 /** The record that says since when uses have been recorded. Its path has two parts, unlike that of a policy. */
 const BEGAN = ['since', 'when'];
 

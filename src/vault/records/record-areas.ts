@@ -65,6 +65,12 @@ export const systemKind = {
   brokeredService: 28,
   /** The versions of a policy, by its name. */
   policyHistory: 29,
+  /** When the rules of each policy were last used. */
+  ruleUses: 50,
+  /** The versions of secrets that consumers have received. */
+  deliveries: 60,
+  /** The stored results of the inventory. */
+  inventory: 72,
   /** The new addresses of namespaces that have moved to another cluster, by path. In the root namespace only. */
   movedNamespace: 90,
   /** Transfers from other clusters, by a hash of their path. In the root namespace only. */

@@ -29,8 +29,12 @@ export interface StorageOptions {
   readonly onDamagedName?: OnDamagedName;
 }
 
+type Stamp = Pick<StoredEntry, 'revision' | 'expiresAtMs'>;
+
 /** A view outside transactions, which can also skip damaged values. */
 export interface SoundView extends StorageView {
+  /** The revision that last wrote a record, and its deadline; undefined if there is no such record. */
+  stampOf(area: RecordArea, path: readonly string[]): Promise<Stamp | undefined>;
   /** Like `walk`, but values that can't be decrypted are undefined. */
   walkPast(
     area: RecordArea,
@@ -83,6 +87,17 @@ class SealedView implements SoundView {
 
   has(area: RecordArea, path: readonly string[]): boolean {
     return this.#view.get(this.#barrier.sealLocation(locationIn(area, path))) !== undefined;
+  }
+
+  async stampOf(area: RecordArea, path: readonly string[]): Promise<Stamp | undefined> {
+    const start = this.#barrier.sealLocationOnce(locationIn(area, path));
+    const [entry] = await this.#view.range({
+      start,
+      end: keyAfter(start),
+      limit: 1,
+      deadlines: true,
+    });
+    return entry;
   }
 
   get isDiskSlow(): boolean {

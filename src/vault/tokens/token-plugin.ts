@@ -11,6 +11,7 @@ import { revokeOperations } from './operations/revoke.ts';
 import { roleOperations } from './operations/roles.ts';
 import { tidyOperation } from './operations/tidy.ts';
 import { tokenImporter } from './token-importer.ts';
+import { tokenRule } from './token-in-restore.ts';
 
 export type { TokenDeps } from './find-token.ts';
 
@@ -33,6 +34,7 @@ export function tokenPlugin(deps: TokenDeps & EndTokenDeps): Plugin {
     records: {
       token: {
         number: systemKind.token,
+        inRestore: { revocation: tokenRule },
         ended: (context, path) => endToken(context, path, deps),
         leftover: tokenLeftover(deps.ended),
         droppedDamaged: ({ storage, mount }, hash) =>

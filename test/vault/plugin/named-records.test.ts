@@ -32,7 +32,7 @@ const engine: Plugin = {
   kind: 'secrets',
   type: 'notes',
   about: 'Keeps notes.',
-  records: { note: { number: NOTE } },
+  records: { note: { number: NOTE, inRestore: 'data' } },
   errors: { 'notes.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
   operations: [
     notes.put({

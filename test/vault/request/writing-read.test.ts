@@ -10,7 +10,7 @@ const visits: Plugin = {
   kind: 'secrets',
   type: 'visits',
   about: 'Remembers who was here.',
-  records: { visit: { number: VISIT } },
+  records: { visit: { number: VISIT, inRestore: 'data' } },
   operations: [
     defineOperation({
       name: 'visits.since',

@@ -1,6 +1,7 @@
 import type { RecordKind } from '../../../vault/index.ts';
 import { healthGate } from '../canary/health-gate.ts';
 import { waitForTrial, watchTrial } from '../canary/password-trials.ts';
+import { accountInRestore } from '../in-restore.ts';
 import { rotationWithTrial, trialOf } from './managed-account.ts';
 import type { StaticRoleEngine } from './static-role-engine.ts';
 import type { StaticRoleSettings } from './static-roles.ts';
@@ -34,8 +35,15 @@ export function backgroundJobs<Settings extends StaticRoleSettings, Role extends
     const gate = healthGate(trial.settings, managed?.canary?.canaryCa ?? '', allowAddresses);
     await watchTrial(c, trial, rotator, gate);
   };
+  const { kinds } = roles.options;
+  const inRestore = accountInRestore({
+    ...engine.use,
+    server: (at, key) => engine.account(at, key)?.rotation('requested').server,
+    replacing: (c, key) => c.copy(kinds.trial, [key]),
+  });
+
   return {
-    account: { atOnce, changesOutside: () => true, ended: rotate },
-    trial: { atOnce, ended: watch },
+    account: { inRestore, atOnce, changesOutside: () => true, ended: rotate },
+    trial: { inRestore: { partOf: kinds.account }, atOnce, ended: watch },
   };
 }

@@ -8,6 +8,7 @@ import type {
   WriteContext,
   WritesMount,
 } from '../../../vault/index.ts';
+import { type AccountUse } from '../in-restore.ts';
 import type { RotationOrder } from '../order/rotation-order.ts';
 import type { PasswordRotator } from '../password-rotator.ts';
 import type { RotatingAccount } from '../rotating-account.ts';
@@ -34,6 +35,7 @@ export interface StaticRoleEngine<
   readonly roles: StaticRoles<Role>;
   readonly rotator: PasswordRotator;
   readonly order: RotationOrder;
+  readonly use: AccountUse;
   /** Loopback and link-local networks that the health check of a canary may call. */
   readonly allowAddresses: Networks;
   /** The descriptions of operations and fields in the API. */

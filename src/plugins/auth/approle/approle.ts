@@ -2,10 +2,12 @@ import {
   decodeRecord,
   defineOperation,
   type Endings,
+  grantRule,
   type MountRef,
   type Operation,
   type Plugin,
   type StorageView,
+  spendableRule,
   wrongCredentials,
 } from '../../../vault/index.ts';
 import { isWithin } from '../bound-addresses.ts';
@@ -59,17 +61,31 @@ export function approle(): Plugin {
     records: {
       role: {
         number: kinds.role,
+        inRestore: {
+          revocation: grantRule<{ readonly roleId: string }>(
+            ['role', 'role/{name}'],
+            ({ roleId }) => [{ kind: kinds.roleId, path: [roleId] }],
+          ),
+        },
         exportedTo: 'all',
         policiesOf,
         unmarked: unmarkedRoles,
         droppedDamaged: dropSecretIds,
       },
-      roleId: { number: kinds.roleId, exportedTo: 'all' },
-      importedKey: { number: kinds.importedKey, exportedTo: 'all' },
+      roleId: { number: kinds.roleId, inRestore: { partOf: kinds.role }, exportedTo: 'all' },
+      importedKey: {
+        number: kinds.importedKey,
+        inRestore: { partOf: kinds.role },
+        exportedTo: 'all',
+      },
       secretId: {
         number: kinds.secretId,
         endsWithMaker: true,
-        survives: (_, __, value) => isUnlimited(decodeRecord<SecretId>(value)),
+        inRestore: {
+          revocation: spendableRule(['secret id of the role', 'role/{first}'], (_, __, value) =>
+            isUnlimited(decodeRecord<SecretId>(value)),
+          ),
+        },
         async ended(c, path) {
           const [role = '', hash = ''] = path;
           await c.transact((storage) => {
@@ -81,10 +97,15 @@ export function approle(): Plugin {
       accessor: {
         number: kinds.accessor,
         exportedTo: 'all',
-        survives({ storage, mount }, [role = ''], value) {
-          const { hash } = decodeRecord<{ readonly hash: string }>(value);
-          const stored = readSecretId(storage, mount, role, hash);
-          return stored !== undefined && isUnlimited(stored);
+        inRestore: {
+          revocation: spendableRule(
+            ['accessor of a secret id of the role', 'role/{first}'],
+            ({ storage, mount }, [role = ''], value) => {
+              const { hash } = decodeRecord<{ readonly hash: string }>(value);
+              const stored = readSecretId(storage, mount, role, hash);
+              return stored !== undefined && isUnlimited(stored);
+            },
+          ),
         },
       },
     },

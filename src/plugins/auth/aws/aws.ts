@@ -2,6 +2,7 @@ import { type Clock, systemClock } from '../../../lib/index.ts';
 import {
   authResponse,
   defineOperation,
+  grantRule,
   type Operation,
   type Plugin,
   type ProofContext,
@@ -49,10 +50,23 @@ export function aws(clock: Clock = systemClock): Plugin {
     },
     importers: { roleIds: roleIdsImporter },
     records: {
-      client: { number: kinds.client, exportedTo: 'all' },
-      role: { number: kinds.role, exportedTo: 'all', policiesOf },
-      identity: { number: kinds.identity, exportedTo: 'all' },
-      account: { number: kinds.account, exportedTo: 'all' },
+      client: { number: kinds.client, inRestore: ownKey.clientInRestore(), exportedTo: 'all' },
+      role: {
+        number: kinds.role,
+        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
+      identity: {
+        number: kinds.identity,
+        inRestore: { revocation: grantRule(['identity configuration', 'config/identity']) },
+        exportedTo: 'all',
+      },
+      account: {
+        number: kinds.account,
+        inRestore: { revocation: grantRule(['AWS account', 'config/sts/{name}']) },
+        exportedTo: 'all',
+      },
       key: ownKey.records(),
     },
   };

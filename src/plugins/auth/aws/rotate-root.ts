@@ -7,7 +7,14 @@ import {
 } from '../../../outbound/aws/index.ts';
 import {
   asDuty,
+  decodePair,
+  decodeRecord,
   defineOperation,
+  describedAs,
+  grantRule,
+  type InRestore,
+  type Label,
+  latestRule,
   MountRecords,
   type MountRef,
   type Operation,
@@ -22,6 +29,7 @@ import {
   type RotatingKey,
   serverRefused,
   serverUnreachable,
+  TRY_MS,
   wakeOfKey,
 } from '../../account-rotation/index.ts';
 import { mountField } from '../names.ts';
@@ -91,9 +99,40 @@ export class OwnKey {
     });
   }
 
+  clientInRestore(): InRestore {
+    const label: Label = ['AWS configuration', 'config/client'];
+    const parts = () => [{ kind: kinds.key, path: [ONLY] }];
+    return {
+      revocation: grantRule(label, parts),
+      mirror: {
+        compare(pair) {
+          const { source, target } = decodePair<ClientConfig>(pair);
+          const isChanged = source?.accessKey && source.accessKey !== target?.accessKey;
+          return isChanged
+            ? latestRule(['access key', 'config/client'], parts).compare(pair)
+            : undefined;
+        },
+        password: {
+          material: (_, value) => [decodeRecord<ClientConfig>(value).secretKey].filter(Boolean),
+          describe: () => describedAs(['access key', 'config/client'], []),
+          repair: (mount) => `strongroom write ${mount}/config/client access_key=ID secret_key=-`,
+          works: (_, __, value) => {
+            const config = decodeRecord<ClientConfig>(value);
+            const key = { id: config.accessKey, secret: config.secretKey };
+            return keyServer(config, config, this.#clock).isAccepted(
+              key,
+              AbortSignal.timeout(TRY_MS),
+            );
+          },
+        },
+      },
+    };
+  }
+
   records(): RecordKind {
     return {
       number: kinds.key,
+      inRestore: { partOf: kinds.client },
       changesOutside: () => true,
       ended: async (c) => {
         const { mount } = c;

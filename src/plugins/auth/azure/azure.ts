@@ -1,6 +1,7 @@
 import {
   authResponse,
   defineOperation,
+  grantRule,
   type Operation,
   type Plugin,
   type ProofContext,
@@ -25,8 +26,17 @@ export function azure(): Plugin {
       'azure.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     records: {
-      config: { number: kinds.config, exportedTo: 'all' },
-      role: { number: kinds.role, exportedTo: 'all', policiesOf },
+      config: {
+        number: kinds.config,
+        inRestore: { revocation: grantRule(['login configuration', 'config']) },
+        exportedTo: 'all',
+      },
+      role: {
+        number: kinds.role,
+        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
     },
   };
 }

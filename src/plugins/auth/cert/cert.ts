@@ -4,7 +4,9 @@ import { outsideReach } from '../../../outbound/egress/index.ts';
 import {
   authResponse,
   defineOperation,
+  grantRule,
   IMPORTED_LOGIN,
+  latestRule,
   type Operation,
   type Plugin,
   type ProofContext,
@@ -55,13 +57,23 @@ export function cert(
     errors: { 'cert.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { list: listImporter },
     records: {
-      role: { number: kinds.role, exportedTo: 'all', policiesOf },
+      role: {
+        number: kinds.role,
+        inRestore: { revocation: grantRule(['trusted certificate', 'certs/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
       crl: {
         number: kinds.crl,
+        inRestore: { revocation: latestRule(['revocation list', 'crls/{first}']) },
         exportedTo: 'all',
         ended: (c, path, value) => revoked.fetchAgain(c, path, value),
       },
-      config: { number: kinds.config, exportedTo: 'all' },
+      config: {
+        number: kinds.config,
+        inRestore: { revocation: grantRule(['login configuration', 'config']) },
+        exportedTo: 'all',
+      },
     },
   };
 }

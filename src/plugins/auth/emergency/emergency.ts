@@ -4,10 +4,12 @@ import {
   authResponse,
   decodeRecord,
   defineOperation,
+  grantRule,
   nobodyListens,
   type Operation,
   type Plugin,
   type StepListener,
+  spendableRule,
   wrongCredentials,
 } from '../../../vault/index.ts';
 import { mountField } from '../names.ts';
@@ -47,10 +49,19 @@ export function emergency(outlet: StepListener = nobodyListens): Plugin {
       'emergency.not-possible': status(400, 'FAILED_PRECONDITION'),
     },
     records: {
-      role: { number: kinds.role, exportedTo: 'all', policiesOf },
+      role: {
+        number: kinds.role,
+        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
       request: {
         number: kinds.request,
-        survives: (_, __, value) => isOpen(decodeRecord<EmergencyRequest>(value)),
+        inRestore: {
+          revocation: spendableRule(['emergency request', 'request'], (_, __, value) =>
+            isOpen(decodeRecord<EmergencyRequest>(value)),
+          ),
+        },
         async ended(c, path, value) {
           const request = decodeRecord<EmergencyRequest>(value);
           await c.settle((storage) => {

@@ -1,6 +1,7 @@
 import {
   authResponse,
   defineOperation,
+  grantRule,
   type Operation,
   type Plugin,
   type ProofContext,
@@ -27,8 +28,17 @@ export function gcp(): Plugin {
     },
     importers: { roleIds: roleIdsImporter },
     records: {
-      config: { number: kinds.config, exportedTo: 'all' },
-      role: { number: kinds.role, exportedTo: 'all', policiesOf },
+      config: {
+        number: kinds.config,
+        inRestore: { revocation: grantRule(['login configuration', 'config']) },
+        exportedTo: 'all',
+      },
+      role: {
+        number: kinds.role,
+        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
     },
   };
 }

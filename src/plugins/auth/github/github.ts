@@ -3,6 +3,7 @@ import { outsideReach } from '../../../outbound/egress/index.ts';
 import {
   authResponse,
   defineOperation,
+  grantRule,
   type Operation,
   type Plugin,
   type ProofContext,
@@ -33,9 +34,24 @@ export function github(allowAddresses = new Networks([])): Plugin {
       'github.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     records: {
-      config: { number: kinds.config, exportedTo: 'all', policiesOf },
-      team: { number: kinds.team, exportedTo: 'all', policiesOf },
-      user: { number: kinds.user, exportedTo: 'all', policiesOf },
+      config: {
+        number: kinds.config,
+        inRestore: { revocation: grantRule(['login configuration', 'config']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
+      team: {
+        number: kinds.team,
+        inRestore: { revocation: grantRule(['team', 'map/teams/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
+      user: {
+        number: kinds.user,
+        inRestore: { revocation: grantRule(['user', 'map/users/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
     },
   };
 }

@@ -2,6 +2,8 @@ import type { Networks } from '../../../lib/index.ts';
 import {
   authResponse,
   defineOperation,
+  grantRule,
+  latestRule,
   type Operation,
   type Plugin,
   wrongCredentials,
@@ -45,10 +47,20 @@ export function jwt(
       [`${type}.unavailable`]: { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     records: {
-      config: { number: kinds.config, exportedTo: 'all' },
-      role: { number: kinds.role, exportedTo: 'all', policiesOf },
+      config: {
+        number: kinds.config,
+        inRestore: { revocation: grantRule(['login configuration', 'config']) },
+        exportedTo: 'all',
+      },
+      role: {
+        number: kinds.role,
+        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
       spent: {
         number: kinds.spent,
+        inRestore: { revocation: latestRule(['mark of a used login', 'config']) },
         exportedTo: 'all',
         async ended({ transact, mount }, path) {
           await transact((storage) => storage.delete(mount.area(kinds.spent), path));

@@ -6,6 +6,7 @@ import {
   changeOf,
   defineOperation,
   eachAlone,
+  grantRule,
   IMPORTED_LOGIN,
   type MessageOf,
   type MessageSpec,
@@ -94,8 +95,17 @@ export function kubernetes(isLenient = false, allowAddresses = new Networks([]))
       'kubernetes.bad-reviewer': { grpc: 'INVALID_ARGUMENT', http: 500, retry: 'never' },
     },
     records: {
-      config: { number: kinds.config, exportedTo: 'all' },
-      role: { number: kinds.role, exportedTo: 'all', policiesOf },
+      config: {
+        number: kinds.config,
+        inRestore: { revocation: grantRule(['login configuration', 'config']) },
+        exportedTo: 'all',
+      },
+      role: {
+        number: kinds.role,
+        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
     },
   };
 }

@@ -7,6 +7,7 @@ import {
   changeOf,
   defineOperation,
   eachAlone,
+  grantRule,
   IMPORTED_LOGIN,
   type MessageOf,
   type MessageSpec,
@@ -91,9 +92,23 @@ export function ldap(isLenient = false, allowAddresses = new Networks([])): Plug
       'ldap.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     records: {
-      config: { number: kinds.config, exportedTo: 'all' },
-      user: { number: kinds.user, exportedTo: 'all', policiesOf },
-      group: { number: kinds.group, exportedTo: 'all', policiesOf },
+      config: {
+        number: kinds.config,
+        inRestore: { revocation: grantRule(['login configuration', 'config']) },
+        exportedTo: 'all',
+      },
+      user: {
+        number: kinds.user,
+        inRestore: { revocation: grantRule(['user', 'users/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
+      group: {
+        number: kinds.group,
+        inRestore: { revocation: grantRule(['group', 'groups/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
     },
   };
 }

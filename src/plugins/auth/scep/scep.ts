@@ -6,6 +6,7 @@ import {
   changeOf,
   defineOperation,
   eachAlone,
+  grantRule,
   type MessageOf,
   type MessageSpec,
   NamedRecords,
@@ -72,7 +73,14 @@ export function scep(): Plugin {
       ...roles.others({ describe: (role, _, name) => ({ ...role, name }) }),
     ],
     errors: { 'scep.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
-    records: { role: { number: ROLE, exportedTo: 'all', policiesOf } },
+    records: {
+      role: {
+        number: ROLE,
+        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
+    },
   };
 }
 

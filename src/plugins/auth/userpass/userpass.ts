@@ -1,6 +1,7 @@
 import {
   authResponse,
   defineOperation,
+  grantRule,
   type Operation,
   type Plugin,
   wrongCredentials,
@@ -21,7 +22,14 @@ export function userpass(): Plugin {
     about: 'Logs users in with a username and a password.',
     operations: [login(passwords), ...userOperations(passwords)],
     errors: { 'userpass.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
-    records: { user: { number: USER, exportedTo: 'all', policiesOf } },
+    records: {
+      user: {
+        number: USER,
+        inRestore: { revocation: grantRule(['user', 'users/{name}']) },
+        exportedTo: 'all',
+        policiesOf,
+      },
+    },
   };
 }
 

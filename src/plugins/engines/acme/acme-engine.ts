@@ -10,13 +10,14 @@
 import { Networks, systemClock } from '../../../lib/index.ts';
 import { outsideReach } from '../../../outbound/egress/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
+import { latestRule, namedKeyRule } from '../../../vault/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { recordKinds } from '../record-kinds.ts';
 import { accountOperations } from './account-operations.ts';
 import { certOperations } from './cert-operations.ts';
 import { declaredKeys } from './declared-keys.ts';
-import { type AcmeDeps, kinds } from './records.ts';
+import { type Account, type AcmeDeps, kinds } from './records.ts';
 import { zoneOperations } from './zone-operations.ts';
 
 /** Few at once, because CAs and DNS services limit the rate of requests. */
@@ -38,8 +39,17 @@ export function acmeEngine({
     about: 'Orders and renews certificates of a public CA, and writes them to KV secrets.',
     keys: declaredKeys,
     records: recordKinds(kinds, {
-      renewal: { atOnce, ended: async (...due) => await (await jobs()).advance(deps, ...due) },
+      account: { key: namedKeyRule<Account>(['ACME key', 'config'], ({ key }) => key) },
+      zone: { partOf: kinds.txtRecord, isBrought: true },
+      cert: 'data',
+      destination: 'data',
+      renewal: {
+        inRestore: 'data',
+        atOnce,
+        ended: async (...due) => await (await jobs()).advance(deps, ...due),
+      },
       txtRecord: {
+        inRestore: { mirror: latestRule(['TXT record in the zone', 'zones/{first}']) },
         atOnce: oneInZone,
         ended: async (...due) => await (await jobs()).cleanUp(deps, ...due),
       },

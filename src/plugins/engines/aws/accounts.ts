@@ -58,6 +58,7 @@ export function ownUserKey(deps: AwsDeps, rotator: KeyRotator) {
     },
     summary: "Rotates the vault's own access key, so that only the vault knows it",
     pathTemplate: '{mount}/config/rotate-root',
+    config: { kind: kinds.root, path: 'config/root', fields: 'access_key=ID secret_key=-' },
     response: { accessKey: { ...rootFields.accessKey, about: 'The id of the new key' } },
     answer: (accessKey) => ({ accessKey }),
   });

@@ -1,9 +1,11 @@
 import { hex } from '../../../lib/index.ts';
 import { MountRecords, type MountRef, type RecordKind } from '../../../vault/index.ts';
 import {
+  cloudKeyInRestore,
   type KeyRotation,
   type KeyRotator,
   type RotatingKey,
+  TRY_MS,
   wakeOfKey,
 } from '../../account-rotation/index.ts';
 import { accessKeys } from './access-keys.ts';
@@ -49,6 +51,17 @@ export function staticRotation(
 export function staticKeyRecords(deps: AwsDeps, rotator: KeyRotator): RecordKind {
   return {
     number: kinds.staticKey,
+    inRestore: cloudKeyInRestore({
+      label: ['access key of the static user', 'static-roles/{name}'],
+      repair: (mount) => `strongroom delete ${mount}/static-roles/ROLE, and write that role again`,
+      async isAccepted({ mount, transact }, username, key) {
+        const known = await transact((storage) => knownRoot({ storage, mount }));
+        return await staticRotation(deps, mount, known, username).server.isAccepted(
+          key,
+          AbortSignal.timeout(TRY_MS),
+        );
+      },
+    }),
     changesOutside: () => true,
     // Several users are rotated at the same time, so that a slow one doesn't hold up the others.
     atOnce: { all: 8, inFolder: 8 },

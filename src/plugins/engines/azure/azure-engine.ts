@@ -3,7 +3,7 @@ import type { Plugin } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { ownKey } from '../own-key.ts';
-import { recordKinds } from '../record-kinds.ts';
+import { forLeases, recordKinds } from '../record-kinds.ts';
 import { type AzureDeps, AzureDirectory } from './azure-account.ts';
 import { configOperations, type KnownAzure, kinds, knownAzure, ownSecrets } from './config.ts';
 import { roleOperations } from './roles.ts';
@@ -23,7 +23,12 @@ export function azureEngine({
     type: 'azurecredentials',
     mountedAs: 'azure',
     about: 'Short-lived credentials for Azure.',
-    records: recordKinds(kinds, { ownSecret: ownSecretRecords }),
+    records: recordKinds(kinds, {
+      ownSecret: ownSecretRecords,
+      role: 'data',
+      config: forLeases,
+      secret: forLeases,
+    }),
     errors: { 'azurecredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: azureImporters(deps),
     leases: { secret: secretLease(deps), application: principalLease(deps) },
@@ -61,5 +66,6 @@ function ownSecret(deps: AzureDeps) {
     },
     summary: "Rotates the secret of the vault's own application, so that only the vault knows it",
     pathTemplate: '{mount}/rotate-root',
+    config: { kind: kinds.config, path: 'config', fields: 'client_secret=-' },
   });
 }

@@ -4,11 +4,12 @@ import type { Plugin } from '../../../vault/index.ts';
 import { PasswordRotator, RotationOrder } from '../../account-rotation/index.ts';
 import { ExternalPlugins } from '../../external/index.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
-import { recordKinds } from '../record-kinds.ts';
+import { forLeases, recordKinds } from '../record-kinds.ts';
 import { connections, describeConnection, retireConnection } from './connections.ts';
 import type { DatabaseKind } from './database-kind.ts';
 import { Databases } from './databases.ts';
 import { databaseImporters } from './importers.ts';
+import { connectionRule, staticRoleRule } from './in-restore.ts';
 import { loginLease } from './login-lease.ts';
 import { issueLogin } from './logins.ts';
 import { mongodb } from './mongodb/mongodb.ts';
@@ -56,7 +57,18 @@ export function databaseEngine({
     about: 'Dynamic database credentials, and password rotation for static roles.',
     records: recordKinds(
       kinds,
-      { root: root.job, ...jobs },
+      {
+        root: root.job,
+        ...jobs,
+        connection: { mirror: connectionRule },
+        role: 'data',
+        staticRole: { mirror: staticRoleRule },
+        accountOwner: { partOf: kinds.staticRole },
+        order: { partOf: kinds.staticRole },
+        login: forLeases,
+        retired: forLeases,
+        statements: forLeases,
+      },
       {
         all: [
           'connection',

@@ -10,6 +10,7 @@ import {
 import { mountField } from '../common-fields.ts';
 import { type Connection, connections, requireConnection } from './connections.ts';
 import type { Databases } from './databases.ts';
+import { rootUse } from './in-restore.ts';
 import { connectionField } from './names.ts';
 import { passwordServer } from './password-server.ts';
 import { DEFAULT_PASSWORD_POLICY } from './passwords.ts';
@@ -42,6 +43,7 @@ export function databaseRootRotation(
   }
 
   return rootRotation({
+    use: rootUse,
     engine: 'database',
     summary:
       "Rotates the vault's own (root) password for a database, so that only the vault knows it",

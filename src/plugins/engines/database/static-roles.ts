@@ -3,6 +3,7 @@ import type { MountRef, ReadsMount } from '../../../vault/index.ts';
 import { hasCanary, staticRoleSupport } from '../../account-rotation/index.ts';
 import { checkCredential } from './credential.ts';
 import type { Databases } from './databases.ts';
+import { staticUse } from './in-restore.ts';
 import { requireOnlyOne } from './same-account.ts';
 import { checkNames, placeholderWarnings } from './statements.ts';
 import {
@@ -31,6 +32,7 @@ export function databaseStaticRoles(deps: StaticDeps) {
       endsFormer:
         'The old password has leaked: revoke it now, even if it would normally keep working for a while',
     },
+    use: staticUse,
     unknownRole: { read: () => 'unknown role', rotate: () => 'no static role found for role name' },
     skipImportRotation: {
       type: 'bool',

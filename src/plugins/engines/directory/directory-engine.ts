@@ -1,9 +1,10 @@
 import { Networks, SystemRandom } from '../../../lib/index.ts';
 import { outsideReach } from '../../../outbound/egress/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
+import { latestRule } from '../../../vault/index.ts';
 import { PasswordRotator, passwordImporter, RotationOrder } from '../../account-rotation/index.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
-import { recordKinds } from '../record-kinds.ts';
+import { forLeases, recordKinds } from '../record-kinds.ts';
 import { deleteConfig, getConfig } from './config/other-operations.ts';
 import { putConfig } from './config/put-config.ts';
 import { directoryRootRotation } from './config/root-login.ts';
@@ -51,7 +52,19 @@ export function directoryEngine({
     about: 'Temporary and shared accounts in a directory (LDAP), and password rotation.',
     records: recordKinds(
       kinds,
-      { root: root.job, ...jobs },
+      {
+        root: root.job,
+        ...jobs,
+        role: 'data',
+        staticRole: { partOf: kinds.account },
+        set: { partOf: kinds.account },
+        order: { partOf: kinds.account },
+        checkOut: { mirror: latestRule(['check-out of an account', 'library']) },
+        config: forLeases,
+        owner: forLeases,
+        made: forLeases,
+        deletion: forLeases,
+      },
       {
         all: ['config', 'root', 'role', 'account', 'owner', 'made', 'deletion', 'order', 'trial'],
         archive: ['staticRole', 'set'],

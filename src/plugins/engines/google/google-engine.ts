@@ -1,9 +1,10 @@
 import { invalidRequest, systemClock } from '../../../lib/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
+import { latestRule } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { ownKey } from '../own-key.ts';
-import { recordKinds } from '../record-kinds.ts';
+import { forLeases, recordKinds } from '../record-kinds.ts';
 import { accountOperations } from './accounts.ts';
 import { configOperations, type KnownGoogle, kinds, knownGoogle, ownKeys } from './config.ts';
 import { GoogleAccounts, type GoogleDeps } from './google-account.ts';
@@ -26,7 +27,15 @@ export function googleEngine({
     type: 'gcpcredentials',
     mountedAs: 'gcp',
     about: 'Short-lived credentials for Google Cloud.',
-    records: recordKinds(kinds, { ownKey: ownKeyRecords }),
+    records: recordKinds(kinds, {
+      ownKey: ownKeyRecords,
+      impersonated: 'data',
+      staticAccount: { mirror: latestRule(['static account', 'static-account/{name}']) },
+      roleset: { mirror: latestRule(['roleset', 'roleset/{name}']) },
+      config: forLeases,
+      key: forLeases,
+      account: forLeases,
+    }),
     errors: { 'gcpcredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { lease: keyImporter(key) },
     leases: { token: tokenLease, key, account: accountLease(deps) },
@@ -58,6 +67,7 @@ function ownAccountKey(deps: GoogleDeps) {
     },
     summary: "Rotates the key of the vault's own service account, so that only the vault knows it",
     pathTemplate: '{mount}/config/rotate-root',
+    config: { kind: kinds.config, path: 'config', fields: 'credentials=@FILE' },
     response: { privateKeyId: { type: 'string', about: 'The id of the new key' } },
     answer: (privateKeyId) => ({ privateKeyId }),
   });

@@ -5,7 +5,7 @@
  * - `port/`: TLS and batches. It turns each item of a batch into a request to the vault, and grants nothing itself.
  * - `objects/`: the handlers of those requests. A leader without the port needs them for forwarded writes.
  */
-import { decodeRecord, type Plugin } from '../../../vault/index.ts';
+import { latestRule, type Plugin } from '../../../vault/index.ts';
 import { alwaysPrepared } from '../first-use.ts';
 import { recordKinds } from '../record-kinds.ts';
 import { caOperations } from './ca-operations.ts';
@@ -14,7 +14,14 @@ import { configOperations } from './config-operations.ts';
 import { credentialOperations } from './credential-operations.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { endingCertificates, listEnding } from './ending-certificates.ts';
-import { type Credential, kinds, type Revocation, type StoredObject } from './records.ts';
+import {
+  caInRestore,
+  configInRestore,
+  credentialInRestore,
+  objectInRestore,
+  roleInRestore,
+} from './in-restore.ts';
+import { kinds } from './records.ts';
 import { roleOperations } from './role-operations.ts';
 import { scopeOperations } from './scope-operations.ts';
 
@@ -28,26 +35,17 @@ export function kmipEngine(prepareUse = alwaysPrepared): Plugin {
     records: recordKinds(
       kinds,
       {
-        // A restore doesn't bring back a credential that was revoked after the snapshot.
-        credential: {
-          survives: () => true,
-          endingOf: (path, value) => ({
-            what: `KMIP certificate ${path.join('/')}, issued`,
-            atMs: decodeRecord<Credential>(value).createdAtMs,
-          }),
-        },
-        object: {
-          endingOf(path, value) {
-            const { kind = 'created', atMs = 0 } = decodeRecord<StoredObject>(value).event ?? {};
-            return { what: `KMIP object ${path.join('/')}, ${kind}`, atMs };
-          },
-        },
+        config: configInRestore,
+        ca: caInRestore,
+        listener: { partOf: kinds.credential, isBrought: true },
+        scope: { partOf: kinds.object },
+        role: roleInRestore,
+        credential: credentialInRestore,
         revocation: {
-          endingOf: (path, value) => ({
-            what: `KMIP certificate ${path.at(-1)} of an imported CA, revoked`,
-            atMs: decodeRecord<Revocation>(value).atMs,
-          }),
+          revocation: latestRule(["revocation of an imported CA's certificate", 'ca']),
         },
+        object: objectInRestore,
+        index: { partOf: kinds.object },
       },
       { archive: ['config', 'ca', 'listener', 'scope', 'role', 'object', 'index'] },
     ),

@@ -1,5 +1,6 @@
 import { type Random, SystemRandom } from '../../../lib/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
+import { grantRule } from '../../../vault/index.ts';
 import { PasswordRotator, RotationOrder, whyUnchanged } from '../../account-rotation/index.ts';
 import { carryOperations } from './carry/carry-operations.ts';
 import { looseKind } from './carry/staging.ts';
@@ -127,19 +128,27 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     },
     inventory: { ...inventoriedSecrets, whyUnchanged: whyUnchanged(order, (path) => path) },
     records: {
-      config: { number: kinds.config, exportedTo: 'all' },
+      config: { number: kinds.config, inRestore: 'data', exportedTo: 'all' },
       metadata: {
         number: kinds.metadata,
+        inRestore: 'data',
         exportedTo: 'all',
         droppedDamaged: (c, path) => purgeSecret(order, c, path),
       },
-      data: { number: kinds.data, exportedTo: 'all' },
+      data: { number: kinds.data, inRestore: 'data', exportedTo: 'all' },
       loose: { ...looseKind, exportedTo: 'all' },
-      rotation: { number: kinds.rotation },
-      rotationFollowers: { number: kinds.rotationFollowers, exportedTo: 'all' },
+      rotation: { number: kinds.rotation, inRestore: { partOf: kinds.rotationState } },
+      rotationFollowers: {
+        number: kinds.rotationFollowers,
+        inRestore: { partOf: kinds.rotationState },
+        exportedTo: 'all',
+      },
       rotationState: { ...rotationStateRecords(rotating), exportedTo: 'all' },
       origin: { ...origins.record, exportedTo: 'all' },
-      linkPermissions: { number: kinds.linkPermissions },
+      linkPermissions: {
+        number: kinds.linkPermissions,
+        inRestore: { revocation: grantRule(['permission to link to', 'metadata/{name}']) },
+      },
       linkRefresh: { ...refreshKind, exportedTo: 'all' },
     },
     mountOptions: {

@@ -53,8 +53,8 @@ export function kv1Engine(): Plugin {
     ],
     importers: { secret: plainImporter },
     records: {
-      secret: { number: SECRET, exportedTo: 'all' },
-      closing: { number: CLOSING, exportedTo: 'all' },
+      secret: { number: SECRET, inRestore: 'data', exportedTo: 'all' },
+      closing: { number: CLOSING, inRestore: 'data', exportedTo: 'all' },
       origin: { ...origins.record, exportedTo: 'all' },
     },
     successor: {

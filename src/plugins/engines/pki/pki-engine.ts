@@ -1,13 +1,20 @@
-import { decodeRecord, type ManagedKeys, type Plugin } from '../../../vault/index.ts';
+import { latestRule, type ManagedKeys, type Plugin } from '../../../vault/index.ts';
 import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { type AcmeOptions, acmeParts } from './acme/acme-deps.ts';
 import { acmeImporters } from './acme/importers.ts';
 import { certificateLease } from './certificate-lease.ts';
 import { CrlFiles } from './crl/crl-files.ts';
-import { continueCrl, makeDueCrl } from './crl/crl-job.ts';
+import { makeDueCrl } from './crl/crl-job.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { errors } from './errors.ts';
 import { importers } from './importers.ts';
+import {
+  certificateInRestore,
+  crlInRestore,
+  issuerInRestore,
+  keyInRestore,
+  revocationInRestore,
+} from './in-restore.ts';
 import { ocspOperations } from './ocsp/ocsp-operations.ts';
 import {
   getCrl,
@@ -52,7 +59,7 @@ import { revokeIssuer } from './operations/revoke-issuer.ts';
 import { settingOperations } from './operations/settings.ts';
 import { signVerbatim } from './operations/sign-verbatim.ts';
 import { tidyOperations } from './operations/tidy.ts';
-import { kinds, type RevocationRecord } from './records.ts';
+import { kinds } from './records.ts';
 import { roleOperations } from './roles.ts';
 import { scepOperations, scepRecords } from './scep/scep-operations.ts';
 import { tidyOn } from './tidy/run-tidy.ts';
@@ -122,27 +129,36 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
       ...scepOperations(crlFiles),
     ],
     records: {
-      config: { number: kinds.config, exportedTo: 'all' },
-      key: { number: kinds.key, exportedTo: 'all' },
-      issuer: { number: kinds.issuer, exportedTo: 'all' },
-      role: { number: kinds.role, exportedTo: 'all' },
-      certificate: { number: kinds.certificate, exportedTo: 'archive' },
+      config: { number: kinds.config, inRestore: 'data', exportedTo: 'all' },
+      key: { number: kinds.key, inRestore: keyInRestore, exportedTo: 'all' },
+      issuer: { number: kinds.issuer, inRestore: issuerInRestore, exportedTo: 'all' },
+      role: { number: kinds.role, inRestore: 'data', exportedTo: 'all' },
+      certificate: {
+        number: kinds.certificate,
+        inRestore: certificateInRestore,
+        exportedTo: 'archive',
+      },
       revocation: {
         number: kinds.revocation,
+        inRestore: revocationInRestore,
         exportedTo: 'all',
-        endingOf: (path, value) => ({
-          what: `certificate ${path.at(-1)}`,
-          atMs: decodeRecord<RevocationRecord>(value).revokedAtMs,
-        }),
       },
-      crl: { number: kinds.crl, exportedTo: 'all', restored: continueCrl },
-      crlPart: { number: kinds.crlPart, exportedTo: 'all' },
-      crlNews: { number: kinds.crlNews, exportedTo: 'all' },
-      crlDue: { number: kinds.crlDue, exportedTo: 'all', ended: makeDueCrl },
-      tidy: { number: kinds.tidy, exportedTo: 'all', ended: tidyOn },
-      name: { number: kinds.name, exportedTo: 'all' },
-      latest: { number: kinds.latest, exportedTo: 'all' },
-      lostDevice: { number: kinds.lostDevice },
+      crl: { number: kinds.crl, inRestore: crlInRestore, exportedTo: 'all' },
+      crlPart: { number: kinds.crlPart, inRestore: { partOf: kinds.crl }, exportedTo: 'all' },
+      crlNews: { number: kinds.crlNews, inRestore: { partOf: kinds.crl }, exportedTo: 'all' },
+      crlDue: {
+        number: kinds.crlDue,
+        inRestore: { partOf: kinds.crl },
+        exportedTo: 'all',
+        ended: makeDueCrl,
+      },
+      tidy: { number: kinds.tidy, inRestore: 'data', exportedTo: 'all', ended: tidyOn },
+      name: { number: kinds.name, inRestore: { partOf: kinds.issuer }, exportedTo: 'all' },
+      latest: { number: kinds.latest, inRestore: { partOf: kinds.certificate }, exportedTo: 'all' },
+      lostDevice: {
+        number: kinds.lostDevice,
+        inRestore: { revocation: latestRule(['mark of a lost device', 'revoke']) },
+      },
       ...acme.records,
       ...scepRecords,
     },

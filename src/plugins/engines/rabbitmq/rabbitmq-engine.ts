@@ -9,8 +9,9 @@ import {
 } from '../../../vault/index.ts';
 import { lifetimeFields, mountField, warningsField } from '../common-fields.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
-import { recordKinds } from '../record-kinds.ts';
+import { forLeases, recordKinds } from '../record-kinds.ts';
 import { Brokers } from './brokers.ts';
+import { brokerRule } from './in-restore.ts';
 import { issueLogin, loginImporter, loginLease } from './logins.ts';
 import { CONNECTION_PATH, connectionFields, putConnection } from './put-connection.ts';
 import { kinds, knownBroker, TIMES, times } from './records.ts';
@@ -30,7 +31,13 @@ export function rabbitmqEngine({
     about: 'Dynamic credentials for RabbitMQ.',
     records: recordKinds(
       kinds,
-      { root: root.job },
+      {
+        root: root.job,
+        broker: { mirror: brokerRule },
+        role: 'data',
+        times: 'data',
+        login: forLeases,
+      },
       { all: ['broker', 'root', 'role', 'times', 'login'] },
     ),
     errors: { 'rabbitmq.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },

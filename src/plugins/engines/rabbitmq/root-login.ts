@@ -11,12 +11,14 @@ import {
 } from '../../account-rotation/index.ts';
 import { mountField } from '../common-fields.ts';
 import type { Brokers } from './brokers.ts';
+import { rootUse } from './in-restore.ts';
 import { DEFAULT_PASSWORD_POLICY } from './names-and-passwords.ts';
 import { type KnownBroker, knownBroker, roots } from './records.ts';
 
 /** Rotates the vault's own login at the broker. */
 export function brokerRootRotation(brokers: Brokers, random: Random) {
   return rootRotation({
+    use: rootUse,
     engine: 'rabbitmq',
     summary: "Rotates the vault's own password for the broker, so that only the vault knows it",
     pathTemplate: '{mount}/rotate-root',

@@ -1,7 +1,9 @@
 import type { ManagedKeys, Plugin } from '../../../vault/index.ts';
+import { spendableRule } from '../../../vault/index.ts';
 import { recordKinds } from '../record-kinds.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { issuerImporter } from './importers.ts';
+import { issuerInRestore } from './in-restore.ts';
 import { issuerOperations } from './issuer-operations.ts';
 import { passwordImporters, passwordLease, passwordOperations } from './passwords.ts';
 import { kinds } from './records.ts';
@@ -21,7 +23,12 @@ export function sshEngine(managed: ManagedKeys): Plugin {
     keys: declaredKeys,
     records: recordKinds(
       kinds,
-      { password: { survives: () => true } },
+      {
+        role: 'data',
+        issuer: issuerInRestore,
+        config: { partOf: kinds.issuer },
+        password: { revocation: spendableRule(['one-time password', 'creds']) },
+      },
       { all: ['role', 'issuer', 'config'] },
     ),
     errors: { 'ssh.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },

@@ -1,6 +1,7 @@
 import type { Plugin } from '../../../vault/index.ts';
 import { checkCode, makeCode } from './codes.ts';
 import { declaredKeys } from './declared-keys.ts';
+import { keyInRestore } from './in-restore.ts';
 import { putKey } from './put-key.ts';
 import { KEY, keys } from './records.ts';
 
@@ -11,7 +12,7 @@ export function totpEngine(): Plugin {
     type: 'totp',
     about: 'Creates and checks time-based one-time passwords.',
     keys: declaredKeys,
-    records: { key: { number: KEY, exportedTo: 'all' } },
+    records: { key: { number: KEY, inRestore: keyInRestore, exportedTo: 'all' } },
     errors: { 'totp.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     operations: [
       putKey(),

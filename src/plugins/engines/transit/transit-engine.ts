@@ -4,6 +4,7 @@ import { alwaysPrepared } from '../first-use.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { keyImporter } from './importers.ts';
 import { EncryptionSampling } from './keys/encryption-count.ts';
+import { keyInRestore, versionInRestore } from './keys/in-restore.ts';
 import { KEY, SETTING, VERSION } from './keys/key-record.ts';
 import { rotated } from './keys/new-version.ts';
 import { ENGINE } from './messages.ts';
@@ -67,6 +68,7 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
     records: {
       key: {
         number: KEY,
+        inRestore: keyInRestore,
         exportedTo: 'all',
         droppedDamaged: dropVersions,
         // Until the cut-over, the old vault creates the versions of an imported key. They would replace those from here.
@@ -80,8 +82,8 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
           });
         },
       },
-      version: { number: VERSION, exportedTo: 'all' },
-      setting: { number: SETTING, exportedTo: 'all' },
+      version: { number: VERSION, inRestore: versionInRestore, exportedTo: 'all' },
+      setting: { number: SETTING, inRestore: 'data', exportedTo: 'all' },
     },
   };
 }

@@ -98,6 +98,7 @@ export function bookmarkPlugin(): Plugin {
     records: {
       bookmarks: {
         number: identityKind.bookmarks,
+        inRestore: 'data',
         ended: ({ namespace, transact }, at) =>
           transact((storage) =>
             storage.delete(identityArea(namespace, identityKind.bookmarks), at),

@@ -11,6 +11,7 @@ import {
   CallerRights,
   defineOperation,
   eachAlone,
+  grantRule,
   type MessageSpec,
   moreField,
   mountAt,
@@ -91,7 +92,12 @@ export function brokerPlugin(deliveries: DeliveryListener | undefined): Plugin {
       'broker.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'broker.not-allowed': { grpc: 'PERMISSION_DENIED', http: 403, retry: 'never' },
     },
-    records: { service: { number: systemKind.brokeredService } },
+    records: {
+      service: {
+        number: systemKind.brokeredService,
+        inRestore: { revocation: grantRule(['brokered service', 'sys/broker/services/{name}']) },
+      },
+    },
   };
 }
 

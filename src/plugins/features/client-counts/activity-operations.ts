@@ -102,6 +102,7 @@ function settingsOperations(): readonly Operation[] {
 /** Deletes a client at the end of its retention period, which starts again whenever the client returns. */
 export const clientKind: RecordKind = {
   number: identityKind.client,
+  inRestore: 'data',
   ended: ({ namespace, transact }: DutyContext, path) =>
     transact((storage) => storage.delete(clientArea(namespace), path)),
 };

@@ -52,7 +52,7 @@ interface Deliveries {
 }
 
 /** A kind of the vault's own records. Paths start with the id of a mount. It is on disk, so never renumber it. */
-export const DELIVERIES = 60;
+export const DELIVERIES = systemKind.deliveries;
 
 export function areaOf(mount: Pick<MountRef, 'area'>): RecordArea {
   return deliveriesIn(mount.area(DELIVERIES).namespace);

@@ -3,6 +3,7 @@ import { identityKind } from '../../../vault/identity/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { type DiscoveryDeps, discoveryOperations } from './discovery-operations.ts';
+import { signingKeyInRestore } from './in-restore.ts';
 import { issuerImporters } from './issuer-importers.ts';
 import { keyKind, keyOperations } from './key-operations.ts';
 import { roleOperations } from './role-operations.ts';
@@ -26,7 +27,13 @@ export function issuerPlugin(deps: IssuerDeps): Plugin {
       ...discoveryOperations(deps),
     ],
     importers: issuerImporters,
-    records: { signingKey: { number: identityKind.signingKey, ...keyKind(deps.random) } },
+    records: {
+      signingKey: {
+        number: identityKind.signingKey,
+        inRestore: signingKeyInRestore,
+        ...keyKind(deps.random),
+      },
+    },
     errors: { 'issuer.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
   };
 }

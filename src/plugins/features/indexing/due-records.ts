@@ -61,6 +61,7 @@ export function duePlugin(): Plugin {
     records: {
       result: {
         number: DUE_WORK,
+        inRestore: 'data',
         async ended({ settle }, path) {
           const [, job = '', id = ''] = path;
           await settle((tx) => {

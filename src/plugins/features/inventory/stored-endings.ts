@@ -1,11 +1,17 @@
 import type { Uuid } from '../../../barrier/index.ts';
 import { equalBytes } from '../../../lib/index.ts';
-import { decodeRecord, encodeRecord, ROOT_NAMESPACE, SYSTEM_MOUNT } from '../../../vault/index.ts';
+import {
+  decodeRecord,
+  encodeRecord,
+  ROOT_NAMESPACE,
+  SYSTEM_MOUNT,
+  systemKind,
+} from '../../../vault/index.ts';
 import type { Ending } from '../../../vault/plugin/index.ts';
 import type { RecordArea, StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
 
 /** The record kind of the inventory. It is stored on disk, so never renumber it. */
-export const INVENTORY = 72;
+export const INVENTORY = systemKind.inventory;
 /** The inventory's records, by the first part of their path. */
 const READS = 'reads';
 const ENDINGS = 'endings';

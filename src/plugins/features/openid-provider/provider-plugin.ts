@@ -1,9 +1,10 @@
 import { identityKind } from '../../../vault/identity/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
+import { grantRule } from '../../../vault/index.ts';
 import { authorizeOperation } from './authorize-operation.ts';
 import { loginOperation } from './login-operation.ts';
 import { providerImporters } from './provider-importers.ts';
-import { dropCode } from './provider-records.ts';
+import { applicationRule, dropCode } from './provider-records.ts';
 import { publicOperations } from './public-operations.ts';
 import { type ProviderDeps, redeemOperation } from './redeem-operation.ts';
 import { settingOperations } from './setting-operations.ts';
@@ -23,8 +24,10 @@ export function providerPlugin(deps: ProviderDeps): Plugin {
     ],
     importers: providerImporters,
     records: {
+      application: { number: identityKind.application, inRestore: { revocation: applicationRule } },
       loginCode: {
         number: identityKind.loginCode,
+        inRestore: { revocation: grantRule(['OIDC authorization code', 'identity/oidc/provider']) },
         ended: ({ namespace, transact }, path) =>
           transact((storage) => dropCode(storage, namespace, path)),
       },

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Uuid } from '../../../barrier/index.ts';
 import { identityArea, identityKind } from '../../../vault/identity/index.ts';
-import { decodeRecord, encodeRecord, type NamespaceRef } from '../../../vault/index.ts';
+import { decodeRecord, encodeRecord, grantRule, type NamespaceRef } from '../../../vault/index.ts';
 import type { KnownIdentity } from '../../../vault/records/index.ts';
 import type { StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
 
@@ -143,3 +143,8 @@ export function providerAt(
 function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('base64url');
 }
+
+export const applicationRule = grantRule<{ readonly clientId: string }>(
+  ['OIDC client', 'identity/oidc/client/{name}'],
+  ({ clientId }) => [{ kind: identityKind.applicationId, path: [hashOf(clientId)] }],
+);

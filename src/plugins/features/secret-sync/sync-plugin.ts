@@ -2,6 +2,7 @@ import { hex, type Payload } from '../../../lib/index.ts';
 import {
   changeOf,
   defineOperation,
+  latestRule,
   mountAt,
   type Operation,
   type Plugin,
@@ -70,8 +71,14 @@ export function syncPlugin({ copier }: { readonly copier: Syncer }): Plugin {
       'sync.in-use': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
     },
     records: {
-      destination: { number: syncKinds.destination },
-      copiedSecret: { number: syncKinds.copiedSecret },
+      destination: {
+        number: syncKinds.destination,
+        inRestore: { mirror: latestRule(['sync destination', 'sys/sync/destinations/{name}']) },
+      },
+      copiedSecret: {
+        number: syncKinds.copiedSecret,
+        inRestore: { mirror: latestRule(['synced secret', 'sys/sync/associations']) },
+      },
     },
     operations: [
       putOperation(copier, 'put'),

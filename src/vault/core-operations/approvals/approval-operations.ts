@@ -1,6 +1,7 @@
 import { pageOf } from '../../plugin/common-fields.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
+import { spendableRule } from '../../plugin/restore-rules.ts';
 import { decodeRecord, systemArea, systemKind } from '../../records/record-areas.ts';
 import { applyOperation } from './apply-operation.ts';
 import { configOperations } from './approval-config.ts';
@@ -47,7 +48,12 @@ export function approvalPlugin(deps: ApprovalDeps): Plugin {
     records: {
       request: {
         number: systemKind.askedRequest,
-        survives: (_, __, value) => decodeRecord<ApprovalRequest>(value).payload !== undefined,
+        inRestore: {
+          revocation: spendableRule(
+            ['request for approval', 'sys/control-group/request'],
+            (_, __, value) => decodeRecord<ApprovalRequest>(value).payload !== undefined,
+          ),
+        },
         async ended({ namespace, nowMs, settle }, path, value) {
           const [accessor = ''] = path;
           const approval = decodeRecord<ApprovalRequest>(value);

@@ -89,6 +89,7 @@ export class StepNotifier<Event extends StepEvent> {
   #steps({ count, receivers }: StepListener): RecordKind {
     return {
       number: this.#kinds.step,
+      inRestore: 'data',
       ended: async (c, path, value) => {
         const events = decodeRecord<StepEvent>(value);
         // Only the node that commits this counts the step. A node that loses its leadership meanwhile doesn't.
@@ -119,6 +120,7 @@ export class StepNotifier<Event extends StepEvent> {
   #notices({ receivers, send }: StepListener): RecordKind {
     return {
       number: this.#kinds.notice,
+      inRestore: 'data',
       ended: async (c, path, value) => {
         const [receiver = ''] = path;
         const events = decodeRecord<StepEvent>(value);

@@ -4,6 +4,7 @@ import { authResponse } from '../../plugin/auth-response.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { Plugin, RecordKind } from '../../plugin/plugin.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
+import { grantRule } from '../../plugin/restore-rules.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
 import { type FinishDeps, finishLogin } from '../../tokens/finish-login.ts';
 import { factorImporters } from './factor-importers.ts';
@@ -43,6 +44,7 @@ export function factorPlugin(deps: FactorDeps): Plugin {
 function droppedWhenEnded(number: IdentityKind): RecordKind {
   return {
     number,
+    inRestore: { revocation: grantRule(['unfinished MFA step', 'identity/mfa']) },
     ended: ({ namespace, transact }, at) =>
       transact((storage) => storage.delete(identityArea(namespace, number), at)),
   };

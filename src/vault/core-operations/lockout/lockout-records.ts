@@ -1,4 +1,5 @@
 import type { Plugin } from '../../plugin/plugin.ts';
+import { latestRule } from '../../plugin/restore-rules.ts';
 import { mountedKind } from '../../records/lease-record.ts';
 import { tidyRow } from './guessed-names.ts';
 
@@ -6,6 +7,7 @@ import { tidyRow } from './guessed-names.ts';
 export const lockoutRecords: NonNullable<Plugin['records']> = {
   guessedNames: {
     number: mountedKind.guessedNames,
+    inRestore: { revocation: latestRule(['count of failed logins', '']) },
     ended: ({ mount, nowMs, transact }, path) =>
       transact((storage) => tidyRow(storage, mount, path, nowMs)),
     // A damaged row is deleted, because it blocks every login whose name belongs in it.

@@ -12,6 +12,7 @@ import type { CallContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { message } from '../../plugin/message.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
+import { spendableRule } from '../../plugin/restore-rules.ts';
 import { encodeRecord, systemKind } from '../../records/record-areas.ts';
 import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
@@ -103,12 +104,13 @@ export function wrappingPlugin(deps: WrappingDeps, approvals: ApprovalDeps): Plu
     records: {
       wrapped: {
         number: systemKind.wrapped,
-        survives: () => true,
+        inRestore: { revocation: spendableRule(['wrapped response', 'sys/wrapping/lookup']) },
         ended: ({ namespace, transact }, at) =>
           transact((storage) => storage.delete(wrappedArea(namespace), at)),
       },
       openedAnswer: {
         number: systemKind.openedAnswer,
+        inRestore: { partOf: systemKind.wrapped },
         ended: ({ namespace, transact }, at) =>
           transact((storage) => storage.delete(openedArea(namespace), at)),
       },

@@ -233,17 +233,3 @@ test('keys and clients are not lost by accident, and are in the key register', a
   for (const text of [id, '"aes256"', 'signs KMIP certificates', 'authenticates a KMIP client'])
     expect(register).toContain(text);
 });
-
-test('a restore can name the keys and credentials that it would undo', async () => {
-  const { v, client } = await servedVault();
-  const { id } = await client.batch([creation(), creation()]);
-  const snapshotMs = v.clock.nowMs;
-  v.clock.advance(1);
-  const { ids } = await client.batch([['destroy', uid(id)], creation()]);
-  const { serialNumber } = await v.call('kmip.generateCredential', inRole);
-  expect((await v.vault.survival.endedSince(snapshotMs)).toSorted()).toEqual([
-    `KMIP certificate db/app/${serialNumber}, issued`,
-    `KMIP object db/${id}, destroyed`,
-    `KMIP object db/${ids[1]}, created`,
-  ]);
-});

@@ -2,6 +2,7 @@ import type { StorageView } from '../../../../vault/index.ts';
 import { type MountAccess, type RootLogin, rootRotation } from '../../../account-rotation/index.ts';
 import { mountField } from '../../common-fields.ts';
 import type { Parts } from '../deps.ts';
+import { rootUse } from '../in-restore.ts';
 import { passwordServer } from '../password-server.ts';
 import type { Directory } from '../server/directory.ts';
 import { unreachableIfLockedOut } from '../server/failures.ts';
@@ -20,6 +21,7 @@ import {
 /** Rotates the password of the vault's own account in the directory. */
 export function directoryRootRotation(parts: Parts) {
   return rootRotation({
+    use: rootUse,
     ...parts,
     engine: 'directory',
     summary: "Rotates the password of the vault's own account, so that only the vault knows it",

@@ -3,6 +3,7 @@ import { hasCanary, staticRoleSupport } from '../../../account-rotation/index.ts
 import { managedAccount } from '../account-rotation.ts';
 import { requireAccess } from '../config/config.ts';
 import type { Parts } from '../deps.ts';
+import { accountUse } from '../in-restore.ts';
 import { accountKey } from '../names.ts';
 import { claimAccount, type OwnedAccount, releaseAccount } from '../owners.ts';
 import { requireOnlyOne } from '../same-account.ts';
@@ -22,6 +23,7 @@ export function directoryStaticRoles(parts: Parts) {
       endsFormer:
         'The old password has leaked: give all consumers the new one at once, and revoke the old one',
     },
+    use: accountUse,
     unknownRole: {
       read: (name) => `unknown role: ${name}`,
       rotate: (name) => `role doesn't exist: ${name}`,

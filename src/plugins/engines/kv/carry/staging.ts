@@ -95,6 +95,7 @@ function looseAt(
 /** Deletes leftover data, except for what belongs to a newer secret at the same path. */
 export const looseKind: RecordKind = {
   number: kinds.loose,
+  inRestore: 'data',
   async ended({ mount, transact }, path) {
     await transact((storage) => {
       const loose = looseAt(storage, mount, path);

@@ -28,6 +28,7 @@ export class Origins {
     this.#records = new MountRecords(kind);
     this.record = {
       number: kind,
+      inRestore: 'data',
       ended: async ({ mount, transact }, path) => {
         await transact((storage) => storage.delete(mount.area(kind), path));
       },

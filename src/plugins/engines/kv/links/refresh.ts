@@ -114,6 +114,7 @@ export function brokenWarnings(count: number): readonly string[] {
 /** Renumbers the secrets that didn't fit into the transaction of the change. */
 export const refreshKind: RecordKind = {
   number: kinds.linkRefresh,
+  inRestore: 'data',
   async ended({ mount, nowMs, transact }, source) {
     const step = (storage: RefreshContext['storage']) => {
       const c = { storage, mount, nowMs };

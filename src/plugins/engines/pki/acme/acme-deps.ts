@@ -1,6 +1,6 @@
 import { type Clock, systemClock } from '../../../../lib/index.ts';
 import type { Operation, Plugin } from '../../../../vault/index.ts';
-import { decodeRecord } from '../../../../vault/index.ts';
+import { decodeRecord, spendableRule } from '../../../../vault/index.ts';
 import { deleteRecord, readRecord } from '../mount-records.ts';
 import { kinds } from '../records.ts';
 import { storedKey } from './account-key.ts';
@@ -36,7 +36,12 @@ export function acmeParts({
       acmeAccount: {
         number: kinds.acmeAccount,
         endsWithMaker: true,
-        survives: (_, __, value) => decodeRecord<AccountRecord>(value).status === 'valid',
+        inRestore: {
+          revocation: spendableRule(
+            ['ACME account', 'config/acme'],
+            (_, __, value) => decodeRecord<AccountRecord>(value).status === 'valid',
+          ),
+        },
         async ended(c, [id = ''], value) {
           const { directory, jwk } = decodeRecord<AccountRecord>(value);
           const named = [directory, storedKey(jwk).thumbprint];
@@ -50,14 +55,22 @@ export function acmeParts({
       },
       acmeAccountKey: {
         number: kinds.acmeAccountKey,
-        survives({ storage, mount }, _, value) {
-          const { accountId } = decodeRecord<AccountKeyRecord>(value);
-          const account = storage.get(mount.area(kinds.acmeAccount), [accountId]);
-          return account !== undefined && decodeRecord<AccountRecord>(account).status === 'valid';
+        inRestore: {
+          revocation: spendableRule(
+            ['key of an ACME account', 'config/acme'],
+            ({ storage, mount }, _, value) => {
+              const { accountId } = decodeRecord<AccountKeyRecord>(value);
+              const account = storage.get(mount.area(kinds.acmeAccount), [accountId]);
+              return (
+                account !== undefined && decodeRecord<AccountRecord>(account).status === 'valid'
+              );
+            },
+          ),
         },
       },
       acmeOrder: {
         number: kinds.acmeOrder,
+        inRestore: 'data',
         async ended(c, [accountId = '', id = ''], value) {
           const order = decodeRecord<OrderRecord>(value);
           await c.settle((storage) => {
@@ -65,16 +78,17 @@ export function acmeParts({
           });
         },
       },
-      acmeAuthorization: { number: kinds.acmeAuthorization },
+      acmeAuthorization: { number: kinds.acmeAuthorization, inRestore: 'data' },
       acmeValidation: {
         number: kinds.acmeValidation,
+        inRestore: 'data',
         atOnce: { all: 32, inFolder: 8 },
         ended: (c, path, value) => validate(c, path, value, reached),
       },
       acmeBinding: {
         number: kinds.acmeBinding,
         endsWithMaker: true,
-        survives: () => true,
+        inRestore: { revocation: spendableRule(['ACME binding', 'eab']) },
         async ended(c, path) {
           await c.settle((storage) =>
             deleteRecord({ storage, mount: c.mount }, 'acmeBinding', path),

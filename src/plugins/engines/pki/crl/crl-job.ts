@@ -1,6 +1,7 @@
 import {
   asDuty,
   decodeRecord,
+  type MirrorRule,
   type ProcedureContext,
   type RecordKind,
 } from '../../../../vault/index.ts';
@@ -27,7 +28,11 @@ export const makeDueCrl: NonNullable<RecordKind['ended']> = async (c, [crlId = '
  * one that they have seen (RFC 5280 5.2.3). The number continues from the replaced state. Only if that is unknown, as in
  * a new cluster, it continues from the time in milliseconds, which no count of lists reaches.
  */
-export const continueCrl: NonNullable<RecordKind['restored']> = (c, [crlId = ''], replaced) => {
+export const continueCrl: NonNullable<MirrorRule['continueCounter']> = (
+  c,
+  [crlId = ''],
+  replaced,
+) => {
   const state = readCrlState(c, crlId);
   const usedNumber = replaced === undefined ? c.nowMs : decodeRecord<CrlState>(replaced).lastNumber;
   if (usedNumber > state.lastNumber || replaced === undefined)

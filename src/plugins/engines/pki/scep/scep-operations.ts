@@ -1,5 +1,6 @@
 import {
   defineOperation,
+  latestRule,
   type MessageOf,
   type Operation,
   type Plugin,
@@ -181,6 +182,7 @@ function capabilitiesOf({
 export const scepRecords: NonNullable<Plugin['records']> = {
   scepAuthority: {
     number: kinds.scepAuthority,
+    inRestore: { mirror: latestRule(['SCEP certificate of the issuer', 'issuer/{name}']) },
     async ended(c, [issuerId = '']) {
       const isUsed = await c.transact((storage) => {
         const at = { storage, mount: c.mount };
@@ -197,6 +199,7 @@ export const scepRecords: NonNullable<Plugin['records']> = {
   },
   scepAnswer: {
     number: kinds.scepAnswer,
+    inRestore: 'data',
     async ended(c, path) {
       await c.settle((storage) => deleteRecord({ storage, mount: c.mount }, 'scepAnswer', path));
     },

@@ -23,7 +23,9 @@ export interface KeyRecord {
   /** The oldest version that can encrypt and sign; 0: only the latest, unless a request names another. */
   readonly minEncryption?: number;
   /** The oldest version that is still stored. All older ones were deleted. */
-  readonly minAvailable?: number;
+  readonly minAvailable?: number | undefined;
+  /** Whether `isRetired` of its versions counts. It does until somebody sets the minimum for decrypting. */
+  readonly hasRetired?: true | undefined;
   readonly isDerived?: boolean;
   readonly isConvergent?: boolean;
   readonly isExportable?: boolean;
@@ -65,7 +67,18 @@ export interface VersionRecord {
   readonly certificates?: string;
   /** Number of samples of its encryptions, see `EncryptionSampling`. */
   readonly samples?: number;
+  /** Other versions that had this number in another state. They only decrypt and verify. Since data format 6. */
+  readonly twins?: readonly Twin[];
+  /** It was below the key's minimum in the state that it was carried from. Since data format 6. */
+  readonly isRetired?: boolean;
 }
+
+export interface Twin extends Omit<VersionRecord, 'twins'> {
+  readonly form: KeyForm;
+}
+
+/** The settings that say how a version's material is used. */
+export type KeyForm = Pick<KeyRecord, 'type' | 'isDerived' | 'isConvergent'>;
 
 export interface InMount<Storage = StorageView> {
   readonly storage: Storage;

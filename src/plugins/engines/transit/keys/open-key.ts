@@ -9,6 +9,7 @@ import { invalid } from './faults.ts';
 import {
   type InMount,
   KEY,
+  type KeyForm,
   type KeyRecord,
   readVersion,
   type VersionRecord,
@@ -63,7 +64,9 @@ function openPrivateKey({ key }: VersionRecord): PrivateKey | undefined {
 
 /** The material of a version, parsed when it is first used. */
 export class OpenVersion {
-  readonly #key: KeyRecord;
+  /** The versions that may have made something with this number: this one and its twins, unless they are retired. */
+  readonly readers: readonly OpenVersion[];
+  readonly #key: KeyForm;
   readonly #record: VersionRecord;
   readonly #derived = new RecentCache<string, CipherKey>({ sizeMax: DERIVED_MAX });
   #cipherKey: CipherKey | undefined;
@@ -71,9 +74,15 @@ export class OpenVersion {
   #privateKey: PrivateKey | undefined;
   #publicKey: KeyObject | undefined;
 
-  constructor(key: KeyRecord, record: VersionRecord) {
+  constructor(key: KeyForm & Pick<KeyRecord, 'hasRetired'>, record: VersionRecord) {
     this.#key = key;
     this.#record = record;
+    const twins = (record.twins ?? []).map((twin) => new OpenVersion(twin.form, twin));
+    this.readers = [this, ...twins].filter((one) => !(key.hasRetired && one.#record.isRetired));
+  }
+
+  get isDerived(): boolean {
+    return this.#key.isDerived === true;
   }
 
   /**

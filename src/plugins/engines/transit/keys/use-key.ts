@@ -67,18 +67,24 @@ export class KeyInUse {
     if (number > latest) throw invalid(`its latest version is ${latest}`);
     if (minEncryption > latest) throw isUsedUp();
     if (number < Math.max(minEncryption, minDecryption)) throw tooOld(number);
-    return { number, version: this.#version(number) };
+    const version = this.#version(number);
+    if (version.readers[0] !== version) throw tooOld(number);
+    return { number, version };
   }
 
-  /** The version that a ciphertext or signature was made with. @throws StrongroomError `request.invalid` */
-  forReading(number: number): OpenVersion {
+  /** The versions that a ciphertext or signature may have been made with. @throws StrongroomError `request.invalid` */
+  forReading(number: number, context?: Uint8Array): readonly OpenVersion[] {
     const { latest, minDecryption } = this.record;
     if (number > latest)
       throw invalid(
         `invalid ciphertext or signature: the key has no version ${number} yet, the latest is ${latest}`,
       );
     if (number < minDecryption) throw tooOld(number);
-    return this.#version(number);
+    const { readers } = this.#version(number);
+    if (readers.length === 0) throw tooOld(number);
+    if (readers.length === 1 || context?.length !== 0) return readers;
+    const underived = readers.filter(({ isDerived }) => !isDerived);
+    return underived.length === 0 ? readers : underived;
   }
 
   /** The private key of a version, which may be in an HSM. @throws StrongroomError `request.invalid`, `hsm.*` */

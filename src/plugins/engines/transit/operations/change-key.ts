@@ -147,6 +147,7 @@ function configured(key: KeyRecord, request: RequestedSettings): KeyRecord {
   const changed = {
     ...key,
     minDecryption,
+    hasRetired: request.minDecryptionVersion === undefined ? key.hasRetired : undefined,
     minEncryption,
     mayDelete: request.deletionAllowed ?? key.mayDelete ?? false,
     isExportable: key.isExportable === true || request.exportable === true,

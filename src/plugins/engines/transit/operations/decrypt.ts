@@ -1,5 +1,5 @@
 import type { PrivateKey } from '../../../../formats/key-pairs/index.ts';
-import { StrongroomError } from '../../../../lib/index.ts';
+import { hasCode, StrongroomError } from '../../../../lib/index.ts';
 import {
   defineOperation,
   type ManagedKeys,
@@ -19,6 +19,7 @@ import {
 import { decrypt } from '../keys/cipher.ts';
 import { invalid } from '../keys/faults.ts';
 import { isRsa } from '../keys/key-type.ts';
+import { type OpenVersion } from '../keys/open-key.ts';
 import { untagged } from '../keys/tagged.ts';
 import { type KeyInUse, useKey } from '../keys/use-key.ts';
 import {
@@ -86,11 +87,29 @@ export function decryptWith(key: KeyInUse, request: Sealed): Uint8Array | Promis
   key.require('encrypt');
   const isPkcs1 = key.usesPkcs1(request.paddingScheme);
   const { version: number, bytes } = untagged(request.ciphertext, 'ciphertext');
-  const version = key.forReading(number);
-  if (isRsa(key.record.type)) return decryptRsa(key.privateKey(version), bytes, isPkcs1);
-  const opened = decrypt(version.cipherKey(request.context), bytes, request.associatedData);
-  if (opened === undefined) throw wrongCiphertext();
-  return opened;
+  const versions = key.forReading(number, request.context);
+  if (isRsa(key.record.type)) return decryptWithAny(key, versions, bytes, isPkcs1);
+  for (const version of versions) {
+    const opened = decrypt(version.cipherKey(request.context), bytes, request.associatedData);
+    if (opened !== undefined) return opened;
+  }
+  throw wrongCiphertext();
+}
+
+async function decryptWithAny(
+  key: KeyInUse,
+  versions: readonly OpenVersion[],
+  bytes: Uint8Array,
+  isPkcs1: boolean,
+): Promise<Uint8Array> {
+  for (const version of versions) {
+    try {
+      return await decryptRsa(key.privateKey(version), bytes, isPkcs1);
+    } catch (error) {
+      if (version === versions.at(-1) || !hasCode(error, 'request.invalid')) throw error;
+    }
+  }
+  throw wrongCiphertext();
 }
 
 async function decryptRsa(

@@ -75,6 +75,8 @@ export function isHmacOf(
   text: string,
 ): boolean {
   const { version, bytes } = untagged(text, 'HMAC');
-  const right = createHmac(hash, key.forReading(version).hmacKey).update(message).digest();
-  return right.length === bytes.length && timingSafeEqual(right, bytes);
+  return key.forReading(version).some(({ hmacKey }) => {
+    const right = createHmac(hash, hmacKey).update(message).digest();
+    return right.length === bytes.length && timingSafeEqual(right, bytes);
+  });
 }

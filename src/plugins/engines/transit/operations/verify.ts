@@ -106,15 +106,19 @@ function signatureCheck(key: KeyInUse, { isJws, ...form }: WantedForm, isApart: 
     if (claim.signature === '' || type === undefined) throw wrongClaim();
     const decode = isJws ? fromUrlText : undefined;
     const { version, bytes } = untagged(claim.signature, 'signature', decode);
-    const publicKey = publicKeyOf(key, key.forReading(version), claim.context);
+    const publicKeys = key
+      .forReading(version, claim.context)
+      .map((one) => publicKeyOf(one, claim.context));
     const signature = isJws ? x509Signature(type, bytes) : bytes;
     const input = requireInput(type, claim.input, form);
-    return { valid: await verifySignature(publicKey, input, signature, form, isApart) };
+    for (const publicKey of publicKeys)
+      if (await verifySignature(publicKey, input, signature, form, isApart)) return { valid: true };
+    return { valid: false };
   };
 }
 
-function publicKeyOf({ record }: KeyInUse, version: OpenVersion, by: Uint8Array) {
-  if (record.isDerived !== true) return version.publicKey;
+function publicKeyOf(version: OpenVersion, by: Uint8Array) {
+  if (!version.isDerived) return version.publicKey;
   const spki = Buffer.from(version.derivedPair(by).publicKey);
   return createPublicKey({ key: spki, format: 'der', type: 'spki' });
 }

@@ -1,6 +1,7 @@
 import { isSealWrapped, sealedRange, type Uuid } from '../../barrier/index.ts';
 import { type Cancellation, fromHex, hasCode, hex, StrongroomError } from '../../lib/index.ts';
 import { type EntityRecord, identityArea, identityKind } from '../identity/identity-records.ts';
+import { rulesOf } from '../plugin/in-restore.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
@@ -61,7 +62,7 @@ export class Survival {
     const found: SpendableRange[] = [];
     for await (const { namespace, mount, plugin } of this.#mounts(view))
       for (const declared of Object.values(plugin.records ?? {})) {
-        if (declared.survives === undefined) continue;
+        if (rulesOf(declared).revocation?.isUnspent === undefined) continue;
         const kind = declared.number;
         if (isSealWrapped(mount)) await requireUnwrapped(view, { namespace, mount, kind });
         found.push({ type: plugin.type, ...sealedRange(namespace, mount, kind) });
@@ -79,15 +80,7 @@ export class Survival {
     const add = (what: string, atMs: number) => {
       if (atMs > ms && found.length < REPORTED_MAX) found.push(what);
     };
-    for await (const { namespace, mount, plugin } of this.#mounts(view))
-      for (const kind of Object.values(plugin.records ?? {})) {
-        if (kind.endingOf === undefined) continue;
-        const area = { namespace, mount, kind: kind.number };
-        for await (const { path, value } of recordsIn(view, area)) {
-          const { what, atMs } = kind.endingOf(path, value);
-          add(what, atMs);
-        }
-      }
+
     for (const namespace of await this.#namespaces(view))
       for await (const { value } of recordsIn(view, identityArea(namespace, identityKind.entity))) {
         const { name, disabled, updatedAtMs } = decodeRecord<EntityRecord>(value);
@@ -112,7 +105,12 @@ export class Survival {
     for (const { id, kind, area, path } of await this.#counted()) {
       const mount = { area: (number: number): RecordArea => ({ ...area, kind: number }) };
       await this.#runner.run(
-        (storage) => kind.restored?.({ storage, mount, nowMs }, path, replaced.get(id)),
+        (storage) =>
+          rulesOf(kind).mirror?.continueCounter?.(
+            { storage, mount, nowMs },
+            path,
+            replaced.get(id),
+          ),
         { signal },
       );
     }
@@ -123,7 +121,7 @@ export class Survival {
     const found = [];
     for await (const { namespace, mount, plugin } of this.#mounts(view))
       for (const kind of Object.values(plugin.records ?? {})) {
-        if (kind.restored === undefined) continue;
+        if (rulesOf(kind).mirror?.continueCounter === undefined) continue;
         const area = { namespace, mount, kind: kind.number };
         for await (const { path, value } of recordsIn(view, area))
           found.push({ id: [hex(mount), kind.number, ...path].join('/'), kind, area, path, value });
@@ -168,7 +166,8 @@ export class Survival {
       const kind = this.#kindOf(type, area.kind);
       return (
         value !== undefined &&
-        kind?.survives?.({ storage: view, mount, nowMs }, path, value) === true
+        kind !== undefined &&
+        rulesOf(kind).revocation?.isUnspent?.({ storage: view, mount, nowMs }, path, value) === true
       );
     } catch (error) {
       // The key of the namespace was destroyed, so none of its records may come back.

@@ -1,0 +1,40 @@
+import { describedAs } from '../../../vault/index.ts';
+import type { AccountUse } from '../../account-rotation/index.ts';
+import { CONFIG_KEY, readConfig } from './config/config.ts';
+import { ownerOf } from './owners.ts';
+import { kinds } from './records.ts';
+
+export const rootUse: AccountUse = {
+  describe: (c) => ({
+    noun: 'root password of the directory',
+    name: c.mount.path,
+    policyPath: 'config',
+  }),
+  repair: (mount) => `strongroom write ${mount}/config bindpass=-`,
+  address: (c) => JSON.stringify(readConfig(c)?.url),
+  settings: () => [{ kind: kinds.config, path: [CONFIG_KEY] }],
+};
+
+/** For the accounts of static roles and of libraries. */
+export const accountUse: AccountUse = {
+  describe(c, key) {
+    const { kind = 'static role', name = key } = ownerOf(c, key) ?? {};
+    return kind === 'library'
+      ? describedAs([`password of ${key} in the library`, 'library/{name}'], [name])
+      : describedAs(['password of the static role', 'static-role/{name}'], [name]);
+  },
+  repair: (mount, { name, policyPath }) =>
+    policyPath.startsWith('library/')
+      ? `strongroom write ${mount}/${policyPath}/check-out && strongroom write ${mount}/${policyPath}/check-in`
+      : `strongroom write ${mount}/rotate-role/${name}`,
+  address: (c, key) => JSON.stringify([readConfig(c)?.url, ownerOf(c, key)]),
+  settings(c, key) {
+    const owner = ownerOf(c, key);
+    if (owner === undefined) return [];
+    return [
+      { kind: owner.kind === 'library' ? kinds.set : kinds.staticRole, path: [owner.name] },
+      { kind: kinds.owner, path: ['name', key] },
+      { kind: kinds.trial, path: [key] },
+    ];
+  },
+};

@@ -1,0 +1,43 @@
+import {
+  decodePair,
+  decodeRecord,
+  describeChange,
+  describedAs,
+  firstName,
+  type InRestore,
+  type Label,
+  recordIn,
+} from '../../../vault/index.ts';
+import { type Issuer, issuerIdOf, issuerList, replaceIssuer } from './issuers.ts';
+import { kinds } from './records.ts';
+
+const LABEL: Label = ['SSH issuer', 'issuer/{name}'];
+
+export const issuerInRestore: InRestore = {
+  key: {
+    material(_, value) {
+      const { privateKey, managedKey } = decodeRecord<Issuer>(value);
+      return [privateKey ?? managedKey ?? []].flat();
+    },
+    describe: (_, [id = ''], value) => describedAs(LABEL, [decodeRecord<Issuer>(value).name || id]),
+    needs: () => [{ kind: kinds.config, path: ['issuers'] }],
+    compare(pair) {
+      const { source, target } = decodePair<Issuer>(pair);
+      if (source === undefined || target !== undefined) return undefined;
+      const { id } = source;
+      const wanted = pair.newName ?? source.name;
+      const name = firstName(wanted, (one) => (issuerIdOf(pair.target, one) ?? id) === id);
+      const present = issuerIdOf(pair.target, 'default');
+      const presentAtMs =
+        present && recordIn<Issuer>(pair.target, pair.kind, [present])?.createdAtMs;
+      const isDefault =
+        issuerList(pair.source).defaultId === id &&
+        (!presentAtMs || presentAtMs < source.createdAtMs);
+      return {
+        ...describeChange(LABEL, [source.name || id], 'created'),
+        renamedTo: name === wanted ? undefined : name,
+        carry: (c) => replaceIssuer(c, { ...source, name }, isDefault),
+      };
+    },
+  },
+};

@@ -1,0 +1,143 @@
+/** The rules for policies, locks and the cluster's settings, whose older versions may allow more. */
+import { isDeepStrictEqual } from 'node:util';
+import {
+  type ConsistencyRecord,
+  type ConsistencyRule,
+  effectiveRule,
+} from '../../replication/regions/index.ts';
+import type { Change, RecordPair, RestoreRule } from '../plugin/in-restore.ts';
+import {
+  copyChange,
+  decodePair,
+  describeChange,
+  isDenying,
+  type Label,
+} from '../plugin/restore-rules.ts';
+import type { PolicyRule } from '../policy/policy-rule.ts';
+import type { NamespaceRecord } from '../records/namespace-record.ts';
+import type { PolicyRecord } from '../records/policy-record.ts';
+import { systemKind } from '../records/record-areas.ts';
+
+export const policyRule: RestoreRule = {
+  compare(pair) {
+    const { source, target } = decodePair<PolicyRecord>(pair);
+    if (!pair.isSourceLater) return undefined;
+    if (target === undefined && !isDenying(pair.source, pair.path.join('/'))) return undefined;
+    if (source && target && allowsAllOf(source.rules, target.rules)) return undefined;
+    return copyChange(pair, ['policy', 'sys/policies/acl/{name}'], (_, path) => [
+      { kind: systemKind.policyHistory, path },
+    ]);
+  },
+};
+
+/** Whether a policy was certainly not tightened. An added rule can tighten it, because the most specific one decides. */
+function allowsAllOf(later: readonly PolicyRule[], earlier: readonly PolicyRule[]): boolean {
+  const laterByPath = new Map<string, PolicyRule[]>();
+  for (const rule of later)
+    laterByPath.set(rule.path, [...(laterByPath.get(rule.path) ?? []), rule]);
+  const earlierPaths = new Set(earlier.map(({ path }) => path));
+  const patterns = earlier.filter(({ path }) => fixedStart(path) !== path);
+  const hidesNothing = (rule: PolicyRule) =>
+    !rule.capabilities.includes('deny') &&
+    patterns.every((other) => !mayOverlap(rule.path, other.path) || covers(rule, other));
+  return (
+    isDeepStrictEqual(later, earlier) ||
+    (earlier.every((rule) => laterByPath.get(rule.path)?.every((other) => covers(other, rule))) &&
+      later.every((rule) => earlierPaths.has(rule.path) || hidesNothing(rule)))
+  );
+}
+
+function covers(rule: PolicyRule, other: PolicyRule): boolean {
+  if (other.capabilities.includes('deny')) return true;
+  const conditionsOf = (one: PolicyRule) => ({ ...one, path: '', capabilities: [] });
+  return (
+    !rule.capabilities.includes('deny') &&
+    other.capabilities.every((capability) => rule.capabilities.includes(capability)) &&
+    isDeepStrictEqual(conditionsOf(rule), conditionsOf(other))
+  );
+}
+
+const fixedStart = (path: string) => path.replace(/[*+{].*/s, '');
+
+function mayOverlap(one: string, other: string): boolean {
+  return one.startsWith(fixedStart(other)) || other.startsWith(fixedStart(one));
+}
+
+export const namespaceRule: RestoreRule = {
+  compare(pair) {
+    const { source, target } = decodePair<NamespaceRecord>(pair);
+    const label: Label = ['namespace', 'sys/namespaces/{name}'];
+    if (target === undefined || target.deleting === true || !pair.isSourceLater) return undefined;
+    // It may hold keys, so only an operator deletes it again.
+    if (source?.uuid !== target.uuid)
+      return describeChange(label, pair.path, 'deleted with its logins');
+    const { unlockHash } = source;
+    if (unlockHash === undefined || unlockHash === target.unlockHash) return undefined;
+    return {
+      ...describeChange(label, pair.path, 'locked'),
+      carry: (c) => c.write(pair.kind, pair.path, { ...target, unlockHash }),
+    };
+  },
+};
+
+/** An imported mount that is carried forward must not begin to rotate what the old vault still manages. */
+export const holdRule: RestoreRule = {
+  compare: (pair) =>
+    pair.isSourceLater && pair.target.value === undefined
+      ? copyChange(pair, ['hold of an import', ''])
+      : undefined,
+};
+
+/** The settings that restrict something, by the names of their records. The later one counts. All others are data. */
+const RESTRICTING = new Map<string, Label>([
+  ['audited-headers', ['list of audited headers', 'sys/config/auditing/request-headers']],
+  ['control-group', ['time limit for approvals', 'sys/config/control-group']],
+  ['cors', ['CORS setting', 'sys/config/cors']],
+  ['plugins', ['catalogue of plug-ins', 'sys/plugins/catalog']],
+  ['copies', ['setting for syncs', 'sys/sync/config']],
+]);
+
+export const settingRule: RestoreRule = {
+  compare(pair) {
+    const name = pair.path.join('/');
+    if (!pair.isSourceLater) return undefined;
+    if (name === 'consistency') return stricterConsistency(pair);
+    const label = RESTRICTING.get(name);
+    return label && copyChange(pair, label);
+  },
+};
+
+function stricterConsistency(pair: RecordPair): Change | undefined {
+  const { source, target } = decodePair<ConsistencyRecord>(pair);
+  if (target === undefined) return undefined;
+  const cluster = { ...target.cluster, ...tightened(effectiveRule(source), effectiveRule(target)) };
+  const mounts = { ...target.mounts };
+  for (const [id, { namespace }] of Object.entries({ ...source?.mounts, ...mounts })) {
+    const fields = tightened(effectiveRule(source, id), effectiveRule({ cluster, mounts }, id));
+    if (Object.keys(fields).length > 0)
+      mounts[id] = { ...(namespace && { namespace }), ...mounts[id], ...fields };
+  }
+  const stricter = { ...target, cluster, mounts };
+  if (isDeepStrictEqual(stricter, target)) return undefined;
+  return {
+    ...describeChange(['consistency rule', 'sys/config/consistency'], [], 'tightened'),
+    carry: (c) => c.write(pair.kind, pair.path, stricter),
+  };
+}
+
+/** The fields in which the source is stricter. */
+function tightened(
+  source: Required<ConsistencyRule>,
+  target: Required<ConsistencyRule>,
+): ConsistencyRule {
+  const times = ['stalenessMs', 'outageMs', 'outageTokenTtlMs', 'outageLeaseGraceMs'] as const;
+  const shorter = times.filter((field) => source[field] < target[field]);
+  const isListed = (role: string) => source.outageRoles.some((one) => one === role || one === '*');
+  const outageRoles = target.outageRoles.includes('*')
+    ? source.outageRoles
+    : target.outageRoles.filter(isListed);
+  return {
+    ...Object.fromEntries(shorter.map((field) => [field, source[field]])),
+    ...(!target.outageRoles.every(isListed) && { outageRoles }),
+  };
+}

@@ -1,0 +1,65 @@
+import type { Uuid } from '../../barrier/index.ts';
+import type { DutyContext } from '../plugin/duty-context.ts';
+import type { Described, Meaning } from '../plugin/in-restore.ts';
+import type { MountRef } from '../records/mount-record.ts';
+
+/** `unreadable`: records that could not be compared, so anything may be in them. */
+export const MEANINGS_WORST_FIRST = ['revocation', 'key', 'unreadable', 'mirror'] as const;
+
+/** Something that the source state has, and the target state lacks. */
+export interface Difference {
+  readonly meaning: (typeof MEANINGS_WORST_FIRST)[number];
+  readonly namespace: string;
+  /** The mount's path; "" for the vault's own records. */
+  readonly mount: string;
+  /** The path in the namespace that a caller must be allowed to see. */
+  readonly path: string;
+  /** Such as "entity alice, disabled". It has no secrets. */
+  readonly what: string;
+  readonly renamedTo?: string | undefined;
+  /** For a key: see `fingerprintsOf`. */
+  readonly fingerprints: readonly string[];
+  /** A whole restore sees to it even if nothing is carried forward. */
+  readonly isAutomatic: boolean;
+  /**
+   * Writes it into the target. Differences must be carried in their order, while both views are open. Absent if it
+   * can only be reported.
+   */
+  readonly carry?: ((into: CarryTarget) => Promise<void>) | undefined;
+}
+
+export interface CarryTarget extends Pick<DutyContext, 'transact'> {
+  /** Gives the target a key for a namespace that it lacks. It may be called twice. */
+  addNamespaceKey?(uuid: Uuid): Promise<void>;
+}
+
+export interface CompareOptions {
+  readonly nowMs: number;
+  readonly allowsFormat6: boolean;
+  /** By default all. */
+  readonly meanings?: readonly Meaning[] | undefined;
+  /**
+   * Whether the source descends from the target's state at this revision; by default it does. A record that the target
+   * wrote at another revision is not overwritten, and its absence in the source is no revocation.
+   */
+  readonly sourceKnows?: ((targetRevision: number) => boolean) | undefined;
+}
+
+/** A record with key material, or with a password of an outside server. */
+export interface Holding extends Pick<Described, 'noun' | 'name'> {
+  readonly meaning: 'key' | 'password';
+  readonly namespace: string;
+  readonly mount: MountRef;
+  readonly isDeleted: boolean;
+  /** Its path in the namespace's policies. */
+  readonly path: string;
+  readonly fingerprints: readonly string[];
+  /** For a password: the command that repairs it, if its server refuses it. */
+  readonly repair?: string | undefined;
+  /** See `PasswordRule.works`. */
+  readonly works?: ((c: DutyContext) => Promise<boolean>) | undefined;
+}
+
+export function pathIn(mount: Pick<MountRef, 'path'>, below: string): string {
+  return [mount.path, below].filter((part) => part !== '').join('/');
+}

@@ -1,0 +1,200 @@
+/**
+ * Compares two states by the declarations of their records, and names no engine. See docs/design/going-back.md.
+ *
+ * Carrying consists of ordinary transactions, each of which compares again. So after a lost disk or a replaced leader
+ * it is simply repeated. Keys are compared by their material, so a wrong clock loses none.
+ */
+import { hex } from '../../lib/index.ts';
+import { leaveTokens } from '../mounts/unmount.ts';
+import { type MountState, rulesOf } from '../plugin/in-restore.ts';
+import type { Plugin } from '../plugin/plugin.ts';
+import { fingerprintsOf } from '../plugin/restore-rules.ts';
+import { mountedKind } from '../records/lease-record.ts';
+import type { MountRecord, MountRef } from '../records/mount-record.ts';
+import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
+import type { SoundView } from '../storage/storage-view.ts';
+import { type CompareOptions, type Difference, type Holding, pathIn } from './difference.ts';
+import { MissingMounts } from './missing-mounts.ts';
+import {
+  type DeclaredKind,
+  type MountCompareOptions,
+  MountComparison,
+} from './mount-comparison.ts';
+import { ownKinds } from './own-kinds.ts';
+import { intactRecords, type StateMount, stateMounts } from './state-mounts.ts';
+
+export class GoingBack {
+  readonly #byType = new Map<string, readonly DeclaredKind[]>();
+  /** The kinds that the vault itself stores in every mount. */
+  readonly #mounted: readonly DeclaredKind[];
+
+  constructor(plugins: readonly Plugin[]) {
+    const declaredBy = ({ records = {} }: Plugin) => Object.values(records);
+    const own = [
+      ...ownKinds,
+      ...plugins.filter(({ kind }) => kind === 'system').flatMap(declaredBy),
+    ];
+    this.#mounted = own.filter(({ number }) => Object.values<number>(mountedKind).includes(number));
+    this.#byType.set(
+      'system',
+      own.filter((kind) => !this.#mounted.includes(kind)),
+    );
+    for (const plugin of plugins)
+      if (plugin.kind !== 'system')
+        this.#byType.set(plugin.type, [...declaredBy(plugin), ...this.#mounted]);
+  }
+
+  kindsOf({ type }: Pick<MountRef, 'type'>): readonly DeclaredKind[] {
+    return this.#byType.get(type) ?? this.#mounted;
+  }
+
+  mounts(view: SoundView): AsyncIterable<StateMount> {
+    return stateMounts(view);
+  }
+
+  /** Compares whole states. Mounts are matched by id. Memory grows with their number, and not with that of records. */
+  async *differences(
+    source: SoundView,
+    target: SoundView,
+    options: CompareOptions,
+  ): AsyncIterable<Difference> {
+    const sources = await mountsById(source);
+    const targets = await mountsById(target);
+    const missing = new MissingMounts(source, targets.values());
+    for (const [id, from] of sources) {
+      const state = { storage: source, mount: from.mount };
+      const to = targets.get(id);
+      if (to !== undefined) {
+        const namespace = to.namespace.path;
+        yield* this.mountDifferences(
+          state,
+          { storage: target, mount: to.mount },
+          { ...options, namespace },
+        );
+        continue;
+      }
+      const { namespace, path, create } = missing.plan(from);
+      const absent = { storage: emptyLike(target), mount: { ...from.mount, path } };
+      yield* this.mountDifferences(state, absent, { ...options, namespace, createMount: create });
+    }
+    if (options.meanings?.includes('revocation') === false) return;
+    for (const [id, to] of targets) {
+      const from = sources.get(id);
+      const isRemoved =
+        to.mount.path.startsWith('auth/') && !to.isDeleted && from?.isDeleted !== false;
+      if (isRemoved && sources.get(idOf(to.namespace.uuid))?.isDeleted === false)
+        yield* disabledMethod({ source, target }, to, {
+          ...options,
+          isWaiting: from !== undefined,
+        });
+    }
+  }
+
+  /** Compares two mounts, whose ids may differ. */
+  mountDifferences(
+    source: MountState<SoundView>,
+    target: MountState<SoundView>,
+    options: MountCompareOptions,
+  ): AsyncIterable<Difference> {
+    const kinds =
+      source.mount.type === target.mount.type ? this.kindsOf(source.mount) : this.#mounted;
+    return new MountComparison(source, target, kinds, options).differences();
+  }
+
+  /** All intact keys and passwords of outside servers. @throws StrongroomError `seal.wrap-unavailable` */
+  async *holdings(storage: SoundView): AsyncIterable<Holding> {
+    for await (const found of stateMounts(storage))
+      for (const kind of this.kindsOf(found.mount)) yield* holdingsOf(storage, found, kind);
+  }
+}
+
+async function* holdingsOf(
+  storage: SoundView,
+  { namespace, mount, isDeleted }: StateMount,
+  kind: DeclaredKind,
+): AsyncIterable<Holding> {
+  const { key, mirror: { password } = {} } = rulesOf(kind);
+  const rule = key ?? password;
+  if (rule === undefined) return;
+  for await (const { path, value } of intactRecords(storage, mount.area(kind.number))) {
+    const fingerprints = fingerprintsOf(rule, path, value);
+    if (fingerprints.length === 0) continue;
+    const described = await rule.describe({ storage, mount }, path, value);
+    const works = password?.works;
+    yield {
+      meaning: key === undefined ? 'password' : 'key',
+      namespace: namespace.path,
+      mount,
+      isDeleted,
+      noun: described.noun,
+      name: described.name,
+      path: pathIn(mount, described.policyPath),
+      fingerprints,
+      repair: password?.repair(mount.path, described),
+      works: works && ((c) => works(c, path, value)),
+    };
+  }
+}
+
+/** An auth method that the source has disabled. Its records stay if they wait there for an undelete. */
+async function* disabledMethod(
+  { source, target }: Readonly<Record<'source' | 'target', SoundView>>,
+  { namespace, mount }: StateMount,
+  { sourceKnows, isWaiting }: CompareOptions & { readonly isWaiting: boolean },
+): AsyncIterable<Difference> {
+  const area = systemArea(namespace.uuid, systemKind.mount);
+  const path = mount.path.split('/');
+  if (unlessDamaged(() => source.get(area, path)) === DAMAGED) return;
+  if (sourceKnows?.((await target.stampOf(area, path))?.revision ?? 0) === false) return;
+  const uuid = hex(mount.uuid);
+  yield {
+    meaning: 'revocation',
+    namespace: namespace.path,
+    mount: '',
+    path: `sys/${mount.path}`,
+    what: `auth method ${path.slice(1).join('/')}, disabled`,
+    fingerprints: [],
+    isAutomatic: false,
+    carry: (into) =>
+      into.transact((storage) => {
+        const entry = storage.get(area, path);
+        if (entry === undefined || decodeRecord<MountRecord>(entry).uuid !== uuid) return;
+        storage.delete(area, path);
+        leaveTokens(storage, namespace.uuid, mount.path, { uuid });
+        if (!isWaiting) storage.deleteAll({ namespace: namespace.uuid, mount: mount.uuid });
+      }),
+  };
+}
+
+function idOf(namespace: Uint8Array, mount = ''): string {
+  return `${hex(namespace)}/${mount}`;
+}
+
+async function mountsById(view: SoundView): Promise<ReadonlyMap<string, StateMount>> {
+  const found = new Map<string, StateMount>();
+  for await (const one of stateMounts(view))
+    found.set(idOf(one.namespace.uuid, one.record?.uuid), one);
+  return found;
+}
+
+/** Stands in for a mount that the target lacks, because the target may not even have the key of its namespace. */
+function emptyLike({ revision }: SoundView): SoundView {
+  const nothing = () => undefined;
+  async function* none(): AsyncIterable<never> {}
+  return {
+    revision,
+    isDiskSlow: false,
+    get: nothing,
+    read: nothing,
+    preload: nothing,
+    has: () => false,
+    isKnownEmpty: () => true,
+    list: () => Promise.resolve({ names: [], more: false }),
+    count: () => Promise.resolve(0),
+    stampOf: () => Promise.resolve(undefined),
+    walk: none,
+    walkPast: none,
+    [Symbol.dispose]: nothing,
+  };
+}

@@ -1,0 +1,288 @@
+/** The rules for people, groups and second factors. Rights that were taken away stay so, and added ones go back. */
+import { isDeepStrictEqual } from 'node:util';
+import { dropAiAgentIndex, putAiAgent } from '../identity/ai-agents.ts';
+import { dropAliasIndex, dropEntity } from '../identity/drop-entity.ts';
+import { dropGroup, dropGroupAliasIndex } from '../identity/drop-group.ts';
+import {
+  entityIdOfAlias,
+  entityIdOfName,
+  putAliasIndex,
+  putEntity,
+  readEntity,
+} from '../identity/entities.ts';
+import {
+  type FactorRule,
+  type FactorSecret,
+  readRules,
+} from '../identity/factors/factor-records.ts';
+import { withMemberGroups } from '../identity/group-members.ts';
+import {
+  groupIdOfAlias,
+  groupIdOfName,
+  putGroup,
+  putGroupAliasIndex,
+  readGroup,
+  withMemberships,
+} from '../identity/groups.ts';
+import {
+  type EntityRecord,
+  type GroupRecord,
+  isOfAlias,
+  type MergedEntity,
+} from '../identity/identity-records.ts';
+import type { CarryContext, MountState, RecordPair, RestoreRule } from '../plugin/in-restore.ts';
+import {
+  copyChange,
+  decodePair,
+  describeChange,
+  firstName,
+  isDenying,
+  type Label,
+  namespaceOf,
+} from '../plugin/restore-rules.ts';
+
+const ENTITY: Label = ['entity', 'identity/entity/name/{name}'];
+const GROUP: Label = ['group', 'identity/group/name/{name}'];
+
+export const entityRule: RestoreRule = {
+  compare(pair) {
+    const [id = ''] = pair.path;
+    const { target } = decodePair<EntityRecord | MergedEntity>(pair);
+    if (target !== undefined && 'mergedInto' in target) return undefined;
+    const source = readEntity(pair.source.storage, namespaceOf(pair.source), id);
+    if (source === undefined) {
+      if (target === undefined || !pair.isSourceLater) return undefined;
+      return {
+        ...describeChange(ENTITY, [target.name], 'deleted'),
+        carry: (c) => dropEntity(c.storage, namespaceOf(c), target),
+      };
+    }
+    // Without their entity, a person who was restricted would get a new one at their next login.
+    if (target === undefined && (source.id !== id || !isRestricted(pair.source, source)))
+      return undefined;
+    const before = target ?? { ...source, policies: [], groups: [], aliases: [], mergedIds: [] };
+    const after = narrowedEntity(pair, source, before);
+    if (isDeepStrictEqual(after, target)) return undefined;
+    const event =
+      after.disabled && !target?.disabled
+        ? 'disabled'
+        : 'restricted in its groups, policies or aliases';
+    return {
+      ...describeChange(ENTITY, [before.name], event),
+      carry: (c) => storeEntity(c, after, target),
+    };
+  },
+};
+
+function isRestricted(
+  c: MountState,
+  { id, disabled, agent, policies, groups }: EntityRecord,
+): boolean {
+  return (
+    disabled ||
+    agent !== undefined ||
+    policies.some((policy) => isDenying(c, policy)) ||
+    groups.some(({ group }) => isRestricting(c, group)) ||
+    readRules(c.storage, namespaceOf(c)).some(({ entityIds }) => entityIds.includes(id))
+  );
+}
+
+/** Whether the members of a group are denied something, or need a second factor. */
+function isRestricting(c: MountState, group: string): boolean {
+  const rules = readRules(c.storage, namespaceOf(c));
+  const above = new Set([group]);
+  for (const id of above) {
+    const { policies = [], parents = [] } = readGroup(c.storage, namespaceOf(c), id) ?? {};
+    if (policies.some((policy) => isDenying(c, policy))) return true;
+    if (rules.some(({ groupIds }) => groupIds.includes(id))) return true;
+    for (const parent of parents) above.add(parent);
+  }
+  return false;
+}
+
+/** The items that both lists have, and those of the source that restrict. */
+function narrowed<Item>(
+  source: readonly Item[],
+  target: readonly Item[],
+  restricts: (item: Item) => boolean,
+  idOf: (item: Item) => unknown = (item) => item,
+): Item[] {
+  const inSource = new Set(source.map(idOf));
+  const inTarget = new Set(target.map(idOf));
+  return [
+    ...target.filter((item) => inSource.has(idOf(item))),
+    ...source.filter((item) => !inTarget.has(idOf(item)) && restricts(item)),
+  ];
+}
+
+function narrowedEntity(
+  pair: RecordPair,
+  source: EntityRecord,
+  target: EntityRecord,
+): EntityRecord {
+  const disabled = source.disabled || target.disabled;
+  if (!pair.isSourceLater && pair.target.value !== undefined) return { ...target, disabled };
+  const aliases = narrowed(
+    source.aliases,
+    target.aliases,
+    ({ mount, name }) =>
+      isRestricted(pair.source, source) &&
+      (entityIdOfAlias(pair.target.storage, namespaceOf(pair.target), mount, name) ?? target.id) ===
+        target.id,
+    ({ id, name }) => `${id} ${name}`,
+  );
+  const groups = narrowed(
+    source.groups,
+    target.groups,
+    ({ group }) => isRestricting(pair.source, group),
+    ({ group }) => group,
+  );
+  // Policies can have metadata in their paths.
+  const metadata = Object.entries(source.metadata).filter(([name]) => name in target.metadata);
+  const { agent, agentUntilMs } = source.id === target.id ? source : target;
+  const { agent: _, ...rest } = target;
+  return {
+    ...rest,
+    ...(agent && { agent }),
+    ...(agentUntilMs !== undefined && { agentUntilMs }),
+    disabled,
+    aliases,
+    metadata: Object.fromEntries(metadata),
+    groups: groups.filter((group) => isOfAlias(aliases, group)),
+    policies: narrowed(source.policies, target.policies, (policy) =>
+      isDenying(pair.source, policy),
+    ),
+  };
+}
+
+function storeEntity(
+  c: CarryContext,
+  entity: EntityRecord,
+  before: EntityRecord | undefined,
+): void {
+  const { storage } = c;
+  const namespace = namespaceOf(c);
+  const name = firstName(
+    entity.name,
+    (one) => (entityIdOfName(storage, namespace, one) ?? entity.id) === entity.id,
+  );
+  for (const alias of before?.aliases ?? [])
+    if (!entity.aliases.includes(alias)) dropAliasIndex(storage, namespace, alias);
+  for (const alias of entity.aliases) putAliasIndex(storage, namespace, alias, entity.id);
+  const stored = withMemberships(
+    storage,
+    namespace,
+    { ...entity, name, groups: before?.groups ?? [] },
+    entity.groups,
+  );
+  if (before?.agent) dropAiAgentIndex(storage, namespace, before.agent);
+  putEntity(storage, namespace, stored, before);
+  if (stored.agent) putAiAgent(storage, namespace, stored, stored.agent);
+}
+
+export const groupRule: RestoreRule = {
+  compare(pair) {
+    const { source, target } = decodePair<GroupRecord>(pair);
+    if (!pair.isSourceLater) return undefined;
+    if (source === undefined)
+      return (
+        target && {
+          ...describeChange(GROUP, [target.name], 'deleted'),
+          carry: (c) => dropGroup(c.storage, namespaceOf(c), target),
+        }
+      );
+    const restricts = isRestricting(pair.source, source.id);
+    if (target === undefined && !restricts) return undefined;
+    const policies = narrowed(source.policies, target?.policies ?? [], (policy) =>
+      isDenying(pair.source, policy),
+    );
+    const members = narrowed(source.memberGroups, target?.memberGroups ?? [], () => restricts);
+    const hasLostAlias =
+      target?.alias !== undefined &&
+      (target.alias.name !== source.alias?.name ||
+        target.alias.mount.uuid !== source.alias.mount.uuid);
+    if (
+      !hasLostAlias &&
+      isDeepStrictEqual([policies, members], [target?.policies, target?.memberGroups])
+    )
+      return undefined;
+    return {
+      ...describeChange(GROUP, [source.name], 'restricted in its members or policies'),
+      carry(c) {
+        const namespace = namespaceOf(c);
+        for (const id of members) {
+          const member = readGroup(pair.source.storage, namespaceOf(pair.source), id);
+          if (member && !readGroup(c.storage, namespace, id)) addEmptyGroup(c, member);
+        }
+        const before = target ?? addEmptyGroup(c, source);
+        const { alias, ...group } = withMemberGroups(c.storage, namespace, before, members);
+        if (alias && hasLostAlias) dropGroupAliasIndex(c.storage, namespace, alias);
+        putGroup(
+          c.storage,
+          namespace,
+          { ...group, policies, ...(alias && !hasLostAlias && { alias }) },
+          before,
+        );
+      },
+    };
+  },
+};
+
+function addEmptyGroup(c: CarryContext, { alias, ...like }: GroupRecord): GroupRecord {
+  const { storage } = c;
+  const namespace = namespaceOf(c);
+  const name = firstName(like.name, (one) => groupIdOfName(storage, namespace, one) === undefined);
+  const isFree =
+    alias && groupIdOfAlias(storage, namespace, alias.mount.uuid, alias.name) === undefined;
+  const group = {
+    ...like,
+    name,
+    policies: [],
+    memberGroups: [],
+    parents: [],
+    ...(isFree && { alias }),
+  };
+  if (isFree) putGroupAliasIndex(storage, namespace, alias, group.id);
+  putGroup(storage, namespace, group);
+  return group;
+}
+
+/** The index of names moves with the entities, but it also has the counters of `aliasEpoch`, which end batch tokens. */
+export const aliasEpochRule: RestoreRule = {
+  compare(pair) {
+    const { source, target } = decodePair<{ readonly epoch?: number }>(pair);
+    if ((source?.epoch ?? 0) <= (target?.epoch ?? 0)) return undefined;
+    return copyChange(pair, ['count of removed aliases', 'identity/entity-alias/id']);
+  },
+};
+
+export const factorRulesRule: RestoreRule = {
+  compare(pair) {
+    const { source = [], target = [] } = decodePair<readonly FactorRule[]>(pair);
+    const changed = source.filter((rule) => {
+      const present = target.find(({ name }) => name === rule.name);
+      return present === undefined || (pair.isSourceLater && !isDeepStrictEqual(present, rule));
+    });
+    if (changed.length === 0) return undefined;
+    const names = changed.map(({ name }) => name);
+    const others = target.filter(({ name }) => !names.includes(name));
+    return {
+      what: `MFA enforcement ${names.join(' and ')}, changed`,
+      policyPath: 'identity/mfa/login-enforcement',
+      carry: (c) => c.write(pair.kind, pair.path, [...others, ...changed]),
+    };
+  },
+};
+
+export const factorSecretRule: RestoreRule = {
+  compare(pair) {
+    const { source, target } = decodePair<FactorSecret>(pair);
+    const label: Label = ['second factor of the entity', 'identity/entity/id/{name}'];
+    const isSameKey = source !== undefined && source.key === target?.key;
+    if (isSameKey ? source.lastStep <= target.lastStep : !pair.isSourceLater) return undefined;
+    return {
+      ...copyChange(pair, label),
+      ...describeChange(label, pair.path.slice(1), isSameKey ? 'used' : 'changed'),
+    };
+  },
+};

@@ -1,0 +1,232 @@
+import { equalBytes, hasCode, StrongroomError } from '../../lib/index.ts';
+import {
+  type CarryContext,
+  type Change,
+  type Meaning,
+  type MountState,
+  type RecordPair,
+  rulesOf,
+} from '../plugin/in-restore.ts';
+import type { RecordKind } from '../plugin/plugin.ts';
+import { fingerprintsOf } from '../plugin/restore-rules.ts';
+import { encodeRecord } from '../records/record-areas.ts';
+import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';
+import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import type { SoundView } from '../storage/storage-view.ts';
+import { type CarryTarget, type CompareOptions, type Difference, pathIn } from './difference.ts';
+import { intactRecords } from './state-mounts.ts';
+
+export type DeclaredKind = Pick<RecordKind, 'number' | 'inRestore'>;
+
+export interface MountCompareOptions extends CompareOptions {
+  /** Compares only the key with this name. */
+  readonly keyName?: string | undefined;
+  readonly newName?: string | undefined;
+  /** The namespace's path, for the differences. */
+  readonly namespace?: string;
+  /** Set if the target lacks the mount. Runs before the first difference is carried. */
+  readonly createMount?: ((into: CarryTarget) => Promise<void>) | undefined;
+}
+
+/** Keys come first, because the others may refer to them. */
+const CARRYING_ORDER = ['key', 'mirror', 'revocation'] as const;
+
+interface Subject {
+  readonly meaning: Meaning;
+  readonly kind: DeclaredKind;
+  readonly path: readonly string[];
+  /** The record in the source. */
+  readonly value: Uint8Array | undefined;
+}
+
+/** Compares the records of two mounts by their declarations. It holds one record at a time. */
+export class MountComparison {
+  readonly #source: MountState<SoundView>;
+  readonly #target: MountState<SoundView>;
+  readonly #kinds: readonly DeclaredKind[];
+  readonly #options: MountCompareOptions;
+  #isCreated = false;
+  #hasBrought = false;
+  #unreadable: string | undefined;
+
+  constructor(
+    source: MountState<SoundView>,
+    target: MountState<SoundView>,
+    kinds: readonly DeclaredKind[],
+    options: MountCompareOptions,
+  ) {
+    this.#source = source;
+    this.#target = target;
+    this.#kinds = kinds;
+    this.#options = options;
+  }
+
+  async *differences(): AsyncIterable<Difference> {
+    const { meanings = CARRYING_ORDER, createMount } = this.#options;
+    let exists = createMount === undefined;
+    for (const meaning of CARRYING_ORDER.filter((one) => meanings.includes(one))) {
+      // A mount that stays absent grants nothing.
+      if (meaning === 'revocation' && !exists) break;
+      for (const kind of this.#kinds.filter((one) => meaning in rulesOf(one)))
+        for await (const subject of this.#subjects(meaning, kind)) {
+          const found = await this.#differenceOf(subject).catch((error: unknown) =>
+            this.#skip(error),
+          );
+          if (found === undefined) continue;
+          exists = true;
+          yield found;
+        }
+    }
+    if (this.#unreadable === undefined) return;
+    const policyPath = this.#source.mount.path === '' ? 'sys/damaged-records' : '';
+    yield this.#described('unreadable', {
+      what: `records that ${this.#unreadable}, not compared`,
+      policyPath,
+    });
+  }
+
+  async *#subjects(meaning: Meaning, kind: DeclaredKind): AsyncIterable<Subject> {
+    const { storage, mount } = this.#source;
+    const area = mount.area(kind.number);
+    try {
+      // Deletions come first, because they free names.
+      if (meaning !== 'key')
+        for await (const { path } of intactRecords(
+          this.#target.storage,
+          this.#target.mount.area(kind.number),
+        ))
+          if (!storage.has(area, path)) yield { meaning, kind, path, value: undefined };
+      for await (const { path, value } of storage.walkPast(area, [])) {
+        if (value === undefined) this.#unreadable = 'are damaged';
+        else yield { meaning, kind, path, value };
+      }
+    } catch (error) {
+      this.#skip(error);
+    }
+  }
+
+  #skip(error: unknown): undefined {
+    if (hasCode(error, 'seal.wrap-unavailable')) this.#unreadable = 'need an unavailable HSM';
+    else if (hasCode(error, 'barrier.tampered', 'barrier.no-namespace-key'))
+      this.#unreadable = 'are damaged';
+    else throw error;
+  }
+
+  async #differenceOf(subject: Subject): Promise<Difference | undefined> {
+    const { meaning, kind, path, value } = subject;
+    const { keyName } = this.#options;
+    const { key } = rulesOf(kind);
+    if (
+      keyName !== undefined &&
+      (value && key?.describe(this.#source, path, value).name) !== keyName
+    )
+      return undefined;
+    const change = await this.#compare(subject, this.#target.storage);
+    if (change === undefined) return undefined;
+    return {
+      ...this.#described(meaning, change),
+      fingerprints: meaning === 'key' && key && value ? fingerprintsOf(key, path, value) : [],
+      carry: change.carry && ((into) => this.#carry(subject, into)),
+    };
+  }
+
+  #described(meaning: Difference['meaning'], change: Change): Difference {
+    const { what, policyPath, renamedTo, isAutomatic = false } = change;
+    const { namespace = '' } = this.#options;
+    const { mount } = this.#target;
+    const path = pathIn(mount, policyPath);
+    return {
+      meaning,
+      namespace,
+      mount: mount.path,
+      path,
+      what,
+      renamedTo,
+      isAutomatic,
+      fingerprints: [],
+    };
+  }
+
+  async #compare(
+    { meaning, kind, path, value }: Subject,
+    storage: StorageView,
+  ): Promise<Change | undefined> {
+    const { sourceKnows, newName, allowsFormat6, nowMs } = this.#options;
+    const { mount } = this.#target;
+    const area = mount.area(kind.number);
+    const stored = unlessProvedDamaged(() => storage.get(area, path));
+    const present = stored === DAMAGED ? undefined : stored;
+    const isSame = value && present ? equalBytes(value, present) : value === present;
+    if (isSame && newName === undefined) return undefined;
+    // The revision is that of the compared view, because carrying other differences may have written the record.
+    const stamp = sourceKnows && present && (await this.#target.storage.stampOf(area, path));
+    const pair: RecordPair = {
+      kind: kind.number,
+      path,
+      source: { ...this.#source, value },
+      target: { storage, mount, value: present },
+      isSourceLater: sourceKnows?.(stamp?.revision ?? 0) ?? true,
+      newName,
+      allowsFormat6,
+      nowMs,
+    };
+    return await rulesOf(kind)[meaning]?.compare(pair);
+  }
+
+  /** Compares again in each transaction, so that a repeat changes nothing, and a concurrent write is seen. */
+  async #carry(subject: Subject, into: CarryTarget): Promise<void> {
+    if (!this.#isCreated) await this.#options.createMount?.(into);
+    this.#isCreated = true;
+    if (subject.meaning === 'mirror' && !this.#hasBrought) await this.#bringParts(into);
+    const step = async (storage: StorageTransaction) => {
+      const change = await this.#compare(subject, storage);
+      if (change === undefined) return false;
+      if (change.carry === undefined)
+        throw new StrongroomError(
+          'store.conflict',
+          `Cannot carry forward ${change.what}: it was changed meanwhile`,
+        );
+      await change.carry(this.#context(storage));
+      return change.isPartial === true;
+    };
+    while (await into.transact(step));
+  }
+
+  async #bringParts(into: CarryTarget): Promise<void> {
+    const { storage, mount } = this.#source;
+    for (const { number, inRestore } of this.#kinds) {
+      if (inRestore === 'data' || !('isBrought' in inRestore)) continue;
+      for await (const { path } of intactRecords(storage, mount.area(number)))
+        await into.transact((tx) => this.#context(tx).copyIfAbsent(number, path));
+    }
+    this.#hasBrought = true;
+  }
+
+  #context(storage: StorageTransaction): CarryContext {
+    const source = this.#source;
+    const { mount } = this.#target;
+    const put = async (
+      kind: number,
+      path: readonly string[],
+      value: Uint8Array,
+      like: MountState<SoundView>,
+    ) => {
+      const { expiresAtMs } = (await like.storage.stampOf(like.mount.area(kind), path)) ?? {};
+      storage.put(mount.area(kind), path, value, expiresAtMs === undefined ? {} : { expiresAtMs });
+    };
+    const copy: CarryContext['copy'] = async (kind, path) => {
+      const value = unlessProvedDamaged(() => source.storage.get(source.mount.area(kind), path));
+      if (value === undefined) storage.delete(mount.area(kind), path);
+      else if (value !== DAMAGED) await put(kind, path, value, source);
+    };
+    return {
+      storage,
+      mount,
+      copy,
+      async copyIfAbsent(kind, path) {
+        if (!storage.has(mount.area(kind), path)) await copy(kind, path);
+      },
+      write: (kind, path, record) => put(kind, path, encodeRecord(record), this.#target),
+    };
+  }
+}

@@ -1,0 +1,126 @@
+/** The declarations of the vault's own kinds of records. A kind that is missing here does not compile. */
+import { identityKind } from '../identity/identity-records.ts';
+import { issuerPath } from '../identity/oauth-profiles.ts';
+import type { InRestore } from '../plugin/in-restore.ts';
+import { grantRule, latestRule } from '../plugin/restore-rules.ts';
+import { mountedKind } from '../records/lease-record.ts';
+import type { OAuthProfile } from '../records/oauth-profile.ts';
+import { systemKind } from '../records/record-areas.ts';
+import { holdRule, namespaceRule, policyRule, settingRule } from './access-rules.ts';
+import {
+  aliasEpochRule,
+  entityRule,
+  factorRulesRule,
+  factorSecretRule,
+  groupRule,
+} from './identity-rules.ts';
+import { managedKeyById, managedKeyByName } from './managed-key-rules.ts';
+import type { DeclaredKind } from './mount-comparison.ts';
+
+/** The kind is among the `records` of one of the vault's own plug-ins, where it has its declaration. */
+const BY_PLUGIN = 'by plug-in';
+
+const ofToken = { partOf: systemKind.token };
+const ofEntity = { partOf: identityKind.entity };
+const ofGroup = { partOf: identityKind.group };
+const ofLease = { partOf: mountedKind.lease };
+
+export const ownKinds: readonly DeclaredKind[] = [
+  ...declared(systemKind, {
+    namespace: { revocation: namespaceRule },
+    namespaceId: { partOf: systemKind.namespace },
+    deletion: { partOf: systemKind.namespace },
+    foreignNamespace: { partOf: systemKind.namespace },
+    // The entries of mounts are compared by id and not by path: see `GoingBack.differences`.
+    mount: { revocation: { compare: () => undefined } },
+    ownMount: 'data',
+    token: BY_PLUGIN,
+    accessor: ofToken,
+    child: ofToken,
+    tokenAtPath: ofToken,
+    ofToken,
+    tokenOfRole: ofToken,
+    tokenRole: { revocation: grantRule(['token role', 'auth/token/roles/{name}']) },
+    policy: { revocation: policyRule },
+    policyHistory: BY_PLUGIN,
+    single: { revocation: settingRule },
+    managedKey: managedKeyByName,
+    managedKeyId: managedKeyById,
+    leak: { revocation: latestRule(['report of a leak', 'sys/leaks/found']) },
+    exportConsent: { revocation: grantRule(['consent to an export', 'sys/export']) },
+    wrapped: BY_PLUGIN,
+    openedAnswer: BY_PLUGIN,
+    leftTokens: BY_PLUGIN,
+    leftMount: BY_PLUGIN,
+    lostLease: BY_PLUGIN,
+    askedRequest: BY_PLUGIN,
+    approvalStep: BY_PLUGIN,
+    approvalNotice: BY_PLUGIN,
+    brokeredService: BY_PLUGIN,
+    receipt: 'data',
+    clusterAuthority: 'data',
+    movedNamespace: 'data',
+    arrival: 'data',
+    importNote: 'data',
+    ruleUses: 'data',
+    deliveries: 'data',
+    inventory: 'data',
+  }),
+  ...declared(identityKind, {
+    entity: { revocation: entityRule },
+    entityName: ofEntity,
+    alias: ofEntity,
+    aliasName: { revocation: aliasEpochRule },
+    member: ofEntity,
+    agent: ofEntity,
+    agentName: ofEntity,
+    group: { revocation: groupRule },
+    groupName: ofGroup,
+    groupAlias: ofGroup,
+    groupAliasName: ofGroup,
+    factorMethod: { revocation: latestRule(['MFA method', 'identity/mfa/method/totp/{name}']) },
+    factorRules: { revocation: factorRulesRule },
+    factorSecret: { revocation: factorSecretRule },
+    waitingLogin: BY_PLUGIN,
+    offeredFactor: BY_PLUGIN,
+    signingKey: BY_PLUGIN,
+    tokenRole: { revocation: grantRule(['role for identity tokens', 'identity/oidc/role/{name}']) },
+    issuer: 'data',
+    provider: { revocation: grantRule(['OIDC provider', 'identity/oidc/provider/{name}']) },
+    scope: 'data',
+    assignment: { revocation: grantRule(['OIDC assignment', 'identity/oidc/assignment/{name}']) },
+    application: BY_PLUGIN,
+    applicationId: { partOf: identityKind.application },
+    loginCode: BY_PLUGIN,
+    oauthProfile: {
+      revocation: grantRule<OAuthProfile>(
+        ['OAuth profile', 'sys/config/oauth-resource-server/{name}'],
+        ({ issuerId }) => [{ kind: identityKind.oauthIssuer, path: issuerPath(issuerId) }],
+      ),
+    },
+    oauthIssuer: { partOf: identityKind.oauthProfile },
+    client: BY_PLUGIN,
+    bookmarks: BY_PLUGIN,
+  }),
+  ...declared(mountedKind, {
+    lease: BY_PLUGIN,
+    stuckLease: ofLease,
+    waitingLease: ofLease,
+    awayServer: BY_PLUGIN,
+    guessedNames: BY_PLUGIN,
+    leakedValue: { revocation: latestRule(['mark of a leaked value', '']) },
+    hold: { revocation: holdRule },
+    receipt: 'data',
+    importNote: 'data',
+  }),
+];
+
+function declared<Name extends string>(
+  numbers: Readonly<Record<Name, number>>,
+  meanings: Readonly<Record<NoInfer<Name>, InRestore | typeof BY_PLUGIN>>,
+): DeclaredKind[] {
+  return (Object.keys(numbers) as Name[]).flatMap((name) => {
+    const inRestore: InRestore | typeof BY_PLUGIN = meanings[name];
+    return inRestore === BY_PLUGIN ? [] : [{ number: numbers[name], inRestore }];
+  });
+}
