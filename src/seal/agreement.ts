@@ -1,5 +1,5 @@
-import { type Clock, StrongroomError } from '../lib/index.ts';
-import { type Envelope, openEnvelope } from './envelope.ts';
+import { type Clock, equalBytes, type SecretBytes, StrongroomError, sha256 } from '../lib/index.ts';
+import { corrupt, type Envelope } from './envelope.ts';
 import type { SealRecords } from './records.ts';
 import { readEnvelope, readLayout } from './root.ts';
 import { ShareCollector } from './share-collector.ts';
@@ -13,31 +13,20 @@ export interface Agreed {
   readonly isReached: boolean;
 }
 
+/** Throws unless the secret that enough shares combine to is the right one. */
+type Verify = (envelope: Envelope, secret: SecretBytes) => void;
+
 /** Collects the consent of enough share holders, who each enter their share separately. It does not unseal anything. */
 export class Agreement implements Disposable {
   readonly #envelopes: () => readonly Envelope[];
+  readonly #verify: Verify;
   readonly #collector: ShareCollector;
 
   /** @param envelopes of the shamir slots whose shares count. */
-  constructor(envelopes: () => readonly Envelope[], clock: Clock) {
+  constructor(envelopes: () => readonly Envelope[], verify: Verify, clock: Clock) {
     this.#envelopes = envelopes;
+    this.#verify = verify;
     this.#collector = new ShareCollector(clock);
-  }
-
-  /**
-   * Creates an agreement among the holders of this cluster's shares.
-   * @param counts whether an encoded set of shares counts.
-   */
-  static ofCluster(
-    clusterId: string,
-    records: SealRecords,
-    clock: Clock,
-    counts: (set: Uint8Array) => boolean = () => true,
-  ): Agreement {
-    return new Agreement(
-      () => shamirEnvelopes(records, clusterId).filter(({ context }) => counts(context.parameters)),
-      clock,
-    );
   }
 
   /** The progress so far. @throws StrongroomError `seal.slot-unknown` */
@@ -49,7 +38,8 @@ export class Agreement implements Disposable {
 
   /**
    * Adds one holder's share to the agreement.
-   * @throws StrongroomError `seal.slot-unknown`, `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong`
+   * @throws StrongroomError `seal.slot-unknown`, `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong`,
+   *   `seal.root-mismatch`
    */
   async submit(share: string): Promise<Agreed> {
     const envelopes = this.#envelopes();
@@ -60,9 +50,8 @@ export class Agreement implements Disposable {
       0,
       sets.findIndex(({ id }) => id === this.#collector.set),
     );
-    // Each share was checked by its digest, but only opening the envelope proves that they are right.
     const envelope = envelopes[at];
-    if (envelope !== undefined) openEnvelope(envelope, secret)[Symbol.dispose]();
+    if (envelope !== undefined) this.#verify(envelope, secret);
     const needed = sets[at]?.threshold ?? 0;
     return { needed, given: needed, isReached: envelope !== undefined };
   }
@@ -78,16 +67,26 @@ export class Agreement implements Disposable {
 
   #sets(envelopes = this.#envelopes()): readonly ShareSet[] {
     if (envelopes.length > 0) return envelopes.map(shareSetOf);
-    throw new StrongroomError(
-      'seal.slot-unknown',
-      'This cluster has no shamir slot, so it accepts no shares',
-    );
+    throw noShamirSlot();
   }
+}
+
+export function noShamirSlot(): StrongroomError {
+  return new StrongroomError(
+    'seal.slot-unknown',
+    'This cluster has no shamir slot, so it accepts no shares',
+  );
 }
 
 export function shamirEnvelopes(records: SealRecords, clusterId: string): readonly Envelope[] {
   const layout = readLayout(records, clusterId);
   return layout.slots
     .filter(({ kind }) => kind === 'shamir')
-    .map(({ name }) => readEnvelope(records, layout, name, 'shamir'));
+    .map(({ name }) => {
+      const envelope = readEnvelope(records, layout, name, 'shamir');
+      // Consents name a set by this fingerprint.
+      const { kekFingerprint, parameters } = envelope.context;
+      if (equalBytes(kekFingerprint, sha256(parameters))) return envelope;
+      throw corrupt(name, 'its share set was changed');
+    });
 }

@@ -22,7 +22,6 @@ import {
 } from './records.ts';
 import {
   makeRoot,
-  openSlot,
   type Root,
   readEnvelope,
   sealCatchUp,
@@ -30,6 +29,7 @@ import {
   spentCatchUps,
 } from './root.ts';
 import type { AlongWithRoot, RootRotation } from './seal.ts';
+import { renewedTag, tagOf } from './share-tag.ts';
 import type { ShareCounts } from './shares.ts';
 import type { SlotConfig } from './slot-config.ts';
 import type { SlotSet } from './slot-set.ts';
@@ -77,7 +77,11 @@ export async function initializeSeal(
     rootId: root.id,
     rootGeneration: root.generation,
     revision: 1,
-    slots: configs.map(({ name, kind }) => ({ name, kind })),
+    slots: configs.map(({ name, kind }) => ({
+      name,
+      kind,
+      ...tagOf(root, name, changes.get(slotRecord(name))),
+    })),
   };
   changes.set(LAYOUT_RECORD, encodeLayout(layout));
   for (const [name, bytes] of along(root.secret, root.id)) changes.set(name, bytes);
@@ -109,7 +113,10 @@ export async function addSlot(
   const after: SealLayout = {
     ...layout,
     revision: layout.revision + 1,
-    slots: [...layout.slots, changedSlot(deps, config)],
+    slots: [
+      ...layout.slots,
+      { ...changedSlot(deps, config), ...tagOf(root, config.name, envelope) },
+    ],
   };
   await writeLayout(
     deps,
@@ -165,6 +172,7 @@ export async function prepareKek(
     sealSlot(deps, config, generation, root, counts, created),
   );
   const envelope = decodeEnvelope(sealed, name);
+  const tag = tagOf(root, name, sealed);
   return {
     fingerprint: hex(envelope.context.kekFingerprint),
     shares,
@@ -174,7 +182,7 @@ export async function prepareKek(
       const isSame = previous !== undefined && since !== undefined && equalBytes(previous, since);
       if (!isSame || current.rootId !== root.id) throw changedMeanwhile();
       const slots = current.slots.map((slot) =>
-        slot.name === name ? changedSlot(deps, slot) : slot,
+        slot.name === name ? { ...changedSlot(deps, slot), ...tag } : slot,
       );
       const after: SealLayout = { ...current, revision: current.revision + 1, slots };
       const changes = await recordsOf(name, { envelope: sealed, shares }, counts);
@@ -220,10 +228,7 @@ export async function rotateRoot(
     try {
       if (key === undefined || kind === 'shamir') throw slotUnavailable(name);
       const envelope = readEnvelope(records, layout, name, kind);
-      const successor = await key.successorOf?.(envelope);
-      if (successor === undefined && options.onlyProven === true)
-        (await openSlot(records, layout, key)).root.secret[Symbol.dispose]();
-      const kek = successor ?? envelope.context;
+      const kek = (await key.successorOf?.(envelope)) ?? (await slots.kekFor(layout, key, root));
       changes.set(slotRecord(name), await sealForKey(clusterId, key, kek, next, random));
     } catch (error) {
       const reason = errorMessage(error);
@@ -260,7 +265,14 @@ export async function rotateRoot(
     revision: layout.revision + 1,
     rootId: next.id,
     rootGeneration: next.generation,
-    slots: stored.map((slot) => (slot.name === renew?.slot ? changedSlot(deps, slot) : slot)),
+    slots: stored.map((slot) =>
+      slot.name === renew?.slot
+        ? {
+            ...changedSlot(deps, slot),
+            ...tagOf(next, slot.name, changes.get(slotRecord(slot.name))),
+          }
+        : { ...slot, ...renewedTag(records, slot, root, next) },
+    ),
   };
   try {
     await writeLayout(

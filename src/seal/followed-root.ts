@@ -1,6 +1,7 @@
 import type { SealDeps } from './changes.ts';
 import type { SealLayout } from './records.ts';
 import { catchUp, type Root } from './root.ts';
+import type { SealOptions } from './seal.ts';
 
 /**
  * The root that another node has rotated to.
@@ -12,6 +13,7 @@ export async function followedRoot(
   { records, log, slots }: SealDeps,
   layout: SealLayout,
   held: Root,
+  opensKeyring: SealOptions['opensKeyring'] = () => true,
 ): Promise<Root | undefined> {
   if (held.id === layout.rootId) return undefined;
   if (layout.rootGeneration <= held.generation) {
@@ -22,7 +24,8 @@ export async function followedRoot(
     return undefined;
   }
   const next = catchUp(records, layout, held) ?? (await slots.openFirst(layout));
-  if (next !== undefined && next.id === layout.rootId) return next;
+  // Anybody can encrypt a root key to an RSA slot. It would then vouch for shares, beside the real keyring in memory.
+  if (next?.id === layout.rootId && opensKeyring(next.secret, next.id)) return next;
   next?.secret[Symbol.dispose]();
   log.error({}, 'The root key was rotated, and no slot of this node can decrypt the new one');
   return undefined;

@@ -1,4 +1,4 @@
-export { type Agreed, Agreement, shamirEnvelopes } from './agreement.ts';
+export { type Agreed, type Agreement, shamirEnvelopes } from './agreement.ts';
 export { type Holder, requireHolders, sealBoxes } from './boxes.ts';
 export { changedSlots } from './changed-slots.ts';
 export { type DescribedSlot, describeSeal } from './described-seal.ts';

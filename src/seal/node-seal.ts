@@ -4,6 +4,7 @@ import type { Counter, Gauge } from '../lib/telemetry/index.ts';
 import { Agreement } from './agreement.ts';
 import { BreakGlass } from './break-glass.ts';
 import { initializeSeal, NO_SHARES, requireSlot, type SealDeps } from './changes.ts';
+import { openEnvelope } from './envelope.ts';
 import { followedRoot } from './followed-root.ts';
 import { hashOfProof, proofOfRoot } from './member-writes.ts';
 import { OpenKeys } from './open-keys.ts';
@@ -33,9 +34,10 @@ import type {
   UnsealOutcome,
 } from './seal.ts';
 import { SealWrap } from './seal-wrap.ts';
+import { ShareCheck } from './share-check.ts';
 import { checkedShare, ShareCollector } from './share-collector.ts';
 import { ShareEvents } from './share-events.ts';
-import type { ShareCounts } from './shares.ts';
+import type { CheckedShare, ShareCounts } from './shares.ts';
 import type { SlotConfig } from './slot-config.ts';
 import { SlotSet } from './slot-set.ts';
 import { shareSetOf } from './slots/shamir-slot.ts';
@@ -59,6 +61,7 @@ class NodeSeal implements Seal {
   /** The configured slots, which `initialize` creates. */
   readonly #configured: SlotConfig[];
   readonly #shares: ShareCollector;
+  readonly #shareCheck: ShareCheck;
   readonly #unsealLoop: UnsealLoop;
   readonly #glass: BreakGlass;
   readonly #mutex = new KeyedMutex();
@@ -83,6 +86,7 @@ class NodeSeal implements Seal {
     this.#glass = new BreakGlass(metrics, log);
     this.#unsealLoop = new UnsealLoop(clock, random, log, () => this.#round());
     this.#held = new RootKeyHolder(metrics, log, this.#glass);
+    this.#shareCheck = new ShareCheck(options, this.#held);
     this.#sealWrap = new SealWrap(this.#deps, options);
     this.#keys = new OpenKeys(this.#deps, this.#held, {
       sealWrap: this.#sealWrap,
@@ -265,9 +269,22 @@ class NodeSeal implements Seal {
     const prepared = await this.#exclusively(() => this.#keys.prepareKek(slot, counts));
     return {
       shares: prepared.shares,
-      agreement: new Agreement(() => [prepared.envelope], this.#options.clock),
+      // This envelope has never left the memory, so it is enough that the shares open it.
+      agreement: new Agreement(
+        () => [prepared.envelope],
+        (envelope, secret) => openEnvelope(envelope, secret)[Symbol.dispose](),
+        this.#options.clock,
+      ),
       adopt: () => this.#exclusively(() => prepared.adopt(this.#layout())),
     };
+  }
+
+  newAgreement(counts?: (set: Uint8Array) => boolean): Agreement {
+    return this.#shareCheck.newAgreement(counts);
+  }
+
+  checkShare(share: string): Promise<CheckedShare> {
+    return this.#mutex.run('share check', () => this.#shareCheck.check(share));
   }
 
   async prove(): Promise<void> {
@@ -416,7 +433,7 @@ class NodeSeal implements Seal {
     await this.#exclusively(async () => {
       const { root } = this.#held;
       if (root === undefined) return;
-      const next = await followedRoot(this.#deps, this.#layout(), root);
+      const next = await followedRoot(this.#deps, this.#layout(), root, this.#options.opensKeyring);
       if (next !== undefined) this.#adoptIfWanted(next);
     });
   }
@@ -437,6 +454,7 @@ class NodeSeal implements Seal {
   #adopt(root: Root): void {
     this.#shares.reset();
     this.#seen = this.#options.records.read(LAYOUT_RECORD);
+    this.#slots.holds(root);
     this.#held.take(root);
     this.#unsealLoop.settled();
     // Seal-wrap keys are opened right after the root, because the node should be unsealed first.
@@ -451,6 +469,7 @@ class NodeSeal implements Seal {
 
   #close(reason: string): void {
     this.#held.drop(reason);
+    this.#shareCheck.forget();
     this.#sealWrap.forget();
     this.#readyGauge.set(0);
   }

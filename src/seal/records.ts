@@ -32,6 +32,8 @@ interface LayoutSlot {
   readonly kind: SlotKind;
   /** Wall time at which its shares replaced others, or were added; undefined for those from the initialization. */
   readonly sharesMadeAtMs?: number;
+  /** Shows that a holder of the root key created its shares: see `share-check.ts`. */
+  readonly sharesTag?: string;
 }
 
 /** The one record that lists the slots and names the root. Every change of slots or root replaces it. */
@@ -106,6 +108,7 @@ function isLayout(value: unknown): value is SealLayout {
       (slot: { readonly [Name in keyof LayoutSlot]?: unknown }) =>
         typeof slot.name === 'string' &&
         ['undefined', 'number'].includes(typeof slot.sharesMadeAtMs) &&
+        ['undefined', 'string'].includes(typeof slot.sharesTag) &&
         slotKinds.includes(slot.kind as SlotKind),
     )
   );

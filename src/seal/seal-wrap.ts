@@ -384,9 +384,11 @@ export class SealWrap implements Disposable {
   ): Promise<readonly Envelope[]> {
     const { clusterId, slots, random, log } = this.#deps;
     const created: Envelope[] = [];
-    for (const { name, kek } of hsms) {
+    for (const { name, kek: named } of hsms) {
       const key = slots.key(name);
       if (key === undefined || slots.finding(name).health !== 'ok') continue;
+      const kek = slots.provenKek(name);
+      if (kek === undefined || !equalBytes(kek.kekFingerprint, named.kekFingerprint)) continue;
       const root = { secret, id, generation: 0 };
       try {
         const bytes = await sealForKey(clusterId, key, kek, root, random, 'seal-wrap');

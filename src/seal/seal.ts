@@ -36,7 +36,7 @@ import type { Agreement } from './agreement.ts';
 import type { SealRecords, SlotKind } from './records.ts';
 import type { RegionalPinGuard } from './regional-pin-guard.ts';
 import type { RetainedRoot } from './retained-root.ts';
-import type { ShareCounts } from './shares.ts';
+import type { CheckedShare, ShareCounts } from './shares.ts';
 import type { SlotConfig } from './slot-config.ts';
 import type { SlotHealth } from './slot-health.ts';
 import type { ExpectedKek } from './slots/slot-key.ts';
@@ -91,6 +91,8 @@ export interface SealOptions {
    * lost seal-wrap keys are never replaced.
    */
   readonly isSealWrapUnused?: (isEpoch: (epoch: number) => boolean) => Promise<boolean>;
+  /** Whether a root key decrypts the stored keyring. An unsealed node switches to no other one. */
+  readonly opensKeyring?: (root: SecretBytes, rootId: string) => boolean;
   /** Passes the root key from the previous seal of this process to this one, and from this one to the next. */
   readonly retainedRoot?: RetainedRoot;
 }
@@ -104,8 +106,6 @@ export type AlongWithRoot = (
 export interface RootRotation {
   readonly reseal: AlongWithRoot;
   readonly compromise?: boolean;
-  /** Seals the new root only for keys that open the present one, in case a slot's configuration leads elsewhere. */
-  readonly onlyProven?: boolean;
   /** A shamir slot that gets new shares for the new root. */
   readonly renew?: { readonly slot: string; readonly counts: ShareCounts };
 }
@@ -247,6 +247,13 @@ export interface Seal extends AsyncDisposable {
   ): Promise<{ readonly fingerprint: string; readonly shares: readonly string[] }>;
   /** As `rotateKek` of a shamir slot, but nothing changes until the new shares are adopted. */
   prepareShares(slot: string, counts: ShareCounts): Promise<PreparedShares>;
+  /**
+   * Begins an agreement, which is reached by enough shares that open this node's root key.
+   * @param counts whether an encoded set of shares counts.
+   */
+  newAgreement(counts?: (set: Uint8Array) => boolean): Agreement;
+  /** Checks one share against this node's root key. @throws StrongroomError as `Agreement.submit` */
+  checkShare(share: string): Promise<CheckedShare>;
   /** Opens every slot to prove that it works, renews the seal-wrap keys, and repairs damaged envelopes. */
   prove(): Promise<void>;
   /**

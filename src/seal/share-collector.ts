@@ -26,17 +26,24 @@ export function checkedShare(
 /** The shares entered so far, in memory only. Each is checked when it is entered. */
 export class ShareCollector implements Disposable {
   readonly #clock: Clock;
+  readonly #forgetAfterMs: number;
   readonly #shares = new Map<number, Share>();
   #set = '';
   #timer: Timer | undefined;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, forgetAfterMs = FORGET_AFTER_MS) {
+    this.#forgetAfterMs = forgetAfterMs;
     this.#clock = clock;
   }
 
   /** The id of the set of the shares that were entered last. */
   get set(): string {
     return this.#set;
+  }
+
+  /** The numbers of the shares entered so far. */
+  get indexes(): readonly number[] {
+    return [...this.#shares.keys()];
   }
 
   get given(): number {
@@ -63,7 +70,7 @@ export class ShareCollector implements Disposable {
     this.#shares.get(share.index)?.value[Symbol.dispose]();
     this.#shares.set(share.index, share);
     this.#timer?.cancel();
-    this.#timer = this.#clock.after(FORGET_AFTER_MS, () => this.reset());
+    this.#timer = this.#clock.after(this.#forgetAfterMs, () => this.reset());
     if (this.#shares.size < set.threshold) return undefined;
     try {
       return await combineShares([...this.#shares.values()]);

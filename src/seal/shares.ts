@@ -54,6 +54,17 @@ export interface ShareSet {
   readonly digests: readonly Uint8Array[];
 }
 
+/** Public facts about a share that matches its digest. */
+export interface CheckedShare {
+  readonly shareSet: string;
+  readonly threshold: number;
+  readonly index: number;
+  /** The hash of the whole set, because another set can be given the same id. */
+  readonly setFingerprint: string;
+  /** Until the set has opened the root key: the shares that this node has for that. They are fewer than `threshold`. */
+  readonly unproven?: readonly number[];
+}
+
 export interface Share {
   readonly setId: string;
   /** The number of the share, counted from 1. */

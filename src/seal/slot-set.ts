@@ -41,8 +41,9 @@ const PROOF_VALID_MS = 4 * PROVE_EVERY_MS;
 interface Proof {
   readonly atMs: number;
   readonly wallMs: number;
-  /** The facts of the slot's key when it last opened. A damaged envelope is repaired only from these. */
+  /** The slot's key when it last opened, and the root key that this led to. */
   readonly kek: KekFacts;
+  readonly rootId: string;
 }
 
 /** The slots that this node can reach, and the last known state of each. */
@@ -51,9 +52,11 @@ export class SlotSet implements AsyncDisposable {
   readonly #keys = new Map<string, SlotKey>();
   readonly #findings = new Map<string, SlotFinding>();
   readonly #proofs = new Map<string, Proof>();
+  readonly #provenKeks = new Map<string, KekFacts>();
   readonly #pinGuards = new Map<string, ClusterPinGuard>();
   readonly #slotOk: Gauge;
   readonly #stopping = new AbortController();
+  #heldRootId: string | undefined;
 
   constructor(options: SealOptions) {
     this.#options = options;
@@ -152,6 +155,36 @@ export class SlotSet implements AsyncDisposable {
   forget(name: string): void {
     this.#findings.delete(name);
     this.#proofs.delete(name);
+    this.#provenKeks.delete(name);
+  }
+
+  /**
+   * The key with which a slot last opened a root key that this node held. Secrets are encrypted to no other one, because
+   * anybody who can write to the state can make an envelope name another key.
+   */
+  provenKek(name: string): KekFacts | undefined {
+    return this.#provenKeks.get(name);
+  }
+
+  /** Called when this node adopts a root key. */
+  holds(root: Root): void {
+    this.#heldRootId = root.id;
+    for (const [name, { kek, rootId }] of this.#proofs)
+      if (rootId === root.id) this.#provenKeks.set(name, kek);
+  }
+
+  /** The key for a slot's next envelope. @throws StrongroomError if the slot does not open `root`. */
+  async kekFor(layout: SealLayout, key: SlotKey, root: Root): Promise<KekFacts> {
+    try {
+      const held = { ...layout, rootId: root.id, rootGeneration: root.generation };
+      const opened = await openSlot(this.#options.records, held, key);
+      opened.root.secret[Symbol.dispose]();
+      return opened.kek;
+    } catch (error) {
+      const proven = this.provenKek(key.name);
+      if (proven === undefined || !isRepairable(error)) throw error;
+      return proven;
+    }
   }
 
   /**
@@ -183,7 +216,7 @@ export class SlotSet implements AsyncDisposable {
         opened.root.secret[Symbol.dispose]();
         kek = (await this.#successor(layout, key)) ?? (opened.behind ? opened.kek : undefined);
       } catch (error) {
-        if (isRepairable(error)) kek = this.#proofs.get(key.name)?.kek;
+        if (isRepairable(error)) kek = this.provenKek(key.name);
         else if (hasCode(error, 'hsm.key-missing')) kek = await this.#successor(layout, key);
       }
       if (kek !== undefined && layout.rootId === root.id)
@@ -207,7 +240,13 @@ export class SlotSet implements AsyncDisposable {
     try {
       const opened = await openSlot(records, layout, key);
       const wallMs = clock.wallMs();
-      this.#proofs.set(key.name, { atMs: clock.monotonicMs(), wallMs, kek: opened.kek });
+      this.#proofs.set(key.name, {
+        atMs: clock.monotonicMs(),
+        wallMs,
+        kek: opened.kek,
+        rootId: opened.root.id,
+      });
+      if (opened.root.id === this.#heldRootId) this.#provenKeks.set(key.name, opened.kek);
       const failure = await proof().then(
         () => undefined,
         (error: unknown) => error,
@@ -271,6 +310,7 @@ export class SlotSet implements AsyncDisposable {
     try {
       const envelope = await sealForKey(clusterId, key, kek, root, random);
       await writeUnchanged(records, new Map([[name, envelope]]), expected);
+      this.#provenKeks.set(key.name, kek);
       log.warn(
         { slot: key.name, key: kek.kekLabel },
         'Repaired the envelope of a seal slot from the root key',

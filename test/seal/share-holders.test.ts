@@ -2,16 +2,15 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { utf8Bytes, utf8Text } from '../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../src/lib/telemetry/index.ts';
-import { Agreement } from '../../src/seal/agreement.ts';
 import { BreakGlass } from '../../src/seal/break-glass.ts';
 import { describeSeal } from '../../src/seal/described-seal.ts';
 import { allowedOfMember, type SlotConfig } from '../../src/seal/index.ts';
 import { isLeadersOwn } from '../../src/seal/member-writes.ts';
 import { loginsInCopy, PinRecord } from '../../src/seal/pin-record.ts';
-import { pinRecord, type SealLayout, slotRecord } from '../../src/seal/records.ts';
+import { LAYOUT_RECORD, pinRecord, type SealLayout, slotRecord } from '../../src/seal/records.ts';
 import { SEAL_WRAP_RECORD } from '../../src/seal/seal-wrap-record.ts';
 import { sealFactsOf } from '../../src/seal/slot-facts.ts';
-import { CLUSTER_ID, nodeSeal } from '../harness/seal.ts';
+import { nodeSeal } from '../harness/seal.ts';
 import { MemorySealRecords } from '../harness/seal-records.ts';
 import { SteppedClock } from '../harness/stepped-clock.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
@@ -38,12 +37,12 @@ async function cluster(slots: readonly SlotConfig[] = [device(), people]) {
 
 describe('the agreement of share holders', () => {
   it('is reached with enough different shares of one set', async () => {
-    const { records, clock, seal, first, second } = await cluster();
+    const { seal, first, second } = await cluster();
     const { shares } = await seal.addSlot(
       { kind: 'shamir', name: 'board' },
       { shares: 3, threshold: 3 },
     );
-    using agreement = Agreement.ofCluster(CLUSTER_ID, records, clock);
+    using agreement = seal.newAgreement();
     expect(agreement.state()).toEqual({ needed: 2, given: 0, isReached: false });
     await agreement.submit(first);
     expect(await agreement.submit(first)).toEqual({ needed: 2, given: 1, isReached: false });
@@ -56,17 +55,87 @@ describe('the agreement of share holders', () => {
   });
 
   it('is not reached with shares that do not open the envelope', async () => {
-    const { records, clock, first, second } = await cluster();
+    const { records, seal, first, second } = await cluster();
     records.tamper(slotRecord('people'), (bytes) => bytes.with(-1, (bytes.at(-1) ?? 0) ^ 1));
-    using agreement = Agreement.ofCluster(CLUSTER_ID, records, clock);
+    using agreement = seal.newAgreement();
     await agreement.submit(first);
     await expect(agreement.submit(second)).rejects.toMatchObject({ code: 'seal.envelope-corrupt' });
   });
 
   it('is impossible in a cluster without shares', async () => {
-    const { records, clock } = await cluster([device()]);
-    using agreement = Agreement.ofCluster(CLUSTER_ID, records, clock);
+    const { seal } = await cluster([device()]);
+    using agreement = seal.newAgreement();
     expect(() => agreement.state()).toThrow('no shamir slot');
+  });
+});
+
+describe('the root key in memory', () => {
+  const PEOPLE = slotRecord('people');
+  const copy = (source: MemorySealRecords, target: MemorySealRecords, names: readonly string[]) => {
+    for (const name of names) target.tamper(name, (bytes) => source.read(name) ?? bytes);
+  };
+
+  it.each([[[PEOPLE]], [[PEOPLE, LAYOUT_RECORD]]])(
+    'refuses the shares of another root key that come with %j',
+    async (names) => {
+      const own = await cluster();
+      const other = await cluster();
+      copy(other.records, own.records, names);
+      const refusal = { code: 'seal.root-mismatch' };
+      using agreement = own.seal.newAgreement();
+      await agreement.submit(other.first);
+      await expect(agreement.submit(other.second)).rejects.toMatchObject(refusal);
+      expect(await own.seal.checkShare(other.first)).toMatchObject({ unproven: [1] });
+      await expect(own.seal.checkShare(other.second)).rejects.toMatchObject(refusal);
+    },
+  );
+
+  it('accepts shares that are two rotations behind, together and one by one', async () => {
+    const { seal, first, second } = await cluster();
+    await seal.rotateRoot({ reseal });
+    await seal.rotateRoot({ reseal });
+    expect(await seal.checkShare(first)).not.toHaveProperty('unproven');
+    using agreement = seal.newAgreement();
+    await agreement.submit(first);
+    expect(await agreement.submit(second)).toMatchObject({ isReached: true });
+  });
+
+  it('vouches for the shares of a rekey and of a new slot', async () => {
+    const { seal } = await cluster();
+    const rekeyed = await seal.rotateKek('people', COUNTS);
+    const added = await seal.addSlot({ kind: 'shamir', name: 'board' }, COUNTS);
+    for (const { shares } of [rekeyed, added])
+      expect(await seal.checkShare(shares[0] ?? '')).not.toHaveProperty('unproven');
+  });
+
+  it('does not vouch for planted shares after a rotation', async () => {
+    const own = await cluster();
+    const other = await cluster();
+    copy(other.records, own.records, [PEOPLE]);
+    await own.seal.rotateRoot({ reseal });
+    expect(await own.seal.checkShare(other.first)).toMatchObject({ unproven: [1] });
+  });
+
+  it('vouches for the shares of an earlier release once they have opened it', async () => {
+    const { records, seal, first, second } = await cluster();
+    records.tamper(LAYOUT_RECORD, (bytes) =>
+      utf8Bytes(utf8Text(bytes).replace(/,"sharesTag":"\w+"/, '')),
+    );
+    expect(await seal.checkShare(first)).toMatchObject({ unproven: [1] });
+    expect(await seal.checkShare(second)).not.toHaveProperty('unproven');
+    expect(await seal.checkShare(first)).not.toHaveProperty('unproven');
+  });
+
+  it('is not encrypted to another key of the device that a planted envelope names', async () => {
+    const slots = [device(), people];
+    const own = await cluster(slots);
+    const other = await cluster(slots);
+    const kek = () => own.seal.status().slots[0]?.kekFingerprint;
+    const before = kek();
+    copy(other.records, own.records, [slotRecord('device'), LAYOUT_RECORD]);
+    await own.seal.prove();
+    await own.seal.rotateRoot({ reseal });
+    expect(kek()).toBe(before);
   });
 });
 

@@ -21,6 +21,7 @@ import {
   KeyedMutex,
   lengthPrefixed,
   type Random,
+  rethrowUnless,
   type SecretBytes,
   StrongroomError,
   systemClock,
@@ -155,6 +156,18 @@ export class KeyringKeeper implements Disposable {
   open(root: Root): void {
     this.#root = root;
     this.#reopen();
+  }
+
+  /** Whether a root key decrypts the stored keyring. */
+  opensWith(root: Root): boolean {
+    const blob = this.#records.get(KEYRING_RECORD)?.value ?? new Uint8Array(0);
+    try {
+      using _keyring = openKeyring(root.key, blob, this.#context(root));
+      return true;
+    } catch (error) {
+      rethrowUnless(error, ['barrier.wrong-key', 'barrier.tampered']);
+      return false;
+    }
   }
 
   /** Called when the node was sealed. Overwrites every key. */

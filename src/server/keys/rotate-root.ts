@@ -22,7 +22,6 @@ export function rotateRoot(
     await keyring.namespaceKeys.rewrapAll();
     return await seal.rotateRoot({
       ...options,
-      onlyProven: keyring.custodians() !== undefined,
       reseal: (key, id) =>
         new Map([[KEYRING_RECORD, keyring.resealed({ key, id }, custodians?.())]]),
     });

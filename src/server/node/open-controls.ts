@@ -1,6 +1,5 @@
 import { CancelSource } from '../../lib/index.ts';
 import { runGuarded } from '../../lib/jobs/index.ts';
-import { Agreement } from '../../seal/index.ts';
 import { permits } from '../../vault/index.ts';
 import type { ControlKey } from '../cluster/lost-majority/control-key.ts';
 import { forgetCaKey, readCaKey } from '../cluster/records/ca-key.ts';
@@ -94,11 +93,10 @@ function noteLeadingVersions(core: Core): void {
 
 /** Dual control, and what else is needed to collect the shares of custodians. */
 function openCustody(core: Core) {
-  const { sealRecords, clock, random, config, closers } = core;
+  const { seal, clock, random, config, closers } = core;
   const { clusterId } = core.identity;
   const dualControl = closers.own('dual control', new DualControl({ ...core, clusterId }));
-  const newAgreement = () =>
-    Agreement.ofCluster(clusterId, sealRecords, clock, (set) => dualControl.counts(set));
+  const newAgreement = () => seal.newAgreement((set) => dualControl.counts(set));
   return { dualControl, clock, random, newAgreement, isOpenToAll: config.profile !== undefined };
 }
 

@@ -108,6 +108,7 @@ function openSeal(foundation: Foundation, keyring: KeyringKeeper, deps: SealDeps
     prestarted: foundation.prestarted,
     askVoters: (slot, envelope) => askVoters(foundation, late.exchange.get().calls, slot, envelope),
     isSealWrapUnused: (isEpoch) => isSealWrapUnused(foundation, keyring, isEpoch),
+    opensKeyring: (key, id) => keyring.opensWith({ key, id }),
     onWrittenOff() {
       void runGuarded(foundation, 'retirement', () =>
         retire(foundation.config.dataDir, identity.node),

@@ -2,8 +2,8 @@
  * The custodians' consent to one action: an export of keys, or a change that dual control guards.
  *
  * A request names its token and every fact of the action, and its id is their hash. So repeating the same request finds
- * the consent, and any other request does not. Each share is checked against its digest, and only its number is stored.
- * Shares are therefore never combined, and progress survives a replaced leader or a lost disk.
+ * the consent, and any other request does not. The seal checks each share, and only its number is stored. So progress
+ * survives a replaced leader or a lost disk, unless the set has yet to open the root key (`seal/share-check.ts`).
  *
  * A restore or a recovery can bring back a record that was used up. Both change the `basis`, and a record with another
  * basis counts as absent. Expiry uses the cluster's time, and nothing is permitted while a jump of it is undecided.
@@ -50,7 +50,15 @@ export interface Custodians {
   /** Changes with the custodians, and with each restore and recovery. */
   basis(): string;
   /** @throws StrongroomError `seal.slot-unknown`, `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong` */
-  checkShare(share: string): Quorum & { readonly index: number };
+  checkShare(share: string): Promise<CountedShare>;
+}
+
+interface CountedShare extends Quorum {
+  readonly index: number;
+  /** Absent under dual control, where the `basis` names the set. */
+  readonly setFingerprint?: string;
+  /** While the seal cannot vouch for the set: the only shares that count. They are fewer than the threshold. */
+  readonly unproven?: readonly number[];
 }
 
 /** A stored request. That of an export has its own fields instead of `operation`, `consequence` and `facts`. */
@@ -63,6 +71,7 @@ export interface Consent extends Partial<Quorum> {
   readonly isGranted: boolean;
   /** The numbers of the shares that were given. */
   readonly given?: readonly number[];
+  readonly setFingerprint?: string;
   /** Absent for an export that was requested without dual control. Any set of shares may consent to that. */
   readonly basis?: string;
   readonly operation?: string;
@@ -196,23 +205,29 @@ export class Consents {
   }
 
   /** Counts a custodian's share. @returns undefined if there is no such request. */
-  agree(id: string, share: string, call: Call): Promise<Consent | undefined> {
-    return this.#change(id, call, (consent) => {
-      const { custodians } = this.#deps;
-      if (custodians === undefined)
-        throw new StrongroomError(
-          'seal.slot-unknown',
-          'This vault has no seal, so it accepts no shares',
-        );
-      const { shareSet, threshold, index } = custodians.checkShare(share);
+  async agree(id: string, share: string, call: Call): Promise<Consent | undefined> {
+    const { custodians } = this.#deps;
+    const found = await this.#change(id, call, (consent) => consent);
+    if (found === undefined || found.isGranted) return found;
+    if (custodians === undefined)
+      throw new StrongroomError(
+        'seal.slot-unknown',
+        'This vault has no seal, so it accepts no shares',
+      );
+    const { index, unproven, ...set } = await custodians.checkShare(share);
+    const { shareSet, threshold, setFingerprint } = set;
+    return await this.#change(id, call, (consent) => {
       const isSameSet = shareSet === consent.shareSet;
       if (!isSameSet && consent.basis !== undefined)
         throw new StrongroomError(
           'seal.share-foreign',
           `Share ${index} of set ${shareSet} belongs to another set: shares of set ${consent.shareSet} are needed`,
         );
-      const given = [...new Set([...(isSameSet ? (consent.given ?? []) : []), index])];
-      return { ...consent, shareSet, threshold, given, isGranted: given.length >= threshold };
+      const isContinued =
+        isSameSet && (consent.setFingerprint ?? setFingerprint) === setFingerprint;
+      const entered = new Set([...(isContinued ? (consent.given ?? []) : []), index]);
+      const given = [...entered].filter((one) => unproven?.includes(one) ?? true);
+      return { ...consent, ...set, given, isGranted: given.length >= threshold };
     });
   }
 
@@ -244,7 +259,7 @@ export class Consents {
         wasGranted = before?.isGranted === true;
         if (before === undefined || wasGranted) return before;
         const after = change(before);
-        storage.put(area, pathOf(id), encodeRecord(after));
+        if (after !== before) storage.put(area, pathOf(id), encodeRecord(after));
         return after;
       },
       { signal },

@@ -15,7 +15,7 @@ beforeEach(async () => {
       isDualControlOn: () => isOn,
       quorum: () => (isOn ? quorum : undefined),
       basis: () => 'basis',
-      checkShare: (share) => ({ ...quorum, index: Number(share) }),
+      checkShare: async (share) => ({ ...quorum, index: Number(share) }),
     },
   });
 });

@@ -13,6 +13,7 @@ import {
   decodeShareSet,
   LAYOUT_RECORD,
   type NewShares,
+  type Seal,
   type SealRecords,
   type ShareSet,
   shamirEnvelopes,
@@ -49,6 +50,7 @@ type SlotShares = Pick<NewShares, 'slot' | 'set'>;
 interface DualControlDeps extends FormatDeps {
   readonly clusterId: string;
   readonly records: SystemRecords;
+  readonly seal: Pick<Seal, 'checkShare'>;
   readonly sealRecords: SealRecords;
   readonly keyring: KeyringKeeper;
   readonly random: Random;
@@ -114,16 +116,13 @@ export class DualControl implements Custodians, Disposable {
     return pinned === undefined || pinned.set === hex(set);
   }
 
-  checkShare(text: string) {
+  async checkShare(text: string) {
     const pinned = this.#pinned();
-    const sets = pinned === undefined ? this.shamirSlots() : [decodeShareSet(fromHex(pinned.set))];
-    const { share, set } = checkedShare(text, sets);
+    if (pinned === undefined) return await this.#deps.seal.checkShare(text);
+    // These digests come from the keyring, which the root key authenticates.
+    const set = decodeShareSet(fromHex(pinned.set));
+    const { share } = checkedShare(text, [set]);
     share.value[Symbol.dispose]();
-    if (set === undefined)
-      throw new StrongroomError(
-        'seal.slot-unknown',
-        'This cluster has no shamir slot, so it accepts no shares',
-      );
     return { shareSet: set.id, threshold: set.threshold, index: share.index };
   }
 

@@ -1,11 +1,11 @@
 import { decrypt, generateKey, readKey, readMessage, readPrivateKey } from 'openpgp';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { SystemRandom, utf8Bytes } from '../../../../src/lib/index.ts';
-import { Agreement, type Seal } from '../../../../src/seal/index.ts';
+import type { Agreement, Seal } from '../../../../src/seal/index.ts';
 import { Rekey } from '../../../../src/server/keys/rekey/rekey.ts';
 import { RootAttempt } from '../../../../src/server/keys/rekey/root-attempt.ts';
 import type { RecoveryControls, SealControls } from '../../../../src/vault/index.ts';
-import { CLUSTER_ID, nodeSeal } from '../../../harness/seal.ts';
+import { nodeSeal } from '../../../harness/seal.ts';
 import { MemorySealRecords } from '../../../harness/seal-records.ts';
 import { SteppedClock } from '../../../harness/vault.ts';
 
@@ -54,13 +54,14 @@ describe('holders of shares', () => {
     records = new MemorySealRecords();
     clock = new SteppedClock();
     seals = [];
-    const made = await node().initialize({ shares: 3, threshold: 2 });
+    const leader = node();
+    const made = await leader.initialize({ shares: 3, threshold: 2 });
     made.root[Symbol.dispose]();
     shares = made.shares;
     attempts = {
       clock,
       random,
-      newAgreement: () => Agreement.ofCluster(CLUSTER_ID, records, clock),
+      newAgreement: () => leader.newAgreement(),
     };
   });
   afterEach(async () => {
