@@ -14,7 +14,7 @@ export {
   removeNamespaceKey,
   withCustodians,
 } from './keyring.ts';
-export { hasCustodians, openKeyring, sealKeyring } from './keyring-blob.ts';
+export { hasCustodians, openKeyring, requiresSnapshotMac, sealKeyring } from './keyring-blob.ts';
 export type { Location, Uuid } from './location.ts';
 export {
   areaOfKey,

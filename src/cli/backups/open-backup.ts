@@ -10,6 +10,7 @@ import {
   sharesFile,
   writeSecret,
 } from '../local-cluster/index.ts';
+import { safeForTerminal } from '../output/table.ts';
 
 /**
  * Restores a snapshot into a new local cluster, with shares of the slot that encrypts it. So the secrets can be read on
@@ -26,7 +27,8 @@ export async function openBackup(
   const shares: string[] = [];
   for (const file of sharesFrom) shares.push(await readSecretText(io, file, 'share'));
   await using client = await clientOf(cluster);
-  const options = { foreign: true, shares, signal: io.signal };
+  const onWarning = (warning: string) => io.err(`Warning: ${safeForTerminal(warning)}\n`);
+  const options = { foreign: true, shares, onWarning, signal: io.signal };
   await client.restoreSnapshot(snapshotAt(io, from), options);
   await makeRootToken(cluster);
 }

@@ -84,6 +84,8 @@ async function pass(cli: Cli, path: string, write: boolean): Promise<RestoredSec
     throw usageError('Cannot read standard input twice: add --yes, or use a file');
   const shares = await readShares(io, options.list('shares-from'));
   await using snapshot = await searchSnapshot(snapshotAt(io, from));
+  const isFirstPass = !write || options.flag('yes');
+  if (isFirstPass) cli.warn({ warnings: [...snapshot.warnings] });
   const request = {
     ...folderPath(path, options.text('mount')),
     namespace,

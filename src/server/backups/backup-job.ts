@@ -147,11 +147,11 @@ export class BackupJob {
   }
 
   async #makeOne(signal: Cancellation): Promise<BackupOutcome> {
-    const { store, clusterId, recordsPerSecondMax, clock, config, log } = this.#options;
+    const { store, clusterId, recordsPerSecondMax, clock, config, root, log } = this.#options;
     const storage = await openBackupStorage(await storageConfigOf(config));
     const { incremental } = config;
     const taken = await takeBackup(
-      { store, clusterId, storage, incremental, recordsPerSecondMax, clock, log },
+      { store, clusterId, storage, incremental, recordsPerSecondMax, root, clock, log },
       signal,
     );
     this.#metrics.sent.set(taken.sentBytes);

@@ -36,6 +36,8 @@ import { readBackup } from './incremental/read-backup.ts';
 import type { ProofOrder, ProofResponse, TakenBackup } from './proof.ts';
 import { READ_ONCE } from './snapshots/read-once.ts';
 import { failureOfFile, openSnapshotFile } from './snapshots/snapshot-file.ts';
+import type { SnapshotHeader } from './snapshots/snapshot-header.ts';
+import { checkSnapshotMac } from './snapshots/snapshot-mac.ts';
 import { openBackupStorage } from './storage/open-backup-storage.ts';
 
 const PAGE = 500;
@@ -56,7 +58,7 @@ export async function prove(order: ProofOrder, signal: Cancellation): Promise<Pr
       metrics: quietMetrics,
       cache: READ_ONCE,
     });
-    const copy = await install(order, store, signal);
+    const { header, ...copy } = await install(order, store, signal);
     const found = await store.contentAt(store.revision, signal);
     const difference = differenceOf(order.expected, {
       ...copy,
@@ -66,7 +68,9 @@ export async function prove(order: ProofOrder, signal: Cancellation): Promise<Pr
       history: hex(store.digest().digest),
     });
     if (difference !== undefined) return { kind: 'damaged', reason: difference };
-    return await openAll(order, store, root, signal);
+    const response = await openAll(order, store, root, signal);
+    if (response.kind === 'proved') checkSnapshotMac(root, header);
+    return response;
   } catch (error) {
     // Only these errors mean that the copy itself is damaged.
     if (hasCode(error, 'store.snapshot-invalid', 'store.corrupt', 'barrier.tampered')) {
@@ -88,7 +92,7 @@ async function install(
   order: ProofOrder,
   store: Store,
   signal: Cancellation,
-): Promise<Pick<Compared, 'bytes' | 'sha256'>> {
+): Promise<Pick<Compared, 'bytes' | 'sha256'> & { readonly header: SnapshotHeader }> {
   const hash = createHash('sha256');
   let bytes = 0;
   async function* counted(): AsyncGenerator<Uint8Array> {
@@ -102,9 +106,9 @@ async function install(
       yield chunk;
     }
   }
-  const { meta, chunks } = await openSnapshotFile(counted());
+  const { header, meta, chunks } = await openSnapshotFile(counted());
   await store.installSnapshot(meta, chunks);
-  return { bytes, sha256: hash.digest('hex') };
+  return { header, bytes, sha256: hash.digest('hex') };
 }
 
 const compared: readonly (readonly [keyof Compared, string])[] = [

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import {
   type Cancellation,
-  type Clock,
   earliestMs,
   hex,
   LinkedCancel,
@@ -17,21 +16,21 @@ import { baseAmong } from './incremental/base.ts';
 import { sweepPacks } from './incremental/sweep-packs.ts';
 import { writeInPieces } from './incremental/write-in-pieces.ts';
 import type { TakenBackup } from './proof.ts';
-import { snapshotHeader, toFile } from './snapshots/snapshot-file.ts';
+import { authenticatedFile, type RootAccess } from './snapshots/authenticated-file.ts';
+import { snapshotHeader } from './snapshots/snapshot-header.ts';
 import type { BackupStorage } from './storage/backup-storage.ts';
 
 const TRIES_MAX = 20;
 const STEP_MS = 20;
 const CORE_SHARE = 1 / 2;
 
-export interface TakeBackupOptions {
+export interface TakeBackupOptions extends RootAccess {
   readonly store: Store;
   readonly clusterId: string;
   readonly storage: BackupStorage;
   /** Sends only pieces that changed, and shares the others with earlier backups. */
   readonly incremental: boolean;
   readonly recordsPerSecondMax: number;
-  readonly clock: Clock;
   readonly log?: Logger;
 }
 
@@ -59,14 +58,17 @@ export async function takeBackup(
   const name = backupName(clusterId, takenAtMs, revision);
   const hash = createHash('sha256');
   let bytes = 0;
-  async function* counted(): AsyncGenerator<Uint8Array> {
-    const header = snapshotHeader(clusterId, takenAtMs, opened.meta);
-    const chunks = toFile(header, opened.chunks());
+  async function* paced(): AsyncGenerator<Uint8Array> {
     const pacer = new Pacer(clock, STEP_MS, (stepMs) =>
       sleep(clock, restMsFor(stepMs, CORE_SHARE)),
     );
-    for await (const chunk of pacer.over(chunks)) {
+    for await (const chunk of pacer.over(opened.chunks())) {
       signal.throwIfAborted();
+      yield chunk;
+    }
+  }
+  async function* counted(file: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const chunk of file) {
       hash.update(chunk);
       bytes += chunk.length;
       yield chunk;
@@ -74,11 +76,13 @@ export async function takeBackup(
   }
   let sentBytes: number;
   try {
+    const header = snapshotHeader(clusterId, takenAtMs, opened.meta);
+    const file = counted(await authenticatedFile(header, paced, options));
     if (base === undefined) {
-      await storage.write(name, counted(), signal);
+      await storage.write(name, file, signal);
       sentBytes = bytes;
     } else {
-      sentBytes = await writeInPieces(counted(), { storage, name, base }, signal);
+      sentBytes = await writeInPieces(file, { storage, name, base }, signal);
     }
   } catch (error) {
     reading.abort(error);

@@ -158,18 +158,6 @@ export class KeyringKeeper implements Disposable {
     this.#reopen();
   }
 
-  /** Whether a root key decrypts the stored keyring. */
-  opensWith(root: Root): boolean {
-    const blob = this.#records.get(KEYRING_RECORD)?.value ?? new Uint8Array(0);
-    try {
-      using _keyring = openKeyring(root.key, blob, this.#context(root));
-      return true;
-    } catch (error) {
-      rethrowUnless(error, ['barrier.wrong-key', 'barrier.tampered']);
-      return false;
-    }
-  }
-
   /** Called when the node was sealed. Overwrites every key. */
   close(): void {
     this.#root = undefined;
@@ -466,4 +454,16 @@ function sealed(): StrongroomError {
 
 export function contextOf(clusterId: string, root: Pick<Root, 'id'>): Uint8Array {
   return lengthPrefixed(utf8Bytes(clusterId), utf8Bytes(root.id));
+}
+
+/** Whether a root key decrypts a cluster's stored keyring. */
+export function opensKeyring(clusterId: string, root: Root, blob: Uint8Array | undefined): boolean {
+  if (blob === undefined) return false;
+  try {
+    using _keyring = openKeyring(root.key, blob, contextOf(clusterId, root));
+    return true;
+  } catch (error) {
+    rethrowUnless(error, ['barrier.wrong-key', 'barrier.tampered']);
+    return false;
+  }
 }

@@ -3,6 +3,7 @@ import { equalBytes, utf8Bytes } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import { createSeal, proofOfRoot, type Seal } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
+import { KEYRING_RECORD } from '../../vault/index.ts';
 import { ForeignSeals } from '../backups/snapshots/foreign-seal.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { LastContacts } from '../cluster/peers/last-contacts.ts';
@@ -11,7 +12,7 @@ import { KEY_RECORDS, prepareFormat } from '../cluster/upgrades/formats-in-use.t
 import { askVoters } from '../keys/ask-voters.ts';
 import { Hsms } from '../keys/hsms.ts';
 import { noteKeyTimes } from '../keys/key-times.ts';
-import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
+import { type KeyringKeeper, opensKeyring } from '../keys/keyring-keeper.ts';
 import { ReplicatedSealRecords } from '../keys/seal-records.ts';
 import { isSealWrapUnused } from '../keys/seal-wrapped-mounts.ts';
 import { slotConfigOf } from '../keys/slots.ts';
@@ -108,7 +109,8 @@ function openSeal(foundation: Foundation, keyring: KeyringKeeper, deps: SealDeps
     prestarted: foundation.prestarted,
     askVoters: (slot, envelope) => askVoters(foundation, late.exchange.get().calls, slot, envelope),
     isSealWrapUnused: (isEpoch) => isSealWrapUnused(foundation, keyring, isEpoch),
-    opensKeyring: (key, id) => keyring.opensWith({ key, id }),
+    opensKeyring: (key, id) =>
+      opensKeyring(identity.clusterId, { key, id }, deps.records.read(KEYRING_RECORD)),
     onWrittenOff() {
       void runGuarded(foundation, 'retirement', () =>
         retire(foundation.config.dataDir, identity.node),

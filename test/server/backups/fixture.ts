@@ -63,7 +63,12 @@ export async function backedUpState(records: number, namespace: Uuid = ROOT_NAME
     putSealed,
     async take({ incremental = false, clock = systemClock } = {}): Promise<ProofOrder> {
       const options = { store, clusterId: CLUSTER_ID, storage: depot, recordsPerSecondMax: 1e6 };
-      const taken = await takeBackup({ ...options, incremental, clock }, new CancelSource());
+      using held = SecretBytes.copy(root);
+      const access = { root: () => ({ key: held, id: ROOT_ID }) };
+      const taken = await takeBackup(
+        { ...options, ...access, incremental, clock },
+        new CancelSource(),
+      );
       const { name, ...expected } = taken;
       return {
         depot: { kind: 'directory', path: depot.address },

@@ -217,6 +217,8 @@ async function inspect(cli: Cli, path: string): Promise<void> {
           records: facts.records,
           bytes: facts.bytes,
           root_id: facts.rootId ?? '',
+          mac:
+            header.authentication === undefined ? 'none' : 'present; only a restore can check it',
         }),
         renderSection(
           'Opened by any one of',

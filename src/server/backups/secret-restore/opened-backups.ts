@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { Barrier, SealWrapKey } from '../../../barrier/index.ts';
 import { type Clock, hex, StrongroomError, type Timer, utf8Bytes } from '../../../lib/index.ts';
-import { decodeLayout, LAYOUT_RECORD, SEAL_WRAP_RECORD, type Seal } from '../../../seal/index.ts';
+import { LAYOUT_RECORD, SEAL_WRAP_RECORD, type Seal } from '../../../seal/index.ts';
 import { KEYRING_RECORD, type RestoreSecretsRequest } from '../../../vault/index.ts';
-import type { SystemRecords } from '../../cluster/records/system-records.ts';
-import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
 import type { ForeignSeals } from '../snapshots/foreign-seal.ts';
+import { parseHeader } from '../snapshots/snapshot-header.ts';
+import { HEADER_ENTRY } from './search-snapshot.ts';
 
 const IDLE_MS = 60_000;
 /** A restore in a namespace needs two: one without that namespace's key, and one with it. */
@@ -21,8 +21,6 @@ interface OpenedBackup {
 
 export interface OpenedBackupsOptions {
   readonly clusterId: string;
-  readonly records: Pick<SystemRecords, 'get'>;
-  readonly keyring: KeyringKeeper;
   readonly seals: ForeignSeals;
   readonly seal: Pick<Seal, 'openSnapshotSealWrap'>;
   readonly clock: Clock;
@@ -76,7 +74,7 @@ export class OpenedBackups implements Disposable {
     { clusterId, foreign, seal, shares }: Sealed,
     sealWrapKey: SealWrapKey,
   ): Promise<Barrier> {
-    const { keyring, seals, records, clusterId: own } = this.#options;
+    const { seals, clusterId: own } = this.#options;
     const values = new Map(seal.map(({ name, value }) => [name, value]));
     const blob = values.get(KEYRING_RECORD);
     const layout = values.get(LAYOUT_RECORD);
@@ -84,16 +82,10 @@ export class OpenedBackups implements Disposable {
     if (clusterId !== own && !foreign) {
       throw invalid('it is from another cluster; if its seal can be opened here, add --foreign');
     }
-    const present = records.get(LAYOUT_RECORD);
-    const isOfPresentRoot =
-      clusterId === own &&
-      present !== undefined &&
-      decodeLayout(present.value).rootId === decodeLayout(layout).rootId;
+    const header = values.get(HEADER_ENTRY);
     const read = (name: string) => values.get(name);
-    if (isOfPresentRoot) return keyring.openSnapshotBarrier({ clusterId, blob }, sealWrapKey, read);
-    const root = await seals.rootOf(clusterId, read, shares);
-    using _key = root.key;
-    return keyring.openSnapshotBarrier({ root, clusterId, blob }, sealWrapKey, read);
+    const snapshot = { clusterId, header: header && parseHeader(header), read };
+    return (await seals.openBarrier(snapshot, { shares, foreign }, sealWrapKey)).barrier;
   }
 
   #closeLater(name: string): Timer {

@@ -1,10 +1,16 @@
+import { Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 import { NAMESPACE_KEY_RECORDS, systemKey } from '../../../barrier/index.ts';
-import { latin1Text } from '../../../lib/index.ts';
+import { latin1Text, utf8Bytes } from '../../../lib/index.ts';
 import { SnapshotReader } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
 import { systemRange } from '../../cluster/records/system-records.ts';
 import { KEY_RECORDS } from '../../cluster/upgrades/formats-in-use.ts';
 import { failureOfFile, openSnapshotFile } from '../snapshots/snapshot-file.ts';
+import { NOT_AUTHENTICATED } from '../snapshots/snapshot-mac.ts';
+
+/** The file's header is sent among the seal's records, because an earlier release would reject a new field. */
+export const HEADER_ENTRY = 'snapshot/header';
 
 export interface FoundRecord {
   readonly key: Uint8Array;
@@ -31,6 +37,9 @@ export interface SearchedSnapshot extends AsyncDisposable {
   keyRecord(key: Uint8Array): NamedRecord | undefined;
   /** The records in a range, sorted by key. The ranges must be requested in that order, too. */
   find(range: KeyRange): AsyncGenerator<FoundRecord>;
+  /** Reads the rest, and checks that the header's MAC is for this content. @throws StrongroomError `store.snapshot-invalid` */
+  finish(): Promise<void>;
+  readonly warnings: readonly string[];
 }
 
 const SEAL_RECORDS = 'seal/';
@@ -50,7 +59,7 @@ export async function searchSnapshot(bytes: AsyncIterable<Uint8Array>): Promise<
       yield found;
     }
   }
-  const seal: NamedRecord[] = [];
+  const seal: NamedRecord[] = [{ name: HEADER_ENTRY, value: utf8Bytes(JSON.stringify(header)) }];
   // All keys are held, as compact text, because they come before the record that says which one is needed.
   const keyRecords = new Map<string, string>();
   const ranges = [
@@ -76,6 +85,10 @@ export async function searchSnapshot(bytes: AsyncIterable<Uint8Array>): Promise<
       return text === undefined ? undefined : { name, value: Buffer.from(text, 'latin1') };
     },
     find,
+    async finish() {
+      if (header.authentication !== undefined) await finished(Readable.from(chunks).resume());
+    },
+    warnings: header.authentication === undefined ? [NOT_AUTHENTICATED] : [],
     [Symbol.asyncDispose]: () => reader[Symbol.asyncDispose](),
   };
 }

@@ -1,6 +1,7 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import type { messages, ResponseOf } from '../../../lib/wire/index.ts';
 import type { RestoreSecretsRequest } from '../../../vault/index.ts';
+import { heldBack } from './held-back.ts';
 import type { FoundRecord, KeyRange, SearchedSnapshot } from './search-snapshot.ts';
 
 /** Limit for the secrets of one restore. Their histories are small, and this many fit into memory. */
@@ -33,7 +34,7 @@ interface Picked {
 
 /**
  * Reads a snapshot once, together with a cluster that can open it. The cluster says which records it needs, and gets
- * those. Only single secrets are sent there, and only their histories are stored here.
+ * those. Only single secrets are sent there, and only after the whole file was checked.
  *
  * @returns the result for each secret, in batches as they are done.
  */
@@ -71,10 +72,11 @@ export async function* takeSecretsBack(
     if (picked.length > SECRETS_MAX) throw tooMany();
   }
   picked.sort((a, b) => Buffer.compare(a.data.start, b.data.start));
-  for await (const batch of batchesOf(
+  const batches = batchesOf(
     withData(snapshot, picked),
     ([history, data]) => sizeOf(history) + (data === undefined ? 0 : sizeOf(data)),
-  )) {
+  );
+  for await (const batch of heldBack(batches, () => snapshot.finish())) {
     const records = batch.flatMap(([history, data]) => (data ? [history, data] : [history]));
     const { secrets } = await step('data', records);
     yield secrets;

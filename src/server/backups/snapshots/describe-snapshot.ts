@@ -3,7 +3,8 @@ import { hex } from '../../../lib/index.ts';
 import { type DescribedSlot, describeSeal } from '../../../seal/index.ts';
 import { decodeMember, MEMBER_RECORDS } from '../../cluster/records/members.ts';
 import { systemRange } from '../../cluster/records/system-records.ts';
-import { SNAPSHOT_FILE_FORMAT, type SnapshotHeader, verifySnapshotFile } from './snapshot-file.ts';
+import { SNAPSHOT_FILE_FORMAT, verifySnapshotFile } from './snapshot-file.ts';
+import type { SnapshotHeader } from './snapshot-header.ts';
 
 /** The parts of a snapshot file that can be read without its seal. */
 export interface DescribedSnapshot {

@@ -1,7 +1,13 @@
-import { systemKey } from '../../../barrier/index.ts';
+import { type Barrier, type SealWrapKey, systemKey } from '../../../barrier/index.ts';
 import type { PinGuard } from '../../../hsm/index.ts';
 import { StrongroomError } from '../../../lib/index.ts';
-import { restoredSealWrap, SEAL_WRAP_RECORD, type Seal } from '../../../seal/index.ts';
+import {
+  decodeLayout,
+  LAYOUT_RECORD,
+  restoredSealWrap,
+  SEAL_WRAP_RECORD,
+  type Seal,
+} from '../../../seal/index.ts';
 import type { Store } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
 import type { Needs } from '../../cluster/needs.ts';
@@ -9,7 +15,23 @@ import type { KeyringKeeper, Root } from '../../keys/keyring-keeper.ts';
 import { externalRecords, openRoot } from '../../keys/open-root.ts';
 import { type AskPin, slotConfigOf } from '../../keys/slots.ts';
 import { Resealer } from '../restore/resealer.ts';
+import type { SnapshotHeader } from './snapshot-header.ts';
 import type { ForeignState } from './snapshot-keeper.ts';
+import { checkSnapshotMac, NOT_AUTHENTICATED } from './snapshot-mac.ts';
+import { checkOrigin, refuseOlderKeyring } from './snapshot-origin.ts';
+
+/** How the caller lets a snapshot be opened. */
+interface Opening {
+  readonly shares: readonly string[];
+  readonly foreign: boolean;
+}
+
+interface SealedSnapshot {
+  readonly clusterId: string;
+  /** Absent if a client of an earlier release sends single records. */
+  readonly header: SnapshotHeader | undefined;
+  readonly read: (name: string) => Uint8Array | undefined;
+}
 
 /** The seal's notes about tokens, above all rejected PINs. By record name. */
 type SealNotes = Map<string, Uint8Array | undefined>;
@@ -36,6 +58,67 @@ export class ForeignSeals {
     this.#keyring = keyring;
     this.#seal = seal;
     this.#pinGuard = pinGuard;
+  }
+
+  /**
+   * Checks that a staged file is as a holder of its root key wrote it. Call it before any of its records is used.
+   *
+   * @returns warnings about what cannot be checked.
+   * @throws StrongroomError `store.snapshot-invalid`, `seal.foreign-closed`, `seal.sealed`
+   */
+  async authenticate(
+    header: SnapshotHeader,
+    staged: Store,
+    opening: Opening,
+  ): Promise<readonly string[]> {
+    const { clusterId } = header;
+    const opened = await this.openBarrier({ clusterId, header, read: readerOf(staged) }, opening);
+    using restored = opened.barrier;
+    const warnings = [...opened.warnings];
+    if (header.authentication === undefined) {
+      await refuseOlderKeyring({ present: this.#unsealed().barrier, restored }, staged);
+      warnings.push(NOT_AUTHENTICATED);
+    }
+    // Vault's HTTP API has no room for warnings in its response to a restore.
+    for (const warning of warnings) this.#parts.log.warn({}, warning);
+    return warnings;
+  }
+
+  /**
+   * Checks a snapshot's MAC and origin, and returns its barrier, which the caller disposes.
+   * @throws StrongroomError as `authenticate`
+   */
+  async openBarrier(
+    { clusterId, header, read }: SealedSnapshot,
+    { shares, foreign }: Opening,
+    sealWrapKey?: SealWrapKey,
+  ): Promise<{ readonly barrier: Barrier; readonly warnings: readonly string[] }> {
+    const blob = read(KEYRING_RECORD);
+    const layout = read(LAYOUT_RECORD);
+    if (blob === undefined || layout === undefined) throw closed(clusterId, 'it has no keyring');
+    const isOfHeldRoot = decodeLayout(layout).rootId === this.#unsealed().root.id;
+    const other = isOfHeldRoot ? undefined : await this.rootOf(clusterId, read, shares);
+    using _key = other?.key;
+    const { root: held, barrier: present } = this.#unsealed();
+    const root = other ?? held;
+    if (header !== undefined) checkSnapshotMac(root.key, header);
+    const barrier = this.#keyring.openSnapshotBarrier({ root, clusterId, blob }, sealWrapKey, read);
+    try {
+      const warnings = isOfHeldRoot
+        ? []
+        : checkOrigin({ present, restored: barrier }, read, foreign);
+      return { barrier, warnings };
+    } catch (error) {
+      barrier[Symbol.dispose]();
+      throw error;
+    }
+  }
+
+  #unsealed(): { readonly root: Root; readonly barrier: Barrier } {
+    const { root } = this.#keyring;
+    const barrier = this.#keyring.barrier();
+    if (root !== undefined && barrier !== undefined) return { root, barrier };
+    throw new StrongroomError('seal.sealed', 'Cannot restore: this node is sealed');
   }
 
   /**

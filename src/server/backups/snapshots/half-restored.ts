@@ -12,11 +12,13 @@ const AHEAD_BYTES_MAX = 64 * 1024 * 1024;
  * lacks records. Each snapshot file passes here when it is written and when it is read, because earlier releases wrote
  * such files, and marked them as verified. Only the chunks decide, so it holds on any node, whatever its clock says.
  *
+ * @param checkNext may refuse the state by the small records after the marker.
  * @returns all chunks, of which only the first few have been read.
  * @throws StrongroomError `store.snapshot-invalid`
  */
 export async function refuseHalfRestored(
   chunks: AsyncIterable<Uint8Array>,
+  checkNext?: (reader: SnapshotReader) => Promise<void>,
 ): Promise<AsyncIterable<Uint8Array>> {
   const source = chunks[Symbol.asyncIterator]();
   const ahead: Uint8Array[] = [];
@@ -39,9 +41,11 @@ export async function refuseHalfRestored(
     }
   }
   try {
-    const marker = await new SnapshotReader(readAhead()).next(MARKER);
-    if (marker === undefined) return all();
-    throw invalid('it was taken during a restore, so it has only a part of the data');
+    const reader = new SnapshotReader(readAhead());
+    if ((await reader.next(MARKER)) !== undefined)
+      throw invalid('it was taken during a restore, so it has only a part of the data');
+    await checkNext?.(reader);
+    return all();
   } catch (error) {
     await source.return?.();
     throw error;

@@ -1,10 +1,12 @@
-import * as z from 'zod';
+import { createHash } from 'node:crypto';
 import { CodecError, NewerFormatError, StrongroomError } from '../../../lib/index.ts';
 import type { LogIndex, NodeId, SnapshotMeta, Term } from '../../../raft/index.ts';
-import { verifySnapshot } from '../../../store/index.ts';
+import { type SnapshotReader, verifySnapshot } from '../../../store/index.ts';
 import { refuseHalfRestored } from './half-restored.ts';
 import { unarchived } from './snapshot-archive.ts';
 import { invalid } from './snapshot-failure.ts';
+import { parseHeader, type SnapshotHeader } from './snapshot-header.ts';
+import { changed, findKeyring, macRemoved } from './snapshot-mac.ts';
 
 export const SNAPSHOT_FILE_FORMAT = 1;
 const MAGIC = `strongroom snapshot ${SNAPSHOT_FILE_FORMAT}\n`;
@@ -14,34 +16,6 @@ export const PIECE_LIST_FORMAT = 2;
 const ANY_MAGIC = /^strongroom snapshot (\d{1,6})\n/;
 const LENGTH_BYTES = 4;
 const FRAME_BYTES_MAX = 1024 * 1024;
-
-const nodes = z.array(z.number().int().positive()).max(10_000);
-/** The snapshot's header. Unknown fields are ignored, because any that a restore needs would be a new format. */
-const headerSchema = z.object({
-  clusterId: z.string(),
-  takenAtMs: z.number(),
-  index: z.number().int().nonnegative(),
-  term: z.number().int().nonnegative(),
-  membership: z.object({ voters: nodes, learners: nodes, removed: nodes }),
-});
-
-/** The header of a snapshot file, in clear. */
-export type SnapshotHeader = z.infer<typeof headerSchema>;
-
-export function snapshotHeader(
-  clusterId: string,
-  takenAtMs: number,
-  { index, term, membership }: SnapshotMeta,
-): SnapshotHeader {
-  const { voters, learners, removed } = membership;
-  return {
-    clusterId,
-    takenAtMs,
-    index,
-    term,
-    membership: { voters: [...voters], learners: [...learners], removed: [...removed] },
-  };
-}
 
 /**
  * A snapshot as a file: a line that names the format, a header, then the store's own chunks, each after its length. The
@@ -64,7 +38,11 @@ export async function* fileOf(
   for await (const chunk of chunks) yield framed(chunk);
 }
 
-/** Splits a file into its parts again. @throws StrongroomError `store.snapshot-invalid` */
+/**
+ * Splits a file into its parts again. Its records can be trusted only after `chunks` has ended, and the header has
+ * passed `ForeignSeals.authenticate`.
+ * @throws StrongroomError `store.snapshot-invalid`
+ */
 export async function openSnapshotFile(bytes: AsyncIterable<Uint8Array>): Promise<{
   readonly header: SnapshotHeader;
   readonly meta: SnapshotMeta;
@@ -75,6 +53,10 @@ export async function openSnapshotFile(bytes: AsyncIterable<Uint8Array>): Promis
   if (first.done === true) throw invalid('it is empty');
   const header = parseHeader(first.value);
   const { voters, learners, removed } = header.membership;
+  const checked =
+    header.authentication === undefined
+      ? refuseHalfRestored(frames, refuseRemovedMac)
+      : refuseHalfRestored(comparedWith(header.authentication.sha256, frames));
   return {
     header,
     meta: {
@@ -86,7 +68,7 @@ export async function openSnapshotFile(bytes: AsyncIterable<Uint8Array>): Promis
         removed: removed as NodeId[],
       },
     },
-    chunks: await refuseHalfRestored(frames).catch((error: unknown) => {
+    chunks: await checked.catch((error: unknown) => {
       throw failureOfFile(error);
     }),
   };
@@ -171,15 +153,24 @@ function newer(why: string): StrongroomError {
   );
 }
 
-function parseHeader(bytes: Uint8Array): SnapshotHeader {
-  try {
-    return headerSchema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
-  } catch (error) {
-    throw invalid('its header is damaged', error);
+/** Passes the chunks on, and fails at their end unless they have this hash. */
+async function* comparedWith(
+  sha256: string,
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  const hash = createHash('sha256');
+  for await (const chunk of chunks) {
+    hash.update(framed(chunk));
+    yield chunk;
   }
+  if (hash.digest('hex') !== sha256) throw changed();
 }
 
-function framed(bytes: Uint8Array): Uint8Array {
+async function refuseRemovedMac(reader: SnapshotReader): Promise<void> {
+  if ((await findKeyring(reader)).needsMac) throw macRemoved();
+}
+
+export function framed(bytes: Uint8Array): Uint8Array {
   const out = Buffer.allocUnsafe(LENGTH_BYTES + bytes.length);
   out.writeUInt32BE(bytes.length);
   out.set(bytes, LENGTH_BYTES);

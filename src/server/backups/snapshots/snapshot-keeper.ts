@@ -41,10 +41,12 @@ import {
   StateReplacement,
   storedSpendable,
 } from '../restore/state-replacement.ts';
+import { authenticatedFile, type RootAccess } from './authenticated-file.ts';
 import { READ_ONCE } from './read-once.ts';
 import { unarchived } from './snapshot-archive.ts';
 import { invalid } from './snapshot-failure.ts';
-import { openSnapshotFile, snapshotHeader, toFile } from './snapshot-file.ts';
+import { openSnapshotFile } from './snapshot-file.ts';
+import { type SnapshotHeader, snapshotHeader } from './snapshot-header.ts';
 
 const SNAPSHOT_BYTES_MAX = 1024 ** 4;
 const WRITE_MS = 60_000;
@@ -77,6 +79,13 @@ export interface SnapshotKeeperOptions extends ReplacementDeps {
     foreign: ForeignState,
     shares: readonly string[],
   ) => Promise<ReadonlyMap<string, Uint8Array>>;
+  readonly root: RootAccess['root'];
+  /** See `ForeignSeals.authenticate`. */
+  readonly authenticate: (
+    header: SnapshotHeader,
+    staged: Store,
+    options: RestoreOptions,
+  ) => Promise<readonly string[]>;
   readonly survival: Pick<
     Survival,
     'keyOf' | 'survives' | 'spendable' | 'endedSince' | 'counters' | 'continueCounters'
@@ -148,7 +157,8 @@ export class SnapshotKeeper {
   async *save(): AsyncGenerator<Uint8Array> {
     const { store, clusterId, clock } = this.#options;
     await using source = await store.openSnapshot();
-    yield* toFile(snapshotHeader(clusterId, clock.wallMs(), source.meta), source.chunks());
+    const header = snapshotHeader(clusterId, clock.wallMs(), source.meta);
+    yield* await authenticatedFile(header, () => source.chunks(), this.#options);
   }
 
   /**
@@ -311,11 +321,11 @@ export class SnapshotKeeper {
   async #stage(
     file: AsyncIterable<Uint8Array>,
     directory: string,
-    { foreign }: RestoreOptions,
+    options: RestoreOptions,
   ): Promise<{ readonly staged: Store; readonly clusterId: string; readonly takenAtMs: number }> {
     const opened = await openSnapshotFile(file);
     const { clusterId, takenAtMs } = opened.header;
-    if (clusterId !== this.#options.clusterId && !foreign) {
+    if (clusterId !== this.#options.clusterId && !options.foreign) {
       throw invalid(
         'it is from another cluster; if its seal can be opened here, restore it with --foreign',
       );
@@ -336,6 +346,8 @@ export class SnapshotKeeper {
       using present = this.#options.store.view();
       const format = systemKey(ALLOWED_FORMAT_RECORD);
       requireRestorable(view.get(format), present.get(format));
+      for (const warning of await this.#options.authenticate(opened.header, staged, options))
+        options.onWarning?.(warning);
       return { staged, clusterId, takenAtMs };
     } catch (error) {
       await staged[Symbol.asyncDispose]();

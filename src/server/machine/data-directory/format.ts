@@ -9,6 +9,8 @@ import { StrongroomError, writeAtomically } from '../../../lib/index.ts';
  * releases with version 1 recorded no version.
  */
 export const DATA_FORMAT = 6;
+/** The format whose snapshots must have a MAC. An older release would write them without one. */
+export const SNAPSHOT_MAC_FORMAT = 6;
 /** The newest format that a cluster uses before its operator has finished an upgrade. Never raise it. */
 export const AUTOMATIC_FORMAT_MAX = 4;
 /** The format without later additions. */

@@ -24,7 +24,7 @@ export function openBackups(
 ): BackupControls {
   const { keyring, foreignSeals: seals, seal, vault } = deps;
   const { clusterId } = identity;
-  const opened = new OpenedBackups({ clusterId, records, keyring, seals, seal, clock });
+  const opened = new OpenedBackups({ clusterId, seals, seal, clock });
   closers.own('opened backups', opened);
   keyring.onBarrier((barrier) => {
     if (barrier === undefined) opened[Symbol.dispose]();

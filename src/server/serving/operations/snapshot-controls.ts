@@ -107,6 +107,8 @@ function openKeeper(parts: NodeParts, deps: SnapshotDeps): SnapshotKeeper {
       continueCounters: (...input) => vault.survival.continueCounters(...input),
     },
     requireSpace: (snapshotBytes) => parts.space.requireForRestore(snapshotBytes),
+    root: () => gate.keyring.root,
+    authenticate: (...file) => deps.foreignSeals.authenticate(...file),
     takeOver: (foreign, shares) => deps.foreignSeals.takeOver(foreign, shares),
     resealer: (staged, taken) => deps.foreignSeals.resealer(staged, taken),
     prepareFormat: deps.prepareFormat,

@@ -74,6 +74,8 @@ beforeEach(async () => {
     folder: temporaryFolder(),
     resealer: () => ({ reseal: (_, value) => value, [Symbol.dispose]() {} }),
     isControlKey: (text) => text === 'control',
+    root: () => undefined,
+    authenticate: () => Promise.resolve([]),
     takeOver: () => Promise.resolve(new Map()),
     survival: {
       keyOf: (token, nowMs) => vault.survival.keyOf(token, nowMs),

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { checkedSnapshot } from '../../../../src/server/backups/snapshots/checked-snapshot.ts';
-import { snapshotHeader, toFile } from '../../../../src/server/backups/snapshots/snapshot-file.ts';
+import { toFile } from '../../../../src/server/backups/snapshots/snapshot-file.ts';
+import { snapshotHeader } from '../../../../src/server/backups/snapshots/snapshot-header.ts';
 import { commit, open, put, tempDirectory } from '../../../store/harness.ts';
 
 async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {

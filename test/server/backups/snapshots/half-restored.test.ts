@@ -3,7 +3,8 @@ import { systemKey } from '../../../../src/barrier/index.ts';
 import { CancelSource } from '../../../../src/lib/index.ts';
 import { backupName, proofName } from '../../../../src/server/backups/backup-name.ts';
 import { prove } from '../../../../src/server/backups/prove.ts';
-import { fileOf, snapshotHeader } from '../../../../src/server/backups/snapshots/snapshot-file.ts';
+import { fileOf } from '../../../../src/server/backups/snapshots/snapshot-file.ts';
+import { snapshotHeader } from '../../../../src/server/backups/snapshots/snapshot-header.ts';
 import { once } from '../../../../src/server/backups/storage/backup-storage.ts';
 import {
   RESTORED_RECORD,

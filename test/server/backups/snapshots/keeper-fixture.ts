@@ -131,6 +131,8 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     clusterId: CLUSTER_ID,
     folder,
     resealer: (staged, taken) => foreignSeals.resealer(staged, taken),
+    root: () => keyring.root,
+    authenticate: (...file) => foreignSeals.authenticate(...file),
     takeOver: (foreign, shares) => foreignSeals.takeOver(foreign, shares),
     prepareFormat: (feature, cancelled) => prepareFormat({ records, reports }, feature, cancelled),
     survival: {

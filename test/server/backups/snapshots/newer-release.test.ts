@@ -2,7 +2,8 @@ import { crc32 } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/index.ts';
 import { describeSnapshot } from '../../../../src/server/backups/snapshots/describe-snapshot.ts';
-import { snapshotHeader, toFile } from '../../../../src/server/backups/snapshots/snapshot-file.ts';
+import { toFile } from '../../../../src/server/backups/snapshots/snapshot-file.ts';
+import { snapshotHeader } from '../../../../src/server/backups/snapshots/snapshot-header.ts';
 import { commit, open, put, tempDirectory } from '../../../store/harness.ts';
 
 async function* parts(bytes: Uint8Array) {
