@@ -10,7 +10,8 @@ import { conditionOf } from '../../../vault/index.ts';
 import { invalid } from './snapshot-failure.ts';
 import { macRemoved } from './snapshot-mac.ts';
 
-const ORIGIN_LABEL = 'origin of snapshots';
+/** The one derived secret that no rotation replaces. */
+const ORIGIN_LABEL = 'audit';
 const PAGE = 500;
 
 interface Barriers {

@@ -22,7 +22,7 @@ interface Edits {
   readonly header?: (header: SnapshotHeader, sha256: string) => SnapshotHeader;
 }
 
-export const withoutMac = ({ authentication: _, ...header }: SnapshotHeader) => header;
+export const withoutMac = (header: SnapshotHeader) => ({ ...header, authentication: undefined });
 export const withNewHash = (header: SnapshotHeader, sha256: string) => ({
   ...header,
   authentication: { mac: header.authentication?.mac ?? '', sha256 },
