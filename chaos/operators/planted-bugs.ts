@@ -14,8 +14,8 @@ export const plantedBugs: ReadonlyMap<string, readonly Patch[]> = new Map([
     [
       {
         file: 'server/backups/snapshots/half-restored',
-        search: 'if (marker === undefined) return all();',
-        replacement: 'if (marker !== null) return all();',
+        search: 'if (marker !== undefined)',
+        replacement: 'if (marker === null)',
       },
     ],
   ],

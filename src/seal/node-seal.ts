@@ -196,9 +196,7 @@ class NodeSeal implements Seal {
       using secret = await this.#shares.submit(share, sets, options);
       if (secret === undefined) return this.#sharesNeeded();
       const root = await rootByShares(this.#options, layout, envelopes, secret);
-      if (!this.#adoptIfWanted(root)) return { kind: 'sealed-by-hand' };
-      this.#glass.opened(root.id, layout);
-      return { kind: 'unsealed', rootId: root.id };
+      return this.#unsealByShares(root, layout);
     });
   }
 
@@ -402,6 +400,18 @@ class NodeSeal implements Seal {
     if (isCurrent && this.#adoptIfWanted(root)) return { kind: 'unsealed', rootId: root.id };
     root?.secret[Symbol.dispose]();
     return { kind: 'waiting', reason: this.status().reason };
+  }
+
+  #unsealByShares(root: Root, layout: SealLayout): UnsealOutcome {
+    const held = this.#held.root;
+    // A slot may have unsealed the node meanwhile, and shares must not replace that root key with another.
+    if (held !== undefined && held.id !== root.id) {
+      root.secret[Symbol.dispose]();
+      return { kind: 'unsealed', rootId: held.id };
+    }
+    if (!this.#adoptIfWanted(root)) return { kind: 'sealed-by-hand' };
+    this.#glass.opened(root.id, layout);
+    return { kind: 'unsealed', rootId: root.id };
   }
 
   #recordsChanged(): void {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { utf8Bytes, utf8Text } from '../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../src/lib/telemetry/index.ts';
 import { BreakGlass } from '../../src/seal/break-glass.ts';
@@ -124,6 +124,18 @@ describe('the root key in memory', () => {
     expect(await seal.checkShare(first)).toMatchObject({ unproven: [1] });
     expect(await seal.checkShare(second)).not.toHaveProperty('unproven');
     expect(await seal.checkShare(first)).not.toHaveProperty('unproven');
+  });
+
+  it('is not replaced with one that does not decrypt the keyring', async () => {
+    const slots = [device(), people];
+    const { records, seal } = await cluster(slots);
+    const opensKeyring = vi.fn<() => boolean>(() => false);
+    await using follower = nodeSeal(records, slots, { nodeId: 2, opensKeyring });
+    const before = await follower.unseal();
+    await seal.rotateRoot({ reseal });
+    follower.start();
+    await vi.waitFor(() => expect(opensKeyring).toHaveBeenCalled());
+    expect(await follower.unseal()).toEqual(before);
   });
 
   it('is not encrypted to another key of the device that a planted envelope names', async () => {

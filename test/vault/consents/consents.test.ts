@@ -6,16 +6,18 @@ import { askedBy } from '../../server/keys/dual-control/guarded-cluster.ts';
 const quorum = { shareSet: 'set', threshold: 2 };
 let v: VaultFixture;
 let isOn: boolean;
+let ofSet: { setFingerprint?: string; unproven?: readonly number[] };
 
 beforeEach(async () => {
   isOn = true;
+  ofSet = {};
   v = await startVault({
     custodians: {
       clusterId: 'c',
       isDualControlOn: () => isOn,
       quorum: () => (isOn ? quorum : undefined),
       basis: () => 'basis',
-      checkShare: async (share) => ({ ...quorum, index: Number(share) }),
+      checkShare: async (share) => ({ ...quorum, ...ofSet, index: Number(share) }),
     },
   });
 });
@@ -32,6 +34,18 @@ test('a consent expires a day after its request, and its shares do not count for
   await expect(v.call('consent.get', { id })).rejects.toMatchObject({ code: 'seal.no-consent' });
   await askedBy(v.call('token.create', {}));
   expect(await v.call('consent.get', { id })).toMatchObject({ given: [], isGranted: false });
+});
+
+test.each([
+  ['is of another set with the same id', { setFingerprint: 'planted' }, { setFingerprint: 'real' }],
+  ['was lost before its set had opened the root key', { unproven: [1] }, { unproven: [3] }],
+])('a share does not count if it %s', async (_, first, second) => {
+  const id = await askedBy(v.call('token.create', {}));
+  ofSet = first;
+  await v.call('consent.agree', { id, share: '1' });
+  ofSet = second;
+  await v.call('consent.agree', { id, share: '3' });
+  expect(await v.call('consent.get', { id })).toMatchObject({ given: [3], isGranted: false });
 });
 
 test('the retry of a request that has used its consent gets the first response', async () => {

@@ -42,7 +42,8 @@ export async function refuseHalfRestored(
   }
   try {
     const reader = new SnapshotReader(readAhead());
-    if ((await reader.next(MARKER)) !== undefined)
+    const marker = await reader.next(MARKER);
+    if (marker !== undefined)
       throw invalid('it was taken during a restore, so it has only a part of the data');
     await checkNext?.(reader);
     return all();
