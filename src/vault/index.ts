@@ -232,6 +232,7 @@ export {
   isUnused,
   KEYRING_RECORD,
   type Listing,
+  NEW_KEY_RECORD,
   type RecordArea,
   rewrapSweeper,
   type StorageTransaction,

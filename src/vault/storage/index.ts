@@ -13,5 +13,5 @@ export type { StorageAccess } from './storage-access.ts';
 export { storageOf } from './storage-of.ts';
 export { openStorageTransaction } from './storage-transaction.ts';
 export { openStorageView } from './storage-view.ts';
-export { KEYRING_RECORD, systemKey } from './system-record.ts';
+export { KEYRING_RECORD, NEW_KEY_RECORD, systemKey } from './system-record.ts';
 export { TransactionRunner } from './transaction-runner.ts';
