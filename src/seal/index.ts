@@ -43,3 +43,4 @@ export {
 } from './shares.ts';
 export type { DevSlotConfig, KmsSlotConfig, Pkcs11SlotConfig, SlotConfig } from './slot-config.ts';
 export { type SealFacts, type SlotFacts, sealFactsOf } from './slot-facts.ts';
+export { keyRecordsOfSeal } from './snapshot-trial.ts';

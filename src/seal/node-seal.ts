@@ -43,6 +43,7 @@ import { SlotSet } from './slot-set.ts';
 import { shareSetOf } from './slots/shamir-slot.ts';
 import type { ExpectedKek } from './slots/slot-key.ts';
 import { objectionTo } from './slots/voter-trial.ts';
+import { type SnapshotTrial, trySnapshot } from './snapshot-trial.ts';
 import { describeSeal } from './status.ts';
 import { UnsealLoop } from './unseal-loop.ts';
 
@@ -298,6 +299,10 @@ class NodeSeal implements Seal {
 
   async openSnapshotSealWrap(record: Uint8Array | undefined): Promise<OpenedSealWrap> {
     return this.#exclusively(() => this.#sealWrap.openSnapshot(record));
+  }
+
+  async trySnapshot(snapshot: SealOptions['records']): Promise<SnapshotTrial> {
+    return this.#exclusively(() => trySnapshot(this.#deps, snapshot));
   }
 
   sealWrapState(): SealWrapState {

@@ -41,6 +41,7 @@ import type { SlotConfig } from './slot-config.ts';
 import type { SlotHealth } from './slot-health.ts';
 import type { ExpectedKek } from './slots/slot-key.ts';
 import type { AskVoters } from './slots/voter-trial.ts';
+import type { SnapshotTrial } from './snapshot-trial.ts';
 
 /** The opened keys of the seal-wrapped mounts in a snapshot. */
 export interface OpenedSealWrap extends Disposable {
@@ -264,6 +265,8 @@ export interface Seal extends AsyncDisposable {
   sealWrapKey(epoch: number): Uint8Array;
   /** The keys that a snapshot's `SEAL_WRAP_RECORD` names; the caller disposes them. */
   openSnapshotSealWrap(record: Uint8Array | undefined): Promise<OpenedSealWrap>;
+  /** Finds out whether the present slots open a snapshot of this cluster that has these records. */
+  trySnapshot(snapshot: SealRecords): Promise<SnapshotTrial>;
   /** Whether this node can open seal-wrapped mounts; `unused` if there cannot be any. */
   sealWrapState(): SealWrapState;
   /** Whether this node has tried in vain to open the seal-wrap key of an epoch, and no working slot protects it. */

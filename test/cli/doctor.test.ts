@@ -545,3 +545,19 @@ it('reports a KMIP certificate from 30 days ahead until it is revoked, and the C
   expect(await after(0)).toBe('ok');
   expect(await after(3140)).toContain('KMIP CA');
 });
+
+it.each([
+  ['opened', 'unreadable', false, 'ok'],
+  ['opened', 'opened', true, 'advice'],
+  ['previous-key', 'closed', true, 'advice'],
+  ['closed', 'untried', false, 'trouble'],
+  ['unreadable', 'unreadable', false, 'trouble'],
+])(
+  'judges a backup that is %s on one node and %s on the others',
+  async (one, others, lacksKeys, expected) => {
+    const proved = { ...backups.proved, name: 'a.snapshot' };
+    const tried = (result: string) => ({ ...backups, proved, lacksKeys, sealTrial: { result } });
+    const { results } = await doctor({ 'cluster.backups': onNodeB(tried(one), tried(others)) });
+    expect(results['backup-seal']).toBe(expected);
+  },
+);

@@ -3,7 +3,7 @@ import { chmodSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { kmipClients, OPERATIONS } from '../../src/formats/kmip-clients/index.ts';
+import { kmipClients, MOVES, OPERATIONS } from '../../src/formats/kmip-clients/index.ts';
 import { type Payload, StrongroomError } from '../../src/lib/index.ts';
 import { anyMethods } from '../../src/lib/wire/index.ts';
 import { kmipEngine } from '../../src/plugins/engines/index.ts';
@@ -38,7 +38,7 @@ async function start(configuration: Answers[string] = { kmipPorts: [port] }) {
 it('the help names every client, and roles know every served operation', async () => {
   const { out } = await run(['kmip', 'connect', '--help']);
   for (const name of kmipClients.keys()) expect(out).toContain(name);
-  expect(new Set(OPERATIONS)).toEqual(new Set(servedNames.map(flagNameOf)));
+  expect(new Set([...OPERATIONS, ...MOVES])).toEqual(new Set(servedNames.map(flagNameOf)));
 });
 
 it('files are private, and only a renewal of the same client replaces them', async () => {

@@ -84,6 +84,7 @@ interface Slots {
   readonly shares: readonly string[];
   /** HSMs with keys for engines. */
   readonly engines?: readonly TokenSlot[];
+  readonly backups?: NodeConfigInput['backups'];
 }
 
 /** A real node, with the tokens of its slots for a ceremony. */
@@ -116,6 +117,7 @@ export class CeremonyGround implements AsyncDisposable {
       api: { listen: `127.0.0.1:${api}` },
       peer: { listen: `127.0.0.1:${peer}` },
       bootstrap: true,
+      backups: some.backups,
       seal: { slots: [...some.tokens.map(asNodeSlot), ...some.shares.map(asShares)] },
       hsms: (slots.engines ?? []).map(asEngineHsm),
     });

@@ -3,6 +3,7 @@ import {
   allowedOperations,
   firstConfig,
   kmipClients,
+  MOVES,
   newRole,
   OPERATIONS,
 } from '../../../src/formats/kmip-clients/index.ts';
@@ -86,14 +87,14 @@ export function KmipOperations(props: {
   const save = async () => {
     // Somebody else may have changed the role since the page was loaded.
     const current = allowedOperations(await call('kmip.getRole', at));
-    const flags = OPERATIONS.map(
+    const flags = [...OPERATIONS, ...MOVES.filter((name) => name in changes)].map(
       (name) => [`operation${name}`, changes[name] ?? current.includes(name)] as const,
     );
     await call('kmip.putRole', { ...Object.fromEntries(flags), ...at });
   };
   return (
     <FormDialog title={`Operations of ${at.role}`} button="Save" onSubmit={save} {...events}>
-      {OPERATIONS.map((name) => (
+      {[...OPERATIONS, ...MOVES].map((name) => (
         <CheckField
           key={name}
           label={name}

@@ -9,6 +9,8 @@ export interface Trouble {
   readonly found: string;
   /** A command or an instruction that solves the problem. */
   readonly mend: string;
+  /** Whether this finding alone is only a suggestion. */
+  readonly isAdvice?: boolean;
 }
 
 /** One check of the cluster. */

@@ -6,12 +6,13 @@ import { safeForTerminal } from '../output/table.ts';
 import { accessChecks } from './access-checks.ts';
 import { alertCheck } from './alert-check.ts';
 import { azureRolesCheck } from './azure-roles-check.ts';
+import { backupSealCheck } from './backup-seal-check.ts';
 import type { Check, Trouble } from './check.ts';
 import { clusterChecks } from './cluster-checks.ts';
 import { dualControlCheck, sharesCheck } from './custodian-checks.ts';
 import { earlierMeaningsCheck } from './earlier-meanings-check.ts';
 import { Facts } from './facts.ts';
-import { kmipCheck } from './kmip-check.ts';
+import { kmipCheck, kmipPortsCheck } from './kmip-check.ts';
 import { pluginCheck } from './plugin-check.ts';
 import { recordsCheck } from './records-check.ts';
 import { regionChecks } from './region-checks.ts';
@@ -20,6 +21,7 @@ import { upgradeCheck } from './upgrade-check.ts';
 
 const checks: readonly Check[] = [
   ...clusterChecks,
+  backupSealCheck,
   ...regionChecks,
   sharesCheck,
   dualControlCheck,
@@ -28,6 +30,7 @@ const checks: readonly Check[] = [
   azureRolesCheck,
   renewalsCheck,
   kmipCheck,
+  kmipPortsCheck,
   pluginCheck,
   upgradeCheck,
   ...accessChecks,
@@ -82,7 +85,7 @@ async function resultOf(check: Check, facts: Facts): Promise<Result> {
     const troubles = await check.look(facts);
     if (troubles === 'skipped') return { ...known, result: 'skipped', troubles: [] };
     const isAdvice = check.isAdvice ?? (check.isAdviceFor020 && isLike020(facts.cli.io));
-    const result = isAdvice ? 'advice' : 'trouble';
+    const result = isAdvice || troubles.every((trouble) => trouble.isAdvice) ? 'advice' : 'trouble';
     if (troubles.length > 0) return { ...known, result, title: check.problem, troubles };
     const unchecked = check.isOfEachNode === true ? await unreachableNodes(facts) : [];
     if (unchecked.length > 0) return { ...known, result: 'unknown', troubles: unchecked };

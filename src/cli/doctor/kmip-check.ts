@@ -1,5 +1,6 @@
 import { timeText } from '../output/times.ts';
 import type { Check, Trouble } from './check.ts';
+import type { Facts } from './facts.ts';
 import { mountsOf } from './renewals-check.ts';
 
 export const kmipCheck: Check = {
@@ -37,3 +38,35 @@ export const kmipCheck: Check = {
     return areAll || troubles.length > 0 ? troubles : 'skipped';
   },
 };
+
+export const kmipPortsCheck: Check = {
+  id: 'kmip-ports',
+  fromDay: 0,
+  isOfCluster: true,
+  isOfEachNode: true,
+  subject: 'the mounts of KMIP ports',
+  about: 'Every KMIP port has its mount and its TLS settings',
+  problem: 'A KMIP port refuses all clients',
+  why: 'A database that cannot fetch its key does not start',
+  toInclude: 'upgrade the nodes that have a KMIP port',
+  applies: async (facts) => (await portsOf(facts)).length > 0,
+  async look(facts) {
+    const ports = await portsOf(facts);
+    const troubles = ports
+      .filter(({ fault }) => fault)
+      .map(({ node, address, namespace, mount, state, fault }) => ({
+        found: `Port ${address} of node ${node} cannot serve "${mount}"${namespace && ` in namespace "${namespace}"`}: ${fault}`,
+        mend:
+          state === 'unused'
+            ? 'set it up with strongroom kmip connect, or remove kmip from the configuration'
+            : "undelete the mount or move it back, or correct kmip in the node's configuration and restart it",
+        isAdvice: state === 'unused',
+      }));
+    return troubles.length > 0 || ports.every(({ state }) => state) ? troubles : 'skipped';
+  },
+};
+
+async function portsOf(facts: Facts) {
+  const nodes = [...(await facts.ofEachNode('cluster.configuration'))];
+  return nodes.flatMap(([node, { kmipPorts }]) => kmipPorts.map((port) => ({ node, ...port })));
+}

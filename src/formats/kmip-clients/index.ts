@@ -1,2 +1,9 @@
 export { type ClientFiles, type Connection, type KmipClient, kmipClients } from './kmip-clients.ts';
-export { allowedOperations, commonNameOf, firstConfig, newRole, OPERATIONS } from './roles.ts';
+export {
+  allowedOperations,
+  commonNameOf,
+  firstConfig,
+  MOVES,
+  newRole,
+  OPERATIONS,
+} from './roles.ts';

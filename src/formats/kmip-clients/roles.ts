@@ -1,8 +1,11 @@
-/** The served operations, as a role's flags spell them. */
+/** The everyday operations, as a role's flags spell them. */
 export const OPERATIONS = (
   'Query DiscoverVersions Create CreateKeyPair Register Rekey Locate Get GetAttributes GetAttributeList ' +
   'AddAttribute ModifyAttribute DeleteAttribute Activate Revoke Destroy Encrypt Decrypt'
 ).split(' ');
+
+/** The operations that move keys between servers. No product's role has them. */
+export const MOVES = ['Import', 'Export'];
 
 const YEAR_MS = 365 * 86_400_000;
 
@@ -16,9 +19,10 @@ export function newRole(operations: readonly string[], tlsClientTtlMs = YEAR_MS)
 }
 
 export function allowedOperations(role: Readonly<Record<string, unknown>>): readonly string[] {
-  return OPERATIONS.filter(
+  const everyday = OPERATIONS.filter(
     (name) => role['operationAll'] === true || role[`operation${name}`] === true,
   );
+  return [...everyday, ...MOVES.filter((name) => role[`operation${name}`] === true)];
 }
 
 /** The name that becomes the subject of a server's certificate: the first that isn't loopback. */

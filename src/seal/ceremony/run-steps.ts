@@ -4,6 +4,7 @@ import { withConsents } from './dual-control.ts';
 import { FIRST_TOKEN } from './folder.ts';
 import { reopenedBy } from './reopened-secret.ts';
 import { sealFieldOf } from './seal-state.ts';
+import { secureBackup } from './secure-backup.ts';
 import { isNeeded, requireSame, signRound } from './signing-round.ts';
 import {
   actions,
@@ -75,9 +76,17 @@ async function runStep(
   const { ceremony, rehearsal, people, records } = writer;
   const action = actionTable[step.action] as Action<'read-aloud'>;
   const work: Work = { ...deps, ...secrets, ceremony, rehearsal, script, step, people, records };
+  const backUp = async (when: 'before' | 'after') => {
+    const traits = actions[step.action];
+    if (!('needsBackup' in traits) || traits.needsBackup !== when) return;
+    const exception = await secureBackup({ ...deps, token: await secrets.firstToken() });
+    if (exception !== undefined) writer.write({ kind: 'exception', step: step.id, ...exception });
+  };
+  await backUp('before');
   const { result, consents } = await withConsents(deps, (environment) =>
     action({ ...work, environment }),
   );
+  await backUp('after');
   const done = {
     kind: 'done',
     step: step.id,

@@ -84,7 +84,7 @@ export function custodianDuties({ roles }: Script): readonly string[] {
     "I never disclose my share to another person, and never hold another custodian's.",
     'I use my share only for an unsealing or a consent whose purpose I have checked myself.',
     'I report at once if any of them is lost or may have been disclosed.',
-    'I stay reachable, give notice before I leave this role, and destroy my share when it is retired.',
+    'I stay reachable, give notice before I leave this role, and destroy my share when it is retired and no backup needs it.',
     `My task in the script: ${role.task}`,
   ];
 }

@@ -25,6 +25,7 @@ import type { Root } from '../keys/keyring-keeper.ts';
 import { backupMetrics } from './backup-metrics.ts';
 import { damageName, proofName } from './backup-name.ts';
 import { TURN_LOST_MS } from './backup-turns.ts';
+import { isExtraDue } from './extra-backups.ts';
 import type { ProofResponse, TakenBackup } from './proof.ts';
 import { proveInProcess } from './proof-process.ts';
 import { type BackupStorage, once } from './storage/backup-storage.ts';
@@ -33,7 +34,7 @@ import {
   storageConfigOf,
   variablesForStores,
 } from './storage/open-backup-storage.ts';
-import { prune } from './stored-backups.ts';
+import { prune, pruneFailedExtras } from './stored-backups.ts';
 import { takeBackup } from './take-backup.ts';
 
 const BEAT_MS = 5_000;
@@ -90,22 +91,25 @@ export class BackupJob {
     if (this.#options.root() === undefined) return;
     const mayBegin =
       state.turn === undefined
-        ? isDue(state, config.everyMs, clock.wallMs())
+        ? isDue(state, config.everyMs, clock.wallMs()) || isExtraDue(records, state, clock.wallMs())
         : clock.monotonicMs() >= this.#retryAtMs;
     if (!mayBegin) return;
     this.#retryAtMs = clock.monotonicMs() + RETRY_MS;
     const response = await callLeader({ kind: 'backup-begin', everyMs: config.everyMs });
     const turn = Number(response['turn']);
-    if (turn > 0) await this.#take(turn, signal);
+    if (turn > 0) await this.#take({ turn, isExtra: response['isExtra'] === true }, signal);
   }
 
-  async #take(turn: number, signal: Cancellation): Promise<void> {
+  async #take(
+    { turn, isExtra }: { readonly turn: number; readonly isExtra: boolean },
+    signal: Cancellation,
+  ): Promise<void> {
     const { clock } = this.#options;
     const startedAtMs = clock.monotonicMs();
     using own = new LinkedCancel(signal);
     const beats = this.#beat(turn, own);
     try {
-      const outcome = await this.#makeOne(own).catch((error: unknown) => {
+      const outcome = await this.#makeOne(isExtra, own).catch((error: unknown) => {
         if (own.aborted) throw own.reason;
         return failed(error);
       });
@@ -146,12 +150,14 @@ export class BackupJob {
     else log.error(facts, 'The backup is not proved');
   }
 
-  async #makeOne(signal: Cancellation): Promise<BackupOutcome> {
+  async #makeOne(isExtra: boolean, signal: Cancellation): Promise<BackupOutcome> {
     const { store, clusterId, recordsPerSecondMax, clock, config, root, log } = this.#options;
     const storage = await openBackupStorage(await storageConfigOf(config));
     const { incremental } = config;
+    const pruning = { clusterId, keep: { ...config.keep, everyMs: config.everyMs }, clock, log };
+    if (isExtra) await pruneFailedExtras(storage, pruning, signal);
     const taken = await takeBackup(
-      { store, clusterId, storage, incremental, recordsPerSecondMax, root, clock, log },
+      { store, clusterId, storage, incremental, isExtra, recordsPerSecondMax, root, clock, log },
       signal,
     );
     this.#metrics.sent.set(taken.sentBytes);
@@ -167,9 +173,8 @@ export class BackupJob {
       const result = response.kind === 'damaged' ? 'failed' : 'unproved';
       return { ...made, result, reason: response.reason.slice(0, REASON_CHARS_MAX) };
     }
-    const keep = { ...config.keep, everyMs: config.everyMs };
     const hasDamage = response.undecryptable !== undefined;
-    await prune(storage, { clusterId, keep, clock, log, hasDamage }, signal);
+    await prune(storage, { ...pruning, hasDamage }, signal);
     return {
       ...made,
       result: 'proved',

@@ -1,5 +1,5 @@
 import type { Metrics } from '../../lib/telemetry/index.ts';
-import type { BackupState } from '../cluster/records/backup-record.ts';
+import { type BackupState, lastAttempt } from '../cluster/records/backup-record.ts';
 import type { NodeConfig } from '../config/index.ts';
 import { provedAgeMaxMs } from './backup-status.ts';
 
@@ -37,7 +37,8 @@ export function backupMetrics(metrics: Metrics) {
     update(state: BackupState, config: NonNullable<NodeConfig['backups']>): void {
       proved.set((state.proved?.takenAtMs ?? 0) / 1000);
       ageMax.set(provedAgeMaxMs(config) / 1000);
-      ok.set(state.last === undefined ? Number.NaN : Number(state.last.result === 'proved'));
+      const last = lastAttempt(state);
+      ok.set(last === undefined ? Number.NaN : Number(last.result === 'proved'));
       unreadable.set(state.proved?.unreadable ?? 0);
       bytes.set(state.proved?.bytes ?? 0);
     },

@@ -12,6 +12,8 @@ const BACKUP = '.snapshot';
 const PROOF = '.proved';
 /** Ending of the note next to a backup that could not be restored. The note says why. */
 const DAMAGE = '.damaged';
+/** Ending of the note that marks an extra backup. Earlier releases ignore it, and see an ordinary backup. */
+const EXTRA = '.extra';
 /** Ending of a file with pieces that backups share. */
 const PACK = '.pack';
 const CLUSTER_LETTERS = 12;
@@ -37,6 +39,15 @@ export function proofName(backup: string): string {
 
 export function damageName(backup: string): string {
   return `${backup.slice(0, -BACKUP.length)}${DAMAGE}`;
+}
+
+/** The note that marks a backup, or the backup that wrote a pack, as an extra one. */
+export function extraName(backupOrPack: string): string {
+  return backupOrPack.replace(/(\.snapshot|-[0-9a-f]{8}\.pack)$/, EXTRA);
+}
+
+export function isExtraNote(name: string): boolean {
+  return name.endsWith(EXTRA);
 }
 
 export function isDamageNote(name: string): boolean {

@@ -3,9 +3,11 @@ import {
   BACKUP_RECORD,
   type BackupOutcome,
   decodeBackupState,
+  lastAttempt,
 } from '../cluster/records/backup-record.ts';
 import type { SystemRecords } from '../cluster/records/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
+import { lacksKeys } from './extra-backups.ts';
 
 type Config = NonNullable<NodeConfig['backups']>;
 
@@ -21,12 +23,15 @@ export function backupStatus(
   records: Pick<SystemRecords, 'get'>,
   config: Config | undefined,
   nowMs: number,
-): ReturnType<BackupControls['status']> {
-  const { turn, last, proved } = decodeBackupState(records.get(BACKUP_RECORD)?.value);
+): Awaited<ReturnType<BackupControls['status']>> {
+  const state = decodeBackupState(records.get(BACKUP_RECORD)?.value);
+  const { turn, proved } = state;
+  const last = lastAttempt(state);
   return {
     isConfigured: config !== undefined,
     makingNode: turn?.node ?? 0,
     makingSinceMs: turn?.startedAtMs ?? 0,
+    lacksKeys: proved !== undefined && lacksKeys(records, state),
     isOverdue:
       config !== undefined && Math.abs(nowMs - (proved?.takenAtMs ?? 0)) > provedAgeMaxMs(config),
     ...(last === undefined ? {} : { last: shown(last) }),

@@ -9,6 +9,7 @@ import {
   isDue,
 } from '../cluster/records/backup-record.ts';
 import type { SystemRecords } from '../cluster/records/system-records.ts';
+import { isExtraDue } from './extra-backups.ts';
 
 /** A node that is silent for this long loses the right to make the backup. It gives up by itself well before. */
 export const TURN_LOST_MS = 60_000;
@@ -42,19 +43,26 @@ export class BackupTurns {
   /** @returns the id of the turn, or 0 if no backup is due or another node has the turn. */
   async begin(node: number, everyMs: number): Promise<number> {
     this.#requireLeader();
-    const { clock } = this.#options;
+    const { clock, records } = this.#options;
     const { state, revision } = this.#read();
+    const isScheduled = isDue(state, everyMs, clock.wallMs());
     const isFree =
       state.turn === undefined
-        ? isDue(state, everyMs, clock.wallMs())
+        ? isScheduled || isExtraDue(records, state, clock.wallMs())
         : this.#isLost(state.turn.id);
     if (!isFree || !this.#isFor(node)) return 0;
     const id = state.turns + 1;
-    const turn = { id, node, startedAtMs: clock.wallMs() };
+    const isExtra = !isScheduled && (state.turn === undefined || state.turn.isExtra === true);
+    const turn = { id, node, startedAtMs: clock.wallMs(), ...(isExtra && { isExtra }) };
     if (!(await this.#write({ ...state, turns: id, turn }, revision))) return 0;
     this.#heard = { turn: id, atMs: clock.monotonicMs() };
     this.#ownSinceMs = undefined;
     return id;
+  }
+
+  /** Whether the present turn is for an extra backup. */
+  get isExtra(): boolean {
+    return this.#read().state.turn?.isExtra === true;
   }
 
   /** Records that the node is still working. @returns false if it has lost the turn and must stop. */
@@ -71,15 +79,7 @@ export class BackupTurns {
     this.#requireLeader();
     const { state, revision } = this.#read();
     if (state.turn?.id !== id || state.turn.node !== node) return false;
-    const { turn: _, ...rest } = state;
-    const last = { ...outcome, node, endedAtMs: this.#options.clock.wallMs() };
-    const isFailure = outcome.result === 'failed';
-    const after: BackupState = {
-      ...rest,
-      last,
-      failures: isFailure ? state.failures + 1 : 0,
-      ...(outcome.result === 'proved' ? { proved: last } : {}),
-    };
+    const after = afterTurn(state, { ...outcome, node, endedAtMs: this.#options.clock.wallMs() });
     if (await this.#write(after, revision)) return true;
     throw new StrongroomError(
       'store.conflict',
@@ -124,4 +124,16 @@ export class BackupTurns {
       'Cannot assign the backup: another node is the leader',
     );
   }
+}
+
+function afterTurn(
+  { turn, extra, ...before }: BackupState,
+  last: NonNullable<BackupState['last']>,
+): BackupState {
+  const isProved = last.result === 'proved';
+  const state = isProved ? { ...before, proved: last } : before;
+  if (turn?.isExtra !== true)
+    return { ...state, last, failures: last.result === 'failed' ? state.failures + 1 : 0 };
+  const unproved = isProved ? 0 : (extra?.unproved ?? 0) + Number(last.name !== '');
+  return { ...state, extra: { last, unproved } };
 }

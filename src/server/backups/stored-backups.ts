@@ -1,6 +1,14 @@
 import { type Cancellation, type Clock, earliestMs } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
-import { type BackupName, damageName, namesOf, parseBackupName, proofName } from './backup-name.ts';
+import {
+  type BackupName,
+  damageName,
+  extraName,
+  isExtraNote,
+  namesOf,
+  parseBackupName,
+  proofName,
+} from './backup-name.ts';
 import { readNote } from './backup-note.ts';
 import { firstComplete } from './incremental/first-complete.ts';
 import type { BackupStorage, StoredFile } from './storage/backup-storage.ts';
@@ -18,6 +26,8 @@ export interface StoredBackup extends BackupName {
   readonly bytes: number;
   /** "unproved": a restore could not be tried, so the backup may be good. */
   readonly state: 'proved' | 'unproved' | 'damaged';
+  /** Whether it was taken for a new key, outside the schedule. */
+  readonly isExtra?: boolean;
 }
 
 const DAY_MS = 86_400_000;
@@ -26,6 +36,8 @@ const MONTH_MS = 31 * DAY_MS;
 const AHEAD_MS_MAX = 60_000;
 /** Number of damaged backups that are retained, which is enough to investigate the cause. */
 const DAMAGED_MAX = 2;
+/** Number of proved extra backups that are retained, so that one isn't removed while a restore reads it. */
+const EXTRAS_MAX = 5;
 
 /** Returns the backups among these files, oldest first. */
 export function backupsAmong(files: readonly StoredFile[], nowMs: number): readonly StoredBackup[] {
@@ -37,7 +49,10 @@ export function backupsAmong(files: readonly StoredFile[], nowMs: number): reado
   const byDate = files
     .flatMap(({ name, bytes }) => {
       const parsed = parseBackupName(name);
-      return parsed === undefined ? [] : [{ ...parsed, bytes, state: stateOf(name) } as const];
+      if (parsed === undefined) return [];
+      return [
+        { ...parsed, bytes, state: stateOf(name), isExtra: names.has(extraName(name)) } as const,
+      ];
     })
     .sort((a, b) => a.takenAtMs - b.takenAtMs || a.revision - b.revision);
   // A date in the future is from a wrong clock. The revision says where such a backup belongs.
@@ -58,14 +73,44 @@ function isAhead({ takenAtMs }: StoredBackup, nowMs: number): boolean {
   return takenAtMs > nowMs + AHEAD_MS_MAX;
 }
 
+/** Backups that can be removed. Extra ones have their own rule, so they never take the place of another. */
+export function expiredBackups(
+  backups: readonly StoredBackup[],
+  retention: Retention & { readonly everyMs: number },
+  nowMs: number,
+): readonly StoredBackup[] {
+  const scheduled = backups.filter(({ isExtra }) => !isExtra);
+  const proved = backups.filter(({ state }) => state === 'proved');
+  const lastScheduledAt = proved.findLastIndex(({ isExtra }) => !isExtra);
+  const recent = proved.filter(
+    ({ isExtra, takenAtMs }, at) =>
+      isExtra && (at > lastScheduledAt || nowMs - takenAtMs < retention.allDays * DAY_MS),
+  );
+  const stays = recent.slice(-EXTRAS_MAX);
+  return [
+    ...expiredScheduled(scheduled, retention, nowMs),
+    ...proved.filter((backup) => backup.isExtra && !stays.includes(backup)),
+    ...failedExtras(backups),
+  ];
+}
+
+/** Extra backups that were not proved, except for the last few since the last proved backup. */
+function failedExtras(backups: readonly StoredBackup[]): readonly StoredBackup[] {
+  const since = backups.slice(backups.findLastIndex(({ state }) => state === 'proved') + 1);
+  const stays = since.slice(-DAMAGED_MAX);
+  return backups.filter(
+    (backup) => backup.isExtra && backup.state !== 'proved' && !stays.includes(backup),
+  );
+}
+
 /**
- * Backups that can be removed. The last proved one always stays. In each day and month, a proved backup is preferred to
+ * The last proved one always stays. In each day and month, a proved backup is preferred to
  * unproved ones. The last few damaged ones stay until a proved one follows.
  *
  * Age alone removes no proved backup, because the clock may be wrong. Each rule also keeps as many of the newest as it
  * would if backups had never paused.
  */
-export function expiredBackups(
+function expiredScheduled(
   backups: readonly StoredBackup[],
   retention: Retention & { readonly everyMs: number },
   nowMs: number,
@@ -135,7 +180,41 @@ export async function prune(
       ? await lastWhole(storage, files, clock.wallMs(), signal)
       : undefined;
   const old = expiredBackups(backups, keep, earliestMs(clock)).filter(({ name }) => name !== whole);
+  await remove(storage, { files, old, log }, signal);
+}
+
+/** Limits the files that failing extra backups leave, because `prune` runs only after a proof. */
+export async function pruneFailedExtras(
+  storage: BackupStorage,
+  {
+    clusterId,
+    clock,
+    log,
+  }: { readonly clusterId: string; readonly clock: Clock; readonly log: Logger },
+  signal: Cancellation,
+): Promise<void> {
+  const files = await storage.list(namesOf(clusterId), signal);
+  await remove(
+    storage,
+    { files, old: failedExtras(backupsAmong(files, clock.wallMs())), log },
+    signal,
+  );
+}
+
+interface Removal {
+  readonly files: readonly StoredFile[];
+  readonly old: readonly StoredBackup[];
+  readonly log: Logger;
+}
+
+async function remove(
+  storage: BackupStorage,
+  { files, old, log }: Removal,
+  signal: Cancellation,
+): Promise<void> {
+  const left = new Set(files.map(({ name }) => name));
   for (const { name, state } of old) {
+    left.delete(name);
     // The backup goes first. A note without its backup is harmless, but a damaged backup without its note would count.
     await storage.remove(name, signal);
     log.info({ backup: name, state }, 'Removed an old backup');
@@ -143,4 +222,7 @@ export async function prune(
       await storage.remove(state === 'proved' ? proofName(name) : damageName(name), signal);
     }
   }
+  const needed = new Set([...left].filter((name) => !isExtraNote(name)).map(extraName));
+  for (const name of left)
+    if (isExtraNote(name) && !needed.has(name)) await storage.remove(name, signal);
 }

@@ -11,18 +11,19 @@ import {
 } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { Store } from '../../store/index.ts';
-import { backupName, namesOf } from './backup-name.ts';
+import { backupName, extraName, namesOf } from './backup-name.ts';
 import { baseAmong } from './incremental/base.ts';
 import { sweepPacks } from './incremental/sweep-packs.ts';
 import { writeInPieces } from './incremental/write-in-pieces.ts';
 import type { TakenBackup } from './proof.ts';
 import { authenticatedFile, type RootAccess } from './snapshots/authenticated-file.ts';
 import { snapshotHeader } from './snapshots/snapshot-header.ts';
-import type { BackupStorage } from './storage/backup-storage.ts';
+import { type BackupStorage, once } from './storage/backup-storage.ts';
 
 const TRIES_MAX = 20;
 const STEP_MS = 20;
 const CORE_SHARE = 1 / 2;
+const EXTRA_NOTE = 'This backup was taken for a new key or seal. Later backups replace it.\n';
 
 export interface TakeBackupOptions extends RootAccess {
   readonly store: Store;
@@ -30,6 +31,7 @@ export interface TakeBackupOptions extends RootAccess {
   readonly storage: BackupStorage;
   /** Sends only pieces that changed, and shares the others with earlier backups. */
   readonly incremental: boolean;
+  readonly isExtra?: boolean;
   readonly recordsPerSecondMax: number;
   readonly log?: Logger;
 }
@@ -78,6 +80,8 @@ export async function takeBackup(
   try {
     const header = snapshotHeader(clusterId, takenAtMs, opened.meta);
     const file = counted(await authenticatedFile(header, paced, options));
+    // The note comes first, so that no crash leaves an extra backup that counts as a scheduled one.
+    if (options.isExtra === true) await storage.write(extraName(name), once(EXTRA_NOTE), signal);
     if (base === undefined) {
       await storage.write(name, file, signal);
       sentBytes = bytes;

@@ -167,7 +167,7 @@ function workOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers['work'
         members.met({ node: from, peerAddress: request.peerAddress });
         return { places: [...members.announced()] };
       case 'backup-begin':
-        return { turn: await backups.begin(from, request.everyMs) };
+        return { turn: await backups.begin(from, request.everyMs), isExtra: backups.isExtra };
       case 'backup-beat':
         return { goOn: backups.beat(from, request.turn) };
       case 'backup-end':

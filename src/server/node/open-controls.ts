@@ -127,7 +127,11 @@ function openSealControls(core: Core, custody: Custody) {
 function openClusterControls(core: Core) {
   return createClusterControls({
     ...core,
-    nodeItself: createNodeControls({ ...core, dataDir: core.config.dataDir }),
+    nodeItself: createNodeControls({
+      ...core,
+      kmipStates: () => core.late.kmipStates.ifSet(),
+      dataDir: core.config.dataDir,
+    }),
     otherNodes: otherNodes(core, core.exchange),
     self: core.identity,
     peerAddress: core.addresses.peer,

@@ -32,6 +32,7 @@ import { requireNativeCode } from '../machine/process/require-native-code.ts';
 import type { MembershipKeeper } from '../members/membership-keeper.ts';
 import type { NodeHealth } from '../monitoring/node-health.ts';
 import { Tracing } from '../monitoring/tracing.ts';
+import type { KmipStates } from '../serving/ports/kmip.ts';
 import type { Workers } from '../workers/workers.ts';
 import { Reload } from './reload.ts';
 
@@ -108,6 +109,7 @@ function lateParts() {
     workers: new Late<Workers>('workers'),
     vault: new Late<RunningVault>('vault'),
     deliveries: new Late<Deliveries>('record of deliveries'),
+    kmipStates: new Late<KmipStates>('KMIP ports'),
     /** Only voters get one. */
     keeper: new Late<MembershipKeeper>('membership keeper'),
   };

@@ -42,7 +42,8 @@ export async function openService(foundation: Foundation) {
   late.deliveries.set(opened.deliveries);
   core.peers.complete();
   if (core.setUp === undefined) await listenForClients(api, core);
-  await listenForKmip(core, { vault, keyring, core: opened.features.core }, closers);
+  const kmip = { vault, keyring, core: opened.features.core };
+  late.kmipStates.set(await listenForKmip(core, kmip, closers));
   closers.own('member search', openMemberSearch(core));
   closers.own('CA', followAuthority(core, { authority, caRotation }));
   if (devices !== undefined) closers.own('audit device watch', followDevices(core, devices));

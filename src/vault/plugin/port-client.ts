@@ -22,4 +22,9 @@ export interface PortClient {
   readonly refusal: string | undefined;
   /** The policies that restrict what the engine grants. Paths for which they have no rule stay allowed. */
   readonly policies: readonly string[];
+  /** Other requests whose effect this one has, with paths below the mount. The policies must allow them, too. */
+  readonly implied?: readonly {
+    readonly path: string;
+    readonly capability: 'create' | 'read' | 'update' | 'delete';
+  }[];
 }

@@ -36,9 +36,18 @@ export function portCaller(
   const client = operation.portClient?.({ storage, mount, nowMs, certificate }, payload);
   if (client === undefined)
     throw denied('no trusted CA has issued the certificate directly, or it names no role');
-  const { name, meta, policies, refusal } = client;
+  const { name, meta, policies, implied } = client;
   const rules = deps.acls.aclOf(namespace, policies);
   const acl = rules.decidingGrant(policyPath, 'read') === undefined ? GRANT : rules;
+  const parameters = () => operation.parameters(payload);
+  const forbidden = implied?.find(({ path: below, capability }) => {
+    const path = `${operation.mountPath(payload)}/${below}`;
+    return (
+      rules.decidingGrant(path, capability) !== undefined &&
+      !rules.allows({ path, capability, sudo: false, parameters })
+    );
+  });
+  const refusal = client.refusal ?? (forbidden && `policies do not allow ${forbidden.path}`);
   const record = records.get(certificate) ?? {
     ...unstored,
     policies,

@@ -28,6 +28,13 @@ export const hasKmipClients = () =>
     'install Go and Python with pip, and run npm run test:long',
   );
 
+export const hasPykmip = () =>
+  requirement(
+    'PyKMIP',
+    spawnSync('python3', ['-c', 'import kmip'], { env }).status === 0,
+    'install Python with pip, and run npm run test:long',
+  );
+
 export async function buildGoClient(): Promise<void> {
   const args = ['build', '-buildvcs=false', '-o', GO_CLIENT, '.'];
   await promisify(execFile)('go', args, { cwd: `${SOURCES}/go`, env });

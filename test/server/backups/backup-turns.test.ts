@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../src/lib/index.ts';
+import { SEAL_WRAP_RECORD } from '../../../src/seal/index.ts';
 import { BackupTurns, TURN_LOST_MS } from '../../../src/server/backups/backup-turns.ts';
 import { requestBackup } from '../../../src/server/backups/request-backup.ts';
 import {
@@ -7,7 +8,12 @@ import {
   type BackupOutcome,
   decodeBackupState,
 } from '../../../src/server/cluster/records/backup-record.ts';
-import { SystemRecords } from '../../../src/server/cluster/records/system-records.ts';
+import {
+  RESTORED_RECORD,
+  RESTORING_RECORD,
+  SystemRecords,
+} from '../../../src/server/cluster/records/system-records.ts';
+import { NEW_KEY_RECORD } from '../../../src/vault/index.ts';
 import { commit, open, tempDirectory } from '../../store/harness.ts';
 
 const HOUR_MS = 3_600_000;
@@ -28,7 +34,7 @@ async function cluster() {
     reason: '',
     name: 'a',
     takenAtMs: time.nowMs,
-    revision: 1,
+    revision: store.revision,
     records: 1,
     bytes: 1,
   });
@@ -37,6 +43,8 @@ async function cluster() {
     records,
     time,
     outcome,
+    set: (name: string, value?: Uint8Array) =>
+      records.update(new Map([[name, value]]), AbortSignal.timeout(10_000)),
     state: () => decodeBackupState(records.get(BACKUP_RECORD)?.value),
     async [Symbol.asyncDispose]() {
       await store[Symbol.asyncDispose]();
@@ -123,3 +131,45 @@ it('a failed backup is retried with growing pauses, and does not hide the last p
   expect(Math.max(...waits)).toBeLessThanOrEqual(EVERY_MS / 60_000);
   expect(state()).toMatchObject({ proved: { result: 'proved' }, last: { result: 'failed' } });
 });
+
+it('a storm of keys causes a backup every two minutes under any leader, and does not shift the schedule', async () => {
+  await using made = await cluster();
+  const { leader, time, outcome, set } = made;
+  const minutes = { scheduled: [] as number[], extra: [] as number[] };
+  for (let minute = 0; minute <= 30; minute++, time.nowMs += 60_000) {
+    const turns = leader(1);
+    const turn = await turns.begin(2, 15 * 60_000);
+    const taken = outcome('proved');
+    // The last key is created during a backup, which therefore lacks it.
+    if (minute <= 6) await set(NEW_KEY_RECORD, Uint8Array.of(1));
+    if (turn === 0) continue;
+    minutes[turns.isExtra ? 'extra' : 'scheduled'].push(minute);
+    await turns.end(2, turn, taken);
+  }
+  expect(minutes).toEqual({ scheduled: [0, 15, 30], extra: [2, 4, 6, 8] });
+});
+
+it.each([NEW_KEY_RECORD, RESTORED_RECORD, SEAL_WRAP_RECORD])(
+  'a backup stays due after a change of %s, until one is proved',
+  async (record) => {
+    await using made = await cluster();
+    const { leader, time, outcome, set } = made;
+    const turns = leader(1);
+    const beginAfter = (ms: number) => {
+      time.nowMs += ms;
+      return turns.begin(2, EVERY_MS);
+    };
+    await turns.end(2, await beginAfter(0), outcome('proved'));
+    await set(record, Uint8Array.of(1));
+    await set(RESTORING_RECORD, Uint8Array.of(1));
+    expect(await beginAfter(HOUR_MS)).toBe(0);
+    await set(RESTORING_RECORD);
+    expect(await turns.end(2, await beginAfter(0), outcome('unproved'))).toBe(true);
+    // The clock is set back, and then the node with the turn dies.
+    expect(await beginAfter(-HOUR_MS)).toBeGreaterThan(0);
+    const turn = await beginAfter(TURN_LOST_MS);
+    expect(turns.isExtra).toBe(true);
+    expect(await turns.end(2, turn, outcome('proved'))).toBe(true);
+    expect(await beginAfter(HOUR_MS)).toBe(0);
+  },
+);

@@ -61,12 +61,16 @@ export async function backedUpState(records: number, namespace: Uuid = ROOT_NAME
     depot,
     put,
     putSealed,
-    async take({ incremental = false, clock = systemClock } = {}): Promise<ProofOrder> {
+    async take({
+      incremental = false,
+      isExtra = false,
+      clock = systemClock,
+    } = {}): Promise<ProofOrder> {
       const options = { store, clusterId: CLUSTER_ID, storage: depot, recordsPerSecondMax: 1e6 };
       using held = SecretBytes.copy(root);
       const access = { root: () => ({ key: held, id: ROOT_ID }) };
       const taken = await takeBackup(
-        { ...options, ...access, incremental, clock },
+        { ...options, ...access, incremental, isExtra, clock },
         new CancelSource(),
       );
       const { name, ...expected } = taken;

@@ -9,7 +9,13 @@ import {
 import { identifyClient } from './clients.ts';
 import { type ItemRequest, type ItemResult, itemRequest, itemResult } from './item-messages.ts';
 import { ROLE_PATH } from './role-operations.ts';
-import { capitalized, servedNames, servedOperations } from './served-operations.ts';
+import {
+  capitalized,
+  impliedBy,
+  type ServedName,
+  servedNames,
+  servedOperations,
+} from './served-operations.ts';
 
 type RunItem = typeof import('./objects/run-item.ts');
 let handlers: RunItem | undefined;
@@ -29,11 +35,18 @@ export function clientOperations(): readonly Operation[] {
       name: `kmip.${name}`,
       summary: `Runs ${capitalized(name)} for a client of the KMIP port, and refuses all other callers`,
       engine: 'kmip',
-      pathTemplate: `${ROLE_PATH}/operation/${defaultHttpName(name)}${target === 'existing' ? '/{id}' : ''}`,
+      pathTemplate: `${ROLE_PATH}/${pathBelowRole(name, '{id}')}`,
       capability,
       makesNew: target === 'new',
       ...(capability === 'read' ? { local } : {}),
-      portClient: (c, item) => identifyClient(c, item, name),
+      portClient: (c, item) => {
+        const client = identifyClient(c, item, name);
+        const implied = impliedBy(name, item.replaces).map((other) => ({
+          path: `scope/${item.scope}/role/${item.role}/${pathBelowRole(other, item.id)}`,
+          capability: servedOperations[other].capability,
+        }));
+        return client === undefined || implied.length === 0 ? client : { ...client, implied };
+      },
       http: { hasOwnRoute: true },
       request: itemRequest,
       response: itemResult,
@@ -41,6 +54,11 @@ export function clientOperations(): readonly Operation[] {
     });
   });
   return [...served, reject()];
+}
+
+function pathBelowRole(name: ServedName, id: string): string {
+  const { target } = servedOperations[name];
+  return `operation/${defaultHttpName(name)}${target === 'existing' || target === 'chosen' ? `/${id}` : ''}`;
 }
 
 function reject(): Operation {

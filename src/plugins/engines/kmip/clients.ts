@@ -99,19 +99,23 @@ function issuedBy(ca: Ca, der: Uint8Array) {
 /** Identifies the client of one request from the current records, so every change applies to open connections. */
 export function identifyClient(
   c: InMount & { readonly nowMs: number; readonly certificate: Uint8Array },
-  request: { readonly listener: string; readonly scope: string; readonly role: string },
+  request: {
+    readonly listener: string;
+    readonly scope: string;
+    readonly role: string;
+    readonly replaces?: boolean | undefined;
+  },
   operation?: ServedName,
 ): PortClient | undefined {
   const client = clientOf(trustedCas(c, request.listener), c.certificate);
   if (client?.scope !== request.scope || client.role !== request.role) return undefined;
   const { scope, role, facts } = client;
   const refusal = () => {
-    const flags = c.storage.read(
-      c.mount.area(kinds.role),
-      [scope, role],
-      decodeRecord<Role>,
-    )?.operations;
-    if (flags === undefined) return "the certificate's role does not exist";
+    const stored = c.storage.read(c.mount.area(kinds.role), [scope, role], decodeRecord<Role>);
+    if (stored === undefined) return "the certificate's role does not exist";
+    if (request.replaces === true && stored.replaceExisting !== true)
+      return 'the role does not have replace_existing';
+    const flags = stored.operations;
     if (operation === undefined) return undefined;
     const name = flagNameOf(operation);
     const isAllowed = flags.includes('operationAll') || flags.includes(`operation${name}`);

@@ -4,7 +4,12 @@ import { inRole } from './role-operations.ts';
 
 export const itemRequest = message('KmipItem', {
   ...inRole,
-  id: { type: 'string', max: 128, about: 'The object, if the operation is about an existing one' },
+  id: {
+    type: 'string',
+    max: 128,
+    about: 'The stored name of the object, if the request has an id',
+  },
+  replaces: { type: 'bool', optional: true, about: 'Whether an import has Replace Existing' },
   listener: { type: 'string', max: 128, about: "The listener of the node's port" },
   minorVersion: { type: 'uint32', max: 4, about: 'The version of the message: 4 for KMIP 1.4' },
   responseBytesMax: { type: 'uint32', about: 'The operation fails if its payload would be larger' },

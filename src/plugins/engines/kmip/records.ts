@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { MountRecords, pluginError, type ReadsMount } from '../../../vault/index.ts';
 import { recordNames } from '../common-fields.ts';
 
@@ -67,6 +68,8 @@ interface Scope {
 export interface Role {
   /** The flags that are set, such as "operationGet". */
   readonly operations: readonly string[];
+  /** Whether Import may replace an object. */
+  readonly replaceExisting?: true;
   readonly ca: string;
   readonly tlsClientKeyType: string;
   readonly tlsClientKeyBits: number;
@@ -86,7 +89,7 @@ export interface Revocation {
   readonly atMs: number;
 }
 
-/** A managed object, at scope and id. Attributes and content are TTLV in base64. */
+/** A managed object, at scope and `objectName`. Attributes and content are TTLV in base64. */
 export interface StoredObject {
   readonly attributes: string;
   /** Absent once the object is destroyed. */
@@ -105,6 +108,12 @@ export const roles = new MountRecords<Role>(kinds.role);
 export const credentials = new MountRecords<Credential>(kinds.credential);
 export const revocations = new MountRecords<Revocation>(kinds.revocation);
 export const objects = new MountRecords<StoredObject>(kinds.object);
+
+/** An object's name in paths. It is its id, unless an imported id is unfit for paths or looks like such a hash. */
+export function objectName(id: string): string {
+  if (recordNames.isName(id) && !/^(@@|\.+$)/.test(id)) return id;
+  return `@@${createHash('sha256').update(id).digest('hex')}`;
+}
 
 /** Reads a record whose path a caller has chosen, and which may therefore be invalid. */
 export function find<Stored extends object>(

@@ -30,7 +30,6 @@ export const inRole = { ...inScope, role: roleField } as const;
 
 /** Vault's roles can also allow these, so their flags are stored. */
 const UNSERVED = [
-  'import',
   'rekeyKeyPair',
   'sign',
   'signatureVerify',
@@ -55,6 +54,11 @@ const flagFields = {
   operationAll: roleFlag('Allows all operations'),
   operationNone: roleFlag('Allows no operation'),
   ...singleFlags,
+} as const;
+const replaceField = {
+  replaceExisting: roleFlag(
+    'Import may replace objects; adding operation_import sets it by default',
+  ),
 } as const;
 const certificateFields = {
   ca: {
@@ -106,16 +110,28 @@ export function roleOperations(): readonly Operation[] {
           },
         },
       },
-      request: { ...inRole, ...changeOf(certificateFields), ...changeOf(flagFields) },
+      request: {
+        ...inRole,
+        ...changeOf(certificateFields),
+        ...changeOf(flagFields),
+        ...changeOf(replaceField),
+      },
       run: {
         kind: 'write',
         handle(c, request) {
           requireScope(c, request.scope);
           const path = [request.scope, recordNames.check(request.role)];
           const before = roles.read(c, ...path);
-          const role = {
+          const operations = changedFlags(request, before?.operations ?? []);
+          const isUpgraded = !c.earlierReleases.mayGoBackTo('0.2.1');
+          if (!isUpgraded && (request.replaceExisting || operations.includes('operationExport')))
+            throw invalidRequest(
+              'Cannot set "operation_export" or "replace_existing" yet: run "strongroom operator finish-upgrade" first',
+            );
+          const role: Role = {
             ...changedFields(certificateFields, request, before),
-            operations: changedFlags(request, before?.operations ?? []),
+            operations,
+            ...(isUpgraded && mayReplace(request, operations, before) && { replaceExisting: true }),
           };
           certificateSettings(c, role);
           if (role.ca !== '') signingCa(c, role.ca);
@@ -129,7 +145,7 @@ export function roleOperations(): readonly Operation[] {
       name: 'kmip.getRole',
       summary: 'Reads a role',
       capability: 'read',
-      response: { revision, ...certificateFields, ...flagFields },
+      response: { revision, ...certificateFields, ...flagFields, ...replaceField },
       run: {
         kind: 'read',
         handle(c, { scope, role }) {
@@ -183,6 +199,18 @@ export function certificateSettings(
   };
 }
 
+/** Neither `operationAll` nor a flag that was stored before Import was served allows replacing a key. */
+function mayReplace(
+  request: Payload,
+  operations: readonly string[],
+  before: Role | undefined,
+): boolean {
+  if (!operations.includes('operationImport') && !operations.includes('operationAll')) return false;
+  const isAdded =
+    request['operationImport'] === true && !before?.operations.includes('operationImport');
+  return (request['replaceExisting'] ?? (isAdded || before?.replaceExisting)) === true;
+}
+
 /** Merges flags, because Terraform sends only those that have changed. Setting single flags replaces `operationAll`. */
 function changedFlags(request: Payload, before: readonly string[]): readonly string[] {
   const set = Object.keys(flagFields).filter((name) => request[name] === true);
@@ -197,5 +225,11 @@ function changedFlags(request: Payload, before: readonly string[]): readonly str
   if (!before.includes('operationAll'))
     return remaining.filter((name) => set.includes(name) || before.includes(name));
   if (set.length > 0 || request['operationAll'] === false) return set;
-  return remaining.length === singles.length ? before : remaining;
+  if (remaining.length === singles.length) return before;
+  // Otherwise, taking away Get or Register would leave another operation that does the same.
+  return remaining.filter(
+    (name) =>
+      name !== 'operationExport' &&
+      (name !== 'operationImport' || remaining.includes('operationRegister')),
+  );
 }

@@ -143,6 +143,7 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
       request: { ...inScope, id: { type: 'string', max: 128, isName: true, about: 'The object' } },
       response: {
         revision,
+        uniqueIdentifier: { type: 'string', about: 'The id that clients use' },
         type: { type: 'string', about: 'Such as "SymmetricKey"' },
         state: { type: 'string', about: 'Such as "PreActive" or "Active"' },
         algorithm: {

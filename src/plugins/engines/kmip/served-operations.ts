@@ -1,6 +1,6 @@
 /**
  * The KMIP operations that are served, with their codes (KMIP 1.4, 9.1.3.2.27). `target` is the object that a request
- * is about: an existing one, a new one, or none.
+ * is about: an existing one, a new one, one whose id the client has chosen, or none.
  */
 export const servedOperations = {
   create: { code: 0x01, capability: 'create', target: 'new' },
@@ -22,11 +22,20 @@ export const servedOperations = {
   discoverVersions: { code: 0x1e, capability: 'read', target: 'none' },
   encrypt: { code: 0x1f, capability: 'read', target: 'existing' },
   decrypt: { code: 0x20, capability: 'read', target: 'existing' },
+  import: { code: 0x2a, capability: 'create', target: 'chosen' },
+  export: { code: 0x2b, capability: 'read', target: 'existing' },
 } as const;
 
 export type ServedName = keyof typeof servedOperations;
 
 export const servedNames = Object.keys(servedOperations) as readonly ServedName[];
+
+/** The older operations that have the same effect. A policy that forbids one of them also forbids this request. */
+export function impliedBy(name: ServedName, replaces = false): readonly ServedName[] {
+  if (name === 'export') return ['get', 'getAttributes'];
+  if (name !== 'import') return [];
+  return replaces ? ['register', 'revoke', 'destroy'] : ['register'];
+}
 
 /** The name in the role's flag that allows an operation. Vault has no flag for Check, which only compares attributes. */
 export function flagNameOf(name: ServedName): string {

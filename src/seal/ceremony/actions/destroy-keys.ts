@@ -3,8 +3,8 @@ import { tokenSlots, withToken } from '../tokens.ts';
 import type { Action } from '../work.ts';
 
 /**
- * Destroys the keys of a slot that the cluster no longer uses, or all of them if the slot was removed. Backups that
- * only such a key can open are lost permanently.
+ * Destroys the keys of a slot that the cluster no longer uses, or all of them if the slot was removed. Earlier
+ * backups that only such a key can open are lost permanently.
  */
 export const destroyKeys: Action<'destroy-keys'> = async (work) => {
   const [slot] = tokenSlots(work);

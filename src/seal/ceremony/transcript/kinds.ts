@@ -13,6 +13,8 @@ interface ActionTraits {
   readonly key?: 'named' | 'typed';
   /** Whether everybody has to approve the step first. */
   readonly changes: boolean;
+  /** When a backup must have the present seal, because the action destroys or retires a way to open earlier ones. */
+  readonly needsBackup?: 'before' | 'after';
   /** The HSM of the slot, or every HSM, gets a new key that seals the root key. */
   readonly makesKey?: true;
   /** The step drafts a certificate or CRL, and takes these fields for it. */
@@ -36,11 +38,11 @@ export const actions = {
   drill: { slot: 'none', changes: true },
   found: { slot: 'none', changes: true, makesKey: true },
   'add-slot': { slot: 'must', changes: true, makesKey: true },
-  'remove-slot': { slot: 'must', changes: true },
+  'remove-slot': { slot: 'must', changes: true, needsBackup: 'after' },
   'rotate-kek': { slot: 'must', changes: true, makesKey: true },
   'rotate-root': { slot: 'none', changes: true },
-  'new-shares': { slot: 'must', changes: true },
-  'destroy-keys': { slot: 'must', changes: true },
+  'new-shares': { slot: 'must', changes: true, needsBackup: 'after' },
+  'destroy-keys': { slot: 'must', changes: true, needsBackup: 'before' },
   'change-pin': { slot: 'must', changes: true },
   'restore-backup': { slot: 'none', changes: false },
   'export-kek': { slot: 'must', to: 'must', changes: true, makesKey: true },

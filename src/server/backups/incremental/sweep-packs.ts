@@ -1,11 +1,13 @@
 import { type Cancellation, hasCode } from '../../../lib/index.ts';
-import { parsePackName } from '../backup-name.ts';
+import { extraName, parsePackName } from '../backup-name.ts';
 import type { BackupStorage, StoredFile } from '../storage/backup-storage.ts';
 import { backupsAmong } from '../stored-backups.ts';
 import { packsOf } from './piece-list.ts';
 
 /** Minimum age of a pack that is swept. Its list is written later, perhaps by a node that lost contact. */
 const UNNAMED_MS = 86_400_000;
+/** The same for the pack of an extra backup, of which a day can have hundreds. */
+const UNNAMED_EXTRA_MS = 600_000;
 
 /**
  * Removes the packs that no backup needs. Expired backups were removed when the last one was proved, so nobody reads
@@ -18,9 +20,11 @@ export async function sweepPacks(
   nowMs: number,
   signal: Cancellation,
 ): Promise<readonly string[]> {
+  const names = new Set(files.map(({ name }) => name));
   const old = files.filter(({ name }) => {
     const pack = parsePackName(name);
-    return pack !== undefined && nowMs - pack.takenAtMs >= UNNAMED_MS;
+    const ageMinMs = names.has(extraName(name)) ? UNNAMED_EXTRA_MS : UNNAMED_MS;
+    return pack !== undefined && nowMs - pack.takenAtMs >= ageMinMs;
   });
   if (old.length === 0) return [];
   const needed = new Set<string>();

@@ -10,7 +10,12 @@ export const BACKUP_RECORD = 'integrity/backups';
 const count = z.number().int().nonnegative();
 const REASON_CHARS_MAX = 500;
 
-const turnSchema = z.object({ id: count, node: count, startedAtMs: count });
+const turnSchema = z.object({
+  id: count,
+  node: count,
+  startedAtMs: count,
+  isExtra: z.boolean().optional(),
+});
 
 /**
  * How a backup ended. "unproved": the copy exists, but a restore could not be tried. "failed": there is no copy, or it
@@ -37,7 +42,10 @@ const stateSchema = z.object({
   /** The value of `turns` when somebody last requested a backup. */
   askedAfterTurn: count.optional(),
   turn: turnSchema.optional(),
+  /** The last scheduled or requested backup. Every release counts the schedule from it. */
   last: pastSchema.optional(),
+  /** The last extra backup since then, and the number of those in a row that were stored but not proved. */
+  extra: z.object({ last: pastSchema, unproved: count }).optional(),
   proved: pastSchema.optional(),
   /** Number of failures in a row. */
   failures: count.default(0),
@@ -59,6 +67,11 @@ export function decodeBackupState(bytes: Uint8Array | undefined): BackupState {
   } catch {
     return nothing;
   }
+}
+
+/** The last backup of either kind, whether it succeeded or not. */
+export function lastAttempt({ extra, last }: BackupState): BackupState['last'] {
+  return extra?.last ?? last;
 }
 
 const RETRY_MS = 60_000;

@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../../lib/index.ts';
+import { KeyedMutex, StrongroomError } from '../../../lib/index.ts';
 import type { Seal } from '../../../seal/index.ts';
 import type { BackupControls, RunningVault } from '../../../vault/index.ts';
 import { backupStatus } from '../../backups/backup-status.ts';
@@ -17,7 +17,7 @@ export function openBackups(
   deps: {
     readonly keyring: KeyringKeeper;
     readonly foreignSeals: ForeignSeals;
-    readonly seal: Pick<Seal, 'openSnapshotSealWrap'>;
+    readonly seal: Pick<Seal, 'openSnapshotSealWrap' | 'trySnapshot'>;
     readonly vault: () => RunningVault;
   },
   closers: Closers,
@@ -29,8 +29,16 @@ export function openBackups(
   keyring.onBarrier((barrier) => {
     if (barrier === undefined) opened[Symbol.dispose]();
   });
+  const trials = new KeyedMutex();
   return {
-    status: () => backupStatus(records, config.backups, clock.wallMs()),
+    async status(request) {
+      const { backups } = config;
+      const status = backupStatus(records, backups, clock.wallMs());
+      const name = status.proved?.name;
+      if (!request.trySeal || backups === undefined || name === undefined) return status;
+      const { trySeal } = await import('../../backups/try-seal.ts');
+      return { ...status, sealTrial: await trials.run('', () => trySeal(seal, backups, name)) };
+    },
     async make() {
       const { last } = decodeBackupState(records.get(BACKUP_RECORD)?.value);
       if (config.backups === undefined && last === undefined)

@@ -1,5 +1,6 @@
 import type { ClusterControls } from '../../../vault/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
+import type { KmipStates } from '../ports/kmip.ts';
 
 type ConfigDescription = Awaited<ReturnType<ClusterControls['nodeItself']['configuration']>>;
 
@@ -11,7 +12,7 @@ const GROUPS = ['raft', 'replica', 'integrity', 'limits'] as const;
  * stays hidden. Webhook addresses are often secret, and so may be the environment of a PKCS#11 module. Where PINs and
  * tokens come from is never shown.
  */
-export function describeConfig(config: NodeConfig): ConfigDescription {
+export function describeConfig(config: NodeConfig, kmipStates?: KmipStates): ConfigDescription {
   const settings = GROUPS.flatMap((group) =>
     Object.entries(config[group])
       .filter(([, value]) => typeof value === 'number' || typeof value === 'boolean')
@@ -31,15 +32,15 @@ export function describeConfig(config: NodeConfig): ConfigDescription {
     profile: config.profile?.name ?? '',
     slots: config.seal.slots.map(({ name, kind }) => ({ name, kind })),
     settings: Object.fromEntries(settings),
-    kmipPorts: kmipPortsOf(config),
+    kmipPorts: kmipPortsOf(config, kmipStates),
   };
 }
 
-function kmipPortsOf({ kmip, api }: NodeConfig) {
+function kmipPortsOf({ kmip, api }: NodeConfig, states?: KmipStates) {
   const apiHost = (api.advertise ?? api.listen).replace(/:\d+$/, '');
   const ports = kmip === undefined ? [] : [kmip, ...kmip.alsoListen];
-  return ports.map(({ listen, advertise, namespace, mount, listener }) => {
+  return ports.map(({ listen, advertise, namespace, mount, listener }, at) => {
     const address = advertise ?? listen.replace(/^(0\.0\.0\.0|\[::\])/, apiHost);
-    return { address, namespace, mount, listener };
+    return { address, namespace, mount, listener, ...states?.[at]?.() };
   });
 }

@@ -6,6 +6,7 @@ import type { ClusterControls } from '../../../vault/index.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
 import { knownVersions, VERSIONS_RECORD } from '../../cluster/upgrades/known-versions.ts';
 import type { LiveConfig } from '../../config/index.ts';
+import type { KmipStates } from '../ports/kmip.ts';
 import { describeConfig } from './describe-config.ts';
 
 /** Number of program versions in the cluster's history. Older ones are deleted. */
@@ -27,6 +28,7 @@ interface NodeDeps {
   readonly clock: Clock;
   readonly log: Logger;
   readonly logLevels: LogLevels;
+  readonly kmipStates: () => KmipStates | undefined;
 }
 
 /** Information about a node and its machine. */
@@ -63,7 +65,7 @@ export function createNodeControls(deps: NodeDeps): ClusterControls['nodeItself'
         nodeRelease: process.versions.node,
       };
     },
-    configuration: async () => describeConfig(deps.live.current),
+    configuration: async () => describeConfig(deps.live.current, deps.kmipStates()),
     async versions() {
       return { versions: knownVersions(deps.records) };
     },

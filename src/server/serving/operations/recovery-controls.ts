@@ -1,6 +1,7 @@
 import { type Clock, type Random, type SecretBytes, StrongroomError } from '../../../lib/index.ts';
 import { type Agreement, checkRootProof, rootChallenge, type Seal } from '../../../seal/index.ts';
 import { permits, type RecoveryControls } from '../../../vault/index.ts';
+import { sealInBackup } from '../../backups/extra-backups.ts';
 import type { ControlKey } from '../../cluster/lost-majority/control-key.ts';
 import type { Survivors } from '../../cluster/lost-majority/survivors.ts';
 import { RESTORING_RECORD, type SystemRecords } from '../../cluster/records/system-records.ts';
@@ -60,6 +61,7 @@ export function createRecoveryControls(deps: RecoveryDeps): RecoveryControls {
       return {
         clusterId,
         records: found.map(({ name, value }) => ({ name, value })),
+        sealInBackup: sealInBackup(records),
         challenge: isForBoxes ? new Uint8Array(0) : rootChallenge(root(), clock, random),
       };
     },

@@ -101,7 +101,21 @@ const past = message('ClusterPastBackup', {
   },
 });
 
-const backupsRequest = {} as const satisfies MessageSpec;
+const sealTrial = message('ClusterSealTrial', {
+  result: {
+    type: 'string',
+    about:
+      'opened; untried: it has the present shares, or a key that this node cannot use; previous-key: a replaced key opened it; closed; unreadable',
+  },
+  reason: { type: 'string', about: 'Why it was not opened with a present key' },
+});
+
+const backupsRequest = {
+  trySeal: {
+    type: 'bool',
+    about: "Read the last verified backup, and open it with the node's present slots",
+  },
+} as const satisfies MessageSpec;
 
 const backupsResponse = {
   revision,
@@ -113,6 +127,15 @@ const backupsResponse = {
   isOverdue: {
     type: 'bool',
     about: "Whether the last verified backup is older than this node's configuration allows",
+  },
+  lacksKeys: {
+    type: 'bool',
+    about: 'Whether a key or the seal is newer than the last verified backup',
+  },
+  sealTrial: {
+    type: { message: sealTrial },
+    optional: true,
+    about: 'The result of `trySeal`, if this node takes backups and one is verified',
   },
 } as const satisfies MessageSpec;
 
@@ -130,7 +153,7 @@ export type RestoreSecretsResponse = ResponseFields<typeof restoreSecretsRespons
 
 /** The functions behind the backup operations. */
 export interface BackupControls {
-  status(context: CallContext): BackupsResponse;
+  status(request: MessageOf<typeof backupsRequest>): Promise<BackupsResponse>;
   make(): Promise<ResponseFields<typeof makeBackupResponse>>;
   restoreSecrets(
     context: CallContext,
@@ -139,7 +162,7 @@ export interface BackupControls {
 }
 
 export const noBackups: BackupControls = {
-  status: () => ({}),
+  status: () => Promise.resolve({}),
   make() {
     throw new StrongroomError('request.unknown-operation', 'This node cannot create backups');
   },
@@ -158,7 +181,7 @@ export function backupOperations(controls: BackupControls): readonly Operation[]
       rootNamespaceOnly: true,
       request: backupsRequest,
       response: backupsResponse,
-      run: { kind: 'node', at: 'here', handle: (context) => controls.status(context) },
+      run: { kind: 'node', at: 'here', handle: (_, request) => controls.status(request) },
     }),
     defineOperation({
       name: 'cluster.makeBackup',

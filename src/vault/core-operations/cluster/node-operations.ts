@@ -46,6 +46,11 @@ const kmipPort = message('ConfiguredKmipPort', {
   namespace: { type: 'string', about: 'The namespace of its mount' },
   mount: { type: 'string', about: 'The mount that it serves' },
   listener: { type: 'string', about: "The mount's listener; empty: the default settings" },
+  state: {
+    type: 'string',
+    about: 'serving; broken; unused: the cluster has never had KMIP settings; empty: unknown',
+  },
+  fault: { type: 'string', about: 'Why it refuses all clients' },
 });
 const configuration = {
   name: { type: 'string', about: "The node's name" },

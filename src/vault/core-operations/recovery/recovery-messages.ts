@@ -22,6 +22,10 @@ export const recoveryBeginResponse = {
       "The envelopes of the root key, which can only be decrypted with the HSM's key or enough shares",
   },
   challenge: { type: 'bytes', about: 'The challenge for the proof; valid for one minute' },
+  sealInBackup: {
+    type: 'string',
+    about: 'Which envelopes the last verified backup has: present, previous or no-backup',
+  },
 } as const satisfies MessageSpec;
 
 export const recoveryGenerateRootRequest = {

@@ -49,7 +49,7 @@ test('each message gets a response in its own version, without newer attributes 
   const shared = await client.call('discoverVersions', versionItem(9), versionItem(1));
   expect(shared.all('ProtocolVersionMinor')).toEqual([4, 1]);
   expect((await client.call('query', choice('QueryFunction', 1))).all('Operation')).toHaveLength(
-    1 + 19,
+    1 + 21,
   );
 });
 

@@ -18,6 +18,8 @@ interface Rule {
   /** When a client may set it. */
   readonly set: 'never' | 'at-creation' | 'before-activation' | 'before-deactivation' | 'always';
   readonly isMultiple?: true;
+  /** Only Import sets it, and it has no effect here. */
+  readonly isOnlyImported?: true;
   /** The minor version that has added it. */
   readonly since?: number;
   /** The fields of its structure, of which the first is required. */
@@ -26,6 +28,7 @@ interface Rule {
 
 const CUSTOM = { set: 'always', isMultiple: true } as const;
 const STRUCTURES = { ...CUSTOM, type: 'structure' } as const;
+const IMPORTED = { set: 'never', isOnlyImported: true } as const;
 
 export const rules = {
   'Unique Identifier': { type: 'text', set: 'never' },
@@ -67,6 +70,24 @@ export const rules = {
     since: 2,
     fields: { AlternativeNameValue: 'text', AlternativeNameType: 'enumeration' },
   },
+  'Lease Time': { ...IMPORTED, type: 'interval' },
+  'Archive Date': { ...IMPORTED, type: 'date' },
+  'Cryptographic Domain Parameters': { ...IMPORTED, type: 'structure' },
+  'Certificate Identifier': { ...IMPORTED, type: 'structure' },
+  'Certificate Subject': { ...IMPORTED, type: 'structure' },
+  'Certificate Issuer': { ...IMPORTED, type: 'structure' },
+  Fresh: { ...IMPORTED, type: 'boolean', since: 1 },
+  'Certificate Length': { ...IMPORTED, type: 'integer', since: 1 },
+  'X.509 Certificate Identifier': { ...IMPORTED, type: 'structure', since: 1 },
+  'X.509 Certificate Subject': { ...IMPORTED, type: 'structure', since: 1 },
+  'X.509 Certificate Issuer': { ...IMPORTED, type: 'structure', since: 1 },
+  'Digital Signature Algorithm': { ...IMPORTED, type: 'enumeration', since: 1, isMultiple: true },
+  'Key Value Present': { ...IMPORTED, type: 'boolean', since: 2 },
+  'Key Value Location': { ...IMPORTED, type: 'structure', since: 2, isMultiple: true },
+  'Random Number Generator': { ...IMPORTED, type: 'structure', since: 3 },
+  'PKCS#12 Friendly Name': { ...IMPORTED, type: 'text', since: 4 },
+  'Always Sensitive': { ...IMPORTED, type: 'boolean', since: 4 },
+  'Never Extractable': { ...IMPORTED, type: 'boolean', since: 4 },
 } as const satisfies Record<string, Rule>;
 
 export type StandardName = keyof typeof rules;
@@ -84,7 +105,12 @@ export function ruleOf(name: string): Rule {
       `An attribute's name has over ${limits.attributeNameCharsMax} characters`,
     );
   if (name.startsWith('x-')) return CUSTOM;
+  if (name.startsWith('y-')) return { ...IMPORTED, isMultiple: true };
   if (Object.hasOwn(rules, name)) return rules[name as StandardName];
+  return unsupported(name);
+}
+
+function unsupported(name: string): never {
   const printable = name.slice(0, 40).replace(/[^\w .#-]/g, '?');
   return refuse('InvalidField', `The attribute "${printable}" is not supported`);
 }
@@ -99,10 +125,12 @@ export function parseAttribute(items: readonly Item[]): Attribute {
 }
 
 /** Parses and checks an attribute from a client. */
-export function readAttribute(items: readonly Item[]): Attribute {
+export function readAttribute(items: readonly Item[], { isImport = false } = {}): Attribute {
   const attribute = parseAttribute(items);
   const { name, value } = attribute;
-  const { type = value.type, fields } = ruleOf(name);
+  const { type = value.type, fields, isOnlyImported } = ruleOf(name);
+  // As a filter, it would silently miss all objects that were created here.
+  if (isOnlyImported && !isImport) unsupported(name);
   if (value.type !== type)
     refuse('InvalidField', `The attribute "${name}" must have the type ${type}`);
   if (encodedBytes(value) > limits.attributeBytesMax)
@@ -132,10 +160,13 @@ export function requireComplete({ name, value }: Attribute): void {
     refuse('MissingData', `The attribute "${name}" needs both of its fields`);
 }
 
-export function readAttributes(list: readonly (readonly Item[])[]): Attribute[] {
-  if (list.length > limits.attributesMax)
-    refuse('InvalidField', `The request has over ${limits.attributesMax} attributes`);
-  return list.map(readAttribute);
+export function readAttributes(
+  list: readonly (readonly Item[])[],
+  { isImport = false } = {},
+): Attribute[] {
+  const max = isImport ? limits.importedAttributesMax : limits.attributesMax;
+  if (list.length > max) refuse('InvalidField', `The request has over ${max} attributes`);
+  return list.map((items) => readAttribute(items, { isImport }));
 }
 
 /** The attributes of a Template-Attribute. Names of stored templates are refused. */

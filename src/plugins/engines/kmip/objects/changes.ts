@@ -87,7 +87,7 @@ function changing(
     const attribute = change(object, call.payload, dateOf(c.nowMs));
     if (event !== undefined) object.event = { kind: event, atMs: c.nowMs };
     await saveObject(c, call.scope, object);
-    const id = item('UniqueIdentifier', 'text', call.id);
+    const id = item('UniqueIdentifier', 'text', object.id);
     return attribute === undefined ? [id] : [id, attributeItem(attribute)];
   };
 }

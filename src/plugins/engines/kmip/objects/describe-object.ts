@@ -17,6 +17,7 @@ export function describeObject(stored: StoredObject, nowMs: number) {
     (HMACS.includes(code) ? 'hmac-' : `${nameIn(algorithms, code) ?? `kmip${code}`}-`);
   const msOf = (date = 0n) => Math.min(Math.max(Number(date) * 1000, 0), DATE_MS_MAX);
   return {
+    uniqueIdentifier: object.id,
     type: nameIn(objectTypes, object.get('Object Type')) ?? '',
     state: object.state,
     algorithm: code === 0 ? '' : `${family}${object.get('Cryptographic Length') ?? 0}`,

@@ -25,7 +25,7 @@ type Usage = keyof typeof usages;
 type Padding = keyof typeof paddings;
 
 export function encrypt(c: ReadContext, call: Call): Item[] {
-  const { name, key, data, provided, additional, parameters } = readRequest(c, call, 'encrypt');
+  const { id, name, key, data, provided, additional, parameters } = readRequest(c, call, 'encrypt');
   const { mode, padding, ivBytes, isRandomIv, tagBytes = BLOCK_BYTES } = parameters;
   if (ivBytes > 0 && isRandomIv === (provided !== undefined))
     refuse('InvalidField', 'Send either an IV, or Random IV as true');
@@ -42,7 +42,7 @@ export function encrypt(c: ReadContext, call: Call): Item[] {
       );
       if (additional !== undefined) cipher.setAAD(additional);
       const response = [
-        item('UniqueIdentifier', 'text', call.id),
+        item('UniqueIdentifier', 'text', id),
         item('Data', 'bytes', Buffer.concat([cipher.update(plaintext), cipher.final()])),
       ];
       if (provided === undefined && ivBytes > 0) response.push(item('IvCounterNonce', 'bytes', iv));
@@ -54,7 +54,7 @@ export function encrypt(c: ReadContext, call: Call): Item[] {
 }
 
 export function decrypt(c: ReadContext, call: Call): Item[] {
-  const { name, key, data, provided, additional, tag, parameters } = readRequest(
+  const { id, name, key, data, provided, additional, tag, parameters } = readRequest(
     c,
     call,
     'decrypt',
@@ -71,7 +71,7 @@ export function decrypt(c: ReadContext, call: Call): Item[] {
     if (additional !== undefined) cipher.setAAD(additional);
     if (tag !== undefined) cipher.setAuthTag(tag);
     const plaintext = unpadded(Buffer.concat([cipher.update(data), cipher.final()]), padding);
-    return [item('UniqueIdentifier', 'text', call.id), item('Data', 'bytes', plaintext)];
+    return [item('UniqueIdentifier', 'text', id), item('Data', 'bytes', plaintext)];
   });
 }
 
@@ -94,6 +94,7 @@ function readRequest(c: ReadContext, call: Call, usage: Usage) {
   if (parameters.mode !== 'gcm' && (additional ?? tag ?? parameters.tagBytes) !== undefined)
     refuse('InvalidField', 'Only GCM has additional data and a tag');
   return {
+    id: object.id,
     // The cast is safe, because the methods of GCM are called only in that mode.
     name: `aes-${key.length * 8}-${parameters.mode}` as CipherGCMTypes,
     key,

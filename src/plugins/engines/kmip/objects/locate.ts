@@ -6,7 +6,7 @@ import { Fields, typed } from '../protocol/fields.ts';
 import { limits } from '../protocol/limits.ts';
 import { refuse } from '../protocol/refuse.ts';
 import { encode, type Item, item, structure } from '../protocol/ttlv.ts';
-import { kinds, type StoredObject } from '../records.ts';
+import { kinds, objectName, type StoredObject } from '../records.ts';
 import {
   type Attribute,
   attributeItem,
@@ -21,8 +21,10 @@ import {
   findObject,
   INDEXED,
   type IndexEntry,
+  idInSortKey,
   indexKey,
   requireCertainAbsence,
+  sortKey,
   stampOf,
 } from './object-store.ts';
 
@@ -75,14 +77,17 @@ async function sortedIds(
     encode(structure('RequestPayload', filters.map(attributeItem))),
   );
   const key = `${hex(c.mount.uuid)}/${scope}/${stampOf(c, scope)}/${search.digest('hex')}`;
-  const ids = pagedResults.get(key) ?? (await matchingIds(c, scope, filters)).sort().reverse();
+  const ids =
+    pagedResults.get(key) ??
+    (await matchingKeys(c, scope, filters)).sort().reverse().map(idInSortKey);
   // A state also changes with time.
   if (ids.length > pageLength && filters.every(({ name }) => name !== 'State'))
     pagedResults.set(key, ids);
   return ids;
 }
 
-async function matchingIds(
+/** Returns the `sortKey` of each object that matches. */
+async function matchingKeys(
   c: ReadContext,
   scope: string,
   filters: readonly Attribute[],
@@ -93,41 +98,42 @@ async function matchingIds(
   const wantsDestroyed = named('State').some(
     ({ value }) => typed(value, 'enumeration') >= states.Destroyed,
   );
-  const matches = (object: ManagedObject | undefined) =>
+  const keyIfMatching = (object: ManagedObject | undefined) =>
     object !== undefined &&
     object.state.startsWith('Destroyed') === wantsDestroyed &&
-    tests.every((test) => test(object));
+    tests.every((test) => test(object))
+      ? [sortKey(object)]
+      : [];
   const [only] = named('Unique Identifier').map(({ value }) => typed(value, 'text'));
-  if (only !== undefined) return matches(findObject(c, scope, only)) ? [only] : [];
+  if (only !== undefined) return keyIfMatching(findObject(c, scope, objectName(only)));
   const [indexed] = wantsDestroyed ? [] : INDEXED.flatMap(named);
   if (indexed === undefined)
-    return await idsIn(c, kinds.object, [scope], (_, value) =>
-      matches(
+    return await keysIn(c, kinds.object, [scope], (_, value) =>
+      keyIfMatching(
         ManagedObject.open({ attributes: decodeRecord<StoredObject>(value).attributes }, c.nowMs),
       ),
     );
   const types = named('Object Type');
   const isIndexEnough = indexed.name === 'Object Group' && filters.length === types.length + 1;
-  return await idsIn(c, kinds.index, [scope, indexKey(indexed)], (id, entry) =>
-    isIndexEnough
-      ? types.every(({ value }) => value.value === decodeRecord<IndexEntry>(entry).type)
-      : matches(findObject(c, scope, id)),
-  );
+  return await keysIn(c, kinds.index, [scope, indexKey(indexed)], (name, bytes) => {
+    if (!isIndexEnough) return keyIfMatching(findObject(c, scope, name));
+    const entry = decodeRecord<IndexEntry>(bytes);
+    return types.every(({ value }) => value.value === entry.type) ? [entry.sortKey ?? name] : [];
+  });
 }
 
-async function idsIn(
+async function keysIn(
   c: ReadContext,
   kind: number,
   folder: readonly string[],
-  matches: (id: string, value: Uint8Array) => boolean,
+  keyIfMatching: (name: string, value: Uint8Array) => readonly string[],
 ): Promise<string[]> {
-  const ids: string[] = [];
+  const keys: string[] = [];
   for await (const { path, value } of c.storage.walk(c.mount.area(kind), folder)) {
     throwIfAborted(c.signal);
-    const id = path.at(-1) ?? '';
-    if (matches(id, value)) ids.push(id);
+    keys.push(...keyIfMatching(path.at(-1) ?? '', value));
   }
-  return ids;
+  return keys;
 }
 
 /** @param siblings all filters with this name. Two dates are a range. */

@@ -74,7 +74,18 @@ export async function register(c: WriteContext, { scope, payload }: Call): Promi
   const fields = new Fields(payload, ['ObjectType', 'TemplateAttribute', type]);
   const template = readTemplate(fields.optional('TemplateAttribute', 'structure'));
   const object = newObject(c, type, []);
-  const content = fields.any(type);
+  setContent(object, type, fields.any(type), template);
+  await saveObject(c, scope, object);
+  return [item('UniqueIdentifier', 'text', object.id)];
+}
+
+/** Checks the key, secret or certificate that a client has sent, and adds it to the object with the template. */
+export function setContent(
+  object: ManagedObject,
+  type: ObjectType,
+  content: Item,
+  template: readonly Attribute[] = [],
+): void {
   if (encodedBytes(content) > limits.contentBytesMax)
     refuse('InvalidField', `The object has over ${limits.contentBytesMax} bytes`);
   const parts = typed(content, 'structure');
@@ -95,8 +106,6 @@ export async function register(c: WriteContext, { scope, payload }: Call): Promi
     addInitial(object, template);
     registerKey(object, content);
   }
-  await saveObject(c, scope, object);
-  return [item('UniqueIdentifier', 'text', object.id)];
 }
 
 /** Creates a replacement, which takes over the names. The existing key stays usable, because data may still need it. */

@@ -10,14 +10,14 @@ import {
 import { limits } from '../protocol/limits.ts';
 import { refuse } from '../protocol/refuse.ts';
 import { dateOf, encode, type Item, structure } from '../protocol/ttlv.ts';
-import { find, kinds, objects, requireScope } from '../records.ts';
+import { find, kinds, objectName, objects, requireScope } from '../records.ts';
 import { type Attribute, attributeItem, ruleOf, textOf } from './attributes.ts';
 import { ManagedObject } from './managed-object.ts';
 
 /** One item of a batch, for its handler. */
 export interface Call {
   readonly scope: string;
-  /** The object that policies were checked for. The port has taken it out of the payload. */
+  /** The `objectName` that policies were checked for. */
   readonly id: string;
   readonly minorVersion: number;
   readonly payload: readonly Item[];
@@ -26,6 +26,8 @@ export interface Call {
 /** An entry of the index, at scope, `indexKey` and id. It has the type, because clients add that to most searches. */
 export interface IndexEntry {
   readonly type: number | undefined;
+  /** The `sortKey` of an imported object, if that isn't its name. */
+  readonly sortKey?: string;
 }
 
 /** The indexed attributes, the most selective first. */
@@ -55,6 +57,24 @@ export function newId({ nowMs, storage, random }: WriteContext): string {
   return `${time.slice(0, 8)}-${time.slice(8)}-7${order}-8${rest.slice(1, 4)}-${rest.slice(4)}`;
 }
 
+const OWN_ID = /^[\da-f]{8}-[\da-f]{4}-7[\da-f]{3}-8[\da-f]{3}-[\da-f]{12}$/;
+
+/**
+ * A text that sorts objects by age. For an imported id, it has the Initial Date as in `newId`, then the id's length, so
+ * that "9" comes before "10", and after a space the id.
+ */
+export function sortKey(object: ManagedObject): string {
+  const { id } = object;
+  if (OWN_ID.test(id)) return id;
+  const atMs = Math.min(Math.max(Number(object.get('Initial Date')) * 1000, 0), 2 ** 48 - 1);
+  const time = atMs.toString(16).padStart(12, '0');
+  return `${time.slice(0, 8)}-${time.slice(8)}-${String(id.length).padStart(4, '0')} ${id}`;
+}
+
+export function idInSortKey(key: string): string {
+  return key.slice(key.indexOf(' ') + 1);
+}
+
 export function findObject(c: ReadContext, scope: string, id: string): ManagedObject | undefined {
   const stored = find(objects, c, scope, id);
   return stored && ManagedObject.open(stored, c.nowMs);
@@ -80,19 +100,26 @@ export async function saveObject(
   c: WriteContext,
   scope: string,
   object: ManagedObject,
+  { isImport = false } = {},
 ): Promise<void> {
   // This read makes the transaction conflict with a deletion of the scope.
   const { uniqueNames } = requireScope(c, scope);
   object.followDates(c.nowMs);
-  object.set('Last Change Date', dateOf(c.nowMs));
+  if (!isImport) object.set('Last Change Date', dateOf(c.nowMs));
   requireWithinLimits(object);
-  const { id, content, attributes } = object;
+  const { content, attributes } = object;
+  const id = objectName(object.id);
   const before = indexKeys(findObject(c, scope, id));
   const after = indexKeys(object);
-  if (uniqueNames === true) await requireFreeNames(c, scope, object, before);
+  if (uniqueNames === true && content !== undefined)
+    await requireFreeNames(c, scope, object, before);
   for (const key of before) if (!after.has(key)) index.delete(c, scope, key, id);
+  const entry = {
+    type: object.get('Object Type'),
+    ...(!OWN_ID.test(id) && { sortKey: sortKey(object) }),
+  };
   for (const key of after)
-    if (!before.has(key)) index.write(c, [scope, key, id], { type: object.get('Object Type') });
+    if (isImport || !before.has(key)) index.write(c, [scope, key, id], entry);
   objects.write(c, [scope, id], {
     attributes: encodeAttributes(attributes).toString('base64'),
     content: content && encode(content).toString('base64'),

@@ -6,13 +6,13 @@ import { refuse } from '../protocol/refuse.ts';
 import { type Item, item } from '../protocol/ttlv.ts';
 import { MINOR_VERSIONS, readVersion, versionItem } from '../protocol/versions.ts';
 import { servedOperations } from '../served-operations.ts';
-import { attributeItem, inVersion } from './attributes.ts';
+import { attributeItem, inVersion, ruleOf } from './attributes.ts';
 import { inFormat, requireUncompressed } from './key-block.ts';
 import { type Call, loadObject } from './object-store.ts';
 
 const queries = { operations: 1, objects: 2, serverInformation: 3, last: 12 } as const;
-/** The last operation codes of KMIP 1.0 and 1.1. */
-const LAST_OPERATIONS = [0x1c, 0x1e];
+/** The last operation codes of KMIP 1.0 to 1.3. */
+const LAST_OPERATIONS = [0x1c, 0x1e, 0x29, 0x29];
 
 export function get(c: ReadContext, call: Call): Item[] {
   // Both values of Key Wrap Type mean the same here, because no key is registered wrapped.
@@ -25,8 +25,19 @@ export function get(c: ReadContext, call: Call): Item[] {
     refuse('PermissionDenied', 'The object is sensitive or not extractable');
   return [
     item('ObjectType', 'enumeration', object.get('Object Type') ?? 0),
-    item('UniqueIdentifier', 'text', call.id),
+    item('UniqueIdentifier', 'text', object.id),
     format === undefined ? content : inFormat(content, format),
+  ];
+}
+
+/** Export returns what Get does, with all attributes. Of a destroyed object, it returns only those. */
+export function exportObject(c: ReadContext, call: Call): Item[] {
+  const object = loadObject(c, call);
+  return [
+    item('ObjectType', 'enumeration', object.get('Object Type') ?? 0),
+    item('UniqueIdentifier', 'text', object.id),
+    ...object.attributes.map(attributeItem),
+    ...(object.content === undefined ? [] : get(c, call).slice(-1)),
   ];
 }
 
@@ -42,7 +53,7 @@ export function check(c: ReadContext, call: Call): Item[] {
   object.requireContent();
   if (((object.get('Cryptographic Usage Mask') ?? wanted) & wanted) !== wanted)
     refuse('PermissionDenied', "The object's usage mask does not allow this use");
-  return [item('UniqueIdentifier', 'text', call.id)];
+  return [item('UniqueIdentifier', 'text', object.id)];
 }
 
 export function getAttributes(c: ReadContext, call: Call): Item[] {
@@ -52,20 +63,23 @@ export function getAttributes(c: ReadContext, call: Call): Item[] {
   const byName = ['Link', 'Revocation Reason', call.minorVersion === 0 && 'Digest'];
   const wanted =
     names.size === 0
-      ? object.attributes.filter(({ name }) => !byName.includes(name))
+      ? object.attributes.filter(
+          ({ name }) => !byName.includes(name) && !ruleOf(name).isOnlyImported,
+        )
       : [...names].flatMap((name) => object.effective(name));
   return [
-    item('UniqueIdentifier', 'text', call.id),
+    item('UniqueIdentifier', 'text', object.id),
     ...inVersion(wanted, call.minorVersion).map(attributeItem),
   ];
 }
 
 export function getAttributeList(c: ReadContext, call: Call): Item[] {
   requireOnly(call.payload, []);
-  const attributes = inVersion(loadObject(c, call).attributes, call.minorVersion);
+  const object = loadObject(c, call);
+  const attributes = inVersion(object.attributes, call.minorVersion);
   const names = [...new Set(attributes.map(({ name }) => name))];
   return [
-    item('UniqueIdentifier', 'text', call.id),
+    item('UniqueIdentifier', 'text', object.id),
     ...names.map((name) => item('AttributeName', 'text', name)),
   ];
 }

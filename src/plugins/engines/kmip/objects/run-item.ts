@@ -15,10 +15,19 @@ import {
   revoke,
 } from './changes.ts';
 import { decrypt, encrypt } from './encryption.ts';
+import { importObject } from './import-object.ts';
 import { locate } from './locate.ts';
 import { create, createKeyPair, register, rekey } from './new-objects.ts';
 import type { Call } from './object-store.ts';
-import { check, discoverVersions, get, getAttributeList, getAttributes, query } from './reads.ts';
+import {
+  check,
+  discoverVersions,
+  exportObject,
+  get,
+  getAttributeList,
+  getAttributes,
+  query,
+} from './reads.ts';
 
 type Handler<Name extends ServedName> = (
   c: (typeof servedOperations)[Name]['capability'] extends 'read' ? ReadContext : WriteContext,
@@ -45,6 +54,8 @@ const handlers: { readonly [Name in ServedName]: Handler<Name> } = {
   discoverVersions,
   encrypt,
   decrypt,
+  import: importObject,
+  export: exportObject,
 };
 
 const ID_TAGS: readonly number[] = [

@@ -59,7 +59,9 @@ export class ClientSession {
 
   async run(
     name: ServedName,
-    item: Pick<ItemRequest, 'id' | 'payload' | 'minorVersion' | 'responseBytesMax'>,
+    item: Pick<ItemRequest, 'id' | 'payload' | 'minorVersion' | 'responseBytesMax'> & {
+      readonly replaces?: boolean;
+    },
     ofMessage: Cancellation,
   ): Promise<ItemResult> {
     // Quotas count the requests of one signal once, so each item has its own, which its retries share.

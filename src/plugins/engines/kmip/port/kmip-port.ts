@@ -81,6 +81,17 @@ export class KmipPort implements AsyncDisposable {
     }
   }
 
+  /** Why the port would refuse every connection; empty if it has its mount and settings. */
+  fault(): string {
+    try {
+      this.#read((c) => portSettings(c, this.#config.listener));
+      return '';
+    } catch (error) {
+      rethrowUnless(error, ANY_CODE);
+      return errorMessage(error);
+    }
+  }
+
   /** Drops the server's key. Call it when the node is sealed. */
   forget(): void {
     this.#key = undefined;

@@ -1,6 +1,5 @@
 /** Runs the items of a request in order, and builds its Response Message. */
 import { type Cancellation, StrongroomError } from '../../../../lib/index.ts';
-import { recordNames } from '../../common-fields.ts';
 import { resultReasons, tags } from '../protocol/constants.ts';
 import { fieldIn, typed } from '../protocol/fields.ts';
 import { refuse } from '../protocol/refuse.ts';
@@ -14,6 +13,7 @@ import {
   structure,
 } from '../protocol/ttlv.ts';
 import { versionItem } from '../protocol/versions.ts';
+import { objectName } from '../records.ts';
 import { servedNames, servedOperations } from '../served-operations.ts';
 import type { ClientSession } from './client-session.ts';
 import { apparentVersion, type BatchItem, minorVersionOf, readRequest } from './read-request.ts';
@@ -63,15 +63,20 @@ export async function respond(
       bytesLeft -= encodedBytes(added);
     };
     try {
-      const { name, id, payload } = await resolve(session, batchItem, placeholder ?? previous);
+      const { name, ...resolved } = await resolve(
+        session,
+        batchItem,
+        minorVersion,
+        placeholder ?? previous,
+      );
       const responseBytesMax = Math.max(0, bytesLeft - encodedBytes(result(SUCCESS)));
       const response = await session.run(
         name,
-        { id, payload, minorVersion, responseBytesMax },
+        { ...resolved, minorVersion, responseBytesMax },
         signal,
       );
       previous = response.ids[0];
-      if (name === 'locate' || servedOperations[name].capability === 'create')
+      if (name === 'locate' || name === 'export' || servedOperations[name].capability === 'create')
         placeholder = previous;
       add(SUCCESS, decode(Buffer.from(response.payload, 'base64')));
     } catch (error) {
@@ -99,12 +104,16 @@ export async function rejectMessage(
 async function resolve(
   session: ClientSession,
   { operation, payload }: BatchItem,
+  minorVersion: number,
   placeholder: string | undefined,
 ) {
   try {
     const name =
       servedNames.find((served) => servedOperations[served].code === operation) ??
       refuse('OperationNotSupported', `The operation 0x${operation.toString(16)} is not supported`);
+    if ((name === 'import' || name === 'export') && minorVersion < 4)
+      refuse('OperationNotSupported', 'Import and Export need KMIP 1.4');
+    if (name === 'import') return { name, ...importOf(payload) };
     if (servedOperations[name].target !== 'existing')
       return { name, id: '', payload: encode(structure('RequestPayload', payload)) };
     const id =
@@ -114,13 +123,24 @@ async function resolve(
         'MissingData',
         'The item names no object, and the previous one has not returned exactly one',
       );
-    if (!recordNames.isName(id)) refuse('ItemNotFound', 'The scope has no object with this id');
     const others = payload.filter(({ tag }) => tag !== tags.UniqueIdentifier);
-    return { name, id, payload: encode(structure('RequestPayload', others)) };
+    return { name, id: objectName(id), payload: encode(structure('RequestPayload', others)) };
   } catch (error) {
     await session.audit(error);
     throw error;
   }
+}
+
+/** The id stays in the payload, because its name in paths may be a hash. */
+function importOf(payload: readonly Item[]) {
+  const id =
+    fieldIn(payload, 'UniqueIdentifier', 'text') ??
+    refuse('MissingData', 'The field UniqueIdentifier is missing');
+  return {
+    id: objectName(id),
+    replaces: fieldIn(payload, 'ReplaceExisting', 'boolean') === true,
+    payload: encode(structure('RequestPayload', payload)),
+  };
 }
 
 /** Only a missing object is Item Not Found, because clients react to that by creating a new key. */

@@ -109,6 +109,7 @@ export const tags = {
   AuthenticatedEncryptionTag: 0x4200ff,
   ClientCorrelationValue: 0x420105,
   ServerCorrelationValue: 0x420106,
+  ReplaceExisting: 0x420124,
 } as const;
 
 export type TagName = keyof typeof tags;
@@ -165,6 +166,7 @@ export const resultReasons = {
   IllegalOperation: 0x0b,
   PermissionDenied: 0x0c,
   KeyFormatTypeNotSupported: 0x10,
+  ObjectAlreadyExists: 0x18,
   GeneralFailure: 0x100,
 } as const;
 

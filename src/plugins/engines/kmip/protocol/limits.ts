@@ -10,6 +10,10 @@ export const limits = {
   /** The fields in the structure of a standard attribute. */
   attributeFieldsMax: 20,
   attributesMax: 128,
+  /** An import also has the attributes that servers set. */
+  importedAttributesMax: 192,
+  attributeIndexMax: 2 ** 30,
+  idCharsMax: 1024,
   attributeBytesMax: 4096,
   attributeNameCharsMax: 256,
   allAttributesBytesMax: 64 * 1024,
