@@ -12,8 +12,7 @@ export const backupSealCheck: Check = {
   fromDay: 0,
   isOfCluster: true,
   subject: 'the keys of the latest backup',
-  about:
-    "The latest backup has the newest keys, and opens with today's HSM or matches today's shares",
+  about: "The latest backup has the newest keys, and fits today's seal",
   problem: "The latest backup lacks new keys, or today's seal may not open it",
   why: 'After a disaster, only the keys in a backup that can be opened are left',
   toInclude: 'upgrade the nodes that take backups',

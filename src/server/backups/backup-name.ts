@@ -46,8 +46,9 @@ export function extraName(backupOrPack: string): string {
   return backupOrPack.replace(/(\.snapshot|-[0-9a-f]{8}\.pack)$/, EXTRA);
 }
 
-export function isExtraNote(name: string): boolean {
-  return name.endsWith(EXTRA);
+/** @returns undefined for any other file. */
+export function backupOfExtraNote(name: string): string | undefined {
+  return name.endsWith(EXTRA) ? `${name.slice(0, -EXTRA.length)}${BACKUP}` : undefined;
 }
 
 export function isDamageNote(name: string): boolean {

@@ -2,16 +2,21 @@ import { type Cancellation, type Clock, earliestMs } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import {
   type BackupName,
+  backupOfExtraNote,
   damageName,
   extraName,
-  isExtraNote,
   namesOf,
   parseBackupName,
+  parsePackName,
   proofName,
 } from './backup-name.ts';
 import { readNote } from './backup-note.ts';
 import { firstComplete } from './incremental/first-complete.ts';
-import type { BackupStorage, StoredFile } from './storage/backup-storage.ts';
+import {
+  type BackupStorage,
+  removeUnlessLocked,
+  type StoredFile,
+} from './storage/backup-storage.ts';
 
 export interface Retention {
   /** Every backup that is not damaged is retained for this many days. */
@@ -213,16 +218,34 @@ async function remove(
   signal: Cancellation,
 ): Promise<void> {
   const left = new Set(files.map(({ name }) => name));
-  for (const { name, state } of old) {
-    left.delete(name);
+  for (const { name, state, isExtra } of old) {
     // The backup goes first. A note without its backup is harmless, but a damaged backup without its note would count.
-    await storage.remove(name, signal);
-    log.info({ backup: name, state }, 'Removed an old backup');
-    if (state !== 'unproved') {
-      await storage.remove(state === 'proved' ? proofName(name) : damageName(name), signal);
+    if (!isExtra) await storage.remove(name, signal);
+    else if (!(await removeUnlessLocked(storage, name, signal))) {
+      // Extra backups come last, and the later ones would be locked, too.
+      log.warn({ backup: name }, 'Cannot remove an extra backup yet; the next backup tries again');
+      break;
     }
+    left.delete(name);
+    log.info({ backup: name, state }, 'Removed an old backup');
+    if (state !== 'unproved' && !isExtra)
+      await storage.remove(state === 'proved' ? proofName(name) : damageName(name), signal);
   }
-  const needed = new Set([...left].filter((name) => !isExtraNote(name)).map(extraName));
-  for (const name of left)
-    if (isExtraNote(name) && !needed.has(name)) await storage.remove(name, signal);
+  await removeExtraNotes(storage, left, signal);
+}
+
+/** Removes the notes of extra backups that are gone. The mark goes last, once the backup has no other file. */
+async function removeExtraNotes(
+  storage: BackupStorage,
+  names: ReadonlySet<string>,
+  signal: Cancellation,
+): Promise<void> {
+  const withPacks = new Set([...names].filter((name) => parsePackName(name)).map(extraName));
+  for (const mark of names) {
+    const backup = backupOfExtraNote(mark);
+    if (backup === undefined || names.has(backup)) continue;
+    const notes = [proofName(backup), damageName(backup), mark];
+    for (const note of notes.filter((name) => names.has(name) && !withPacks.has(name)))
+      if (!(await removeUnlessLocked(storage, note, signal))) return;
+  }
 }

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { systemKey } from '../../../src/barrier/index.ts';
 import { CancelSource, systemClock } from '../../../src/lib/index.ts';
 import { quietLogger } from '../../../src/lib/telemetry/index.ts';
@@ -6,6 +6,7 @@ import { proofName } from '../../../src/server/backups/backup-name.ts';
 import { readBackup } from '../../../src/server/backups/incremental/read-backup.ts';
 import { verifySnapshotFile } from '../../../src/server/backups/snapshots/snapshot-file.ts';
 import { once } from '../../../src/server/backups/storage/backup-storage.ts';
+import { storageFailed } from '../../../src/server/backups/storage/storage-failure.ts';
 import {
   backupsAmong,
   prune,
@@ -39,7 +40,12 @@ it.each([
       return name;
     };
     const scheduled = await take(false);
-    for (let count = 0; count < 25; count++) await take(true);
+    const locked = vi
+      .spyOn(depot, 'remove')
+      .mockRejectedValue(storageFailed('remove a backup', 'it is locked'));
+    for (let count = 0; count < 10; count++) await take(true);
+    locked.mockRestore();
+    for (let count = 0; count < 15; count++) await take(true);
     const files = await depot.list('', signal);
     const names = backupsAmong(files, nowMs).map(({ name }) => name);
     expect(names).toHaveLength(left);

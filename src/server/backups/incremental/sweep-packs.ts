@@ -1,6 +1,10 @@
 import { type Cancellation, hasCode } from '../../../lib/index.ts';
 import { extraName, parsePackName } from '../backup-name.ts';
-import type { BackupStorage, StoredFile } from '../storage/backup-storage.ts';
+import {
+  type BackupStorage,
+  removeUnlessLocked,
+  type StoredFile,
+} from '../storage/backup-storage.ts';
 import { backupsAmong } from '../stored-backups.ts';
 import { packsOf } from './piece-list.ts';
 
@@ -38,6 +42,9 @@ export async function sweepPacks(
     }
   }
   const unneeded = old.map(({ name }) => name).filter((name) => !needed.has(name));
-  for (const name of unneeded) await storage.remove(name, signal);
+  for (const [at, name] of unneeded.entries()) {
+    if (!names.has(extraName(name))) await storage.remove(name, signal);
+    else if (!(await removeUnlessLocked(storage, name, signal))) return unneeded.slice(0, at);
+  }
   return unneeded;
 }

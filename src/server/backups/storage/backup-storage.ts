@@ -1,4 +1,4 @@
-import type { Cancellation } from '../../../lib/index.ts';
+import { type Cancellation, rethrowUnless } from '../../../lib/index.ts';
 
 /** A file in the backup storage, which has no folders. */
 export interface StoredFile {
@@ -26,4 +26,22 @@ export interface BackupStorage {
 
 export async function* once(text: string): AsyncGenerator<Uint8Array> {
   yield await Promise.resolve(Buffer.from(text));
+}
+
+/**
+ * Removes a file of an extra backup, unless the store refuses. A bucket may lock files for as long as scheduled backups
+ * are retained, which must not make backups fail.
+ */
+export async function removeUnlessLocked(
+  storage: BackupStorage,
+  name: string,
+  signal: Cancellation,
+): Promise<boolean> {
+  try {
+    await storage.remove(name, signal);
+    return true;
+  } catch (error) {
+    rethrowUnless(error, ['store.backup-depot-failed']);
+    return false;
+  }
 }

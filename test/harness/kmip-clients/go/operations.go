@@ -17,7 +17,7 @@ func operations(c *kmipclient.Client) {
 	minor := c.Version().ProtocolVersionMinor
 	name := "Schlüssel " + c.Version().String()
 	offered := c.Query().Operations().Objects().ServerInformation().MustExec().Operations
-	same(len(offered), []int{16, 17, 19, 19, 19}[minor])
+	same(len(offered), []int{16, 17, 19, 19, 21}[minor])
 	if minor >= 1 {
 		discover(c)
 	}
