@@ -12,7 +12,7 @@ import (
 	"github.com/ovh/kmip-go/payloads"
 )
 
-// operations sends every operation that the client's version of KMIP has.
+// operations sends every operation that the client's version of KMIP has, except Import and Export.
 func operations(c *kmipclient.Client) {
 	minor := c.Version().ProtocolVersionMinor
 	name := "Schlüssel " + c.Version().String()
