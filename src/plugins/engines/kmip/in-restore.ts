@@ -77,6 +77,7 @@ export const roleInRestore: InRestore = {
       if (scopes.read(pair.source, scope) === undefined) return undefined;
       if (
         source?.ca === target?.ca &&
+        (source?.replaceExisting || !target?.replaceExisting) &&
         target?.operations.every((one) => source?.operations.includes(one))
       )
         return undefined;

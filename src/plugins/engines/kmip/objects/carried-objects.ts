@@ -10,7 +10,7 @@ import {
   type RecordPair,
 } from '../../../../vault/index.ts';
 import { states } from '../protocol/constants.ts';
-import { kinds, objects, type StoredObject, scopes } from '../records.ts';
+import { kinds, objectName, objects, type StoredObject, scopes } from '../records.ts';
 import { ManagedObject } from './managed-object.ts';
 import { saveObject } from './object-store.ts';
 
@@ -18,8 +18,11 @@ export function missingObject(pair: RecordPair): Change | undefined {
   const { source, target } = decodePair<StoredObject>(pair);
   if (source?.content === undefined) return undefined;
   const [scope = '', own = ''] = pair.path;
-  const wanted = pair.newName?.split('/').at(-1) ?? own;
-  const holderOf = (id: string) => (id === own ? target : objects.read(pair.target, scope, id));
+  const name = pair.newName?.split('/').at(-1) ?? own;
+  const isHashed = name === own && objectName(own) !== own;
+  const wanted = isHashed ? ManagedObject.open(source, pair.nowMs).id : name;
+  const holderOf = (id: string) =>
+    objectName(id) === own ? target : objects.read(pair.target, scope, objectName(id));
   const id = firstName(
     wanted,
     (one) => (holderOf(one)?.content ?? source.content) === source.content,
@@ -28,11 +31,11 @@ export function missingObject(pair: RecordPair): Change | undefined {
   if (holder?.content !== undefined) return undefined;
   return {
     ...described(pair, 'created'),
-    renamedTo: id === wanted ? undefined : `${scope}/${id}`,
+    renamedTo: id === wanted ? undefined : `${scope}/${objectName(id)}`,
     async carry(c) {
       if (scopes.read(c, scope) === undefined) await addScope(c, pair, scope);
       const object = ManagedObject.open(source, pair.nowMs);
-      if (id !== own) object.set('Unique Identifier', id);
+      object.set('Unique Identifier', id);
       // An older copy of a destroyed object does not know that it was revoked before.
       if (holder !== undefined && object.state !== 'PreActive')
         revokeLike(object, ManagedObject.open(holder, pair.nowMs));
