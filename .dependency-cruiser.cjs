@@ -407,9 +407,10 @@ const vaultFloors = [
   'tokens',
   'leases',
   'rate-limits',
-  'core-operations',
   'background-jobs',
-  'retained-in-restore',
+  'going-back',
+  'deleted-items',
+  'core-operations',
   'request',
 ];
 // The same inside server/. Only its index.ts imports node/, which builds a node from the others.

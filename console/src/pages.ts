@@ -279,6 +279,14 @@ export const pages: readonly Page[] = [
     load: async () => (await import('./pages/backups.tsx')).BackupsPage,
   },
   {
+    name: 'deleted',
+    title: 'Deleted items',
+    about: 'Engines, auth methods, namespaces and keys that can be brought back.',
+    menu: { group: 'Operations', icon: 'rotate' },
+    uses: ['deleted.list'],
+    load: async () => (await import('./pages/deleted.tsx')).DeletedPage,
+  },
+  {
     name: 'audit',
     title: 'Audit log',
     about: 'Who read or changed what, and what was denied.',

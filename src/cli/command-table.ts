@@ -58,6 +58,8 @@ export interface OperationRow<Name extends string> extends Usage {
   readonly pages?: ListIn<ResponseOf<Name>>;
   /** Explains what the command would destroy. Without `--yes`, the command only prints this. */
   refusal?(...args: string[]): string;
+  /** For a deletion that may wait: says afterwards how to undo it. */
+  undo?(cli: Cli, ...args: string[]): Promise<void>;
   /** The sentence that is printed for people when the command succeeds. */
   done?(...args: string[]): string;
   /** Prints the response. Without this and `done`, all fields are printed. */
@@ -82,7 +84,9 @@ type Flags = Readonly<Record<string, string | Flag>>;
 
 /** Returns the flags of a row, including those that follow from its other fields. */
 export function flagsOf(row: StrongroomRow): Flags {
-  const confirmation = { '--yes': "confirm; this can't be undone" };
+  const confirmation = {
+    '--yes': 'undo' in row ? 'confirm the deletion' : "confirm; this can't be undone",
+  };
   return { ...row.flags, ...('wrapped' in row && wrapFlag), ...('refusal' in row && confirmation) };
 }
 

@@ -63,6 +63,7 @@ async function runOperation(
     cli.printResponse(response);
     cli.warn(response);
   }
+  await row.undo?.(cli, ...args);
 }
 
 function byName({ args = {} }: StrongroomRow, values: readonly string[]): Payload {

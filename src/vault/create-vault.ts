@@ -4,6 +4,7 @@ import { DutyWorker } from './background-jobs/duty-worker.ts';
 import { Consents } from './consents/consents.ts';
 import { nobodyListens } from './core-operations/approvals/step-events.ts';
 import { type OwnParts, operationsOf, ownPlugins } from './core-operations/own-plugins.ts';
+import { DeletedItems } from './deleted-items/deleted-items.ts';
 import { GoingBack } from './going-back/going-back.ts';
 import { Survival } from './going-back/survival.ts';
 import { TokenSurvival } from './going-back/token-survival.ts';
@@ -78,7 +79,9 @@ function lateParts() {
 }
 
 /** The decrypted state, and the caches of the vault's own records. */
-function createState({ backend: node, engines, clock, random, log, metrics }: VaultOptions) {
+function createState(options: VaultOptions) {
+  const { backend: node, engines, clock, random, log, metrics } = options;
+  const deletedItems = new DeletedItems(options);
   const records = new RecordCache(node.store, () => node.barrier());
   const namespaces = new NamespaceRegistry(records);
   const backend = withoutWritesToLeaving(node, namespaces);
@@ -87,6 +90,7 @@ function createState({ backend: node, engines, clock, random, log, metrics }: Va
   const base = { backend, records, storage, namespaces, mounts, clock, random, log, metrics };
   return {
     ...base,
+    deletedItems,
     barrier: () => records.barrier(),
     runner: new TransactionRunner(storage, (tx, signal) => backend.commit(tx, signal)),
     acls: new AclSource(records),
@@ -126,10 +130,12 @@ function createPlugins(
   { core, features, late }: { core: Core; features: VaultFeatures; late: LateParts },
 ): readonly Plugin[] {
   const { engines, prepareImport: prepare, allowsForeignMounts, rehearse } = options;
+  const leases = leaseDeps(core);
+  const deletion = new NamespaceDeletion(core.backend, core.storage, core.runner);
   const own: OwnParts = {
     ...options,
     ...core,
-    leases: leaseDeps(core),
+    leases,
     tokens: tokenDeps(core),
     wrapping: { ...core, newToken: (uuid) => core.authenticator.newToken(core.random, { uuid }) },
     approvals: approvalDeps(options, core, late),
@@ -137,7 +143,14 @@ function createPlugins(
     damage: core,
     consistency: core,
     factors: core,
-    deletion: new NamespaceDeletion(core.backend, core.storage, core.runner),
+    deletion,
+    deleted: {
+      ...core,
+      leases,
+      deletion,
+      namespacesBelowMax: options.namespacesBelowMax,
+      recordsReturn: features.recordsReturn,
+    },
     namespaceEnds: features.namespaceEnds,
     auditNames: features.auditNames,
   };

@@ -48,6 +48,7 @@ export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts'
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
 export { createVault } from './create-vault.ts';
+export { retainDeletedItems } from './deleted-items/waiting-time.ts';
 export {
   type CarryTarget,
   type CompareOptions,
@@ -77,7 +78,7 @@ export type { HsmKeyPair, HsmKeys, NamedKeyPair } from './managed-keys/hsm-keys.
 export { managedKeyPlugin } from './managed-keys/key-operations.ts';
 export { bindManagedKey, managedKeys, noHsms, notConfigured } from './managed-keys/managed-keys.ts';
 export { isGrowing } from './mounts/convert-mount.ts';
-export { mountAt, mountsOf } from './mounts/mount-at.ts';
+export { mountAt, mountsOf, mountsWithDeleted } from './mounts/mount-at.ts';
 export { lifeTimes, lifeTimeWarnings } from './mounts/tuning.ts';
 export { movedAway } from './namespaces/moved-namespaces.ts';
 export { newPassword, warningsOfPolicy } from './password-policies/password-operations.ts';
@@ -197,6 +198,12 @@ export {
 export type { Capability, PolicyRule } from './policy/policy-rule.ts';
 export { lostRules, NOTHING_MOUNTED } from './policy-store/lost-rules.ts';
 export { scopeOfMounts } from './policy-store/policy-scope.ts';
+export {
+  addDeletedItem,
+  dropDeletedItem,
+  waitingItem,
+  waitingItems,
+} from './records/deleted-item.ts';
 export { areLoginsClosed, requireNotHeld, setLoginsClosed } from './records/hold.ts';
 export { mountedKind } from './records/lease-record.ts';
 export type { ManagedKey } from './records/managed-key.ts';

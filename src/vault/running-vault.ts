@@ -71,6 +71,7 @@ export interface RunningVault extends Vault {
     request: Omit<VaultRequest, 'operation' | 'payload'>,
     payload: Payload,
   ): Promise<StreamEnd>;
+  readonly deletedItems: Pick<VaultCore['deletedItems'], 'waitingMs'>;
   /** Checks which records may survive when an older state replaces this one. */
   readonly survival: Survival;
   readonly goingBack: GoingBack;
@@ -130,6 +131,7 @@ export function runningVault<Features extends VaultFeatures>(
     features,
     survival,
     goingBack,
+    deletedItems: core.deletedItems,
     consents: core.consents,
     loginReports: authenticator.local.reports,
     traffic: requests.traffic,

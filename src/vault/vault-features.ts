@@ -7,6 +7,7 @@ import type { VaultBackend } from './contract/vault-backend.ts';
 import type { AuditNames } from './core-operations/audit-api/audit-names.ts';
 import type { ClusterControls } from './core-operations/cluster/cluster-controls.ts';
 import type { Refusals } from './core-operations/refusals.ts';
+import type { DeletedDeps } from './deleted-items/deleted-deps.ts';
 import type { IdentitySource } from './identity/identity-source.ts';
 import type { OperationPaths } from './mounts/operation-paths.ts';
 import type { EndOfNamespace } from './mounts/unmount.ts';
@@ -27,6 +28,7 @@ export interface VaultCore {
   readonly runner: TransactionRunner;
   readonly namespaces: NamespaceRegistry;
   readonly authenticator: Authenticator;
+  readonly deletedItems: DeletedDeps['deletedItems'];
   readonly consents: Consents;
   readonly freshness: RegionRules;
   readonly acls: AclSource;
@@ -54,6 +56,8 @@ export interface VaultFeatures {
   /** Settings for browsers. They are only called while the node is unsealed. */
   readonly browsers: Pick<Vault, 'cors' | 'pageHeaders'>;
   readonly namespaceEnds?: EndOfNamespace;
+  /** Runs in the transaction that undeletes a namespace, or a mount in it. */
+  readonly recordsReturn?: DeletedDeps['recordsReturn'];
   readonly auditNames?: AuditNames;
   /** Starts the background jobs. */
   start(): void;

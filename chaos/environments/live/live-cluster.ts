@@ -197,6 +197,8 @@ export class LiveCluster implements Cluster {
       if (!hasCode(error, 'namespace.not-found')) throw error;
     }
     this.#healPlan.remove(NAMESPACE_STEP);
+    // If the token may not purge it, the namespace goes after the cluster's waiting time.
+    await this.#admin.call('deleted.purge', { items: [this.namespace] }).catch(() => undefined);
   }
 
   async #untilUp(node: string): Promise<void> {

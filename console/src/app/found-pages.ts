@@ -26,6 +26,7 @@ const WORDS: Readonly<Record<string, string>> = {
   'second-factor': 'mfa 2fa totp two-factor authenticator',
   nodes: 'cluster health status raft replicas servers',
   seal: 'unseal pkcs11 shares',
+  deleted: 'undelete undo trash recycle bin',
   backups: 'snapshots restore',
   audit: 'logs history events activity',
   load: 'quotas rate lockout locked traffic',

@@ -167,6 +167,7 @@ async function dropVersions(io: CliIo, target: Target): Promise<void> {
   const client = await io.connect(target);
   try {
     await client.call('namespace.unmount', { path: 'secret' });
+    await client.call('deleted.purge', { items: ['secret'] });
     await client.call('namespace.mount', { path: 'secret', type: 'kv1' });
   } finally {
     await client[Symbol.asyncDispose]();

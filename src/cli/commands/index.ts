@@ -9,6 +9,7 @@ import { brokerCommands } from './broker.ts';
 import { ceremonyCommands } from './ceremony/index.ts';
 import { chaosCommands } from './chaos.ts';
 import { databaseCommands } from './database.ts';
+import { deletedCommands } from './deleted.ts';
 import { doctorCommand } from './doctor.ts';
 import { driftCommands } from './drift.ts';
 import { emergencyCommands } from './emergency.ts';
@@ -119,6 +120,7 @@ const sections: Readonly<Record<string, readonly CommandTable[]>> = {
     secretsCommands,
     pluginCommands,
     namespaceCommands,
+    deletedCommands,
     importCommands,
     exportCommand,
     exportCommands,

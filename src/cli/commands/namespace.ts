@@ -5,6 +5,7 @@ import { flag } from '../input/flag.ts';
 import { removalOf } from '../input/key-values.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { printItems } from '../output/print-items.ts';
+import { adviseUndelete } from '../requests/deleted-items.ts';
 import { paging } from '../requests/list-all.ts';
 import { CommandFailure } from '../vault-compat/failures.ts';
 import { detailed, printed } from '../vault-compat/flags.ts';
@@ -72,12 +73,21 @@ export const namespaceCommands: CommandTable = {
     }),
   },
   'namespace delete': {
-    about: 'delete a namespace: destroy its key and everything in it',
+    about: 'delete a namespace; its key and data are destroyed after the waiting time',
     ...byPath,
     refusal: (path) =>
-      `Cannot delete namespace ${JSON.stringify(path)} without --yes: its key and everything inside are destroyed`,
+      `Cannot delete namespace ${JSON.stringify(path)} without --yes: its key and everything inside are destroyed, after the cluster's waiting time if it has one`,
     operation: 'namespace.delete',
-    done: () => 'Destroyed',
+    // Scripts rely on the word of earlier releases.
+    print(cli, response) {
+      cli.printDone(cli.io.isTerminal ? 'Deleted' : 'Destroyed', response);
+      cli.warn(response);
+    },
+    undo(cli, path) {
+      const parents = path.split('/').filter((segment) => segment !== '');
+      const name = parents.pop() ?? '';
+      return adviseUndelete(cli, name, parents.length === 0 ? cli : cli.inside(parents.join('/')));
+    },
     vault: vaultForm({
       about: 'delete a namespace and everything in it',
       request: (_, path) => ['DELETE', `sys/namespaces/${path}`],

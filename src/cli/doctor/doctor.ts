@@ -10,6 +10,7 @@ import { backupSealCheck } from './backup-seal-check.ts';
 import type { Check, Trouble } from './check.ts';
 import { clusterChecks } from './cluster-checks.ts';
 import { dualControlCheck, sharesCheck } from './custodian-checks.ts';
+import { deletionChecks } from './deletion-checks.ts';
 import { earlierMeaningsCheck } from './earlier-meanings-check.ts';
 import { Facts } from './facts.ts';
 import { kmipCheck, kmipPortsCheck } from './kmip-check.ts';
@@ -26,6 +27,7 @@ const checks: readonly Check[] = [
   sharesCheck,
   dualControlCheck,
   recordsCheck,
+  ...deletionChecks,
   alertCheck,
   azureRolesCheck,
   renewalsCheck,

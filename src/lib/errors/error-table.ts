@@ -150,6 +150,7 @@ export const errorTable = {
   'namespace.moving': { grpc: 'UNAVAILABLE', http: 503, retry: 'never' },
   'namespace.moved': { grpc: 'FAILED_PRECONDITION', http: 421, retry: 'never' },
   'namespace.locked': { grpc: 'UNAVAILABLE', http: 503, retry: 'never' },
+  'deleted.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
   'mount.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
   'mount.in-use': { grpc: 'ALREADY_EXISTS', http: 400, retry: 'never' },
   'mount.unknown-type': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },

@@ -57,6 +57,7 @@ export function openFeatureParts(core: VaultCore, allowAddresses: Networks): Fea
       due.ends(tx, namespace);
       return handOverSyncs(tx, namespace, above);
     },
+    recordsReturn: (tx, namespace) => due.arrives(tx, namespace),
     auditNames: auditNames({ ...core, pace }),
     start() {
       due.start();

@@ -5,19 +5,23 @@ import {
   earliestMs,
   equalBytes,
   hasCode,
+  hex,
   LinkedCancel,
   StrongroomError,
 } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
-import type { FoundKind } from '../mounts/record-kinds.ts';
+import { findLeftMount } from '../mounts/left-mounts.ts';
+import { type FoundKind, isOfMounts } from '../mounts/record-kinds.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { EndedContext } from '../plugin/duty-context.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import { waitingItem } from '../records/deleted-item.ts';
 import { isHeld, postpone } from '../records/hold.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
-import type { RecordArea } from '../storage/storage.ts';
+import type { RecordArea, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
+import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 import { timeOfDuty } from './due-records.ts';
 import type { Outcome } from './lane.ts';
@@ -39,7 +43,7 @@ export interface DutyDeps {
 
 /** Lets the plug-in that stores an expired record end it. */
 export async function runDuty(
-  { backend, clock, log, storage, namespaces }: DutyDeps,
+  { backend, clock, log, storage, namespaces, plugins }: DutyDeps,
   key: Uint8Array,
   { mount, kind, name }: FoundKind,
   {
@@ -68,9 +72,11 @@ export async function runDuty(
       stored(storage, area, path);
       return 'done';
     }
-    if (kind.changesOutside?.(value) === true) {
+    const changesOutside = kind.changesOutside?.(value) === true;
+    if (changesOutside || isOfDeletedMount(storage, area)) {
       const isOver = await settle((tx) => {
-        if (!isHeld(tx, mount)) return true;
+        const waits = (changesOutside && isHeld(tx, mount)) || rests(tx, plugins, area);
+        if (!waits) return true;
         postpone(tx, mount, { kind: kind.number, path }, value);
         return false;
       });
@@ -100,6 +106,25 @@ export function isPaused(namespaces: DutyDeps['namespaces'], key: Uint8Array): b
   if (uuid === undefined) return false;
   const namespace = namespaces.byUuid(uuid);
   return namespace === undefined || namespace.isLeaving === true;
+}
+
+/** Whether these are a plug-in's own records in a deleted mount. */
+function isOfDeletedMount(storage: StorageAccess, { namespace, mount, kind }: RecordArea): boolean {
+  if (mount === SYSTEM_MOUNT || isOfMounts(kind)) return false;
+  using view = storage.view();
+  return waitingItem(view, namespace, 'mount', hex(mount)) !== undefined;
+}
+
+/** The jobs of a deleted mount rest until its undelete, except for those that its remaining leases need. */
+function rests(
+  storage: StorageView,
+  plugins: readonly Plugin[],
+  { namespace, mount, kind }: RecordArea,
+): boolean {
+  if (isOfMounts(kind) || !waitingItem(storage, namespace, 'mount', hex(mount))) return false;
+  const left = findLeftMount(storage, namespace, mount);
+  const leases = left && plugins.find(({ type }) => type === left.type)?.leases;
+  return !Object.values(leases ?? {}).some(({ needs }) => needs?.includes(kind));
 }
 
 function isStill(left: Uint8Array | undefined, value: Uint8Array | typeof DAMAGED): boolean {

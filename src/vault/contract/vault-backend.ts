@@ -71,6 +71,8 @@ export interface VaultBackend {
   allowsManyNamespaces(): boolean;
   /** Records which program has received which version of a secret. Optional. */
   readonly deliveries?: DeliveryListener;
+  /** Erases a state that a restore has replaced. Does nothing if it is gone. */
+  eraseReplacedState?(id: string): Promise<void>;
   /** The keys of namespaces. Each resolves once the change is committed and in use. */
   readonly namespaceKeys: {
     create(namespace: Uuid): Promise<void>;

@@ -1,4 +1,5 @@
 import { type Cancellation, type Clock, type Random, StrongroomError } from '../../lib/index.ts';
+import { WAITING_MS_DEFAULT, waitingSetting } from '../deleted-items/waiting-time.ts';
 import { addMount } from '../mounts/add-mount.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
@@ -57,6 +58,7 @@ export async function bootstrapVault(deps: {
       }
       const key = addTokenKey(storage, random);
       putDefaultPolicy(storage, ROOT_NAMESPACE);
+      waitingSetting.put(storage, { waitingMs: WAITING_MS_DEFAULT });
       const kv = isEmpty ? undefined : engines.find((engine) => engine.type === 'kv');
       if (kv !== undefined) {
         await addMount(storage, {

@@ -3,6 +3,8 @@ import { consentPlugin } from '../consents/consent-plugin.ts';
 import type { Consents } from '../consents/consents.ts';
 import type { SignedTokenVerifier } from '../contract/signed-token-verifier.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
+import type { DeletedDeps } from '../deleted-items/deleted-deps.ts';
+import { deletedPlugin } from '../deleted-items/deleted-plugin.ts';
 import { issuedByMounts } from '../leases/issued-by-mounts.ts';
 import type { LeaseDeps } from '../leases/lease-deps.ts';
 import { leasePlugin } from '../leases/lease-plugin.ts';
@@ -49,6 +51,7 @@ export interface OwnParts {
   readonly imports: ImportDeps;
   readonly consistency: ConsistencyDeps;
   readonly damage: DamageDeps;
+  readonly deleted: DeletedDeps;
   readonly backend: VaultBackend;
   readonly consents: Consents;
   readonly deletion: NamespaceDeletion;
@@ -68,6 +71,7 @@ export interface OwnParts {
 export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly Plugin[] {
   const { backend, deletion, namespacesBelowMax = Number.POSITIVE_INFINITY } = parts;
   const { deferral } = parts.leases;
+  const { deletedItems } = parts.deleted;
   const issued = issuedByMounts(parts.leases);
   return [
     tokenPlugin({
@@ -91,9 +95,10 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
       operations: [
         ...namespaceOperations(backend, deletion, namespacesBelowMax, {
           ...issued,
+          deletedItems,
           namespaceEnds: parts.namespaceEnds,
         }),
-        ...mountOperations(others, issued, backend),
+        ...mountOperations(others, { leases: issued, deletedItems }, backend),
       ],
       duties: [{ name: 'namespace-deletion', run: () => deletion.resume() }],
     },
@@ -120,6 +125,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     factorPlugin(parts.factors),
     importPlugin(parts.imports),
     damagePlugin(parts.damage),
+    deletedPlugin(parts.deleted),
     consistencyPlugin(parts.consistency),
   ];
 }
@@ -140,6 +146,7 @@ export function declaredPlugins(others: readonly Plugin[]): readonly Plugin[] {
     factors: idle,
     imports: idle,
     damage: idle,
+    deleted: idle,
     consistency: idle,
     backend: idle,
     deletion: idle,

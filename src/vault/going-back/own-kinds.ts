@@ -51,6 +51,8 @@ export const ownKinds: readonly DeclaredKind[] = [
     wrapped: BY_PLUGIN,
     openedAnswer: BY_PLUGIN,
     leftTokens: BY_PLUGIN,
+    deletedItem: BY_PLUGIN,
+    deletedGroupAlias: { partOf: systemKind.deletedItem },
     leftMount: BY_PLUGIN,
     lostLease: BY_PLUGIN,
     askedRequest: BY_PLUGIN,
@@ -103,6 +105,8 @@ export const ownKinds: readonly DeclaredKind[] = [
     bookmarks: BY_PLUGIN,
   }),
   ...declared(mountedKind, {
+    deletedKey: 'data',
+    removal: 'data',
     lease: BY_PLUGIN,
     stuckLease: ofLease,
     waitingLease: ofLease,

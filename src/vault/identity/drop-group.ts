@@ -1,9 +1,12 @@
 import type { Uuid } from '../../barrier/index.ts';
+import type { MountRef } from '../records/mount-record.ts';
+import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import { idAt } from './entities.ts';
 import { MEMBERS_MAX, membersOf } from './group-members.ts';
-import { putGroup, readGroup } from './groups.ts';
+import { putGroup, putGroupAliasIndex, readGroup } from './groups.ts';
 import {
+  aliasMountOf,
   type GroupAlias,
   type GroupRecord,
   identityArea,
@@ -51,6 +54,7 @@ export async function dropGroupAliasesAt(
   storage: StorageTransaction,
   namespace: Uuid,
   mount: string,
+  { isRetained = false } = {},
 ): Promise<boolean> {
   const names = identityArea(namespace, identityKind.groupAliasName);
   const page = await storage.list(names, [mount], { limit: AT_ONCE_MAX });
@@ -60,10 +64,35 @@ export async function dropGroupAliasesAt(
     storage.delete(names, [mount, key]);
     if (group?.alias?.mount.uuid !== mount) continue;
     dropGroupAliasIndex(storage, namespace, group.alias);
-    const { alias: _, ...rest } = group;
+    const { alias, ...rest } = group;
+    if (isRetained) storage.put(retainedAliases(namespace), [mount, group.id], encodeRecord(alias));
     putGroup(storage, namespace, rest, group);
   }
   return page.more;
+}
+
+/** Connects groups with an undeleted auth method again, unless they have another alias now. @returns whether there are more. */
+export async function restoreGroupAliasesAt(
+  storage: StorageTransaction,
+  namespace: Uuid,
+  undeleted: MountRef,
+): Promise<boolean> {
+  const mount = aliasMountOf(undeleted);
+  let count = 0;
+  for await (const { path, value } of storage.walk(retainedAliases(namespace), [mount.uuid])) {
+    if (count++ === AT_ONCE_MAX) return true;
+    storage.delete(retainedAliases(namespace), path);
+    const group = readGroup(storage, namespace, path[1] ?? '');
+    if (group?.type !== 'external' || group.alias !== undefined) continue;
+    const alias = { ...decodeRecord<GroupAlias>(value), mount };
+    putGroupAliasIndex(storage, namespace, alias, group.id);
+    putGroup(storage, namespace, { ...group, alias }, group);
+  }
+  return false;
+}
+
+export function retainedAliases(namespace: Uuid) {
+  return systemArea(namespace, systemKind.deletedGroupAlias);
 }
 
 export function dropGroupAliasIndex(

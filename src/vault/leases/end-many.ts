@@ -3,6 +3,7 @@ import { StrongroomError } from '../../lib/index.ts';
 import type { LeaseContext } from '../plugin/lease-kind.ts';
 import { isHeld } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
+import { issuerId } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED } from '../storage/damaged.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
@@ -44,7 +45,7 @@ export async function markAll(
   c: Context,
   storage: StorageAccess,
   { area, folder, mount, loginName }: LeaseRange,
-  /** Restricts this to tokens of one auth method, by its id in hex. */
+  /** Restricts this to tokens of one auth method, by its `issuerId`. */
   issuer?: string,
 ): Promise<number> {
   let lost = 0;
@@ -219,6 +220,7 @@ function revokeToken(
   // A token with an unreadable record ended without removing this entry.
   if (record === undefined) storage.delete(systemArea(namespace, systemKind.tokenAtPath), path);
   if (record === undefined || record.revoked !== undefined) return;
-  if (only.issuer !== undefined && record.issuer?.mount !== only.issuer) return;
+  const issuer = record.issuer && issuerId(record.issuer.mount, record.issuer.incarnation);
+  if (only.issuer !== undefined && issuer !== only.issuer) return;
   putToken(storage, namespace, hash, { ...record, revoked: 'with-children' });
 }

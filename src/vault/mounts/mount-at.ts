@@ -1,4 +1,6 @@
 import type { Uuid } from '../../barrier/index.ts';
+import { equalBytes } from '../../lib/index.ts';
+import { waitingItems } from '../records/deleted-item.ts';
 import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { pathSegments } from '../storage/paths.ts';
@@ -35,4 +37,25 @@ export async function* mountsOf(
     const mount = mountRef(namespace, path.join('/'), decodeRecord<MountRecord>(value));
     if (type === undefined || mount.type === type) yield mount;
   }
+}
+
+/** Like `mountsOf`, followed by the deleted mounts that may still return. Their paths may be those of other mounts. */
+export async function* mountsWithDeleted(
+  storage: StorageView,
+  namespace: Uuid,
+  type: string,
+): AsyncIterable<MountRef & { readonly isDeleted?: true }> {
+  yield* mountsOf(storage, namespace, type);
+  for await (const { path, mount } of waitingItems(storage, namespace, 'mount'))
+    if (mount.type === type) yield { ...mountRef(namespace, path, mount), isDeleted: true };
+}
+
+export async function mountOfId(
+  storage: StorageView,
+  namespace: Uuid,
+  id: Uuid,
+): Promise<MountRef | undefined> {
+  for await (const mount of mountsOf(storage, namespace))
+    if (equalBytes(mount.uuid, id)) return mount;
+  return undefined;
 }

@@ -8,12 +8,12 @@ import { refuseNameOfNamespace } from './name-of-namespace.ts';
 import { withChecksum } from './plugin-catalogue.ts';
 import { remountOperations } from './remount.ts';
 import { tuneOperations } from './tune-operations.ts';
-import { type IssuedByMounts, unmount } from './unmount.ts';
+import { type Unmounting, unmount } from './unmount.ts';
 
 /** Operations on mounts, such as `namespace.listMounts`, `mount`, `tuneMount` and `remount`. */
 export function mountOperations(
   plugins: readonly Plugin[],
-  leases: IssuedByMounts,
+  removal: Pick<Unmounting, 'leases' | 'deletedItems'>,
   backend: Pick<VaultBackend, 'prepareSealWrap'>,
 ): readonly Operation[] {
   return [
@@ -21,7 +21,7 @@ export function mountOperations(
     mountOperation('secrets', { plugins, backend }, 'namespace.mount', 'Mounts an engine'),
     unmountOperation(
       'secrets',
-      { plugins, leases },
+      { plugins, ...removal },
       'namespace.unmount',
       'Removes an engine with everything in it',
     ),
@@ -29,7 +29,7 @@ export function mountOperations(
     mountOperation('auth', { plugins, backend }, 'namespace.enableAuth', 'Enables an auth method'),
     unmountOperation(
       'auth',
-      { plugins, leases },
+      { plugins, ...removal },
       'namespace.disableAuth',
       'Disables an auth method, and revokes all its tokens',
     ),
@@ -110,7 +110,7 @@ function mountOperation(
 
 function unmountOperation(
   kind: Mountable,
-  { plugins, leases }: { readonly plugins: readonly Plugin[]; readonly leases: IssuedByMounts },
+  deps: Omit<Unmounting, 'kind' | 'path'>,
   name: string,
   summary: string,
 ): Operation {
@@ -124,7 +124,7 @@ function unmountOperation(
     response: messages.changeResponse,
     run: {
       kind: 'procedure',
-      handle: (c, { path }) => unmount(c, { kind, path, plugins, leases }),
+      handle: (c, { path }) => unmount(c, { kind, path, ...deps }),
     },
   });
 }

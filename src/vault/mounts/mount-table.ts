@@ -39,8 +39,13 @@ export class MountTable {
 
   /** Whether the mount with this id is still at the path. */
   isThere(namespace: NamespaceRef, path: string, uuid: string): boolean {
+    return this.withId(namespace, path, uuid) !== undefined;
+  }
+
+  /** The mount at a path, if it has this id. */
+  withId(namespace: NamespaceRef, path: string, uuid: string): MountRef | undefined {
     const mount = this.#records.read(this.#kindOf(namespace), path);
-    return mount !== undefined && hex(mount.uuid) === uuid;
+    return mount !== undefined && hex(mount.uuid) === uuid ? mount : undefined;
   }
 
   /**

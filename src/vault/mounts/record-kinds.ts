@@ -1,6 +1,7 @@
 import type { Location } from '../../barrier/index.ts';
-import { equalBytes } from '../../lib/index.ts';
+import { equalBytes, hex } from '../../lib/index.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
+import { waitingItem } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { withManagedKeys } from '../records/managed-keys.ts';
 import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
@@ -37,8 +38,11 @@ export async function findKind(
     return kindOf(isOfMounts(kind) ? system : own, kind, withManagedKeys(found, own));
   }
   // An engine that was removed may still have leases, and the credentials for revoking them.
-  const left = findLeftMount(storage, namespace, mount);
-  const own = plugins.filter((plugin) => plugin.kind === 'secrets' && plugin.type === left?.type);
+  const deleted = waitingItem(storage, namespace, 'mount', hex(mount));
+  const left = deleted
+    ? mountRef(namespace, deleted.path, deleted.mount)
+    : findLeftMount(storage, namespace, mount);
+  const own = plugins.filter((plugin) => plugin.kind !== 'system' && plugin.type === left?.type);
   return left && kindOf(isOfMounts(kind) ? system : own, kind, withManagedKeys(left, own));
 }
 
@@ -55,7 +59,7 @@ function kindOf(
   return undefined;
 }
 
-function isOfMounts(kind: number): boolean {
+export function isOfMounts(kind: number): boolean {
   return Object.values<number>(mountedKind).includes(kind);
 }
 

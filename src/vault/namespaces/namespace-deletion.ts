@@ -1,6 +1,8 @@
-import { sealedRange } from '../../barrier/index.ts';
+import { sealedRange, type Uuid } from '../../barrier/index.ts';
 import { fromHex } from '../../lib/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
+import { identityKind } from '../identity/identity-records.ts';
+import { deletedIds } from '../records/deleted-item.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import {
   decodeRecord,
@@ -12,6 +14,7 @@ import {
 import { namespaceSegments } from '../storage/paths.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
+import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 
 const DELETIONS_A_PASS = 100;
@@ -31,6 +34,29 @@ export function scheduleErasure(
 ): void {
   if (exemption === undefined) storage.declare(`namespace-key:${uuid}`);
   storage.put(deletions, [uuid], encodeRecord({ path }));
+}
+
+/** Tokens, and everything that belongs to one or leads to one. */
+const CREDENTIALS = [
+  systemKind.token,
+  systemKind.accessor,
+  systemKind.child,
+  systemKind.tokenAtPath,
+  systemKind.tokenOfRole,
+  systemKind.ofToken,
+  systemKind.leftTokens,
+  systemKind.wrapped,
+  systemKind.openedAnswer,
+  systemKind.askedRequest,
+  systemKind.approvalStep,
+  systemKind.approvalNotice,
+  identityKind.waitingLogin,
+  identityKind.loginCode,
+];
+
+/** Erases what must not return with a deleted namespace. */
+export function eraseCredentials(storage: StorageTransaction, namespace: Uuid): void {
+  for (const kind of CREDENTIALS) storage.deleteBelow({ namespace, mount: SYSTEM_MOUNT, kind }, []);
 }
 
 /**
@@ -54,13 +80,8 @@ export class NamespaceDeletion {
    * @param uuid the namespace's id in hex.
    */
   async finish(uuid: string, path: string): Promise<void> {
+    await this.#erase(fromHex(uuid));
     const signal = AbortSignal.timeout(FINISH_MS);
-    const namespace = fromHex(uuid);
-    await this.#backend.namespaceKeys.destroy(namespace);
-    await this.#backend.commit(
-      { reads: [], writes: [{ kind: 'delete-range', ...sealedRange(namespace) }] },
-      signal,
-    );
     await this.#runner.run(
       (storage) => {
         // If two nodes finish the same deletion, the name may already belong to a new namespace.
@@ -73,6 +94,29 @@ export class NamespaceDeletion {
         storage.delete(deletions, [uuid]);
       },
       { signal },
+    );
+  }
+
+  /** Erases a namespace that has waited, unless a restore has brought it back under its id. @param uuid in hex */
+  async eraseDeleted(uuid: string): Promise<void> {
+    {
+      using storage = this.#storage.view();
+      if (storage.has(systemArea(ROOT_NAMESPACE, systemKind.namespaceId), [uuid])) return;
+    }
+    await this.#erase(fromHex(uuid));
+  }
+
+  async #erase(namespace: Uuid): Promise<void> {
+    // Deleted namespaces inside it go first, because only its records name them.
+    if (this.#backend.barrier()?.hasNamespace(namespace) !== false) {
+      using storage = this.#storage.view();
+      for await (const id of deletedIds(storage, namespace, 'namespace'))
+        await this.eraseDeleted(id);
+    }
+    await this.#backend.namespaceKeys.destroy(namespace);
+    await this.#backend.commit(
+      { reads: [], writes: [{ kind: 'delete-range', ...sealedRange(namespace) }] },
+      AbortSignal.timeout(FINISH_MS),
     );
   }
 

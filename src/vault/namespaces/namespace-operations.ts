@@ -1,4 +1,4 @@
-import { fromHex, hasCode, hex, StrongroomError } from '../../lib/index.ts';
+import { fromHex, hasCode, hex, invalidRequest, StrongroomError } from '../../lib/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import { changeResponse } from '../mounts/mount-messages.ts';
 import {
@@ -18,13 +18,14 @@ import type { ProcedureContext } from '../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 import type { MessageSpec } from '../plugin/operation.ts';
 import { putDefaultPolicy } from '../policy-store/default-policy.ts';
+import type { DeletionKeeper } from '../records/deleted-item.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import { encodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import { isNameOfRoot, isReserved, namespaceSegments } from '../storage/paths.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { changeOperations } from './change-operations.ts';
 import { forwardings, leaving } from './moved-namespaces.ts';
-import { type NamespaceDeletion, scheduleErasure } from './namespace-deletion.ts';
+import { eraseCredentials, type NamespaceDeletion, scheduleErasure } from './namespace-deletion.ts';
 import { notFound } from './namespace-registry.ts';
 import {
   checkedMetadata,
@@ -124,7 +125,8 @@ export function namespaceOperations(
     }),
     defineOperation({
       name: 'namespace.delete',
-      summary: "Destroys a namespace's key, and with it everything in the namespace",
+      summary:
+        'Deletes a namespace with everything in it; its key is destroyed after the waiting time',
       pathTemplate: PATH,
       capability: 'delete',
       request,
@@ -220,6 +222,22 @@ function tooMany(tenant: string, max: number): StrongroomError {
   );
 }
 
+/** Gives a namespace its path. @throws StrongroomError like `requireFreeName`, and `namespace.too-many` */
+export async function addNamespace(
+  storage: StorageTransaction,
+  full: readonly string[],
+  record: NamespaceRecord,
+  namespacesBelowMax = Number.POSITIVE_INFINITY,
+): Promise<void> {
+  await requireFreeName(storage, full);
+  await requireCapacity(storage, full, namespacesBelowMax);
+  if (storage.has(ids, [record.uuid]))
+    throw invalidRequest('Cannot add the namespace: a restore has already brought it back');
+  storage.put(records, full, encodeRecord(record));
+  storage.put(ids, [record.uuid], encodeRecord({ path: full.join('/') }));
+  storage.delete(forwardings, full);
+}
+
 async function create(
   backend: VaultBackend,
   context: ProcedureContext,
@@ -245,10 +263,7 @@ async function create(
   try {
     await context.transact(
       async (storage) => {
-        await check(storage);
-        storage.put(records, full, encodeRecord(record));
-        storage.put(ids, [hex(uuid)], encodeRecord({ path: full.join('/') }));
-        storage.delete(forwardings, full);
+        await addNamespace(storage, full, record, namespacesBelowMax);
         putDefaultPolicy(storage, uuid);
       },
       { answer: () => answer },
@@ -265,6 +280,7 @@ async function create(
 }
 
 interface Ending {
+  readonly deletedItems: DeletionKeeper;
   readonly namespaceEnds?: EndOfNamespace | undefined;
 }
 
@@ -297,7 +313,7 @@ async function remove(
       const { result: uuid } = await context.transact((tx) => mark(tx, issued, full, left), {
         answer,
       });
-      await deletion.finish(uuid, full.join('/'));
+      if (uuid !== undefined) await deletion.finish(uuid, full.join('/'));
       return answer();
     } catch (error) {
       if (round === ROUNDS_MAX || !hasCode(error, 'lease.not-ended')) throw error;
@@ -334,13 +350,13 @@ async function requireEmpty(
   );
 }
 
-/** Marks a namespace as being deleted. @returns its id. */
+/** Lets a namespace wait, or marks it as being deleted. @returns its id, if it is to be erased now. */
 async function mark(
   storage: StorageTransaction,
   issued: IssuedByMounts & Ending,
   full: readonly string[],
   above: LeftTo,
-): Promise<string> {
+): Promise<string | undefined> {
   const found = await requireEmpty(storage, full);
   await unlessKeyless(found, () => issued.requireNone(storage, fromHex(found.uuid)));
   await unlessKeyless(
@@ -349,7 +365,32 @@ async function mark(
   );
   // The next tenant with this name must not be redirected to where parts of this one have moved.
   for await (const { path } of storage.walk(forwardings, full)) storage.delete(forwardings, path);
+  const { deletedItems } = issued;
+  const waits = found.deleting !== true && deletedItems.waitingMs(storage) > 0;
+  if (waits && (await unlessKeyless(found, async () => retire(storage, full, found)))) {
+    const isConsented = deletedItems.isDualControlOn;
+    const deletion = { id: found.uuid, path: above.name, hasKeys: true, isConsented };
+    deletedItems.add(storage, above.namespace, {
+      ...deletion,
+      type: 'namespace',
+      namespace: found,
+    });
+    return undefined;
+  }
   storage.put(records, full, encodeRecord({ ...found, deleting: true }));
   scheduleErasure(storage, found.uuid, full.join('/'));
   return found.uuid;
+}
+
+/** Frees a namespace's path and ends its tokens. Its key and its other records stay. */
+function retire(
+  storage: StorageTransaction,
+  full: readonly string[],
+  { uuid }: NamespaceRecord,
+): true {
+  eraseCredentials(storage, fromHex(uuid));
+  storage.declare(`namespace-key:${uuid}`);
+  storage.delete(records, full);
+  storage.delete(ids, [uuid]);
+  return true;
 }

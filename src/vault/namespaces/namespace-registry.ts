@@ -20,7 +20,8 @@ const byPath: RecordKind<{ readonly ref: NamespaceRef; readonly record: Namespac
   }),
   decode(bytes, path) {
     const record = decodeRecord<NamespaceRecord>(bytes);
-    const ref = { uuid: fromHex(record.uuid), path };
+    const { incarnation } = record;
+    const ref = { uuid: fromHex(record.uuid), path, ...(incarnation && { incarnation }) };
     return { record, ref: record.leaving === undefined ? ref : { ...ref, isLeaving: true } };
   },
 };

@@ -158,6 +158,8 @@ export interface Plugin {
   readonly successor?: Successor;
   /** Writes what a new mount needs. @throws StrongroomError to refuse the mount. */
   mounted?(storage: StorageTransaction, mount: MountRef, nowMs: number): void;
+  /** @throws StrongroomError if a deleted mount cannot return, because another one has taken over its accounts. */
+  requireUndeletable?(storage: StorageView, mount: MountRef): Promise<void>;
   /** Finds keys in HSMs for its mounts (`MountRef.managedKey`). */
   readonly managedKeys?: ManagedKeys;
   readonly duties?: readonly Duty[];

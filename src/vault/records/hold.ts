@@ -62,7 +62,7 @@ interface Postponed {
   readonly digest: string;
 }
 
-/** Removes the deadline of a record that is due, and notes it for the cut-over. */
+/** Removes the deadline of a record that is due, and notes it for the cut-over or the undelete of its mount. */
 export function postpone(
   storage: StorageTransaction,
   mount: Mount,

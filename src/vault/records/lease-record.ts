@@ -21,6 +21,10 @@ export const mountedKind = {
   hold: 240,
   /** What an import has stored in the mount, by the hash of each item's name. */
   importNote: 241,
+  /** The records of deleted keys, by the suffix of their item's id, their kind and their path. */
+  deletedKey: 242,
+  /** An empty record in a deleted mount that waits. It tells watches and indexes of the deletion. */
+  removal: 243,
 } as const;
 
 /** A lease that an engine issued. */

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
-import type { Cancellation } from '../../lib/index.ts';
+import { type Cancellation, hex } from '../../lib/index.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
 import type { ManagedKey } from './managed-key.ts';
 
@@ -61,6 +61,8 @@ export interface MountRecord {
   /** The type in the accessor of an imported auth method, if the old vault had another name for it. */
   readonly accessorType?: string;
   readonly plugin?: ExternalRef;
+  /** Changes with each undelete. Tokens of another incarnation are refused. */
+  readonly incarnation?: string;
 }
 
 /** A mount that a request was routed to. */
@@ -73,6 +75,7 @@ export interface MountRef {
   readonly options: Readonly<Record<string, string>>;
   readonly tuning?: MountTuning;
   readonly plugin?: ExternalRef | undefined;
+  readonly incarnation?: string | undefined;
   /** Finds an HSM key that the mount may use, by name or id. Only for engines that declare managed keys. */
   managedKey?(storage: Pick<StorageView, 'get'>, named: string, signal?: Cancellation): ManagedKey;
   /** The area of one kind of the engine's records. */
@@ -100,6 +103,7 @@ export function mountRef(namespace: Uuid, path: string, record: MountRecord): Mo
     options: record.options,
     tuning: record.tuning ?? {},
     plugin: record.plugin,
+    incarnation: record.incarnation,
     area(kind) {
       areas[kind] ??= { namespace, mount: uuid, kind };
       return areas[kind];
@@ -114,4 +118,15 @@ export function isAccessorOf(accessor: string, uuid: string): boolean {
 
 export function accessorOf(path: string, { type, accessorType = type, uuid }: MountRecord): string {
   return `${AUTH.test(path) ? 'auth_' : ''}${accessorType}_${uuid.slice(0, 8)}`;
+}
+
+/** Names an auth method in the tokens that it issues. */
+export function issuerOf(namespace: Uuid, { path, uuid, incarnation }: MountRef) {
+  const issuer = { namespace: hex(namespace), path, mount: hex(uuid) };
+  return incarnation === undefined ? issuer : { ...issuer, incarnation };
+}
+
+/** Identifies the tokens that an auth method has issued since its last undelete. @param mount its id in hex */
+export function issuerId(mount: string, incarnation = ''): string {
+  return mount + incarnation;
 }

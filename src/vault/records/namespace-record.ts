@@ -13,6 +13,7 @@ export interface NamespaceRef {
   readonly isLeaving?: true;
   /** For an absent namespace: the address of the cluster that it has moved to. */
   readonly movedTo?: string;
+  readonly incarnation?: string;
 }
 
 /** A namespace as it is stored, under its path. */
@@ -22,6 +23,8 @@ export interface NamespaceRecord {
   readonly createdAtMs: number;
   /** Set when deletion begins. From then on, requests in the namespace are refused. */
   readonly deleting?: true;
+  /** Changes with each undelete. Batch tokens of another incarnation are refused. */
+  readonly incarnation?: string;
   readonly customMetadata?: Readonly<Record<string, string>>;
   /** Set while the namespace is locked: SHA-256 of its unlock key, in hex. */
   readonly unlockHash?: string;

@@ -81,6 +81,10 @@ export const systemKind = {
   importNote: 93,
   /** Maps another vault's id of a namespace to its uuid here, for imported tokens. In the root namespace only. */
   foreignNamespace: 94,
+  /** Deleted mounts, namespaces and keys that wait, by type and id. */
+  deletedItem: 105,
+  /** The group aliases of deleted auth methods, by the ids of the mount and the group. */
+  deletedGroupAlias: 106,
 } as const;
 
 /** An area of the vault's own records. */

@@ -35,7 +35,14 @@ export interface TokenRecord {
   /** The role of the token's login, if a quota counts tokens by role. */
   readonly countedRole?: string;
   /** The mount of the auth method that issued the token, which ends with that mount. */
-  readonly issuer?: { readonly namespace: string; readonly path: string; readonly mount: string };
+  readonly issuer?: {
+    readonly namespace: string;
+    readonly path: string;
+    readonly mount: string;
+    readonly incarnation?: string;
+  };
+  /** For a batch token: the incarnation of its namespace, if that was ever undeleted. */
+  readonly incarnation?: string;
   /** Data for the checks at renewals. It is never shown, so it may contain a credential. */
   readonly subject?: string;
   /** Metadata that policies see for this token alone, in addition to that of its alias. */

@@ -12,6 +12,7 @@ import { decodeRecord, ROOT_NAMESPACE } from '../records/record-areas.ts';
 import { folderSegments, namespaceSegments } from '../storage/paths.ts';
 import type { StorageView } from '../storage/storage.ts';
 import { openBarrier, storageOf } from '../storage/storage-of.ts';
+import { watchMount } from './watch-mount.ts';
 import { inParts, requireEpoch } from './watching.ts';
 
 /** A watch by the node itself, for the recipients in its configuration. */
@@ -49,10 +50,11 @@ export async function* watchForNode(
     folder.length === 0
       ? sealedRange(uuid, mount.uuid, watching.kind).start
       : openBarrier(backend).sealLocation({ ...area, path: folder });
+  const isMounted = () => equalBytes(find().mount?.uuid ?? new Uint8Array(), mount.uuid);
   const from = (afterRevision === 0 ? store.revision : afterRevision) + 1;
   yield { events: [], revision: from - 1 };
   for await (const { changes, revision } of inParts(
-    store.watch(prefix, from as Revision, signal),
+    watchMount(store, { prefix, isMounted }, from as Revision, signal),
   )) {
     const barrier = openBarrier(backend);
     const events: SecretEvent[] = [];
@@ -64,9 +66,8 @@ export async function* watchForNode(
       events.push(...watching.events({ path: location.path, value, revision: change.revision }));
     }
     yield { events, revision };
-    const now = find().mount;
     // The mount was removed, or replaced by another with the same name.
-    if (now === undefined || !equalBytes(now.uuid, mount.uuid)) throw notMounted(mount.type);
+    if (!isMounted()) throw notMounted(mount.type);
   }
 }
 

@@ -3,6 +3,7 @@ import { ANY_CODE, rethrowUnless } from '../../lib/index.ts';
 import type { Revision } from '../../store/index.ts';
 import type { CachedResponse } from '../contract/cached-response.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import { mountedKind } from '../records/lease-record.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { RequestDeps } from './request-deps.ts';
 
@@ -19,6 +20,7 @@ export async function untilChanged(
   const plugin = plugins.find((candidate) => candidate.operations.some((it) => it.name === name));
   const kinds = new Set(Object.values(plugin?.records ?? {}).map(({ number }) => number));
   if (operation === undefined || kinds.size === 0) return;
+  kinds.add(mountedKind.removal);
   try {
     const namespace = namespaces.find(path);
     const mount =

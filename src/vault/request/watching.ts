@@ -20,6 +20,7 @@ import { endOf, type StreamEnd, withEnd } from './authorise-stream.ts';
 import { requireFinal, runWithRecheck } from './recheck.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { ageOfBatch, freshenWatch, LOCAL_WATCH } from './watch-freshness.ts';
+import { watchMount } from './watch-mount.ts';
 import { WatchedNames } from './watched-names.ts';
 
 type WatchRequest = Parameters<Vault['watch']>[0];
@@ -110,7 +111,10 @@ async function* changesOf(
   yield { events: [], revision: from - 1, ...ageOfBatch(request.admitted) };
   /** The first revision at which the mount was missing, or replaced by another with the same name. */
   let goneAt: number | undefined;
-  for await (const part of inParts(backend.store.watch(prefix, from, request.signal, needs))) {
+  const watched = { prefix, isMounted: () => isMounted(deps, namespace, mount) };
+  for await (const part of inParts(
+    watchMount(backend.store, watched, from, request.signal, needs),
+  )) {
     const isQuiet = part.changes.every(({ kind }) => kind === 'progress');
     const admitted = await freshenWatch(deps, { ...request, mount: mount.path }, { isQuiet });
     requireNamespace(deps, namespace);

@@ -110,6 +110,8 @@ export type Effect =
   | 'plug-in'
   | `slot:${string}`
   | `namespace-key:${string}`
+  /** Destroys deleted keys. */
+  | `purge:${string}`
   | `root-token:${string}`
   | `member:${'join' | 'join-token'}`
   | `member:${'promote' | 'hosts'}:${number}`;

@@ -5,6 +5,9 @@ export { systemKey };
 /** The record with the encrypted keyring. */
 export const KEYRING_RECORD = 'keyring';
 
+/** Each restore writes this record with its last entry. */
+export const RESTORED_RECORD = 'cluster/restoring/finished';
+
 /** The mount of the vault's own records, in every namespace. */
 export const SYSTEM_MOUNT: Uuid = new Uint8Array(16);
 

@@ -25,7 +25,12 @@ import type { LoginReports } from './local/login-reports.ts';
 import { isSignedRecord, type SignedCallers } from './oauth/signed-callers.ts';
 import { isSignedToken, type SignedTokens } from './oauth/signed-tokens.ts';
 import type { RemovedTokens } from './removed-tokens.ts';
-import { isOfRemovedAiAgent, type TokenFault, TokenLife } from './token-life.ts';
+import {
+  isOfEarlierIncarnation,
+  isOfRemovedAiAgent,
+  type TokenFault,
+  TokenLife,
+} from './token-life.ts';
 import { hashToken, namespaceOfToken, newToken, type TokenForm } from './token-name.ts';
 
 /** Limit on cached token hashes. Only valid tokens are cached. */
@@ -223,6 +228,7 @@ export class Authenticator {
     const holder = { record, hash, namespace };
     const fault = this.#life.faultOf(record, nowMs);
     if (fault !== undefined) return { fault, holder };
+    if (isOfEarlierIncarnation(record, namespace)) return { fault: 'revoked', holder };
     // The token's record is gone, so it ended early.
     if (stored === undefined) return { fault: record.usesLeft > 0 ? 'used-up' : 'revoked', holder };
     const identity = this.#ownerOf(record, namespace);
@@ -240,8 +246,9 @@ export class Authenticator {
   }
 
   /** The text of a batch token, which isn't stored. @throws StrongroomError `request.too-large` */
-  sealBatch(random: Random, { uuid }: NamespaceRef, record: TokenRecord): string {
-    return sealBatchToken(this.#records.barrier(), random, uuid, record);
+  sealBatch(random: Random, { uuid, incarnation }: NamespaceRef, record: TokenRecord): string {
+    const content = incarnation === undefined ? record : { ...record, incarnation };
+    return sealBatchToken(this.#records.barrier(), random, uuid, content);
   }
 
   /** Reads what a token says about itself, without checking whether it is valid. */
@@ -300,6 +307,7 @@ export class Authenticator {
 
   #identityOf(record: TokenRecord, namespace: NamespaceRef, nowMs: number) {
     if (this.#life.faultOf(record, nowMs) !== undefined) return 'invalid';
+    if (isOfEarlierIncarnation(record, namespace)) return 'invalid';
     const identity = this.#ownerOf(record, namespace);
     if (identity === undefined) return undefined;
     return typeof identity === 'string' || isOfRemovedAiAgent(record, identity)

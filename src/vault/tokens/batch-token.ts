@@ -34,7 +34,7 @@ type Content = readonly [
   entityId: string | null,
   boundCidrs: NonNullable<TokenRecord['boundCidrs']> | null,
   role: string | null,
-  local?: Pick<TokenRecord, 'carried' | 'outage' | 'aliasMetadata' | 'holder'>,
+  local?: Pick<TokenRecord, 'carried' | 'outage' | 'aliasMetadata' | 'holder' | 'incarnation'>,
 ];
 
 /**
@@ -50,7 +50,8 @@ export function sealBatchToken(
 ): string {
   const { parent, issuer, entityId, boundCidrs, role, carried, outage, aliasMetadata, holder } =
     record;
-  const format = carried === undefined && outage === undefined ? 1 : 2;
+  const { incarnation } = record;
+  const format = (carried ?? outage ?? incarnation) === undefined ? 1 : 2;
   const common: Content = [
     format,
     hex(namespace),
@@ -66,7 +67,8 @@ export function sealBatchToken(
     boundCidrs ?? null,
     role ?? null,
   ];
-  const content = format === 1 ? common : [...common, { carried, outage, aliasMetadata, holder }];
+  const content =
+    format === 1 ? common : [...common, { carried, outage, aliasMetadata, holder, incarnation }];
   const seed = random.bytes(SEED_BYTES);
   // Safe without a nonce, because each token has its own key, which is derived from its seed.
   const cipher = createCipheriv(CIPHER, keyOf(barrier, seed, format), NO_NONCE);

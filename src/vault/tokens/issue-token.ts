@@ -1,4 +1,4 @@
-import { hex, invalidRequest, type Random } from '../../lib/index.ts';
+import { invalidRequest, type Random } from '../../lib/index.ts';
 import { derivedEntityId } from '../identity/carried-identity.ts';
 import { putWaiting, wantedFactors } from '../identity/factors/waiting-login.ts';
 import { aliasMountOf } from '../identity/identity-records.ts';
@@ -10,7 +10,7 @@ import { wrongCredentials } from '../plugin/wrong-credentials.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { checkPolicyName } from '../policy/policy-name.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
-import type { MountRef } from '../records/mount-record.ts';
+import { issuerOf, type MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
@@ -159,7 +159,7 @@ export function loginRecord(
     ...(grant.credentialMadeBy === undefined ? {} : { credentialMadeBy: grant.credentialMadeBy }),
     ...(grant.loginName === undefined ? {} : { loginName: grant.loginName }),
     ...(grant.countedRole === undefined ? {} : { countedRole: grant.countedRole }),
-    issuer: { namespace: hex(namespace.uuid), path: mount.path, mount: hex(mount.uuid) },
+    issuer: issuerOf(namespace.uuid, mount),
   };
   return { record, warnings };
 }

@@ -5,6 +5,7 @@ import { read as readNamespace } from '../namespaces/stored-namespaces.ts';
 import type { ImportContext, Importer } from '../plugin/importer.ts';
 import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { checkPolicyName } from '../policy/policy-name.ts';
+import { issuerOf } from '../records/mount-record.ts';
 import { ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import { TOKEN_DEPTH_MAX, type TokenRecord } from '../records/token-record.ts';
 import { pathSegments } from '../storage/paths.ts';
@@ -118,7 +119,7 @@ function issuedBy(
     record.expiresAtMs - record.createdAtMs,
   );
   if (mount === undefined) return { maxTtlMs };
-  const issuer = { namespace: hex(namespace.uuid), path: mount.path, mount: hex(mount.uuid) };
+  const issuer = issuerOf(namespace.uuid, mount);
   return { maxTtlMs, issuer };
 }
 

@@ -127,10 +127,16 @@ export class TokenLife {
     return identity !== undefined && (token === undefined || !isOfRemovedAiAgent(token, identity));
   }
 
-  #isMounted({ namespace, path, mount }: NonNullable<TokenRecord['issuer']>): boolean {
+  #isMounted({ namespace, path, mount, incarnation }: NonNullable<TokenRecord['issuer']>): boolean {
     const found = this.#namespaces.byUuid(fromHex(namespace));
-    return found !== undefined && this.#mounts.isThere(found, path, mount);
+    const mounted = found && this.#mounts.withId(found, path, mount);
+    return mounted !== undefined && mounted.incarnation === incarnation;
   }
+}
+
+/** Whether a batch token was issued before its namespace was deleted. Stored tokens are erased at the deletion. */
+export function isOfEarlierIncarnation(record: TokenRecord, namespace: NamespaceRef): boolean {
+  return record.incarnation !== namespace.incarnation && record.type === 'batch';
 }
 
 /** Whether a token's owner was an agent when it was created, and isn't any more, so that its ceiling is gone. */

@@ -202,6 +202,7 @@ describe('deleting a namespace', () => {
   });
 
   it('destroys its key and every record of it', async () => {
+    await v.call('deleted.putConfig', { waitingTimeMs: 0 });
     const { id } = await v.call('namespace.get', { path: 'a' });
     const uuid = Buffer.from(id, 'hex');
     const stored = async () => {
@@ -236,6 +237,7 @@ describe('deleting a namespace', () => {
   });
 
   it('that was interrupted serves nothing more, and is finished later', async () => {
+    await v.call('deleted.putConfig', { waitingTimeMs: 0 });
     v.set.failNextDestroy = true;
     expect(await v.codeOf('namespace.delete', { path: 'a' })).toBe('raft.not-leader');
     expect(await putIn('a')).toBe('namespace.not-found');
@@ -254,6 +256,7 @@ describe('deleting a namespace', () => {
 
 describe('two workers that finish one deletion', () => {
   it('do not delete a new namespace of the same name', async () => {
+    await v.call('deleted.putConfig', { waitingTimeMs: 0 });
     const first = await make('a');
     v.set.beforeCommit = async () => {
       // Runs before the first call marks the namespace. The next hook runs before it deletes the records.

@@ -22,6 +22,7 @@ import { resetOperations } from './reset.ts';
 import { roleAddressOperations } from './role-address.ts';
 import { roleOperations } from './roles.ts';
 import { databaseRootRotation } from './root-login.ts';
+import { requireAccountsFree } from './same-account.ts';
 import { staticRoles } from './static-role-records.ts';
 import { databaseStaticRoles } from './static-roles.ts';
 
@@ -53,6 +54,7 @@ export function databaseEngine({
   return {
     kind: 'secrets',
     type: 'database',
+    requireUndeletable: (storage, mount) => requireAccountsFree(databases, storage, mount),
     databasePlugins: databaseKinds.flatMap((kind) => kind.plugins),
     about: 'Dynamic database credentials, and password rotation for static roles.',
     records: recordKinds(

@@ -1,7 +1,7 @@
 import {
   CallerRights,
   type MountRef,
-  mountsOf,
+  mountsWithDeleted,
   type ProcedureContext,
   type StorageTransaction,
   type StorageView,
@@ -34,7 +34,7 @@ export async function sharingConnections(
   login: Login,
 ): Promise<readonly SharingConnection[]> {
   const found: SharingConnection[] = [];
-  for await (const mount of mountsOf(storage, namespace, 'database')) {
+  for await (const mount of mountsWithDeleted(storage, namespace, 'database')) {
     const at = { storage, mount };
     const addIfSharing = (candidate: Connection) => {
       if (candidate.id === connection.id || !databases.isSameServer(candidate, connection)) return;

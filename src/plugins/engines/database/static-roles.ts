@@ -62,7 +62,13 @@ export function databaseStaticRoles(deps: StaticDeps) {
       if (before === undefined)
         await c.transact(async (storage) => {
           requireUnclaimed({ storage, mount }, name, role);
-          await requireOnlyOne(databases, storage, c.namespace.uuid, role, access.connection);
+          await requireOnlyOne(
+            databases,
+            storage,
+            c.namespace.uuid,
+            new Set([role.username, role.otherUsername]),
+            access.connection,
+          );
         });
       return { role, rotatesNow: !skipsRotation };
     },

@@ -16,6 +16,7 @@ import { checkOutLease } from './library/check-out.ts';
 import { libraryImporters } from './library/importers.ts';
 import { libraryOperations } from './library/library.ts';
 import { kinds } from './records.ts';
+import { requireAccountsFree } from './same-account.ts';
 import { engineLogins } from './shared-login.ts';
 import { staticRoles } from './static/static-role-records.ts';
 import { directoryStaticRoles } from './static/static-roles.ts';
@@ -49,6 +50,7 @@ export function directoryEngine({
     // The type is not "ldap", because an auth method has that name and operations that begin with it.
     type: 'directory',
     mountedAs: 'ldap',
+    requireUndeletable: requireAccountsFree,
     about: 'Temporary and shared accounts in a directory (LDAP), and password rotation.',
     records: recordKinds(
       kinds,

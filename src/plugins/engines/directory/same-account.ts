@@ -5,6 +5,7 @@ import { type DirectoryConfig, readConfig } from './config/config.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
 import { dnKey } from './names.ts';
 import { isClaimed, type OwnedAccount } from './owners.ts';
+import { kinds } from './records.ts';
 
 /**
  * Rejects an account whose password is already changed at another mount, because each change would lock out the readers
@@ -48,6 +49,22 @@ export async function requireOnlyOne(
           `the password of ${JSON.stringify(username)} is already rotated by another mount for the same directory`,
         );
     }
+  }
+}
+
+/** Rejects a deleted mount if another one now rotates one of its accounts. @throws StrongroomError `request.invalid` */
+export async function requireAccountsFree(storage: StorageView, mount: MountRef): Promise<void> {
+  const config = readConfig({ storage, mount });
+  if (config === undefined) return;
+  for await (const other of mountsOf(storage, mount.area(0).namespace, 'directory')) {
+    const theirs = readConfig({ storage, mount: other });
+    if (theirs === undefined || !isSameServer(theirs, config)) continue;
+    const folder = dnKey(theirs.userdn) === dnKey(config.userdn) ? [] : ['dn'];
+    for await (const { path } of storage.walk(mount.area(kinds.owner), folder))
+      if (storage.has(other.area(kinds.owner), path))
+        throw invalidRequest(
+          'the password of one of its accounts is already rotated by another mount for the same directory',
+        );
   }
 }
 

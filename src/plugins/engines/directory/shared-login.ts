@@ -1,5 +1,10 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import { isSameSecret, type MountRef, mountsOf, type StorageView } from '../../../vault/index.ts';
+import {
+  isSameSecret,
+  type MountRef,
+  mountsWithDeleted,
+  type StorageView,
+} from '../../../vault/index.ts';
 import { type RotatingAccount, sharedLogin, wakeOf } from '../../account-rotation/index.ts';
 import { type DirectoryAccess, readConfig, readRoot, writeRoot } from './config/config.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
@@ -49,14 +54,14 @@ export async function sharingMounts(
 ): Promise<readonly SharingMount[]> {
   const found: SharingMount[] = [];
   for (const logins of all) {
-    for await (const mount of mountsOf(storage, at.namespace, logins.type)) {
+    for await (const mount of mountsWithDeleted(storage, at.namespace, logins.type)) {
       const theirs = logins.read(storage, mount);
-      if (mount.path === at.mount.path || theirs === undefined) continue;
+      if (mount.accessor === at.mount.accessor || theirs === undefined) continue;
       if (!isSameSecret(theirs.bindpass, login.password) || !isSameServer(theirs, config)) continue;
       if (dnKey(theirs.binddn) === dnKey(login.username)) found.push({ mount, logins });
       // A mount with the same password is ambiguous if one has a distinguished name and the other a login name, because
       // both may be the same account.
-      else if (theirs.binddn.includes('=') !== login.username.includes('='))
+      else if (!mount.isDeleted && theirs.binddn.includes('=') !== login.username.includes('='))
         throw invalidRequest(
           `Cannot change the password: ${mount.path} has the same one, and may be locked out. If it uses the same account, write the same binddn there as here; otherwise give it another password`,
         );

@@ -1,5 +1,5 @@
 import { invalidRequest, type Random } from '../../../lib/index.ts';
-import { type MountRef, mountsOf, type StorageView } from '../../../vault/index.ts';
+import { type MountRef, mountsWithDeleted, type StorageView } from '../../../vault/index.ts';
 import {
   isSameLogin,
   type MountAccess,
@@ -55,9 +55,9 @@ async function sharingMounts(
   known: KnownBroker,
 ): Promise<readonly MountRef[]> {
   const sharing: MountRef[] = [];
-  for await (const other of mountsOf(storage, namespace, 'rabbitmq')) {
+  for await (const other of mountsWithDeleted(storage, namespace, 'rabbitmq')) {
     const theirs = knownBroker({ storage, mount: other });
-    if (other.path === mount.path || theirs?.broker.uri !== known.broker.uri) continue;
+    if (other.accessor === mount.accessor || theirs?.broker.uri !== known.broker.uri) continue;
     if (isSameLogin(theirs.root.login, known.root.login)) sharing.push(other);
   }
   return sharing;

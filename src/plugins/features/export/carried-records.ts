@@ -54,6 +54,7 @@ const COPIED: ReadonlySet<number> = new Set([
   systemKind.tokenRole,
   systemKind.brokeredService,
 ]);
+const DELETED: readonly number[] = [systemKind.deletedItem, systemKind.deletedGroupAlias];
 const LEASE_KINDS: readonly number[] = [
   mountedKind.lease,
   mountedKind.stuckLease,
@@ -76,6 +77,10 @@ export function carryMoved(deps: ExportDeps, moving: ReadonlySet<string>, report
       if (!isOutside(token)) return record;
       report(ref.path, 'leases of tokens that stay here: they move, and last until they expire');
       return { ...record, value: encodeRecord(lease) };
+    }
+    if (kind === systemKind.deletedItem && record.path[0] === 'namespace') {
+      report(ref.path, 'deleted namespaces do not move: they are purged here');
+      return undefined;
     }
     if (kind !== TOKEN_KIND) return record;
     const token = decodeRecord<TokenRecord>(record.value);
@@ -118,6 +123,7 @@ export class Copy {
   readonly carry: Carry = ({ ref, mounts }, record) => {
     const { kind } = record;
     const id = hex(record.mount);
+    if (id === SYSTEM ? DELETED.includes(kind) : kind === mountedKind.deletedKey) return undefined;
     if (id === SYSTEM) return this.#own(ref, record);
     const mount = mounts.get(id);
     if (mount === undefined || !this.isCopyable(mount)) return undefined;

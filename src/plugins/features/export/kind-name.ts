@@ -25,12 +25,15 @@ const EXPORTED_EVERYWHERE: readonly (keyof typeof everywhere)[] = [
   'guessedNames',
   'awayServer',
   'importNote',
+  'deletedKey',
 ];
 const EXPORTED_OWN: Readonly<Record<'all' | 'archive', readonly (keyof typeof own)[]>> = {
   all: [
     'namespace',
     'namespaceId',
     'deletion',
+    'deletedItem',
+    'deletedGroupAlias',
     'accessor',
     'child',
     'policy',

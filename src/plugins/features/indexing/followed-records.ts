@@ -4,6 +4,7 @@ import {
   isInMount,
   kindOfKey,
   type Location,
+  ownerOfKey,
   sealedRange,
   type Uuid,
 } from '../../../barrier/index.ts';
@@ -15,7 +16,7 @@ import {
   systemKind,
   type VaultBackend,
 } from '../../../vault/index.ts';
-import { type MountRecord, systemArea } from '../../../vault/records/index.ts';
+import { type MountRecord, mountedKind, systemArea } from '../../../vault/records/index.ts';
 import type { RecordArea, StorageAccess } from '../../../vault/storage/index.ts';
 import { SearchPauses } from './search-pauses.ts';
 
@@ -269,6 +270,11 @@ export class FollowedRecords<Area> implements Disposable {
     }
     const text = latin1Text(key);
     if (!this.#isFollowed(text)) return;
+    if (kindOfKey(key) === mountedKind.removal) {
+      const { namespace, mount } = ownerOfKey(key);
+      this.#reread(sealedRange(namespace, mount));
+      return;
+    }
     const area = text.slice(0, head.length);
     if (this.#areas.has(area) && this.#areas.get(area) === undefined) {
       this.#passedOver = head.slice();

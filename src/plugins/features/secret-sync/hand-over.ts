@@ -1,7 +1,8 @@
 import type { Uuid } from '../../../barrier/index.ts';
 import { hex } from '../../../lib/index.ts';
+import { SYSTEM_MOUNT } from '../../../vault/index.ts';
 import type { StorageTransaction } from '../../../vault/storage/index.ts';
-import { copiedIn, destinationsIn, putDestination, putSyncs } from './sync-records.ts';
+import { copiedIn, destinationsIn, putDestination, putSyncs, syncKinds } from './sync-records.ts';
 
 const ID_LENGTH = 8;
 
@@ -26,6 +27,9 @@ export async function handOverSyncs(
     });
     putSyncs(storage, { ...location, namespace: above.namespace }, Object.fromEntries(renamed));
   }
+  // An undelete must not write the copies again while the parent deletes them.
+  if (left.size > 0)
+    storage.deleteBelow({ namespace, mount: SYSTEM_MOUNT, kind: syncKinds.copiedSecret }, []);
   for await (const [name, destination] of destinationsIn(storage, namespace)) {
     const leftName = left.get(name);
     const ending = destination.ending ?? 'after-copies';

@@ -1,0 +1,76 @@
+import type { Cli } from '../cli.ts';
+import type { CommandTable } from '../command-table.ts';
+import { flag } from '../input/flag.ts';
+import { printItems } from '../output/print-items.ts';
+import { safeForTerminal } from '../output/table.ts';
+import { exactDurationText, timeText } from '../output/times.ts';
+import { deletedItems } from '../requests/deleted-items.ts';
+
+const ITEM = 'an id from "deleted list", or the old path, such as transit or transit/keys/cards';
+
+export const deletedCommands: CommandTable = {
+  deleted: { about: 'bring back deleted engines, auth methods, namespaces and keys' },
+  'deleted list': { about: "list the namespace's deleted items, the latest first", run: list },
+  'deleted undelete': {
+    about: 'bring back a deleted item; its tokens and leases stay revoked',
+    args: { '<item>': ITEM },
+    flags: { '--as <name>': 'another path for a mount, or another name for a namespace or key' },
+    noPolicy: 'the rights depend on the item: see docs/guides/operations/undelete.md',
+    async run(cli, item: string) {
+      const response = await cli.call('deleted.undelete', {
+        item,
+        as: cli.options.text('as') ?? '',
+      });
+      cli.printDone(`Undeleted ${safeForTerminal(response.path)}`, response);
+      cli.warn(response);
+    },
+  },
+  'deleted purge': {
+    about: 'destroy deleted items now',
+    args: { '<item...>': ITEM },
+    noPolicy: 'the rights depend on the item: see docs/guides/operations/undelete.md',
+    refusal: () =>
+      'Cannot purge without --yes: afterwards, only a backup has the items and their keys',
+    operation: 'deleted.purge',
+    request: (_, ...items) => ({ items }),
+    done: () => 'Purged',
+  },
+  'deleted waiting-time': {
+    about: 'show or set how long deletions wait in this cluster',
+    flags: {
+      '--set <duration>': flag.duration('for later deletions, such as 7d; 0s: they are final'),
+    },
+    run: waitingTime,
+  },
+};
+
+async function list(cli: Cli): Promise<void> {
+  const response = { items: await deletedItems(cli) };
+  printItems<typeof response, 'items'>(
+    'items',
+    {
+      Path: 'path',
+      Type: 'description',
+      Deleted: ({ deletedAtMs }) => timeText(deletedAtMs),
+      Purge: ({ purgeAtMs, needsConsent }) =>
+        needsConsent ? 'only with consent' : timeText(purgeAtMs),
+      Id: 'id',
+    },
+    'None.\n',
+  )(cli, response);
+}
+
+async function waitingTime(cli: Cli): Promise<void> {
+  const waitingTimeMs = cli.options.number('set');
+  const response =
+    waitingTimeMs === undefined
+      ? { ...(await cli.call('deleted.getConfig', {})), warnings: [] }
+      : await cli.call('deleted.putConfig', { waitingTimeMs });
+  cli.printDone(
+    response.waitingTimeMs === 0
+      ? 'Deletions are final'
+      : `Deletions wait for ${exactDurationText(response.waitingTimeMs)}`,
+    response,
+  );
+  cli.warn(response);
+}

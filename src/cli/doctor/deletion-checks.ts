@@ -1,0 +1,49 @@
+import { timeText } from '../output/times.ts';
+import type { Check } from './check.ts';
+
+const NAMED_MAX = 20;
+
+const waitingTimeCheck: Check = {
+  id: 'deletions-wait',
+  fromDay: 0,
+  isOfCluster: true,
+  isAdvice: true,
+  subject: 'the waiting time of deletions',
+  about: 'Deleted engines, auth methods, namespaces and keys can be undeleted',
+  problem: 'Deletions are final',
+  why: 'One wrong command destroys keys, and with them the data that they have encrypted',
+  applies: async (facts) => (await facts.query('deleted.getConfig', {})).waitingTimeMs === 0,
+  look: () =>
+    Promise.resolve([
+      {
+        found: 'Deleted engines, auth methods, namespaces and keys do not wait',
+        mend: 'finish any upgrade, and run: strongroom deleted waiting-time --set 7d',
+      },
+    ]),
+};
+
+const overdueCheck: Check = {
+  id: 'purges-overdue',
+  fromDay: 0,
+  isOfCluster: true,
+  isAdvice: true,
+  subject: 'deleted keys',
+  about: 'No deleted key is stored beyond its waiting time',
+  problem: 'Deleted keys stay until the custodians consent to their purge',
+  why: 'Their owners may believe that they are destroyed',
+  applies: async (facts) => (await facts.query('deleted.listOverdue', {})).items.length > 0,
+  async look(facts) {
+    const { items } = await facts.query('deleted.listOverdue', {});
+    const troubles = items.slice(0, NAMED_MAX).map((item) => {
+      const flags = item.namespace === '' ? [] : ['--namespace', item.namespace];
+      return {
+        found: `The ${item.description} ${item.path || item.id}: due since ${timeText(item.purgeAtMs)}`,
+        mend: facts.cli.commandLine(...flags, 'deleted', 'purge', item.id, '--yes'),
+      };
+    });
+    const rest = { found: 'More items are overdue', mend: 'strongroom read sys/deleted/overdue' };
+    return items.length > NAMED_MAX ? [...troubles, rest] : troubles;
+  },
+};
+
+export const deletionChecks: readonly Check[] = [waitingTimeCheck, overdueCheck];

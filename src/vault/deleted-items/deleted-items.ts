@@ -1,0 +1,69 @@
+/**
+ * Deleted mounts, auth methods, namespaces and keys wait here until they are undeleted or purged. The design and the
+ * reasons why it is safe are in docs/design/going-back.md.
+ *
+ * - An undelete and a purge each commit by changing the item's entry, so only one of them happens.
+ * - The entry then has a phase and is due, so the next leader finishes what is left.
+ */
+import type { Uuid } from '../../barrier/index.ts';
+import type { Clock, Random } from '../../lib/index.ts';
+import type { Custodians } from '../consents/consents.ts';
+import type { VaultBackend } from '../contract/vault-backend.ts';
+import {
+  type DeletedItem,
+  type Deletion,
+  type DeletionKeeper,
+  putItem,
+} from '../records/deleted-item.ts';
+import { EarlierReleases } from '../storage/earlier-releases.ts';
+import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import { RunningTime } from './running-time.ts';
+import { waitingTimeMs } from './waiting-time.ts';
+
+interface DeletedItemsDeps {
+  readonly backend: Pick<VaultBackend, 'store'>;
+  readonly custodians?: Custodians | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+export class DeletedItems implements DeletionKeeper {
+  readonly runningTime: RunningTime;
+  readonly #deps: DeletedItemsDeps;
+  readonly #earlierReleases: EarlierReleases;
+
+  constructor(deps: DeletedItemsDeps) {
+    this.#deps = deps;
+    this.#earlierReleases = new EarlierReleases(deps.backend.store);
+    this.runningTime = new RunningTime(deps.backend.store, deps.clock, deps.random);
+  }
+
+  get isDualControlOn(): boolean {
+    return this.#deps.custodians?.isDualControlOn() === true;
+  }
+
+  waitingMs(storage: StorageView): number {
+    if (this.#earlierReleases.mayGoBackTo('0.2.1')) return 0;
+    return waitingTimeMs(storage, this.isDualControlOn);
+  }
+
+  add(
+    storage: StorageTransaction,
+    namespace: Uuid,
+    deletion: Deletion,
+    waitingMs = this.waitingMs(storage),
+  ): void {
+    const wait = this.runningTime.begin(storage, waitingMs);
+    const deletedAtMs = wait.purgeAtMs - waitingMs;
+    putItem(storage, namespace, { ...deletion, ...wait, deletedAtMs }, wait.purgeAtMs);
+  }
+
+  /** Whether the item stays after its waiting time, until the custodians consent to its purge. */
+  awaitsConsent(item: DeletedItem): boolean {
+    return this.isDualControlOn && isTimedPurgeGuarded(item);
+  }
+}
+
+export function isTimedPurgeGuarded(item: DeletedItem): boolean {
+  return item.hasKeys && !(item.type === 'namespace' && item.isConsented);
+}

@@ -1,0 +1,315 @@
+import { invalidRequest } from '../../lib/index.ts';
+import { kindOfPath } from '../mounts/mount-path.ts';
+import { namespacesWithin } from '../namespaces/namespaces-within.ts';
+import { pageFields, pageOf, revision, warnings } from '../plugin/common-fields.ts';
+import type { ProcedureContext, ReadContext } from '../plugin/contexts.ts';
+import { defineOperation, type Operation } from '../plugin/define-operation.ts';
+import { asDuty } from '../plugin/duty-context.ts';
+import { message } from '../plugin/message.ts';
+import type { Plugin } from '../plugin/plugin.ts';
+import { type DeletedItem, itemArea, itemPath } from '../records/deleted-item.ts';
+import type { NamespaceRef } from '../records/namespace-record.ts';
+import { decodeRecord, ROOT_NAMESPACE, systemKind } from '../records/record-areas.ts';
+import { pathSegments } from '../storage/paths.ts';
+import { CallerRights } from '../tokens/caller-rights.ts';
+import type { DeletedDeps } from './deleted-deps.ts';
+import {
+  allItems,
+  bare,
+  findItem,
+  hasPath,
+  isVisible,
+  policyPathOf,
+  requireWaiting,
+} from './find-items.ts';
+import { beginPurge, finishPurge, itemDue, purgeEffect } from './purge.ts';
+import { undeleteMount, undeleteNamespace } from './undelete.ts';
+import { WAITING_MS_MAX, waitingSetting } from './waiting-time.ts';
+
+const PURGED_AT_ONCE_MAX = 200;
+const WRITE_MS = 30_000;
+const NAME_BYTES_MAX = 2048;
+
+const COPIES_REMAIN =
+  'A state that a restore has replaced may hold a copy, until that is purged too';
+
+const deletedItem = message('DeletedItem', {
+  id: { type: 'string', about: 'Identifies the item' },
+  type: {
+    type: 'string',
+    about: '"engine", "auth", "namespace", "key", or "state" from before a restore',
+  },
+  namespace: { type: 'string', about: 'The namespace that contained it; empty: the root' },
+  path: {
+    type: 'string',
+    sensitive: true,
+    about: 'Its last path; for several keys, the shared part',
+  },
+  description: { type: 'string', about: 'For people, such as "transit key"' },
+  deletedAtMs: { type: 'uint64', about: 'When it was deleted' },
+  purgeAtMs: { type: 'uint64', about: 'When it is purged, at the earliest' },
+  needsConsent: { type: 'bool', about: 'It stays until the custodians consent to its purge' },
+});
+const items = {
+  type: { list: { message: deletedItem } },
+  about: 'In no particular order',
+} as const;
+
+/** The plug-in `deleted.*`. */
+export function deletedPlugin(deps: DeletedDeps): Plugin {
+  const countTime = async () => {
+    const signal = AbortSignal.timeout(WRITE_MS);
+    await deps.runner.run((storage) => deps.deletedItems.runningTime.advance(storage), { signal });
+  };
+  return {
+    kind: 'system',
+    type: 'deleted',
+    about: 'Deleted engines, auth methods, namespaces and keys, which wait until they are purged.',
+    operations: [list(deps), listOverdue(deps), undelete(deps), purge(deps), ...config(deps)],
+    duties: [{ name: 'running-time', run: countTime }],
+    records: {
+      deletedItem: {
+        number: systemKind.deletedItem,
+        // An entry is carried with the first key or mirror of its item.
+        inRestore: { partOf: systemKind.mount },
+        ended: (c, _path, value) => itemDue(deps, c, decodeRecord<DeletedItem>(value)),
+      },
+    },
+  };
+}
+
+function list(deps: DeletedDeps): Operation {
+  return defineOperation({
+    name: 'deleted.list',
+    summary: "Lists the namespace's deleted items that the caller may see",
+    pathTemplate: 'sys/deleted/items',
+    capability: 'read',
+    request: {
+      path: {
+        type: 'string',
+        max: NAME_BYTES_MAX,
+        sensitive: true,
+        about: 'Only items with this path',
+      },
+      from: { type: 'string', max: 128, about: 'The `next` of the previous response' },
+      limit: pageFields.limit,
+    },
+    response: { revision, items, next: { type: 'string', about: 'Empty after the last page' } },
+    run: {
+      kind: 'read',
+      async handle(c, { path, from, ...page }) {
+        const { limit } = pageOf({ ...page, after: '' });
+        const rights = new CallerRights(c);
+        const after = from === '' ? undefined : pathSegments(from, 'from');
+        const found = [];
+        for await (const item of allItems(deps.storage, c.namespace.uuid, after)) {
+          if ((path !== '' && !hasPath(item, path)) || !isVisible(rights, item)) continue;
+          found.push(described(deps, c.namespace, item));
+          if (found.length === limit) return { items: found, next: itemPath(item).join('/') };
+        }
+        return { items: found, next: '' };
+      },
+    },
+  });
+}
+
+function listOverdue(deps: DeletedDeps): Operation {
+  return defineOperation({
+    name: 'deleted.listOverdue',
+    summary: 'Lists the items of all namespaces whose purge only waits for the custodians',
+    pathTemplate: 'sys/deleted/overdue',
+    capability: 'read',
+    rootNamespaceOnly: true,
+    request: {},
+    response: { revision, items, more: { type: 'bool', about: 'Further items are overdue' } },
+    run: {
+      kind: 'read',
+      async handle(c) {
+        if (!deps.deletedItems.isDualControlOn) return { items: [], more: false };
+        const found = [];
+        for await (const namespace of namespacesWithin(c.storage, c.namespace))
+          for await (const item of allItems(deps.storage, namespace.uuid)) {
+            if (item.purgeAtMs > c.nowMs || !deps.deletedItems.awaitsConsent(item)) continue;
+            if (found.length === PURGED_AT_ONCE_MAX) return { items: found, more: true };
+            const isShown = isVisible(
+              new CallerRights({ caller: c.caller, namespace, wrapMs: c.wrapMs }),
+              item,
+            );
+            found.push({ ...described(deps, namespace, item), path: isShown ? item.path : '' });
+          }
+        return { items: found, more: false };
+      },
+    },
+  });
+}
+
+function undelete(deps: DeletedDeps): Operation {
+  return defineOperation({
+    name: 'deleted.undelete',
+    summary: 'Brings back a deleted item; its tokens and leases stay revoked',
+    pathTemplate: 'sys/deleted/undelete',
+    capability: 'update',
+    request: {
+      item: {
+        type: 'string',
+        max: NAME_BYTES_MAX,
+        about: 'Its id, or its old path if that is unique',
+      },
+      as: {
+        type: 'string',
+        max: 1024,
+        about: 'Another path for a mount, or name for a namespace or key',
+      },
+    },
+    response: { revision, path: { type: 'string', about: 'Its path now' }, warnings },
+    run: {
+      kind: 'procedure',
+      async handle(c, request) {
+        const item = await findItem(deps.storage, c, request.item);
+        const name = bare(request.as);
+        if (item.type === 'mount') return { path: await undeleteMount(deps, c, item, name) };
+        if (item.type === 'state')
+          throw invalidRequest(
+            `Cannot undelete a whole state. "strongroom operator snapshot carry-forward ${item.id}" brings back its keys, and "take-back" all of it`,
+          );
+        if (item.type === 'key') return {};
+        return { path: await undeleteNamespace(deps, c, item, name) };
+      },
+    },
+  });
+}
+
+function purge(deps: DeletedDeps): Operation {
+  const findAll = async (c: ReadContext | ProcedureContext, names: readonly string[]) => {
+    if (names.length === 0) throw invalidRequest('Cannot purge: "items" names nothing');
+    const found = new Map<string, DeletedItem>();
+    for (const name of new Set(names)) {
+      const item = await findItem(deps.storage, c, name);
+      new CallerRights(c).demand(policyPathOf(item), item.type === 'state' ? 'update' : 'delete');
+      found.set(item.id, item);
+    }
+    return [...found.values()];
+  };
+  return defineOperation({
+    name: 'deleted.purge',
+    summary: 'Destroys deleted items now',
+    pathTemplate: 'sys/deleted/purge',
+    capability: 'update',
+    needsSudo: () => true,
+    request: {
+      items: {
+        type: { list: 'string' },
+        max: PURGED_AT_ONCE_MAX,
+        itemMax: NAME_BYTES_MAX,
+        about: 'Their ids, or their old paths if those are unique',
+      },
+    },
+    response: { revision, warnings },
+    async consent(c, request) {
+      const guarded = (await findAll(c, request.items)).filter(({ hasKeys }) => hasKeys);
+      if (guarded.length === 0) return undefined;
+      const line = (item: DeletedItem) =>
+        `${descriptionOf(item)} ${item.path} (${item.id}), deleted ${new Date(item.deletedAtMs).toISOString()}`;
+      return {
+        effects: guarded.map(purgeEffect),
+        consequence: 'The keys are destroyed, and all that they have encrypted is lost.',
+        facts: { namespace: c.namespace.path || 'root', destroyed: guarded.map(line) },
+      };
+    },
+    run: {
+      kind: 'procedure',
+      async handle(c, request) {
+        const found = await findAll(c, request.items);
+        await c.transact(
+          (storage) => {
+            for (const item of found) {
+              requireWaiting(storage, c.namespace.uuid, item);
+              beginPurge(storage, c.namespace.uuid, item, 'request');
+            }
+          },
+          { answer: () => ({}) },
+        );
+        for (const item of found) await finishPurge(deps, asDuty(c, undefined), item);
+        using view = deps.storage.view();
+        const states = await view.list(itemArea(ROOT_NAMESPACE), ['state'], { limit: 1 });
+        return states.names.length === 0 ? {} : { warnings: [COPIES_REMAIN] };
+      },
+    },
+  });
+}
+
+function config(deps: DeletedDeps): readonly Operation[] {
+  const pathTemplate = 'sys/deleted/config';
+  const waitingTimeMs = {
+    type: 'uint64',
+    about: 'How long deletions wait; 0: they are final',
+  } as const;
+  return [
+    defineOperation({
+      name: 'deleted.getConfig',
+      summary: 'Shows how long deletions wait in this cluster',
+      pathTemplate,
+      capability: 'read',
+      request: {},
+      response: {
+        revision,
+        waitingTimeMs,
+      },
+      run: {
+        kind: 'read',
+        handle: ({ storage }) => ({ waitingTimeMs: deps.deletedItems.waitingMs(storage) }),
+      },
+    }),
+    defineOperation({
+      name: 'deleted.putConfig',
+      summary: 'Sets how long later deletions wait',
+      pathTemplate,
+      capability: 'update',
+      needsSudo: () => true,
+      rootNamespaceOnly: true,
+      request: { waitingTimeMs: { ...waitingTimeMs, max: WAITING_MS_MAX, optional: true } },
+      response: { revision, waitingTimeMs, warnings },
+      run: {
+        kind: 'write',
+        handle({ storage, earlierReleases }, { waitingTimeMs: waitingMs }) {
+          if (waitingMs === undefined)
+            throw invalidRequest('Invalid request: the waiting time is missing');
+          if (earlierReleases.mayGoBackTo('0.2.1'))
+            throw invalidRequest(
+              'Cannot set the waiting time: earlier releases do not know deleted items. Run "strongroom operator finish-upgrade" first',
+            );
+          waitingSetting.put(storage, { waitingMs });
+          const effective = { waitingTimeMs: deps.deletedItems.waitingMs(storage) };
+          if (effective.waitingTimeMs === waitingMs) return effective;
+          return {
+            ...effective,
+            warnings: ['While dual control is on, deletions still wait for seven days'],
+          };
+        },
+      },
+    }),
+  ];
+}
+
+function described({ deletedItems }: DeletedDeps, namespace: NamespaceRef, item: DeletedItem) {
+  const { id, path, deletedAtMs, purgeAtMs } = item;
+  const typeOfMount = kindOfPath(path) === 'auth' ? 'auth' : 'engine';
+  return {
+    id,
+    type: item.type === 'mount' ? typeOfMount : item.type,
+    namespace: namespace.path,
+    path,
+    description: descriptionOf(item),
+    deletedAtMs,
+    purgeAtMs,
+    needsConsent: deletedItems.awaitsConsent(item),
+  };
+}
+
+function descriptionOf(item: DeletedItem): string {
+  if (item.type === 'state') return 'replaced state';
+  if (item.type === 'namespace') return 'namespace';
+  if (item.type === 'key') return item.count === 1 ? item.noun : `${item.count} ${item.noun}s`;
+  const { type, plugin } = item.mount;
+  return `${plugin?.name ?? type} ${kindOfPath(item.path) === 'auth' ? 'auth method' : 'engine'}`;
+}
