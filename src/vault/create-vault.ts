@@ -5,6 +5,7 @@ import { Consents } from './consents/consents.ts';
 import { nobodyListens } from './core-operations/approvals/step-events.ts';
 import { type OwnParts, operationsOf, ownPlugins } from './core-operations/own-plugins.ts';
 import { DeletedItems } from './deleted-items/deleted-items.ts';
+import { KeyWatch } from './deleted-items/key-watch.ts';
 import { GoingBack } from './going-back/going-back.ts';
 import { Survival } from './going-back/survival.ts';
 import { TokenSurvival } from './going-back/token-survival.ts';
@@ -49,17 +50,17 @@ export function createVault<Features extends VaultFeatures>(
   options: VaultOptions<Features>,
 ): FullVault<Features> {
   const late = lateParts();
-  const state = createState(options);
+  const state = createState(options, late);
   const core = createCore(options, state, late);
   const features = options.features(core);
   const plugins = late.plugins.set(createPlugins(options, { core, features, late }));
+  const goingBack = late.goingBack.set(new GoingBack(plugins));
   learnErrors(plugins);
   const operations = late.operations.set(operationsOf(plugins));
   const worker = late.worker.set(new DutyWorker({ ...state, plugins }));
   const auditor = createAuditor(options, state);
   const { refusals } = features;
   const requests = late.requests.set(new Requests({ ...core, operations, auditor, refusals }));
-  const goingBack = new GoingBack(plugins);
   const survival = createSurvival(core, plugins);
   return runningVault(options, { core, features, worker, survival, goingBack, requests });
 }
@@ -73,19 +74,21 @@ function lateParts() {
   return {
     plugins: new Late<readonly Plugin[]>('plug-ins'),
     operations: new Late<ReadonlyMap<string, Operation>>('operations'),
+    goingBack: new Late<GoingBack>('declarations of records'),
     worker: new Late<DutyWorker>('background jobs'),
     requests: new Late<Requests>('request handler'),
   };
 }
 
 /** The decrypted state, and the caches of the vault's own records. */
-function createState(options: VaultOptions) {
+function createState(options: VaultOptions, late: LateParts) {
   const { backend: node, engines, clock, random, log, metrics } = options;
   const deletedItems = new DeletedItems(options);
   const records = new RecordCache(node.store, () => node.barrier());
   const namespaces = new NamespaceRegistry(records);
   const backend = withoutWritesToLeaving(node, namespaces);
-  const storage = storageAccess(node.store, records, damagedNames(log, metrics));
+  const keyWatch = new KeyWatch(deletedItems, options, () => late.goingBack.get());
+  const storage = storageAccess(node.store, records, damagedNames(log, metrics), keyWatch);
   const mounts = new MountTable(records, engines);
   const base = { backend, records, storage, namespaces, mounts, clock, random, log, metrics };
   return {
@@ -149,6 +152,7 @@ function createPlugins(
       leases,
       deletion,
       namespacesBelowMax: options.namespacesBelowMax,
+      goingBack: () => late.goingBack.get(),
       recordsReturn: features.recordsReturn,
     },
     namespaceEnds: features.namespaceEnds,

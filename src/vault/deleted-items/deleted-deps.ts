@@ -1,5 +1,6 @@
 import type { Uuid } from '../../barrier/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
+import type { GoingBack } from '../going-back/going-back.ts';
 import type { LeaseDeps } from '../leases/lease-deps.ts';
 import type { NamespaceDeletion } from '../namespaces/namespace-deletion.ts';
 import type { DutyContext } from '../plugin/duty-context.ts';
@@ -15,7 +16,7 @@ export interface DeletedDeps {
   readonly storage: StorageAccess;
   readonly runner: TransactionRunner;
   readonly engines: readonly Plugin[];
-  readonly plugins: () => readonly Plugin[];
+  readonly goingBack: () => GoingBack;
   readonly leases: LeaseDeps;
   readonly deletion: NamespaceDeletion;
   readonly namespacesBelowMax: number | undefined;

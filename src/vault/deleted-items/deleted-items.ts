@@ -10,6 +10,7 @@ import type { Clock, Random } from '../../lib/index.ts';
 import type { Custodians } from '../consents/consents.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import {
+  addDeletedItem,
   type DeletedItem,
   type Deletion,
   type DeletionKeeper,
@@ -56,6 +57,12 @@ export class DeletedItems implements DeletionKeeper {
     const wait = this.runningTime.begin(storage, waitingMs);
     const deletedAtMs = wait.purgeAtMs - waitingMs;
     putItem(storage, namespace, { ...deletion, ...wait, deletedAtMs }, wait.purgeAtMs);
+  }
+
+  /** Like `add`, but the leader begins the wait afterwards. */
+  addUncounted(storage: StorageTransaction, namespace: Uuid, deletion: Deletion): void {
+    const times = { deletedAtMs: this.#deps.clock.wallMs(), waitingMs: this.waitingMs(storage) };
+    addDeletedItem(storage, namespace, { ...deletion, ...times });
   }
 
   /** Whether the item stays after its waiting time, until the custodians consent to its purge. */

@@ -8,10 +8,12 @@ import { asDuty } from '../plugin/duty-context.ts';
 import { message } from '../plugin/message.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { type DeletedItem, itemArea, itemPath } from '../records/deleted-item.ts';
+import { mountedKind } from '../records/lease-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemKind } from '../records/record-areas.ts';
 import { pathSegments } from '../storage/paths.ts';
 import { CallerRights } from '../tokens/caller-rights.ts';
+import { deletedKeyRule } from './carried-keys.ts';
 import type { DeletedDeps } from './deleted-deps.ts';
 import {
   allItems,
@@ -24,6 +26,7 @@ import {
 } from './find-items.ts';
 import { beginPurge, finishPurge, itemDue, purgeEffect } from './purge.ts';
 import { undeleteMount, undeleteNamespace } from './undelete.ts';
+import { undeleteKeys } from './undelete-keys.ts';
 import { WAITING_MS_MAX, waitingSetting } from './waiting-time.ts';
 
 const PURGED_AT_ONCE_MAX = 200;
@@ -45,7 +48,7 @@ const deletedItem = message('DeletedItem', {
     sensitive: true,
     about: 'Its last path; for several keys, the shared part',
   },
-  description: { type: 'string', about: 'For people, such as "transit key"' },
+  description: { type: 'string', sensitive: true, about: 'For people, such as "transit key"' },
   deletedAtMs: { type: 'uint64', about: 'When it was deleted' },
   purgeAtMs: { type: 'uint64', about: 'When it is purged, at the earliest' },
   needsConsent: { type: 'bool', about: 'It stays until the custodians consent to its purge' },
@@ -68,6 +71,10 @@ export function deletedPlugin(deps: DeletedDeps): Plugin {
     operations: [list(deps), listOverdue(deps), undelete(deps), purge(deps), ...config(deps)],
     duties: [{ name: 'running-time', run: countTime }],
     records: {
+      deletedKey: {
+        number: mountedKind.deletedKey,
+        inRestore: { key: deletedKeyRule(deps.goingBack) },
+      },
       deletedItem: {
         number: systemKind.deletedItem,
         // An entry is carried with the first key or mirror of its item.
@@ -135,7 +142,10 @@ function listOverdue(deps: DeletedDeps): Operation {
               new CallerRights({ caller: c.caller, namespace, wrapMs: c.wrapMs }),
               item,
             );
-            found.push({ ...described(deps, namespace, item), path: isShown ? item.path : '' });
+            found.push({
+              ...described(deps, namespace, item),
+              ...(!isShown && { path: '', description: item.type }),
+            });
           }
         return { items: found, more: false };
       },
@@ -172,7 +182,7 @@ function undelete(deps: DeletedDeps): Operation {
           throw invalidRequest(
             `Cannot undelete a whole state. "strongroom operator snapshot carry-forward ${item.id}" brings back its keys, and "take-back" all of it`,
           );
-        if (item.type === 'key') return {};
+        if (item.type === 'key') return await undeleteKeys(deps, c, item, name);
         return { path: await undeleteNamespace(deps, c, item, name) };
       },
     },
@@ -309,7 +319,9 @@ function described({ deletedItems }: DeletedDeps, namespace: NamespaceRef, item:
 function descriptionOf(item: DeletedItem): string {
   if (item.type === 'state') return 'replaced state';
   if (item.type === 'namespace') return 'namespace';
-  if (item.type === 'key') return item.count === 1 ? item.noun : `${item.count} ${item.noun}s`;
+  if (item.type === 'key' && item.count > 1) return `${item.count} ${item.noun}s`;
+  if (item.type === 'key')
+    return item.path.endsWith(item.name) ? item.noun : `${item.noun} ${item.name}`;
   const { type, plugin } = item.mount;
   return `${plugin?.name ?? type} ${kindOfPath(item.path) === 'auth' ? 'auth method' : 'engine'}`;
 }

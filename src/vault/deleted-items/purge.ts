@@ -10,6 +10,7 @@ import { mountRef } from '../records/mount-record.ts';
 import type { Effect, StorageTransaction } from '../storage/storage.ts';
 import type { DeletedDeps, WorkContext } from './deleted-deps.ts';
 import { isTimedPurgeGuarded } from './deleted-items.ts';
+import { eraseSaved } from './saved-keys.ts';
 
 /** An overdue item is checked this often, because dual control may have been turned off. */
 const OVERDUE_RECHECK_MS = 86_400_000;
@@ -77,6 +78,7 @@ export async function finishPurge(
       const removed = { namespace, path: item.path, record: item.mount, nowMs };
       await eraseMount(storage, removed, deps.engines, needs);
     }
+    if (item.type === 'key') await eraseSaved(storage, namespace, item.id);
     dropDeletedItem(storage, namespace, item);
     return true;
   });

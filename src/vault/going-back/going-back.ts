@@ -9,6 +9,7 @@ import { leaveTokens } from '../mounts/unmount.ts';
 import { type MountState, rulesOf } from '../plugin/in-restore.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { fingerprintsOf } from '../plugin/restore-rules.ts';
+import { addDeletedItem, type DeletedItem, itemArea, itemPath } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { MountRecord, MountRef } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
@@ -67,6 +68,7 @@ export class GoingBack {
       const to = targets.get(id);
       if (to !== undefined) {
         const namespace = to.namespace.path;
+        if (!from.isDeleted) yield* undeleted(target, to, options);
         yield* this.mountDifferences(
           state,
           { storage: target, mount: to.mount },
@@ -86,7 +88,7 @@ export class GoingBack {
       if (isRemoved && sources.get(idOf(to.namespace.uuid))?.isDeleted === false)
         yield* disabledMethod({ source, target }, to, {
           ...options,
-          isWaiting: from !== undefined,
+          item: from?.entries.at(-1)?.item,
         });
     }
   }
@@ -137,11 +139,33 @@ async function* holdingsOf(
   }
 }
 
+/** A mount or namespace that the source has undeleted. In the target, it would be purged with its keys. */
+async function* undeleted(
+  target: SoundView,
+  { entries, record }: StateMount,
+  { meanings, sourceKnows }: CompareOptions,
+): AsyncIterable<Difference> {
+  const { namespace, item } = entries.at(-1) ?? {};
+  if (!namespace || !item || meanings?.includes('key') === false) return;
+  if (item.type === 'namespace' && record !== undefined) return;
+  const stamp = await target.stampOf(itemArea(namespace.uuid), itemPath(item));
+  if (sourceKnows?.(stamp?.revision ?? 0) === false) return;
+  yield {
+    meaning: 'key',
+    namespace: namespace.path,
+    mount: '',
+    path: 'sys/deleted/items',
+    what: `${item.type} ${item.path}, undeleted (run again: strongroom deleted undelete ${item.id})`,
+    fingerprints: [],
+    isAutomatic: false,
+  };
+}
+
 /** An auth method that the source has disabled. Its records stay if they wait there for an undelete. */
 async function* disabledMethod(
   { source, target }: Readonly<Record<'source' | 'target', SoundView>>,
   { namespace, mount }: StateMount,
-  { sourceKnows, isWaiting }: CompareOptions & { readonly isWaiting: boolean },
+  { sourceKnows, item }: CompareOptions & { readonly item: DeletedItem | undefined },
 ): AsyncIterable<Difference> {
   const area = systemArea(namespace.uuid, systemKind.mount);
   const path = mount.path.split('/');
@@ -161,8 +185,9 @@ async function* disabledMethod(
         const entry = storage.get(area, path);
         if (entry === undefined || decodeRecord<MountRecord>(entry).uuid !== uuid) return;
         storage.delete(area, path);
-        leaveTokens(storage, namespace.uuid, mount.path, { uuid });
-        if (!isWaiting) storage.deleteAll({ namespace: namespace.uuid, mount: mount.uuid });
+        leaveTokens(storage, namespace.uuid, mount.path, decodeRecord<MountRecord>(entry));
+        if (item !== undefined) addDeletedItem(storage, namespace.uuid, item);
+        else storage.deleteAll({ namespace: namespace.uuid, mount: mount.uuid });
       }),
   };
 }

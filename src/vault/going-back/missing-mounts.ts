@@ -1,5 +1,7 @@
 import { fromHex, hex, invariant, StrongroomError } from '../../lib/index.ts';
 import { firstName } from '../plugin/restore-rules.ts';
+import { addDeletedItem } from '../records/deleted-item.ts';
+import type { MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import {
   decodeRecord,
@@ -35,7 +37,7 @@ export class MissingMounts {
   }
 
   /** Chooses the place of one of the source's mounts. Nothing is written before `create`. */
-  plan({ namespace, mount, record, isDeleted }: StateMount) {
+  plan({ namespace, mount, record, isDeleted, entries }: StateMount) {
     const within = isDeleted ? namespace.path : this.#namespacePath(namespace.path);
     const path =
       isDeleted || record === undefined ? mount.path : this.#freePath(within, mount.path);
@@ -44,12 +46,24 @@ export class MissingMounts {
         await this.#createNamespace(namespace.path, into);
       else if (!this.#existing.has(hex(namespace.uuid)))
         await into.addNamespaceKey?.(namespace.uuid);
-      if (record === undefined || isDeleted) return;
+      await this.#addEntries(entries, into);
+      if (record === undefined) return;
+      if (isDeleted) return await addAsDeleted(into, entries, mount.path, record);
       const area = systemArea(namespace.uuid, systemKind.mount);
       const moved = path === mount.path ? record : { ...record, movedFrom: mount.path };
       await into.transact((storage) => claim(storage, area, path, moved));
     };
     return { namespace: within, path, create };
+  }
+
+  /** Deleted namespaces and mounts arrive as deleted, and wait again. */
+  async #addEntries(entries: StateMount['entries'], into: CarryTarget): Promise<void> {
+    if (entries[0] !== undefined) await this.#createNamespace(entries[0].namespace.path, into);
+    for (const { namespace, item } of entries) {
+      if (this.#existing.has(item.id)) continue;
+      if (item.type === 'namespace') await into.addNamespaceKey?.(fromHex(item.id));
+      await into.transact((storage) => addDeletedItem(storage, namespace.uuid, item));
+    }
   }
 
   #recordAt(path: string): NamespaceRecord | undefined {
@@ -113,6 +127,28 @@ export class MissingMounts {
     });
     this.#existing.add(id);
   }
+}
+
+/** A mount of a deleted namespace gets an entry of its own, because the target may serve that namespace. */
+async function addAsDeleted(
+  into: CarryTarget,
+  entries: StateMount['entries'],
+  path: string,
+  mount: MountRecord,
+): Promise<void> {
+  const holder = entries.at(-1)?.item;
+  if (holder?.type !== 'namespace') return;
+  const { deletedAtMs, waitingMs } = holder;
+  const item = {
+    type: 'mount',
+    id: mount.uuid,
+    path,
+    mount,
+    hasKeys: true,
+    deletedAtMs,
+    waitingMs,
+  } as const;
+  await into.transact((storage) => addDeletedItem(storage, fromHex(holder.id), item));
 }
 
 function claim(

@@ -105,7 +105,7 @@ export const ownKinds: readonly DeclaredKind[] = [
     bookmarks: BY_PLUGIN,
   }),
   ...declared(mountedKind, {
-    deletedKey: 'data',
+    deletedKey: BY_PLUGIN,
     removal: 'data',
     lease: BY_PLUGIN,
     stuckLease: ofLease,

@@ -1,10 +1,12 @@
 import { fromHex, hasCode } from '../../lib/index.ts';
 import { systemMount } from '../mounts/record-kinds.ts';
+import { type DeletedItem, itemArea } from '../records/deleted-item.ts';
 import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
 import type { NamespaceRecord, NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import type { RecordArea } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
+import { pathIn } from './difference.ts';
 
 export interface StateMount {
   readonly namespace: NamespaceRef;
@@ -13,6 +15,8 @@ export interface StateMount {
   readonly record?: MountRecord;
   /** No request reaches the mount, but it still has records. */
   readonly isDeleted: boolean;
+  /** The deleted items in which the mount waits, the outermost first, each with the namespace of its entry. */
+  readonly entries: readonly { readonly namespace: NamespaceRef; readonly item: DeletedItem }[];
 }
 
 /** All mounts of a state whose entries can be read. Each namespace begins with the vault's own records. */
@@ -27,16 +31,35 @@ export async function* stateMounts(view: SoundView): AsyncIterable<StateMount> {
   }
 }
 
-async function* mountsIn(view: SoundView, namespace: NamespaceRef): AsyncIterable<StateMount> {
+async function* mountsIn(
+  view: SoundView,
+  namespace: NamespaceRef,
+  entries: StateMount['entries'] = [],
+): AsyncIterable<StateMount> {
   const { uuid } = namespace;
-  yield { namespace, mount: systemMount(uuid), isDeleted: false };
+  const own = { namespace, entries, isDeleted: entries.length > 0 };
+  yield { ...own, mount: systemMount(uuid) };
+  const seen = new Set<string>();
   for await (const { path, value } of intactRecords(view, systemArea(uuid, systemKind.mount))) {
     const record = decodeRecord<MountRecord>(value);
-    yield { namespace, mount: mountRef(uuid, path.join('/'), record), record, isDeleted: false };
+    seen.add(record.uuid);
+    yield { ...own, mount: mountRef(uuid, path.join('/'), record), record };
+  }
+  for await (const { value } of intactRecords(view, itemArea(uuid))) {
+    const item = decodeRecord<DeletedItem>(value);
+    if (item.phase !== undefined || seen.has(item.id)) continue;
+    const within = [...entries, { namespace, item }];
+    if (item.type === 'namespace')
+      yield* mountsIn(view, { uuid: fromHex(item.id), path: pathIn(namespace, item.path) }, within);
+    if (item.type !== 'mount') continue;
+    seen.add(item.id);
+    const mount = mountRef(uuid, item.path, item.mount);
+    yield { namespace, entries: within, mount, record: item.mount, isDeleted: true };
   }
   for await (const { value } of intactRecords(view, systemArea(uuid, systemKind.leftMount))) {
     const record = decodeRecord<MountRecord & { readonly path: string }>(value);
-    yield { namespace, mount: mountRef(uuid, record.path, record), record, isDeleted: true };
+    if (!seen.has(record.uuid))
+      yield { ...own, mount: mountRef(uuid, record.path, record), record, isDeleted: true };
   }
 }
 

@@ -9,8 +9,10 @@ import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records
 import { provesDamage } from '../storage/damaged.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
+import type { SoundView } from '../storage/storage-view.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
+import { stateMounts } from './state-mounts.ts';
 import type { TokenSurvival } from './token-survival.ts';
 
 /** Where a plug-in stores records that can be used up or ended. */
@@ -137,7 +139,7 @@ export class Survival {
     return found;
   }
 
-  async *#mounts(view: StorageView): AsyncIterable<MountedPlugin> {
+  async *#mounts(view: SoundView): AsyncIterable<MountedPlugin> {
     for (const namespace of await this.#namespaces(view)) {
       for (const plugin of this.#plugins)
         if (plugin.kind === 'system') yield { namespace, mount: SYSTEM_MOUNT, plugin };
@@ -148,6 +150,10 @@ export class Survival {
             yield { namespace, mount: fromHex(uuid), plugin };
       }
     }
+    for await (const { namespace, mount, entries } of stateMounts(view))
+      for (const plugin of entries.length === 0 ? [] : this.#plugins)
+        if (mount.type === (plugin.kind === 'system' ? 'system' : plugin.type))
+          yield { namespace: namespace.uuid, mount: mount.uuid, plugin };
   }
 
   /**
@@ -194,7 +200,7 @@ async function requireUnwrapped(view: StorageView, area: RecordArea): Promise<vo
     if (!hasCode(cause, 'seal.wrap-unavailable')) throw cause;
     throw new StrongroomError(
       'cluster.change-refused',
-      'Cannot restore, and nothing was changed: without its HSM, it is unknown which credentials of a seal-wrapped mount were revoked. Repair the HSM, or disable that mount if the HSM is lost for good',
+      'Cannot restore, and nothing was changed: without its HSM, it is unknown which credentials of a seal-wrapped mount were revoked. Repair the HSM, or disable and purge that mount if the HSM is lost for good',
       { cause },
     );
   }

@@ -32,7 +32,13 @@ export type Deletion = {
     }
   /** The state that a whole restore has replaced. The node stores and erases it. */
   | { readonly type: 'state' }
-  | { readonly type: 'key'; readonly noun: string; readonly count: number }
+  | {
+      readonly type: 'key';
+      readonly noun: string;
+      /** Empty for several keys. */
+      readonly name: string;
+      readonly count: number;
+    }
 );
 
 export interface Wait {
@@ -82,7 +88,7 @@ export function putItem(
   storage.put(itemArea(namespace), itemPath(item), encodeRecord(item), { expiresAtMs: dueAtMs });
 }
 
-/** Adds an entry from outside the running vault. It is due at once, so that the leader begins its wait. */
+/** Adds an entry without reading the running time. It is due at once, so that the leader begins its wait. */
 export function addDeletedItem(
   storage: StorageTransaction,
   namespace: Uuid,

@@ -105,7 +105,7 @@ export function mountRef(namespace: Uuid, path: string, record: MountRecord): Mo
     plugin: record.plugin,
     incarnation: record.incarnation,
     area(kind) {
-      areas[kind] ??= { namespace, mount: uuid, kind };
+      areas[kind] ??= { namespace, mount: uuid, kind, owner: { type: record.type, path } };
       return areas[kind];
     },
   };

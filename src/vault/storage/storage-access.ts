@@ -1,5 +1,6 @@
 import type { Barrier, Location } from '../../barrier/index.ts';
 import type { Store } from '../../store/index.ts';
+import type { CommitCheck } from './commit-check.ts';
 import type { OnDamagedName } from './damaged-names.ts';
 import type { RecordCache } from './record-cache.ts';
 import { type OpenTransaction, openStorageTransaction } from './storage-transaction.ts';
@@ -21,6 +22,7 @@ export function storageAccess(
   store: Store,
   records: Pick<RecordCache, 'barrier'>,
   onDamagedName: OnDamagedName = () => {},
+  check?: CommitCheck,
 ): StorageAccess {
   // The barrier comes first, because it may throw, and an open view would then never be closed.
   return {
@@ -30,11 +32,11 @@ export function storageAccess(
     },
     transaction() {
       const barrier = records.barrier();
-      return openStorageTransaction({ view: store.view(), barrier, onDamagedName });
+      return openStorageTransaction({ view: store.view(), barrier, onDamagedName }, check);
     },
     locationOf: (key) => records.barrier().openLocation(key),
     countedFolders: () => store.countedFolders(),
-    aside: () => storageAccess(store, { barrier: barrierAside(records) }, onDamagedName),
+    aside: () => storageAccess(store, { barrier: barrierAside(records) }, onDamagedName, check),
   };
 }
 

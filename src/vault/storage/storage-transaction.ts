@@ -5,7 +5,7 @@ import {
   sealedRange,
   type Uuid,
 } from '../../barrier/index.ts';
-import { latin1Text, StrongroomError } from '../../lib/index.ts';
+import { type Cancellation, latin1Text, StrongroomError } from '../../lib/index.ts';
 import type {
   KeyRange,
   RangeRead,
@@ -16,6 +16,7 @@ import type {
   View,
 } from '../../store/index.ts';
 import { ListingPage, storedChildren } from './children.ts';
+import type { CommitCheck, NestedRunner, Touched } from './commit-check.ts';
 import { listedPastDamage, type OnDamagedName, unlessDamagedName } from './damaged-names.ts';
 import { KeyMap } from './key-map.ts';
 import { PendingWrites } from './pending-writes.ts';
@@ -26,8 +27,8 @@ import {
   type RecordArea,
   type StorageTransaction,
 } from './storage.ts';
-import { type StorageOptions, storedBelow } from './storage-view.ts';
-import { KEYRING_RECORD, systemKey } from './system-record.ts';
+import { openStorageView, type StorageOptions, storedBelow } from './storage-view.ts';
+import { KEYRING_RECORD, NEW_KEY_WRITE, systemKey } from './system-record.ts';
 
 /** The store allows two more, which the fence around a restore may add. */
 const READS_MAX = 16_382;
@@ -39,13 +40,18 @@ const LOCATIONS_MAX = 4;
 
 /** A storage transaction with the function that only the vault uses. Handlers see a `StorageTransaction`. */
 export interface OpenTransaction extends StorageTransaction {
+  /** Runs the `CommitCheck`, after the last write. Await the result if there is one. */
+  check(runner: NestedRunner, signal: Cancellation): Promise<void> | undefined;
   /** Returns the transaction to propose. The open transaction can continue, and this can be called again. */
   toTransaction(requestId?: Uint8Array, receipt?: Uint8Array): Transaction;
 }
 
 /** Reads through `view` and collects writes. Nothing is written until the result of `toTransaction` is proposed. */
-export function openStorageTransaction(options: StorageOptions): OpenTransaction {
-  return new SealedTransaction(options);
+export function openStorageTransaction(
+  options: StorageOptions,
+  check?: CommitCheck,
+): OpenTransaction {
+  return new SealedTransaction(options, check);
 }
 
 /** A location that was read, with its store key. */
@@ -68,8 +74,12 @@ class SealedTransaction implements OpenTransaction {
   /** The namespace whose keys were remembered last. */
   #keysOf: Uuid | undefined;
   #effects: readonly Effect[] | undefined;
+  readonly #check: CommitCheck | undefined;
+  #touched: Touched[] | undefined;
+  #needsCheck = false;
 
-  constructor({ view, barrier, onDamagedName = () => {} }: StorageOptions) {
+  constructor({ view, barrier, onDamagedName = () => {} }: StorageOptions, check?: CommitCheck) {
+    this.#check = check;
     this.#view = view;
     this.#barrier = barrier;
     this.#onDamagedName = onDamagedName;
@@ -185,6 +195,7 @@ class SealedTransaction implements OpenTransaction {
     value: Uint8Array,
     options?: { readonly expiresAtMs?: number },
   ): void {
+    this.#touch(area, path, false);
     const wanted = locationIn(area, path);
     const known = this.#known(wanted);
     const location = known?.location ?? wanted;
@@ -201,10 +212,12 @@ class SealedTransaction implements OpenTransaction {
   }
 
   delete(area: RecordArea, path: readonly string[]): void {
+    this.#touch(area, path, false);
     this.#pending.add({ kind: 'delete', key: this.#keyOf(locationIn(area, path)) });
   }
 
   deleteBelow(area: RecordArea, folder: readonly string[]): void {
+    this.#touch(area, folder, true);
     const { start, end } = this.#barrier.rangeBelow(locationIn(area, folder));
     this.#pending.addRange(start, end);
   }
@@ -221,6 +234,28 @@ class SealedTransaction implements OpenTransaction {
   toTransaction(requestId?: Uint8Array, receipt?: Uint8Array): Transaction {
     const stored = this.#toStored(requestId, receipt);
     return this.#effects === undefined ? stored : { ...stored, effects: this.#effects };
+  }
+
+  check(runner: NestedRunner, signal: Cancellation): Promise<void> | undefined {
+    if (!this.#needsCheck) return undefined;
+    const checked = this.#check?.run({
+      before: openStorageView({ view: this.#view, barrier: this.#barrier }),
+      after: this,
+      touched: this.#touched ?? [],
+      requireUnchanged: (area, folder) => this.#rememberBelow(area, folder),
+      commitFirst: (work) => runner.commitFirst(work, signal),
+    });
+    return checked?.then(({ hasNewKey }) => {
+      if (hasNewKey) this.#pending.add(NEW_KEY_WRITE);
+    });
+  }
+
+  #touch(area: RecordArea, path: readonly string[], isFolder: boolean): void {
+    const interest = this.#check?.interestIn(area);
+    if (interest === undefined) return;
+    this.#touched ??= [];
+    this.#touched.push({ area, path, isFolder });
+    this.#needsCheck ||= interest === 'check';
   }
 
   #toStored(requestId?: Uint8Array, receipt?: Uint8Array): Transaction {

@@ -6,6 +6,8 @@ export interface RecordArea {
   readonly namespace: Uint8Array;
   readonly mount: Uint8Array;
   readonly kind: number;
+  /** The mount, if it is known. It spares the check at the commit a search. */
+  readonly owner?: { readonly type: string; readonly path: string };
 }
 
 /** The location of a record. The fields are written out for speed, because this runs with every read and write. */

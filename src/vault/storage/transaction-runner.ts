@@ -72,6 +72,11 @@ export class TransactionRunner {
     );
   }
 
+  /** Commits a transaction while another is open. It has a lock of its own, because the open one may hold this one's. */
+  commitFirst(work: (storage: StorageTransaction) => void, signal: Cancellation): Promise<unknown> {
+    return new TransactionRunner(this.#storage, this.#commit).run(work, { signal });
+  }
+
   async #attempt<T>(
     work: (storage: StorageTransaction) => T | Promise<T>,
     options: RunOptions<T>,
@@ -84,6 +89,8 @@ export class TransactionRunner {
     try {
       const pending = work(storage);
       result = pending instanceof Promise ? await pending : pending;
+      const checking = storage.check(this, options.signal);
+      if (checking !== undefined) await checking;
       transaction = storage.toTransaction(options.requestId, options.receipt?.(result));
     } finally {
       // Closed before waiting for the commit, because an open view keeps old data in memory.

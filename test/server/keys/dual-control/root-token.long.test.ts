@@ -175,6 +175,7 @@ test.runIf(softHsmInstalled)(
 
     await root.call('namespace.create', { path: 'team' });
     await consented(() => root.call('namespace.delete', { path: 'team' }));
+    await consented(() => root.call('deleted.purge', { items: ['team'] }));
     await consented(() =>
       root.call('cluster.allowHosts', { node: 1, hosts: ['vault.example.org'] }),
     );
