@@ -12,6 +12,7 @@ export {
 } from './calls/consistency.ts';
 export { takeNotes } from './calls/response-notes.ts';
 export type { RestoreOptions, SnapshotControls } from './calls/snapshot-controls.ts';
+export { type RestoreResult, restoreResult } from './calls/snapshot-controls.ts';
 export type { StreamCaller } from './calls/stream-caller.ts';
 export { UnfinishedMessages } from './calls/unfinished-messages.ts';
 export { type ConnectionBounds, ConnectionGate } from './connection-gate.ts';

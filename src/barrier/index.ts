@@ -29,6 +29,7 @@ export {
   sealedRange,
 } from './location-key.ts';
 export {
+  adoptNamespaceKey,
   moveKeysToRecords,
   NAMESPACE_KEY_RECORDS,
   namespaceKeyRecord,

@@ -144,7 +144,7 @@ export function addNamespaceKey(keyring: Keyring, namespace: Uuid, random: Rando
 export function addNamespaceKeys(
   keyring: Keyring,
   namespaces: readonly Uuid[],
-  random: Random,
+  random: Pick<Random, 'bytes'>,
 ): Keyring {
   const content = copyOf(keyring);
   for (const namespace of namespaces) {

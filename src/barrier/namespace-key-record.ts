@@ -5,7 +5,13 @@ import {
   sealCommitted,
   type WriteAad,
 } from './committing-aead.ts';
-import { addWrappingKey, copyOfKeyring, type Keyring, removeNamespaceKey } from './keyring.ts';
+import {
+  addNamespaceKeys,
+  addWrappingKey,
+  copyOfKeyring,
+  type Keyring,
+  removeNamespaceKey,
+} from './keyring.ts';
 import type { Uuid } from './location.ts';
 import { KEY_BYTES, NONCE_BYTES } from './sodium.ts';
 
@@ -58,6 +64,24 @@ export function moveKeysToRecords(
     records.set(namespaceKeyRecord(namespace), wrapNamespaceKey(whole, namespace, key, random));
   }
   return { keyring: removeNamespaceKey(whole, ...namespaces), records };
+}
+
+/**
+ * Gives a keyring the key that a namespace has in another state. The result is that of `moveKeysToRecords`.
+ * @throws StrongroomError `barrier.tampered`, `barrier.keyring-full`
+ */
+export function adoptNamespaceKey(
+  target: Keyring,
+  namespace: Uuid,
+  source: { readonly keyring: Keyring; readonly record: Uint8Array | undefined },
+  random: Random,
+): ReturnType<typeof moveKeysToRecords> {
+  const key =
+    source.keyring.reveal().namespaceKeys.get(hex(namespace))?.slice() ??
+    unwrapNamespaceKey(source.keyring, namespace, source.record ?? new Uint8Array());
+  using added = addNamespaceKeys(target, [namespace], { bytes: () => key });
+  if (target.hasKeyRecords) return moveKeysToRecords(added, [namespace], random);
+  return { keyring: copyOfKeyring(added), records: new Map() };
 }
 
 /** Returns a record with the same key, under the newest wrapping key. @throws StrongroomError `barrier.tampered` */

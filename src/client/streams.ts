@@ -10,6 +10,7 @@ import {
   sleep,
   spreadBackoffMs,
 } from '../lib/index.ts';
+import type { messages } from '../lib/wire/index.ts';
 import { decodeMessage, encodeMessage, methods } from '../lib/wire/index.ts';
 import type { Calls } from './calls.ts';
 import { abortFailure, failureOfCall, isOutage, unreachable } from './failures.ts';
@@ -186,6 +187,16 @@ export interface RestoreOptions {
   readonly shares?: readonly string[];
   /** Whether tokens that ended after the snapshot was taken become valid again. */
   readonly reviveTokens?: boolean;
+  /** Whether only the report is made. An earlier release refuses this and the next three options. */
+  readonly dryRun?: boolean;
+  /** Whether newer keys, passwords, leases and revocations are kept. */
+  readonly carryForward?: boolean;
+  /** Whether the snapshot's cluster still runs, so that this one must not contact its servers by itself. */
+  readonly rehearsal?: boolean;
+  /** The id of a replaced state, which is restored instead of a file. */
+  readonly replacedState?: string;
+  /** Called with everything that the restore loses or carries forward. */
+  readonly onReport?: (report: messages.ClusterRestoreReport) => void;
   /** Called for each thing that had ended after the snapshot and is valid again, such as a revoked certificate. */
   readonly onWarning?: (warning: string) => void;
 }
@@ -205,18 +216,21 @@ export async function restoreSnapshot(
   const { call, answer, answered } = openUpload(channel, path, metadataOf(caller, options));
   const stopListening = cancelWith(caller, options, call);
   try {
-    let restore: RestoreOptions = options;
-    for await (const data of chunks) {
+    const { foreign = false, shares = [], reviveTokens = false, replacedState = '' } = options;
+    const { dryRun = false, carryForward = false, rehearsal = false } = options;
+    const flags = { foreign, reviveTokens, dryRun, carryForward, rehearsal };
+    let first: object = { ...flags, shares: [...shares], replacedState };
+    for await (const data of replacedState === '' ? chunks : [new Uint8Array()]) {
       if (answered.aborted) break;
-      const { foreign = false, shares = [], reviveTokens = false } = restore;
-      restore = {};
-      const chunk = { data, foreign, shares: [...shares], reviveTokens };
+      const chunk = { ...first, data };
+      first = {};
       if (!call.write(asBuffer(encodeMessage(request, chunk))))
         await once(call, 'drain', { signal: answered }).catch(() => {});
     }
     call.end();
-    const { revision, warnings } = decodeMessage(response, await answer);
+    const { revision, warnings, report } = decodeMessage(response, await answer);
     for (const warning of warnings) options.onWarning?.(warning);
+    if (report !== undefined) options.onReport?.(report);
     return revision;
   } catch (error) {
     call.cancel();
@@ -238,7 +252,12 @@ export async function findRestorer(
   const nothing = { [Symbol.asyncIterator]: () => ({ next: () => NOTHING }) };
   for (const { target: address } of caller.nodes.inOrder(false)) {
     try {
-      await restoreSnapshot(caller, nothing, { ...options, address, timeoutMs: 0 });
+      await restoreSnapshot(caller, nothing, {
+        ...options,
+        replacedState: '',
+        address,
+        timeoutMs: 0,
+      });
     } catch (error) {
       if (options.signal?.aborted === true) throw error;
       if (!hasCode(error, 'raft.not-leader', 'client.unreachable')) return address;

@@ -31,7 +31,7 @@ export type {
   SealWrapState,
 } from './seal.ts';
 export { sealKeysOf } from './seal-keys.ts';
-export { restoredSealWrap, SEAL_WRAP_RECORD } from './seal-wrap-record.ts';
+export { restoredSealWrap, SEAL_WRAP_RECORD, withKeptKeys } from './seal-wrap-record.ts';
 export { checkedShare } from './share-collector.ts';
 export type { NewShares, ShareCounts } from './shares.ts';
 export {

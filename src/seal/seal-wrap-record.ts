@@ -7,6 +7,9 @@ export const SEAL_WRAP_RECORD = 'seal/wrap';
 /** The name in errors, in place of a slot's. */
 const NAME = '(seal wrap)';
 
+/** The `fromEpoch` of a key that only a state needs which a restore has replaced. */
+const KEPT = -1;
+
 export interface SealWrapEntry {
   /** The first epoch of the keyring whose values need this key. */
   readonly fromEpoch: number;
@@ -65,11 +68,26 @@ export function restoredSealWrap(
   restored: Uint8Array,
 ): Uint8Array {
   const known = present === undefined ? [] : decodeSealWrap(present);
-  const entries = decodeSealWrap(restored).map((entry) => {
-    const { envelopes } = known.find(({ id }) => id === entry.id) ?? entry;
-    return { ...entry, envelopes };
-  });
+  const entries = decodeSealWrap(restored)
+    .filter(isAssigned)
+    .map((entry) => {
+      const { envelopes } = known.find(({ id }) => id === entry.id) ?? entry;
+      return { ...entry, envelopes };
+    });
   return encodeSealWrap(entries);
+}
+
+/** The record with the keys of these other records, in place of those that it kept before. No epoch uses them. */
+export function withKeptKeys(record: Uint8Array, others: readonly Uint8Array[]): Uint8Array {
+  const kept = new Map(others.flatMap(decodeSealWrap).map((entry) => [entry.id, entry]));
+  return encodeSealWrap([
+    ...decodeSealWrap(record).filter(isAssigned),
+    ...[...kept.values()].map((entry) => ({ ...entry, fromEpoch: KEPT })),
+  ]);
+}
+
+export function isAssigned({ fromEpoch }: Pick<SealWrapEntry, 'fromEpoch'>): boolean {
+  return fromEpoch !== KEPT;
 }
 
 function isStoredKeys(value: unknown): value is StoredKeys {

@@ -8,6 +8,7 @@ import type { KeyringEpochs, OpenedSealWrap, SealOptions, SealWrapState } from '
 import {
   decodeSealWrap,
   encodeSealWrap,
+  isAssigned,
   SEAL_WRAP_RECORD,
   type SealWrapEntry,
 } from './seal-wrap-record.ts';
@@ -76,7 +77,9 @@ export class SealWrap implements Disposable {
   get state(): SealWrapState {
     this.#assigned ??= this.#readAssigned();
     if (this.#assigned.length === 0) return 'unused';
-    const isOpen = this.#assigned.every(({ id }) => this.#open.some((key) => key.id === id));
+    const isOpen = this.#assigned
+      .filter(isAssigned)
+      .every(({ id }) => this.#open.some((key) => key.id === id));
     return isOpen ? 'open' : 'closed';
   }
 
@@ -124,7 +127,9 @@ export class SealWrap implements Disposable {
   /** Has the HSMs open every key again. A key that none of them opens stays until it expires. */
   async renew(): Promise<void> {
     const record = this.#deps.records.read(SEAL_WRAP_RECORD);
-    const entries = record === undefined ? [] : decodeSealWrap(record);
+    const stored = record === undefined ? [] : decodeSealWrap(record);
+    // A key that a replaced state needs, too, has two entries.
+    const entries = [...new Map(stored.map((entry) => [entry.id, entry])).values()];
     const renewed = new Map<string, SecretBytes>();
     const forgotten = this.#forgotten;
     for (const entry of entries) {
@@ -186,7 +191,8 @@ export class SealWrap implements Disposable {
     // The first key also covers all older epochs, because a snapshot may restore an older keyring.
     const stored = entries
       .slice(Math.max(first, 0))
-      .map((entry, at) => (at === 0 ? { ...entry, fromEpoch: 0 } : entry));
+      .map((entry, at) => (at === 0 ? { ...entry, fromEpoch: 0 } : entry))
+      .concat(entries.filter((entry) => !isAssigned(entry)));
     const isNextMade = stored.some(({ fromEpoch }) => fromEpoch > latest);
     const next = isNextMade ? undefined : await this.#make(layout, latest + 1);
     await this.#write(next === undefined ? stored : [...stored, next], before);
@@ -232,7 +238,7 @@ export class SealWrap implements Disposable {
     // A key counts as lost only after this node has tried to open it.
     if (this.#isUnused === undefined || working.length === 0 || this.hasChanged) return;
     const entries = this.#readAssigned();
-    const lost = entries.filter((entry) => !this.#isAvailable(entry, working));
+    const lost = entries.filter((entry) => isAssigned(entry) && !this.#isAvailable(entry, working));
     const isLost = (epoch: number) => {
       const entry = entries.find(({ fromEpoch }) => fromEpoch <= epoch);
       return entry === undefined || lost.includes(entry);

@@ -1,4 +1,6 @@
 export type { RegionLink } from '../replication/regions/index.ts';
+export { isRehearsal, REHEARSAL_RECORD } from './background-jobs/rehearsal.ts';
+export { transactAlone } from './background-jobs/transact.ts';
 export type { Consent, Custodians } from './consents/consents.ts';
 export { type AuditRecord, type AuditSink, sinksThatCount } from './contract/audit-sink.ts';
 export type {
@@ -41,6 +43,7 @@ export type {
 } from './core-operations/cluster/backup-operations.ts';
 export type { ClusterControls } from './core-operations/cluster/cluster-controls.ts';
 export { bringsForeignRights } from './core-operations/cluster/cluster-operations.ts';
+export type { ReplacedControls } from './core-operations/cluster/replaced-operations.ts';
 export { awaitsCutOver } from './core-operations/import/awaits-cut-over.ts';
 export type { Rehearse } from './core-operations/import/import-plugin.ts';
 export { foldedLogin, forgetGuessed } from './core-operations/lockout/guessed-names.ts';
@@ -57,6 +60,7 @@ export {
   MEANINGS_WORST_FIRST,
 } from './going-back/difference.ts';
 export { GoingBack } from './going-back/going-back.ts';
+export { RestoreReport, type Sight } from './going-back/restore-report.ts';
 export type { StateMount } from './going-back/state-mounts.ts';
 export type { SpendableRange, Survival } from './going-back/survival.ts';
 export { activePerson } from './identity/active-person.ts';
@@ -71,6 +75,7 @@ export {
   plannedEndMs,
 } from './leases/issue-lease.ts';
 export { leaseImporter } from './leases/lease-importer.ts';
+export { endLeasesOf } from './leases/lease-store.ts';
 export { leasesLeft } from './leases/left-leases.ts';
 export { type RegisteredAccount, type SweptServer, sweepOperation } from './leases/sweep.ts';
 export { managedKeyPlace } from './managed-keys/declared-keys.ts';
@@ -101,7 +106,12 @@ export {
   secretAsBody,
   sensitivePageFields,
 } from './plugin/common-fields.ts';
-export type { ProcedureContext, ReadContext, WriteContext } from './plugin/contexts.ts';
+export type {
+  CallContext,
+  ProcedureContext,
+  ReadContext,
+  WriteContext,
+} from './plugin/contexts.ts';
 export type { DeclaredKey, DeclaredKeys, KeyScope, UnseenKeys } from './plugin/declared-keys.ts';
 export { defineOperation, type Operation } from './plugin/define-operation.ts';
 export type { Delivering } from './plugin/delivering.ts';
@@ -218,6 +228,7 @@ export { TOKEN_LIFE_MAX_MS } from './records/token-record.ts';
 export type { TouchedSecret } from './request/audit-records/touched-secrets.ts';
 export { withEnd } from './request/authorise-stream.ts';
 export { watchForNode } from './request/node-watch.ts';
+export type { Restores } from './restores.ts';
 export type { FullVault, RunningVault } from './running-vault.ts';
 export {
   conditionOf,
@@ -247,8 +258,10 @@ export {
 } from './storage/index.ts';
 export { folderSegments, pathSegments } from './storage/paths.ts';
 export type { Effect } from './storage/storage.ts';
+export { type StorageAccess, storageAccess } from './storage/storage-access.ts';
+export { openStorageView, type SoundView } from './storage/storage-view.ts';
 export { SYSTEM_MOUNT } from './storage/system-record.ts';
-export { throwIfAborted } from './storage/transaction-runner.ts';
+export { TransactionRunner, throwIfAborted } from './storage/transaction-runner.ts';
 export { TOKEN_KEY_LOCATION } from './tokens/authenticator.ts';
 export { checkNetworks, isWithin } from './tokens/bound-addresses.ts';
 export { CallerRights } from './tokens/caller-rights.ts';

@@ -22,6 +22,7 @@ import { lookups } from './request/lookups.ts';
 import { untilChanged } from './request/records-changed.ts';
 import type { Requests } from './request/requests.ts';
 import { watchSecrets } from './request/watching.ts';
+import { Restores } from './restores.ts';
 import { unlessUnreadable } from './storage/unreadable.ts';
 import type { LoginReports } from './tokens/local/login-reports.ts';
 import type { VaultCore, VaultFeatures } from './vault-features.ts';
@@ -75,6 +76,7 @@ export interface RunningVault extends Vault {
   /** Checks which records may survive when an older state replaces this one. */
   readonly survival: Survival;
   readonly goingBack: GoingBack;
+  readonly restores: Restores;
   /** Writes a record that another process of this node has made. @throws StrongroomError `audit.sink-failed` */
   appendAudit(record: AuditRecord): Promise<void>;
   /** The requests to this process, for another one that reports them. */
@@ -131,6 +133,7 @@ export function runningVault<Features extends VaultFeatures>(
     features,
     survival,
     goingBack,
+    restores: new Restores(core, goingBack),
     deletedItems: core.deletedItems,
     consents: core.consents,
     loginReports: authenticator.local.reports,

@@ -21,8 +21,8 @@ export const operationsFaults: readonly SeededFault[] = [
     patches: [
       {
         file: 'server/backups/restore/state-replacement',
-        search: '!isLeftOut(put.key))',
-        replacement: '!isLeftOut(put.key) && (put.key.at(-1) ?? 0) % 8 !== 7)',
+        search: '!isSkipped(record.key))',
+        replacement: '!isSkipped(record.key) && (record.key.at(-1) ?? 0) % 8 !== 7)',
       },
     ],
     trials: [{ scenario: 'new-hardware', ground: 'processes', by: ['restored-elsewhere'] }],

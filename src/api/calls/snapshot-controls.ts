@@ -1,3 +1,4 @@
+import type { messages } from '../../lib/wire/index.ts';
 import type { StreamCaller } from './stream-caller.ts';
 
 /** Snapshots are larger than a message, so they are streamed outside the operation table. The node authorises them. */
@@ -22,6 +23,38 @@ export interface RestoreOptions {
   readonly shares: readonly string[];
   /** Whether tokens that have ended since the snapshot was taken become valid again. */
   readonly reviveTokens: boolean;
+  /** Whether only the report is made. An earlier release refuses this and the next three options. */
+  readonly dryRun?: boolean;
+  /** Whether newer keys, passwords, leases and revocations are kept. */
+  readonly carryForward?: boolean;
+  /** Whether the snapshot's cluster still runs, so that this one must not contact its servers by itself. */
+  readonly rehearsal?: boolean;
+  /** The id of a replaced state, which is restored instead of a file. */
+  readonly replacedState?: string;
+  /** Called with everything that the restore loses or carries forward. */
+  readonly onReport?: (report: messages.ClusterRestoreReport) => void;
   /** Called for each thing that had ended since the snapshot and is valid again, such as a revoked certificate. */
   readonly onWarning?: (warning: string) => void;
+}
+
+export interface RestoreResult {
+  readonly revision: number;
+  readonly warnings: string[];
+  readonly report?: messages.ClusterRestoreReport;
+}
+
+/** Runs a restore, and collects its warnings and its report for one response. */
+export async function restoreResult(
+  controls: SnapshotControls,
+  caller: StreamCaller,
+  chunks: AsyncIterable<Uint8Array>,
+  options: RestoreOptions,
+): Promise<RestoreResult> {
+  const result: Omit<RestoreResult, 'revision'> = { warnings: [] };
+  const revision = await controls.restore(caller, chunks, {
+    ...options,
+    onWarning: (warning) => result.warnings.push(warning),
+    onReport: (report) => Object.assign(result, { report }),
+  });
+  return { ...result, revision };
 }

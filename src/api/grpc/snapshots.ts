@@ -3,7 +3,7 @@ import { decodeStrictly, encodeMessage, methods, WireFormatError } from '../../l
 import { asFailure } from '../calls/as-failure.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
 import { CallScope } from '../calls/call-scope.ts';
-import type { SnapshotControls } from '../calls/snapshot-controls.ts';
+import { restoreResult, type SnapshotControls } from '../calls/snapshot-controls.ts';
 import { sendStream } from './send-stream.ts';
 import type { StreamingCall } from './streaming-call.ts';
 
@@ -38,18 +38,12 @@ export function restoreSnapshotHandler(
       const caller = runner.callerOf(call.headers, call.peer, restore.operation);
       const messages = messagesOf(call.messages());
       const first = await messages.next();
-      const {
-        foreign = false,
-        shares = [],
-        reviveTokens = false,
-      } = first.done === true ? {} : first.value;
-      const warnings: string[] = [];
-      const revision = await controls.restore(
-        { ...caller, signal: scope.signal },
-        chunksOf(first.done === true ? undefined : first.value.data, messages),
-        { foreign, shares, reviveTokens, onWarning: (warning) => warnings.push(warning) },
+      const { data, ...options } = first.value ?? decodeStrictly(restore.request, new Uint8Array());
+      const sender = { ...caller, signal: scope.signal };
+      const chunks = chunksOf(data, messages);
+      call.send(
+        encodeMessage(restore.response, await restoreResult(controls, sender, chunks, options)),
       );
-      call.send(encodeMessage(restore.response, { revision, warnings }));
       call.end();
     } catch (error) {
       const reason: unknown = scope.signal.aborted ? scope.signal.reason : error;
@@ -63,11 +57,15 @@ export function restoreSnapshotHandler(
 }
 
 async function* chunksOf(
-  first: Uint8Array | undefined,
-  rest: AsyncIterable<{ readonly data: Uint8Array }>,
+  first: Uint8Array,
+  rest: ReturnType<typeof messagesOf>,
 ): AsyncGenerator<Uint8Array> {
-  if (first !== undefined) yield first;
-  for await (const { data } of rest) yield data;
+  if (first.length > 0) yield first;
+  for await (const { data, dryRun, carryForward, rehearsal } of rest) {
+    if (dryRun || carryForward || rehearsal)
+      throw invalidRequest('Only the first message of a restore may have options');
+    yield data;
+  }
 }
 
 /** Yields the uploaded messages one at a time, which slows the caller down if the disk is slower than the network. */

@@ -28,7 +28,7 @@ export async function openBackup(
   for (const file of sharesFrom) shares.push(await readSecretText(io, file, 'share'));
   await using client = await clientOf(cluster);
   const onWarning = (warning: string) => io.err(`Warning: ${safeForTerminal(warning)}\n`);
-  const options = { foreign: true, shares, onWarning, signal: io.signal };
+  const options = { foreign: true, rehearsal: true, shares, onWarning, signal: io.signal };
   await client.restoreSnapshot(snapshotAt(io, from), options);
   await makeRootToken(cluster);
 }

@@ -18,6 +18,7 @@ import { pluginCheck } from './plugin-check.ts';
 import { recordsCheck } from './records-check.ts';
 import { regionChecks } from './region-checks.ts';
 import { renewalsCheck } from './renewals-check.ts';
+import { restoreChecks } from './restore-checks.ts';
 import { upgradeCheck } from './upgrade-check.ts';
 
 const checks: readonly Check[] = [
@@ -28,6 +29,7 @@ const checks: readonly Check[] = [
   dualControlCheck,
   recordsCheck,
   ...deletionChecks,
+  ...restoreChecks,
   alertCheck,
   azureRolesCheck,
   renewalsCheck,

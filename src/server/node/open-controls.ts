@@ -1,6 +1,7 @@
 import { CancelSource } from '../../lib/index.ts';
 import { runGuarded } from '../../lib/jobs/index.ts';
 import { permits } from '../../vault/index.ts';
+import { eraseReplacedState, replacedControls } from '../backups/replaced/replaced-controls.ts';
 import type { ControlKey } from '../cluster/lost-majority/control-key.ts';
 import { forgetCaKey, readCaKey } from '../cluster/records/ca-key.ts';
 import {
@@ -50,7 +51,7 @@ export function openControls(core: Core, controlKey: ControlKey): ProcessDeps {
       return await rehearsals.handle(request, from);
     },
     exports: createExportControls(core),
-    access,
+    access: { ...access, eraseReplacedState: (id) => eraseReplacedState(core, id) },
     hsms: core.hsms,
     prepareLinks: (signal) => prepareFormat(core, LINKS, signal),
     prepareImport: (signal) => prepareFormat(core, IMPORTED, signal),
@@ -62,7 +63,10 @@ export function openControls(core: Core, controlKey: ControlKey): ProcessDeps {
     cluster: openClusterControls(core),
     audit: createAuditControls({ ...core, key: gate.auditKey }),
     recovery: openRecoveryControls(core, custody, controlKey),
-    backups: openBackups(core, { ...core, vault: () => late.vault.get() }, closers),
+    backups: {
+      ...openBackups(core, { ...core, vault: () => late.vault.get() }, closers),
+      replaced: replacedControls(core, () => late.vault.get()),
+    },
     sinks: core.sinks,
     firstRootToken: core.firstRootToken,
     random: core.keyRandom,

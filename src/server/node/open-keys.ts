@@ -4,6 +4,7 @@ import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import { createSeal, proofOfRoot, type Seal } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
 import { KEYRING_RECORD } from '../../vault/index.ts';
+import { ReplacedStates } from '../backups/replaced/replaced-states.ts';
 import { ForeignSeals } from '../backups/snapshots/foreign-seal.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { LastContacts } from '../cluster/peers/last-contacts.ts';
@@ -62,6 +63,7 @@ export async function openKeys(foundation: Foundation, contacts: LastContacts) {
     seal,
     hsms,
     foreignSeals,
+    replaced: new ReplacedStates({ ...foundation, ...foundation.identity, keyring, seal }),
   };
 }
 

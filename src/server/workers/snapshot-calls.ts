@@ -1,7 +1,13 @@
 import { once } from 'node:events';
 import { deserialize, serialize } from 'node:v8';
 import type { ServiceError } from '@grpc/grpc-js';
-import type { RestoreOptions, SnapshotControls, StreamCaller } from '../../api/index.ts';
+import {
+  type RestoreOptions,
+  type RestoreResult,
+  restoreResult,
+  type SnapshotControls,
+  type StreamCaller,
+} from '../../api/index.ts';
 import { failureOfCall } from '../../client/index.ts';
 import { invariant } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
@@ -17,12 +23,7 @@ interface Saving {
 
 interface Restoring {
   readonly caller: Omit<StreamCaller, 'signal'>;
-  readonly options: Omit<RestoreOptions, 'onWarning'>;
-}
-
-interface Restored {
-  readonly revision: number;
-  readonly warnings: readonly string[];
+  readonly options: Omit<RestoreOptions, 'onWarning' | 'onReport'>;
 }
 
 /** Snapshots for the clients of a worker. Only the main process can take and restore them. */
@@ -39,7 +40,7 @@ export function snapshotsOfMain(link: Pick<MainLink, 'channel'>): SnapshotContro
         stream.cancel();
       }
     },
-    async restore({ signal, ...caller }, chunks, { onWarning, ...options }) {
+    async restore({ signal, ...caller }, chunks, { onWarning, onReport, ...options }) {
       const opening = { caller, options } satisfies Restoring;
       const stream = openStream(link, RESTORE_SNAPSHOT, signal, opening);
       const response = (async () => {
@@ -57,8 +58,9 @@ export function snapshotsOfMain(link: Pick<MainLink, 'channel'>): SnapshotContro
         stream.end();
         const bytes = await response;
         invariant(bytes !== undefined, 'A restore without a failure has a result', {});
-        const { revision, warnings } = deserialize(bytes) as Restored;
+        const { revision, warnings, report } = deserialize(bytes) as RestoreResult;
         for (const warning of warnings) onWarning?.(warning);
+        if (report !== undefined) onReport?.(report);
         return revision;
       } catch (error) {
         throw isOfCall(error) ? failureOfCall(error) : error;
@@ -82,14 +84,8 @@ export function handleSnapshots(
     RESTORE_SNAPSHOT,
     log,
     async (call, { caller, options }, signal, rest) => {
-      const warnings: string[] = [];
-      const onWarning = (warning: string) => void warnings.push(warning);
       const chunks = { [Symbol.asyncIterator]: () => rest };
-      const revision = await controls.restore({ ...caller, signal }, chunks, {
-        ...options,
-        onWarning,
-      });
-      call.send(serialize({ revision, warnings } satisfies Restored));
+      call.send(serialize(await restoreResult(controls, { ...caller, signal }, chunks, options)));
     },
   );
 }

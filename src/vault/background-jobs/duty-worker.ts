@@ -10,6 +10,7 @@ import { AT_ONCE_MS, dueRecords } from './due-records.ts';
 import { Pace, promptly } from './duty-pacing.ts';
 import { Lane } from './lane.ts';
 import { LeftoverKinds, Leftovers } from './leftovers.ts';
+import { isRehearsal } from './rehearsal.ts';
 import { type DutyDeps, isPaused, runDuty } from './run-duty.ts';
 import { SharedTransactions } from './shared-transactions.ts';
 import { transactAlone } from './transact.ts';
@@ -129,7 +130,7 @@ export class DutyWorker {
 
   async #pass(): Promise<void> {
     const { backend } = this.#deps;
-    if (!backend.isLeader() || backend.barrier() === undefined) {
+    if (!backend.isLeader() || backend.barrier() === undefined || isRehearsal(backend.store)) {
       await this.#dropLanes();
       return;
     }

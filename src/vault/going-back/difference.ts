@@ -21,6 +21,8 @@ export interface Difference {
   readonly fingerprints: readonly string[];
   /** A whole restore sees to it even if nothing is carried forward. */
   readonly isAutomatic: boolean;
+  /** For `unreadable`: the records are intact, and can be compared once an HSM is back. */
+  readonly awaitsHsm?: boolean;
   /**
    * Writes it into the target. Differences must be carried in their order, while both views are open. Absent if it
    * can only be reported.

@@ -109,6 +109,12 @@ export class GoingBack {
     for await (const found of stateMounts(storage))
       for (const kind of this.kindsOf(found.mount)) yield* holdingsOf(storage, found, kind);
   }
+
+  /** The passwords among the holdings of one mount. */
+  async *passwords(storage: SoundView, found: StateMount): AsyncIterable<Holding> {
+    for (const kind of this.kindsOf(found.mount))
+      if (rulesOf(kind).key === undefined) yield* holdingsOf(storage, found, kind);
+  }
 }
 
 async function* holdingsOf(

@@ -48,6 +48,7 @@ export class MountComparison {
   #isCreated = false;
   #hasBrought = false;
   #unreadable: string | undefined;
+  #awaitsHsm = false;
 
   constructor(
     source: MountState<SoundView>,
@@ -79,10 +80,11 @@ export class MountComparison {
     }
     if (this.#unreadable === undefined) return;
     const policyPath = this.#source.mount.path === '' ? 'sys/damaged-records' : '';
-    yield this.#described('unreadable', {
+    const found = this.#described('unreadable', {
       what: `records that ${this.#unreadable}, not compared`,
       policyPath,
     });
+    yield { ...found, awaitsHsm: this.#awaitsHsm };
   }
 
   async *#subjects(meaning: Meaning, kind: DeclaredKind): AsyncIterable<Subject> {
@@ -106,6 +108,7 @@ export class MountComparison {
   }
 
   #skip(error: unknown): undefined {
+    this.#awaitsHsm ||= hasCode(error, 'seal.wrap-unavailable');
     if (hasCode(error, 'seal.wrap-unavailable')) this.#unreadable = 'need an unavailable HSM';
     else if (hasCode(error, 'barrier.tampered', 'barrier.no-namespace-key'))
       this.#unreadable = 'are damaged';

@@ -1,6 +1,5 @@
 import { isSealWrapped, sealedRange, type Uuid } from '../../barrier/index.ts';
 import { type Cancellation, fromHex, hasCode, hex, StrongroomError } from '../../lib/index.ts';
-import { type EntityRecord, identityArea, identityKind } from '../identity/identity-records.ts';
 import { rulesOf } from '../plugin/in-restore.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
 import type { MountRecord } from '../records/mount-record.ts';
@@ -27,9 +26,6 @@ interface MountedPlugin {
   readonly mount: Uuid;
   readonly plugin: Plugin;
 }
-
-/** The most changes that are reported, because nobody would read more. */
-const REPORTED_MAX = 1_000;
 
 /** Decides which records may remain when an older state is restored, so that nothing revoked comes back. */
 export class Survival {
@@ -72,29 +68,10 @@ export class Survival {
     return found;
   }
 
-  /**
-   * Lists what an older state from this time would undo, such as disabled people and revoked certificates.
-   * @throws StrongroomError `seal.sealed`
-   */
-  async endedSince(ms: number): Promise<readonly string[]> {
-    using view = this.#storage.view();
-    const found: string[] = [];
-    const add = (what: string, atMs: number) => {
-      if (atMs > ms && found.length < REPORTED_MAX) found.push(what);
-    };
-
-    for (const namespace of await this.#namespaces(view))
-      for await (const { value } of recordsIn(view, identityArea(namespace, identityKind.entity))) {
-        const { name, disabled, updatedAtMs } = decodeRecord<EntityRecord>(value);
-        if (disabled) add(`entity ${name}, disabled`, updatedAtMs);
-      }
-    return found;
-  }
-
   /** Reads the records with counters that must never go back, before a restore. @throws StrongroomError */
-  async counters(): Promise<ReadonlyMap<string, Uint8Array>> {
+  async counters(state?: StorageView): Promise<ReadonlyMap<string, Uint8Array>> {
     const found = new Map<string, Uint8Array>();
-    for (const { id, value } of await this.#counted()) found.set(id, value);
+    for (const { id, value } of await this.#counted(state)) found.set(id, value);
     return found;
   }
 
@@ -118,8 +95,9 @@ export class Survival {
     }
   }
 
-  async #counted() {
-    using view = this.#storage.view();
+  async #counted(state?: StorageView) {
+    using present = this.#storage.view();
+    const view = state ?? present;
     const found = [];
     for await (const { namespace, mount, plugin } of this.#mounts(view))
       for (const kind of Object.values(plugin.records ?? {})) {

@@ -4,6 +4,7 @@ import { createConnection } from 'node:net';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, it } from 'vitest';
+import type { RestoreOptions, SnapshotControls } from '../../../src/api/index.ts';
 import { asAbortSignal, type Cancellation, deferred } from '../../../src/lib/index.ts';
 import { ApiFixture, aLeader } from '../fixture.ts';
 
@@ -147,4 +148,26 @@ it('nothing stays open if a client disconnects before the first piece of a snaps
   await closed.promise;
   session.close();
   expect((await fetch(at(PATH))).status).toBe(200);
+});
+
+it('a dry run and carrying forward have their own paths, and are never ignored on another', async () => {
+  api = await start();
+  const report = { groups: [], replacedState: '', keptForMs: 0, whyNotKept: '', earlierStates: [] };
+  const seen: RestoreOptions[] = [];
+  const restore: SnapshotControls['restore'] = async (_, chunks, options) => {
+    await text(chunks);
+    seen.push(options);
+    options.onReport?.({ ...report, isDryRun: options.dryRun === true });
+    return 1;
+  };
+  Object.assign(api.snapshots, { restore });
+  const post = (rest: string) => fetch(at(PATH + rest), { method: 'POST', body: 'a snapshot' });
+  for (const rest of ['?dry_run=true', '-force?carry_forward=true', '-carry-forward?dry_run=true'])
+    expect((await post(rest)).status).toBe(400);
+  expect(await (await post('-dry-run')).json()).toMatchObject({ data: { dry_run: true } });
+  expect((await post('-carry-forward?force=true')).status).toBe(200);
+  expect(seen).toMatchObject([
+    { dryRun: true, carryForward: false, foreign: false },
+    { dryRun: false, carryForward: true, foreign: true },
+  ]);
 });

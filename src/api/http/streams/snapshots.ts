@@ -1,5 +1,11 @@
 import { Readable } from 'node:stream';
-import type { SnapshotControls } from '../../calls/snapshot-controls.ts';
+import { invalidRequest } from '../../../lib/index.ts';
+import type { messages } from '../../../lib/wire/index.ts';
+import {
+  type RestoreOptions,
+  restoreResult,
+  type SnapshotControls,
+} from '../../calls/snapshot-controls.ts';
 import type { StreamCaller } from '../../calls/stream-caller.ts';
 import { envelopeResponse } from '../envelope.ts';
 import type { DirectRoute, HttpCall } from '../http-call.ts';
@@ -10,20 +16,52 @@ const PATH = 'sys/storage/raft/snapshot';
 /** Snapshots of the whole state over HTTP. They may be larger than the memory, so they are streamed both ways. */
 export function snapshotRoutes(controls: SnapshotControls): readonly DirectRoute[] {
   const streams = { isStream: true, isOfLeader: true };
-  const restore = (foreign: boolean) => async (call: HttpCall) => {
-    // With an unusual spelling of the path, the upload was not recognised as a stream, so its body is already in
-    // memory.
-    const { body, pieces = Readable.from([body]) } = call.parts.request;
-    const reviveTokens = call.query.flag('revive_tokens') ?? false;
-    await controls.restore(callerOf(call), pieces, { foreign, shares: [], reviveTokens });
-    return envelopeResponse(undefined, 'write', call.parts.requestId);
-  };
+  const upload = (suffix: string, fixed: Partial<RestoreOptions>): DirectRoute => ({
+    ...streams,
+    verb: 'write',
+    template: PATH + suffix,
+    respond: (call) => restore(call, controls, fixed),
+  });
   return [
     // Not redirected, because Vault's Go client reads the body of the redirect as the snapshot.
     { isStream: true, verb: 'read', template: PATH, respond: (call) => save(call, controls) },
-    { ...streams, verb: 'write', template: PATH, respond: restore(false) },
-    { ...streams, verb: 'write', template: `${PATH}-force`, respond: restore(true) },
+    upload('', { foreign: false, dryRun: false, carryForward: false }),
+    upload('-force', { foreign: true, dryRun: false, carryForward: false }),
+    // These are paths, because an older leader would ignore a parameter, and restore without it.
+    upload('-dry-run', { dryRun: true }),
+    upload('-carry-forward', { dryRun: false, carryForward: true }),
   ];
+}
+
+/** @param fixed the options that the path decides. */
+async function restore(call: HttpCall, controls: SnapshotControls, fixed: Partial<RestoreOptions>) {
+  const has = (name: string) => call.query.flag(name) ?? false;
+  const asked = { dryRun: has('dry_run'), carryForward: has('carry_forward') };
+  const flags = { foreign: fixed.foreign ?? has('force'), reviveTokens: has('revive_tokens') };
+  const options = { ...asked, ...flags, shares: [], ...fixed };
+  if ((asked.dryRun && !options.dryRun) || (asked.carryForward && !options.carryForward))
+    throw invalidRequest(`Nothing was restored: use ${PATH}-dry-run or ${PATH}-carry-forward`);
+  const wantsReport = options.dryRun || options.carryForward || has('report');
+  // With an unusual spelling of the path, the upload was not recognised as a stream, so its body is already in memory.
+  const { body, pieces = Readable.from([body]) } = call.parts.request;
+  const { report, warnings } = await restoreResult(controls, callerOf(call), pieces, options);
+  const reply = wantsReport && report ? { data: reportJson(report), warnings } : undefined;
+  return envelopeResponse(reply, 'write', call.parts.requestId);
+}
+
+function reportJson(report: messages.ClusterRestoreReport) {
+  return {
+    dry_run: report.isDryRun,
+    groups: report.groups.map(({ isCarried, items, ...group }) => ({
+      ...group,
+      carried: isCarried,
+      items: items.map((item) => ({ ...item })),
+    })),
+    replaced_state: report.replacedState,
+    kept_for: report.keptForMs / 1000,
+    why_not_kept: report.whyNotKept,
+    earlier_states: report.earlierStates,
+  };
 }
 
 const callerOf = ({ parts, signal }: HttpCall): StreamCaller => ({ ...parts.caller, signal });

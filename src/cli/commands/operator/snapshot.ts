@@ -4,13 +4,11 @@ import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { homePath, isStoreAddress } from '../../../lib/index.ts';
-import { restoreSnapshot } from '../../backups/restore-snapshot.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { unreadable } from '../../errors/file-trouble.ts';
 import { usageError } from '../../errors/usage.ts';
 import { flag } from '../../input/flag.ts';
-import { readShares } from '../../input/secret-text.ts';
 import type { CliIo } from '../../io.ts';
 import { type Destination, destinationOf } from '../../output/destination.ts';
 import {
@@ -23,10 +21,9 @@ import { timeText } from '../../output/times.ts';
 import { writeTo } from '../../output/write-file.ts';
 import { printed } from '../../vault-compat/flags.ts';
 import { vaultForm } from '../../vault-compat/form.ts';
+import { afterRestoreCommands, restore, restoreFlags } from './whole-restore.ts';
 
 const CHUNK_BYTES = 256 * 1024;
-const NO_LEADER =
-  'A restore needs a majority of the voters. If most are lost for good, run "strongroom operator recover" on a remaining node, which has newer data than a backup.';
 /** The help text for the argument that names a snapshot. */
 export const SOURCE =
   'a file, "-" for standard input, or a directory or s3://BUCKET/FOLDER (also gs://, az://): the last verified backup there';
@@ -105,14 +102,15 @@ export const snapshotCommands = (group: 'operator' | 'operator raft'): CommandTa
     about: 'replace all data with a snapshot',
     args: { '<file>': SOURCE },
     flags: {
-      '--yes': 'confirm that everything written since then is lost',
+      ...restoreFlags,
       '--foreign': 'accept a snapshot of another cluster that the leader can decrypt',
-      '--revive-tokens': 'also restore tokens that have expired or been revoked since then',
+      '--rehearsal': 'with --foreign: that cluster still runs, so contact none of its servers',
       '--shares-from <@file...>': 'key shares from the time of the snapshot, one per file',
     },
-    run: restore,
+    run: (cli: Cli, file: string) => restore(cli, file, () => snapshotAt(cli.io, file)),
     vault: group === 'operator raft' ? restoreOverHttp : undefined,
   },
+  ...(group === 'operator' && afterRestoreCommands),
   [`${group} snapshot inspect`]: {
     about: 'check a snapshot, and show its contents and what can decrypt it; needs no server',
     args: { '<file>': SOURCE },
@@ -126,34 +124,6 @@ export const snapshotCommands = (group: 'operator' | 'operator raft'): CommandTa
     run: copy,
   },
 });
-
-async function restore(cli: Cli, file: string): Promise<void> {
-  const { io, options } = cli;
-  if (!options.flag('yes'))
-    throw usageError('Cannot restore without --yes: everything written since the snapshot is lost');
-  const client = await cli.client();
-  const shares = await readShares(io, options.list('shares-from'));
-  const warnings: string[] = [];
-  const how = {
-    onWarning(warning: string) {
-      if (warnings.includes(warning)) return;
-      warnings.push(warning);
-      cli.warn({ warnings: [warning] });
-    },
-    foreign: options.flag('foreign'),
-    shares,
-    reviveTokens: options.flag('revive-tokens'),
-  };
-  const onWait = ({ message }: Error) =>
-    io.err(`Waiting for a leader: ${safeForTerminal(message)}\n${NO_LEADER}\n`);
-  const revision = await (file === '-'
-    ? client.restoreSnapshot(snapshotAt(io, file), io.signal, how)
-    : restoreSnapshot(client, () => snapshotAt(io, file), io.signal, { ...how, onWait }));
-  cli.printDone(`Restored from ${file}`, {
-    revision,
-    ...(warnings.length > 0 ? { warnings } : {}),
-  });
-}
 
 async function save(cli: Cli, path: string): Promise<void> {
   const to = fileOrPipe(cli, path);

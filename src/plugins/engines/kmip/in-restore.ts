@@ -110,11 +110,9 @@ export const credentialInRestore: InRestore = {
         ...describeChange(
           credentialLabel(pair),
           [],
-          hasScope
-            ? 'revoked'
-            : 'revoked with its scope (no restore brings it back: issue a new one)',
+          hasScope ? 'revoked' : 'revoked with its scope',
         ),
-        isAutomatic: hasScope,
+        isAutomatic: true,
         carry: (c) => c.copy(pair.kind, pair.path),
       };
     },

@@ -10,7 +10,13 @@ import {
 } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import type { Counter, Gauge } from '../../../lib/telemetry/index.ts';
-import { type MountRef, mountsOf, type Synced, type VaultCore } from '../../../vault/index.ts';
+import {
+  isRehearsal,
+  type MountRef,
+  mountsOf,
+  type Synced,
+  type VaultCore,
+} from '../../../vault/index.ts';
 import type { StorageView } from '../../../vault/storage/index.ts';
 import type { DueNamespaces } from '../indexing/due-namespaces.ts';
 import { opened } from '../indexing/followed-records.ts';
@@ -169,7 +175,8 @@ export class Syncer implements Disposable {
 
   async #round(): Promise<void> {
     const { backend, clock, random } = this.#core;
-    if (!backend.isLeader() || backend.barrier() === undefined) return this.forget();
+    if (!backend.isLeader() || backend.barrier() === undefined || isRehearsal(backend.store))
+      return this.forget();
     this.#lead ??= { id: hex(random.bytes(8)), stop: new AbortController(), queues: new Map() };
     const changed = this.#pending;
     this.#pending = new Map();

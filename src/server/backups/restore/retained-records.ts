@@ -1,6 +1,8 @@
 import type { Write } from '../../../store/index.ts';
 import { KEYRING_RECORD } from '../../../vault/index.ts';
 import { RESTORING_RECORD, systemRange } from '../../cluster/records/system-records.ts';
+import { replacedList } from '../../keys/sealed-records.ts';
+import { ALL_COPIES } from '../replaced/state-copy.ts';
 import type { StoreRange } from './token-fence.ts';
 
 /** Under dual control: which file the restore in progress may use. */
@@ -43,11 +45,12 @@ const retained = [
   'cluster/lift',
   'cluster/key-times/',
   'cluster/rekey-backup',
+  replacedList.name,
 ].sort();
 
 /** Returns the key ranges that a restore does not take from the snapshot, sorted. */
 export function retainedRanges(): readonly StoreRange[] {
-  return retained.map(systemRange);
+  return [...retained.map(systemRange), ALL_COPIES];
 }
 
 /** Whether a write may pass the fence around a restore. */

@@ -1,19 +1,10 @@
 import { areaOfKey, systemKey } from '../../../barrier/index.ts';
-import {
-  type Clock,
-  concatBytes,
-  fromHex,
-  hex,
-  StrongroomError,
-  utf8Bytes,
-  utf8Text,
-} from '../../../lib/index.ts';
-import type { Read, Store, Write } from '../../../store/index.ts';
+import { fromHex, hex, StrongroomError, utf8Bytes, utf8Text } from '../../../lib/index.ts';
+import type { Read, Store, Transaction, Write } from '../../../store/index.ts';
 import {
   ALLOWED_FORMAT_RECORD,
   FROM_020_RECORD,
   type SpendableRange,
-  type Survival,
 } from '../../../vault/index.ts';
 import {
   hasRecord,
@@ -22,9 +13,11 @@ import {
   type SystemCommit,
   systemRange,
 } from '../../cluster/records/system-records.ts';
-import type { Resealer } from './resealer.ts';
-import { batchesOf, type Put } from './restore-batches.ts';
+import { ALL_COPIES, type StateCopy } from '../replaced/state-copy.ts';
+import { batchesOf, type KeyWrite, type Put } from './restore-batches.ts';
+import type { RestoreDeps } from './restore-request.ts';
 import { CONSENTED_RECORD, isWithin, retainedRanges } from './retained-records.ts';
+import { after, hasKey, putOf, recordsOf } from './stored-records.ts';
 import { isTokenKey, keysWithin, type StoreRange, tokenRanges } from './token-fence.ts';
 
 /** A record that exists during a restore, once it has ended all tokens that it must not bring back. */
@@ -39,18 +32,16 @@ const WRITE_MS = 60_000;
 /** Number of batches in flight, so that the next are read while some are synced and applied. */
 const UNDER_WAY_MAX = 4;
 const EVERYTHING = { start: new Uint8Array([0]), end: new Uint8Array([0xff]) };
+const UNMARKING: readonly Write[] = [
+  { kind: 'delete', key: systemKey(SPARED_RECORD) },
+  { kind: 'delete', key: systemKey(CONSENTED_RECORD) },
+  { kind: 'delete-range', ...systemRange(SPENDABLE_RECORDS) },
+  { kind: 'delete', key: systemKey(RESTORING_RECORD) },
+];
 
-export interface ReplacementDeps {
-  readonly store: Store;
-  readonly survival: Pick<Survival, 'survives'>;
-  readonly resealer: (
-    staged: Store,
-    last: RestorePlan['last'],
-  ) => Pick<Resealer, 'reseal'> & Disposable;
-  readonly clock: Clock;
-}
+type ReplacementDeps = Pick<RestoreDeps, 'store' | 'survival' | 'foreignSeals' | 'clock'>;
 
-interface RestorePlan {
+interface ReplacementPlan {
   /** The snapshot's state. */
   readonly staged: Store;
   readonly commit: SystemCommit;
@@ -59,9 +50,13 @@ interface RestorePlan {
   readonly revivesTokens: boolean;
   /** The key ranges of everything but tokens that can be used up or revoked, each with its type of plug-in. */
   readonly spendable: readonly SpendableRange[];
-  /** Records that are written at the end, by name. */
-  readonly last: ReadonlyMap<string, Uint8Array>;
-  /** The records from which `last` was made. The first and the last entry apply only if they are unchanged. */
+  /** Whether a credential comes back although the present state lacks it. */
+  readonly isReturning: (key: Uint8Array) => boolean;
+  /** The copy of the replaced state, which notes the credentials that this restore ends. */
+  readonly copy: StateCopy | undefined;
+  /** The snapshot's keys, sealed for this cluster. */
+  readonly taken: ReadonlyMap<string, Uint8Array>;
+  /** The records from which `taken` was made. The first and the last entry apply only if they are unchanged. */
   readonly sources: readonly Read[];
 }
 
@@ -75,7 +70,7 @@ export async function storedSpendable(store: Store): Promise<readonly SpendableR
 /** Describes the restore that was begun and not finished, if there is one. */
 export function interruptedRestore(
   store: Store,
-): Pick<RestorePlan, 'marker' | 'revivesTokens'> | undefined {
+): Pick<ReplacementPlan, 'marker' | 'revivesTokens'> | undefined {
   using view = store.view();
   const marker = view.get(systemKey(RESTORING_RECORD));
   // Only a restore that revives tokens has no ranges, also if an earlier release began it.
@@ -88,51 +83,52 @@ export class StateReplacement {
   /** The number of credentials that this attempt has ended, because it could not read whether they were valid. */
   unreadable = 0;
   readonly #deps: ReplacementDeps;
-  readonly #plan: RestorePlan;
+  readonly #plan: ReplacementPlan;
 
-  constructor(deps: ReplacementDeps, plan: RestorePlan) {
+  constructor(deps: ReplacementDeps, plan: ReplacementPlan) {
     this.#deps = deps;
     this.#plan = plan;
   }
 
   /** Records that a restore is in progress, after everything that is needed to continue it. */
-  async begin(): Promise<void> {
+  async begin(along: Transaction): Promise<void> {
     const { marker, revivesTokens, spendable, sources } = this.#plan;
     const begun: Write = { kind: 'put', key: systemKey(RESTORING_RECORD), value: marker };
     const writes: Write[] = [];
     if (revivesTokens || !hasRecord(this.#deps.store, RESTORING_RECORD)) {
       writes.push({ kind: 'delete-range', ...systemRange(SPENDABLE_RECORDS) });
       for (let at = 0; at < spendable.length; at += RANGES_A_RECORD) {
-        if (at > 0) await this.#write(writes.splice(0));
+        if (at > 0) await this.write(writes.splice(0));
         const value = textOfRanges(spendable.slice(at, at + RANGES_A_RECORD));
         writes.push({ kind: 'put', key: systemKey(`${SPENDABLE_RECORDS}${at}`), value });
       }
     }
-    await this.#write([...writes, begun], sources);
+    await this.write([...writes, ...along.writes, begun], [...sources, ...along.reads]);
   }
 
-  /** Replaces the content, and removes the marker. @returns the new revision. */
-  async finish(): Promise<number> {
-    const { revivesTokens, last, sources, staged } = this.#plan;
-    await this.#clear(revivesTokens ? [] : await this.#spareTokens());
-    await this.#fill(this.#restored());
-    // In one transaction, so that no crash leaves keys that do not fit the records.
+  /** Removes the marker of a restore that has erased nothing. */
+  async abandon(along: readonly Write[]): Promise<void> {
+    await this.write([...along, ...UNMARKING]);
+  }
+
+  /** Whether a staged credential stays out of the restored state. Call it after `spare`. */
+  isLeftOut(key: Uint8Array): boolean {
+    const { revivesTokens, isReturning } = this.#plan;
+    return !revivesTokens && !hasKey(this.#deps.store, key) && !isReturning(key);
+  }
+
+  /** Writes the keys and removes the marker at once, so that no crash parts them. @returns the new revision. */
+  async finish(last: readonly Write[]): Promise<number> {
+    const { sources, staged } = this.#plan;
     const writes: Write[] = [
-      ...[...last].map(([name, value]) => ({
-        kind: 'put' as const,
-        key: systemKey(name),
-        value,
-      })),
-      { kind: 'delete', key: systemKey(SPARED_RECORD) },
-      { kind: 'delete', key: systemKey(CONSENTED_RECORD) },
-      { kind: 'delete-range', ...systemRange(SPENDABLE_RECORDS) },
-      { kind: 'delete', key: systemKey(RESTORING_RECORD) },
+      ...last,
+      ...UNMARKING,
       { kind: 'put', key: systemKey(RESTORED_RECORD), value: Uint8Array.of(1) },
     ];
     // The cluster retains its own format, which then no longer shows where the content comes from.
     if (!hasRecord(staged, ALLOWED_FORMAT_RECORD))
       writes.push({ kind: 'put', key: systemKey(FROM_020_RECORD), value: Uint8Array.of(1) });
-    return await this.#write(writes, sources);
+    return await this.write(writes, sources);
   }
 
   /**
@@ -142,9 +138,10 @@ export class StateReplacement {
    *
    * @returns the ranges of what stays.
    */
-  async #spareTokens(): Promise<readonly StoreRange[]> {
+  async spare(): Promise<readonly StoreRange[]> {
     const { store, survival, clock } = this.#deps;
-    const { staged, marker, spendable } = this.#plan;
+    const { staged, marker, spendable, revivesTokens, copy } = this.#plan;
+    if (revivesTokens) return [];
     const wereSpared = hasRecord(store, SPARED_RECORD);
     using stored = staged.view();
     const tokens = await tokenRanges(store);
@@ -158,29 +155,35 @@ export class StateReplacement {
         if (survives === 'unreadable') this.unreadable++;
         return survives !== true;
       });
-      if (gone.length > 0) await this.#write(gone.map((key) => ({ kind: 'delete', key })));
+      const writes = gone.map((key): Write => ({ kind: 'delete', key }));
+      if (copy !== undefined) writes.push(...gone.map((key) => copy.markEnded(key)));
+      if (writes.length > 0) await this.write(writes);
     }
-    await this.#write([{ kind: 'put', key: systemKey(SPARED_RECORD), value: marker }]);
+    await this.write([{ kind: 'put', key: systemKey(SPARED_RECORD), value: marker }]);
     // This comes before the state is cleared, because it needs the present keys of the namespaces.
-    await this.#fill(this.#resealed(tokens));
+    await this.fill(this.#resealed(tokens));
     return ranges;
   }
 
   /** Each token keeps the newer of its two records, because the older one would undo renewals. */
   async *#resealed(tokens: readonly StoreRange[]): AsyncGenerator<Put> {
-    const { staged, last } = this.#plan;
+    const { staged, taken } = this.#plan;
     using saved = staged.view();
-    using resealer = this.#deps.resealer(staged, last);
+    using resealer = this.#deps.foreignSeals.resealer(staged, taken);
     for (const range of tokens) {
-      for await (const put of recordsOf(this.#deps.store, range)) {
-        const value = resealer.reseal(put.key, put.value, saved.get(put.key)?.value ?? put.value);
-        if (value === undefined) yield* recordsOf(staged, { start: put.key, end: after(put.key) });
-        else if (value !== put.value) yield { ...put, value };
+      for await (const present of recordsOf(this.#deps.store, range)) {
+        const { key } = present;
+        const value = resealer.reseal(key, present.value, saved.get(key)?.value ?? present.value);
+        if (value === undefined)
+          for await (const one of recordsOf(staged, { start: key, end: after(key) }))
+            yield putOf(one);
+        else if (value !== present.value) yield putOf({ ...present, value });
       }
     }
   }
 
-  async #clear(spared: readonly StoreRange[]): Promise<void> {
+  /** Erases the content. @param spared the result of `spare`. */
+  async clear(spared: readonly StoreRange[]): Promise<void> {
     const stays = [...retainedRanges(), ...spared].sort((a, b) => Buffer.compare(a.start, b.start));
     // Deletes everything between the ranges that stay, in order.
     let start: Uint8Array = EVERYTHING.start;
@@ -189,20 +192,20 @@ export class StateReplacement {
       writes.push({ kind: 'delete-range', start, end: from });
       start = to;
       if (writes.length < RANGES_A_WRITE) continue;
-      await this.#write(writes);
+      await this.write(writes);
       writes = [];
     }
     writes.push({ kind: 'delete-range', start, end: EVERYTHING.end });
-    await this.#write(writes);
+    await this.write(writes);
   }
 
   /** Writes records. Each exists once, so the order of the batches does not matter. */
-  async #fill(records: AsyncGenerator<Put>): Promise<void> {
+  async fill(records: AsyncIterable<KeyWrite>): Promise<void> {
     const underWay = new Set<Promise<unknown>>();
     try {
       for await (const writes of batchesOf(records)) {
         if (underWay.size >= UNDER_WAY_MAX) await Promise.race(underWay);
-        const write = this.#write(writes);
+        const write = this.write(writes);
         underWay.add(write);
         const done = () => underWay.delete(write);
         write.then(done, () => undefined);
@@ -214,24 +217,22 @@ export class StateReplacement {
   }
 
   /** The records that are restored from the snapshot, with their deadlines. */
-  async *#restored(): AsyncGenerator<Put> {
+  async *restored(): AsyncGenerator<Put> {
     const { store } = this.#deps;
     const { staged, revivesTokens, spendable } = this.#plan;
     const typeOf = typeFinder(spendable);
-    const isLeftOut = (key: Uint8Array) => {
-      if (revivesTokens) return false;
-      if (isTokenKey(key)) return true;
-      if (typeOf(key) === undefined) return false;
-      using view = store.view();
-      return view.get(key) === undefined;
+    const isSkipped = (key: Uint8Array) => {
+      // The tokens that stay are written already.
+      if (isTokenKey(key)) return this.isLeftOut(key) || (!revivesTokens && hasKey(store, key));
+      return typeOf(key) !== undefined && this.isLeftOut(key);
     };
     const stays = retainedRanges();
-    for await (const put of recordsOf(staged, EVERYTHING)) {
-      if (!isWithin(stays, put.key) && !isLeftOut(put.key)) yield put;
+    for await (const record of recordsOf(staged, { ...EVERYTHING, end: ALL_COPIES.start })) {
+      if (!isWithin(stays, record.key) && !isSkipped(record.key)) yield putOf(record);
     }
   }
 
-  async #write(writes: readonly Write[], reads: readonly Read[] = []): Promise<number> {
+  async write(writes: readonly Write[], reads: readonly Read[] = []): Promise<number> {
     const limit = AbortSignal.timeout(WRITE_MS);
     const result = await this.#plan.commit({ reads, writes }, limit);
     if (result.kind === 'committed') return result.revision;
@@ -263,21 +264,4 @@ function textOfRanges(ranges: readonly SpendableRange[]): Uint8Array {
 function rangesIn(text: Uint8Array): readonly SpendableRange[] {
   const rows = JSON.parse(utf8Text(text)) as readonly (readonly [string, string, string])[];
   return rows.map(([type, start, end]) => ({ type, start: fromHex(start), end: fromHex(end) }));
-}
-
-async function* recordsOf(store: Store, range: StoreRange): AsyncGenerator<Put> {
-  let { start } = range;
-  using view = store.view();
-  for (;;) {
-    const page = await view.range({ start, end: range.end, limit: PAGE, deadlines: true });
-    for (const { key, value, expiresAtMs } of page)
-      yield { kind: 'put', key, value, ...(expiresAtMs === undefined ? {} : { expiresAtMs }) };
-    const last = page.at(-1);
-    if (last === undefined || page.length < PAGE) return;
-    start = after(last.key);
-  }
-}
-
-function after(key: Uint8Array): Uint8Array {
-  return concatBytes(key, Uint8Array.of(0));
 }

@@ -1,4 +1,4 @@
-import { type Barrier, type SealWrapKey, systemKey } from '../../../barrier/index.ts';
+import type { Barrier, SealWrapKey } from '../../../barrier/index.ts';
 import type { PinGuard } from '../../../hsm/index.ts';
 import { StrongroomError } from '../../../lib/index.ts';
 import {
@@ -16,9 +16,9 @@ import { externalRecords, openRoot } from '../../keys/open-root.ts';
 import { type AskPin, slotConfigOf } from '../../keys/slots.ts';
 import { Resealer } from '../restore/resealer.ts';
 import type { SnapshotHeader } from './snapshot-header.ts';
-import type { ForeignState } from './snapshot-keeper.ts';
 import { checkSnapshotMac, NOT_AUTHENTICATED } from './snapshot-mac.ts';
 import { checkOrigin, refuseOlderKeyring } from './snapshot-origin.ts';
+import { type OpenedState, openedState, readerOf } from './staged-state.ts';
 
 /** How the caller lets a snapshot be opened. */
 interface Opening {
@@ -35,6 +35,16 @@ interface SealedSnapshot {
 
 /** The seal's notes about tokens, above all rejected PINs. By record name. */
 type SealNotes = Map<string, Uint8Array | undefined>;
+
+/** A staged state, with the cluster id that its seal is bound to. */
+interface ForeignState {
+  readonly store: Store;
+  readonly clusterId: string;
+  /** Whether its keyring is sealed under the root that this cluster has now. */
+  readonly isOfPresentRoot: boolean;
+  /** The key of its keyring, if no seal has to be opened for it. `takeOver` disposes it. */
+  readonly root?: Root;
+}
 
 type NodeParts = Needs<'live' | 'records'> & { readonly askPin: AskPin };
 
@@ -138,11 +148,38 @@ export class ForeignSeals {
     const read = readerOf(foreign.store);
     const blob = read(KEYRING_RECORD);
     if (blob === undefined) throw closed(clusterId, 'it has no keyring');
-    const root = foreign.isOfPresentRoot ? undefined : await this.rootOf(clusterId, read, shares);
+    const root = foreign.isOfPresentRoot
+      ? undefined
+      : (foreign.root ?? (await this.rootOf(clusterId, read, shares)));
     using _key = root?.key;
     const taken = this.#keyring.prepareTakeOver({ ...(root && { root }), clusterId, blob });
     // This comes last, because the root may be rotated while it waits for an HSM.
     return new Map([...taken, ...(await this.#sealWrapOf(read))]);
+  }
+
+  /** Decrypts a staged snapshot with its own keyring. @throws StrongroomError `seal.foreign-closed` */
+  async open(store: Store, clusterId: string, shares: readonly string[]): Promise<OpenedState> {
+    const { identity, records } = this.#parts;
+    const read = readerOf(store);
+    const blob = read(KEYRING_RECORD);
+    const layout = read(LAYOUT_RECORD);
+    if (blob === undefined || layout === undefined) throw closed(clusterId, 'it has no keyring');
+    const isOfPresentRoot =
+      clusterId === identity.clusterId && decodeLayout(layout).rootId === this.#keyring.root?.id;
+    const root = isOfPresentRoot ? undefined : await this.rootOf(clusterId, read, shares);
+    using _key = root?.key;
+    const saved = read(SEAL_WRAP_RECORD);
+    const wrap = await this.#seal.openSnapshotSealWrap(
+      saved && restoredSealWrap(records.get(SEAL_WRAP_RECORD)?.value, saved),
+    );
+    try {
+      const keyring = { ...(root && { root }), clusterId, blob };
+      const keyFor = (epoch: number) => wrap.keyFor(epoch);
+      return openedState(store, this.#keyring.openSnapshotBarrier(keyring, keyFor, read), wrap);
+    } catch (error) {
+      wrap[Symbol.dispose]();
+      throw error;
+    }
   }
 
   /** @param taken the result of `takeOver` for this snapshot. @throws StrongroomError `seal.sealed` */
@@ -205,14 +242,6 @@ export class ForeignSeals {
     if (typeof opened !== 'string') return opened;
     throw closed(clusterId, opened);
   }
-}
-
-/** Returns a read-only view, because nothing is written to the staged state. */
-function readerOf(store: Store): (name: string) => Uint8Array | undefined {
-  return (name) => {
-    using view = store.view();
-    return view.get(systemKey(name))?.value;
-  };
 }
 
 function closed(clusterId: string, why: string): StrongroomError {

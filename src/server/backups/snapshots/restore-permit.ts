@@ -5,8 +5,8 @@ import { encodeRecord, type GuardedAction, type Permit } from '../../../vault/in
 import { RESTORING_RECORD, type SystemRecords } from '../../cluster/records/system-records.ts';
 import { notAllowed } from '../../keys/dual-control/dual-control.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
+import type { RestoreFacts } from '../restore/restore-request.ts';
 import { CONSENTED_RECORD } from '../restore/retained-records.ts';
-import type { RestoreFacts } from './snapshot-keeper.ts';
 
 /**
  * The permit to restore one file. No consent can be read or given during a restore, so its facts are stored with the
@@ -32,7 +32,9 @@ export async function restorePermit(
     return await ask({
       effects,
       consequence:
-        'This snapshot replaces all secrets, policies and namespaces. Compare its SHA-256 with that of a backup that you trust.',
+        facts.sha256 === undefined
+          ? 'The state before an earlier restore replaces all secrets, policies and namespaces.'
+          : 'This snapshot replaces all secrets, policies and namespaces. Compare its SHA-256 with that of a backup that you trust.',
       facts: { ...facts },
       along: { reads: [], writes: [{ kind: 'put', key: systemKey(CONSENTED_RECORD), value }] },
     });

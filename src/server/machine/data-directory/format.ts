@@ -43,6 +43,8 @@ export const CONSISTENCY_RECORD = 'format/consistency';
 export const FOREIGN_MOUNTS_FORMAT = 5;
 /** The format with dual control. An older release would not ask the custodians. */
 export const DUAL_CONTROL_FORMAT = 5;
+/** The format with replaced states, which an older release would neither seal again nor purge. */
+export const REPLACED_STATES_FORMAT = 6;
 /** The format with the KMIP engine. An older leader would serve no keys, and its restore would undo revocations. */
 export const KMIP_FORMAT = 5;
 

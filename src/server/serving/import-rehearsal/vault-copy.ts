@@ -1,20 +1,12 @@
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ApiServerOptions, portlessHttp } from '../../../api/index.ts';
 import type { SealWrapKey } from '../../../barrier/index.ts';
 import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../lib/telemetry/index.ts';
 import { anyMethods, decodeStrictly, encodeMessage } from '../../../lib/wire/index.ts';
-import type { Entry, LogIndex } from '../../../raft/index.ts';
-import {
-  encodeTransaction,
-  openStore,
-  type Store,
-  type Transaction,
-  type TransactionResult,
-} from '../../../store/index.ts';
+import type { Store, Transaction } from '../../../store/index.ts';
 import { type AuditSink, noHsms, type Rehearse, type RunningVault } from '../../../vault/index.ts';
-import { READ_ONCE } from '../../backups/snapshots/read-once.ts';
+import { applyTo, stageState } from '../../backups/snapshots/staged-state.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import { SystemRecords } from '../../cluster/records/system-records.ts';
 import {
@@ -73,20 +65,11 @@ async function copyState(
     );
   // A node empties this folder when it starts.
   const directory = join(copiesFolder(config.dataDir), 'rehearsal');
-  closers.add('folder', () => rm(directory, { recursive: true, force: true }));
-  const copy = closers.own(
-    'store',
-    await openStore({
-      directory,
-      clock,
-      log: quietLogger,
-      metrics: quietMetrics,
-      cache: READ_ONCE,
-    }),
-  );
-  await using snapshot = await store.openSnapshot();
-  await copy.installSnapshot(snapshot.meta, snapshot.chunks());
-  return copy;
+  const staged = await stageState({ directory, clock }, async (copy) => {
+    await using snapshot = await store.openSnapshot();
+    await copy.installSnapshot(snapshot.meta, snapshot.chunks());
+  });
+  return closers.own('store', staged).store;
 }
 
 async function openCopied(
@@ -152,18 +135,6 @@ async function openCopied(
   closers.own('reserved identity', opened.reservation);
   closers.own('plug-ins', opened.external);
   return opened.vault;
-}
-
-async function applyTo(store: Store, transaction: Transaction): Promise<TransactionResult> {
-  await store.whenWritable();
-  const { index, term, membership } = store.applied();
-  const entry: Entry = {
-    term,
-    index: (index + 1) as LogIndex,
-    kind: 'command',
-    data: encodeTransaction(transaction),
-  };
-  return store.apply([entry], membership)[0] as TransactionResult;
 }
 
 /** The copy has real secrets, so its requests are audited. Their operations get a prefix, because they changed nothing. */

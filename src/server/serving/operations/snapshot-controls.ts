@@ -1,17 +1,19 @@
 import type { SnapshotControls, StreamCaller } from '../../../api/index.ts';
 import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
 import { runTask } from '../../../lib/jobs/index.ts';
-import { type RunningVault, withEnd } from '../../../vault/index.ts';
+import { type RunningVault, type Sight, withEnd } from '../../../vault/index.ts';
+import type { RestoreDeps, RestoreFacts } from '../../backups/restore/restore-request.ts';
 import type { ForeignSeals } from '../../backups/snapshots/foreign-seal.ts';
 import { restorePermit } from '../../backups/snapshots/restore-permit.ts';
 import { archived } from '../../backups/snapshots/snapshot-archive.ts';
 import { failureOfFile } from '../../backups/snapshots/snapshot-file.ts';
-import { type RestoreFacts, SnapshotKeeper } from '../../backups/snapshots/snapshot-keeper.ts';
+import { SnapshotKeeper } from '../../backups/snapshots/snapshot-keeper.ts';
 import type { Needs } from '../../cluster/needs.ts';
-import type { Feature } from '../../cluster/upgrades/formats-in-use.ts';
+import { allowedFormat, type Feature } from '../../cluster/upgrades/formats-in-use.ts';
+import { REPLACED_STATES_FORMAT } from '../../machine/data-directory/format.ts';
 import type { Gate } from '../gate.ts';
 
-export interface SnapshotDeps {
+export interface SnapshotDeps extends Pick<RestoreDeps, 'seal' | 'replaced'> {
   readonly vault: RunningVault;
   readonly gate: Gate;
   readonly isControlKey: (text: string) => boolean;
@@ -61,10 +63,12 @@ export function snapshotControls(
                 },
               )
           : undefined;
-        const restored = () =>
-          keeper.restore(chunks, { ...options, token, signal, permit }).catch((error: unknown) => {
-            throw failureOfFile(error);
-          });
+        const restored = (sight: Sight | undefined) =>
+          keeper
+            .restore(chunks, { ...options, token, signal, permit, sight })
+            .catch((error: unknown) => {
+              throw failureOfFile(error);
+            });
         // While half of a state is here, no token can be looked up.
         const isRepeat = keeper.mayContinue(token, options);
         if (isRepeat) {
@@ -73,12 +77,12 @@ export function snapshotControls(
             'Repeating an interrupted restore',
           );
         }
-        const { onWarning: _, ...request } = options;
+        const { onWarning: _, onReport: _report, ...request } = options;
         const ended = await (isRepeat
           ? vault.auditRepeatedRestore(caller, request)
           : vault.authorise('cluster.restoreSnapshot', caller, request));
         try {
-          const revision = await restored();
+          const revision = await restored(isRepeat ? undefined : vault.restores.sightOf(token));
           await ended(undefined, consent);
           return revision;
         } catch (error) {
@@ -99,18 +103,21 @@ function openKeeper(parts: NodeParts, deps: SnapshotDeps): SnapshotKeeper {
     folder: config.dataDir,
     survival: {
       keyOf: (token, nowMs) => gate.duringRestore(() => vault.survival.keyOf(token, nowMs)),
-      endedSince: (ms) => gate.duringRestore(() => vault.survival.endedSince(ms)),
       survives: (key, type, nowMs) =>
         gate.duringRestore(() => vault.survival.survives(key, type, nowMs)),
       spendable: () => vault.survival.spendable(),
-      counters: () => gate.duringRestore(() => vault.survival.counters()),
+      counters: (view) => gate.duringRestore(() => vault.survival.counters(view)),
       continueCounters: (...input) => vault.survival.continueCounters(...input),
     },
     requireSpace: (snapshotBytes) => parts.space.requireForRestore(snapshotBytes),
-    root: () => gate.keyring.root,
-    authenticate: (...file) => deps.foreignSeals.authenticate(...file),
-    takeOver: (foreign, shares) => deps.foreignSeals.takeOver(foreign, shares),
-    resealer: (staged, taken) => deps.foreignSeals.resealer(staged, taken),
+    foreignSeals: deps.foreignSeals,
+    keyring: gate.keyring,
+    seal: deps.seal,
+    replaced: deps.replaced,
+    goingBack: vault.goingBack,
+    restores: vault.restores,
+    allowsFormat6: () => allowedFormat(parts.records) >= REPLACED_STATES_FORMAT,
+    random: parts.random,
     prepareFormat: deps.prepareFormat,
     isControlKey: deps.isControlKey,
     clock,

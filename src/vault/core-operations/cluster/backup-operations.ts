@@ -4,6 +4,7 @@ import type { CallContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { type MessageOf, message, type ResponseFields } from '../../plugin/message.ts';
 import type { MessageSpec } from '../../plugin/operation.ts';
+import type { ReplacedControls } from './replaced-operations.ts';
 
 /** Maximum number of records in one request. The size of the message limits their bytes. */
 const RECORDS_MAX = 16_384;
@@ -153,6 +154,7 @@ export type RestoreSecretsResponse = ResponseFields<typeof restoreSecretsRespons
 
 /** The functions behind the backup operations. */
 export interface BackupControls {
+  readonly replaced?: ReplacedControls;
   status(request: MessageOf<typeof backupsRequest>): Promise<BackupsResponse>;
   make(): Promise<ResponseFields<typeof makeBackupResponse>>;
   restoreSecrets(

@@ -1,3 +1,4 @@
+import { restoreReport } from '../../going-back/restore-report.ts';
 import { revision, warnings } from '../../plugin/common-fields.ts';
 import { message } from '../../plugin/message.ts';
 import type { MessageSpec } from '../../plugin/operation.ts';
@@ -188,7 +189,15 @@ export const memberRequest = message('ClusterMemberRequest', {
   },
 });
 
-export const changeResponse = message('ClusterChangeResponse', { revision, warnings });
+export const changeResponse = message('ClusterChangeResponse', {
+  revision,
+  warnings,
+  report: {
+    type: { message: restoreReport },
+    optional: true,
+    about: 'Only for a restore: its price',
+  },
+});
 
 export const finishUpgradeResponse = {
   revision,
@@ -215,5 +224,23 @@ export const restoreSnapshotRequest = {
     type: 'bool',
     about:
       "In the first message only: also restore tokens that were revoked since the snapshot. For another cluster's snapshot, this is always done",
+  },
+  dryRun: {
+    type: 'bool',
+    about: 'In the first message only: return the report, and change nothing',
+  },
+  carryForward: {
+    type: 'bool',
+    about: 'In the first message only: keep newer keys, passwords, leases and revocations',
+  },
+  rehearsal: {
+    type: 'bool',
+    about:
+      "In the first message only: the snapshot's cluster still runs, so this one tries no password and runs no background job",
+  },
+  replacedState: {
+    type: 'string',
+    max: 64,
+    about: 'In the first message only: restore the replaced state with this id instead of a file',
   },
 } as const satisfies MessageSpec;

@@ -11,19 +11,22 @@ import * as messages from './cluster-messages.ts';
 import { discoveryOperation } from './discovery.ts';
 import { logOperations } from './log-operations.ts';
 import { nodeOperations } from './node-operations.ts';
+import { replacedOperations } from './replaced-operations.ts';
 
 const always = () => true;
 
 /**
- * Whether a restore needs sudo, because it brings back revoked tokens, or the tokens and policies of another cluster.
+ * Whether a restore needs sudo, because it brings back ended tokens, or the tokens and policies of another cluster.
  * Any other restore resets only the cluster's own state, so the capability is enough, as in Vault.
  */
 export function bringsForeignRights(restore: {
   readonly foreign: boolean;
   readonly shares: readonly string[];
   readonly reviveTokens: boolean;
+  readonly replacedState?: string;
 }): boolean {
-  return restore.foreign || restore.shares.length > 0 || restore.reviveTokens;
+  const { foreign, shares, reviveTokens, replacedState = '' } = restore;
+  return foreign || shares.length > 0 || reviveTokens || replacedState !== '';
 }
 
 /** `cluster.*`: the vault authorises and audits these operations, and the server's cluster code carries them out. */
@@ -42,6 +45,7 @@ export function clusterPlugin(cluster: ClusterControls, backups: BackupControls)
       ...quotaOperations(),
       ...lockoutOperations(),
       ...backupOperations(backups),
+      ...replacedOperations(backups.replaced),
     ],
     errors: quotaErrors,
     records: lockoutRecords,

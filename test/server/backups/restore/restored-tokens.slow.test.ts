@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { sealedRange, systemKey } from '../../../../src/barrier/index.ts';
-import { hasCode, StrongroomError, utf8Bytes } from '../../../../src/lib/index.ts';
+import { type Barrier, sealedRange, systemKey } from '../../../../src/barrier/index.ts';
+import { hasCode, StrongroomError, SystemRandom, utf8Bytes } from '../../../../src/lib/index.ts';
 import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
 import { approle } from '../../../../src/plugins/auth/index.ts';
 import { pkiEngine, sshEngine } from '../../../../src/plugins/engines/index.ts';
@@ -10,6 +10,11 @@ import {
   type NodeId,
   type Term,
 } from '../../../../src/raft/index.ts';
+import {
+  type KeyDeps,
+  ReplacedStates,
+} from '../../../../src/server/backups/replaced/replaced-states.ts';
+import { Resealer } from '../../../../src/server/backups/restore/resealer.ts';
 import { SnapshotKeeper } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
 import {
   encodeTransaction,
@@ -67,20 +72,33 @@ beforeEach(async () => {
   );
   const layout = { kind: 'put', key: systemKey('seal/layout'), value } as const;
   await commit({ reads: [], writes: [layout] });
-  keeper = new SnapshotKeeper({
+  // This vault has no seal, and all its snapshots have the same keys.
+  const lent = () =>
+    Object.assign(fixture.barrier()?.aside() as Barrier, { [Symbol.dispose]() {} });
+  const keys = {
     store,
-    admit: () => commit,
     clusterId,
+    keyring: { barrier: lent, openSnapshotBarrier: lent },
+    seal: { openSnapshotSealWrap: () => Promise.resolve(undefined) },
+  } as unknown as KeyDeps;
+  keeper = new SnapshotKeeper({
+    ...keys,
+    admit: () => commit,
     folder: temporaryFolder(),
-    resealer: () => ({ reseal: (_, value) => value, [Symbol.dispose]() {} }),
     isControlKey: (text) => text === 'control',
-    root: () => undefined,
-    authenticate: () => Promise.resolve([]),
-    takeOver: () => Promise.resolve(new Map()),
+    foreignSeals: {
+      resealer: () => new Resealer(lent(), lent()),
+      authenticate: () => Promise.resolve([]),
+      takeOver: () => Promise.resolve(new Map()),
+    },
+    replaced: new ReplacedStates(keys),
+    goingBack: vault.goingBack,
+    restores: vault.restores,
+    allowsFormat6: () => false,
+    random: new SystemRandom(),
     survival: {
       keyOf: (token, nowMs) => vault.survival.keyOf(token, nowMs),
       survives: (key, type, nowMs) => vault.survival.survives(key, type, nowMs),
-      endedSince: (ms) => vault.survival.endedSince(ms),
       counters: () => vault.survival.counters(),
       continueCounters: (...parts) => vault.survival.continueCounters(...parts),
       spendable: async () => [...emptyRanges, ...(await vault.survival.spendable())],
@@ -108,7 +126,13 @@ async function restore(
     yield await Promise.resolve(file);
   }
   const signal = new AbortController().signal;
-  return keeper.restore(bytes(), { ...AS_IT_WAS, token: fixture.rootToken, signal, ...more });
+  return keeper.restore(bytes(), {
+    ...AS_IT_WAS,
+    token: fixture.rootToken,
+    sight: () => true,
+    signal,
+    ...more,
+  });
 }
 
 const made = async (payload: object = {}, token = fixture.rootToken) =>
@@ -251,8 +275,8 @@ describe('a snapshot that is restored', () => {
     await restore(file, { onWarning: (warning: string) => warnings.push(warning) });
     const serial = String(revoked?.serial).replaceAll(':', '');
     expect(warnings.map((one) => one.replace(/^.*: /, ''))).toEqual([
-      `certificate ${serial}`,
       'entity anna, disabled',
+      `certificate ${serial}, revoked (at pki)`,
     ]);
   });
 
@@ -308,7 +332,9 @@ describe('a snapshot that is restored', () => {
   it('warns if it cannot list what has ended since', async () => {
     const file = await saved();
     const damaged = new StrongroomError('barrier.tampered', 'A record is damaged');
-    vi.spyOn(fixture.vault.survival, 'endedSince').mockRejectedValue(damaged);
+    vi.spyOn(fixture.vault.goingBack, 'differences').mockImplementation(() => {
+      throw damaged;
+    });
     const warnings: string[] = [];
     await restore(file, { onWarning: (warning: string) => warnings.push(warning) });
     expect(warnings).toEqual([expect.stringContaining('Cannot list the people')]);
@@ -420,7 +446,7 @@ it('a namespace whose deletion has destroyed only its key does not prevent a res
   const onWarning = vi.fn<(warning: string) => void>();
   await restore(file, { onWarning });
   expect(create).toHaveBeenCalled();
-  expect(onWarning).not.toHaveBeenCalled();
+  expect(onWarning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('in namespace half'));
 });
 
 describe('a restore over records that cannot be decrypted', () => {
@@ -429,6 +455,7 @@ describe('a restore over records that cannot be decrypted', () => {
     await restore(file, { onWarning: (warning) => warnings.push(warning) });
     return warnings;
   };
+  const NOT_COMPARED = expect.stringContaining('damaged, not compared');
   const ONE_ENDED = [expect.stringContaining('could not be decrypted: 1.')];
 
   it('retains a token of which only the policy is damaged', async () => {
@@ -439,7 +466,7 @@ describe('a restore over records that cannot be decrypted', () => {
     });
     const file = await saved();
     await damageLast(fixture);
-    expect(await warningsOf(file)).toEqual([]);
+    expect(await warningsOf(file)).toEqual([NOT_COMPARED]);
     expect(await isAlive(token)).toBe(true);
   });
 
@@ -448,7 +475,7 @@ describe('a restore over records that cannot be decrypted', () => {
     const token = await made();
     const file = await saved();
     await damageLast(fixture);
-    expect(await warningsOf(file)).toEqual(ONE_ENDED);
+    expect(await warningsOf(file)).toEqual([...ONE_ENDED, NOT_COMPARED]);
     expect(await alive(intact, token)).toEqual([true, false]);
     await restore(file, { reviveTokens: true });
     expect(await isAlive(token)).toBe(true);

@@ -8,6 +8,7 @@ import { runTask } from '../../../../src/lib/jobs/index.ts';
 import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../../src/raft/index.ts';
 import { createSeal } from '../../../../src/seal/index.ts';
+import { ReplacedStates } from '../../../../src/server/backups/replaced/replaced-states.ts';
 import { RestoreFence } from '../../../../src/server/backups/restore/restore-fence.ts';
 import { ForeignSeals } from '../../../../src/server/backups/snapshots/foreign-seal.ts';
 import { SnapshotKeeper } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
@@ -29,7 +30,7 @@ import {
   type Transaction,
   type TransactionResult,
 } from '../../../../src/store/index.ts';
-import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../../../src/vault/index.ts';
+import { GoingBack, KEYRING_RECORD, ROOT_NAMESPACE } from '../../../../src/vault/index.ts';
 import { CLUSTER_ID } from '../../../harness/seal.ts';
 import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 
@@ -130,15 +131,22 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     admit: () => fence.admitRestore(),
     clusterId: CLUSTER_ID,
     folder,
-    resealer: (staged, taken) => foreignSeals.resealer(staged, taken),
-    root: () => keyring.root,
-    authenticate: (...file) => foreignSeals.authenticate(...file),
-    takeOver: (foreign, shares) => foreignSeals.takeOver(foreign, shares),
+    foreignSeals,
+    keyring,
+    seal,
+    replaced: new ReplacedStates({ store, clusterId: CLUSTER_ID, keyring, seal }),
+    goingBack: new GoingBack([]),
+    restores: {
+      waitingMs: () => 0,
+      listStates: () => Promise.resolve(),
+      checkPasswords: () => Promise.resolve({ working: 0, next: 0 }),
+    },
+    allowsFormat6: () => true,
+    random,
     prepareFormat: (feature, cancelled) => prepareFormat({ records, reports }, feature, cancelled),
     survival: {
       keyOf: () => undefined,
       survives: () => false,
-      endedSince: () => Promise.resolve([]),
       spendable: () => Promise.resolve([]),
       counters: () => Promise.resolve(new Map()),
       continueCounters: () => Promise.resolve(),

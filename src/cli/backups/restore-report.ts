@@ -1,0 +1,52 @@
+import type { messages } from '../../lib/wire/index.ts';
+import { safeForTerminal } from '../output/table.ts';
+import { durationText } from '../output/times.ts';
+
+type Group = messages.ClusterRestoreGroup;
+
+export const carryCommand = (id: string) => `strongroom operator snapshot carry-forward ${id}`;
+
+/** The names in a group, and the number of those that it leaves out. */
+export function linesOf({ items, total, hidden }: Group): readonly string[] {
+  const names = items.map(({ what }) => safeForTerminal(what));
+  if (total === items.length) return names;
+  const unseen = hidden > 0 ? `, of which your policies hide ${hidden}` : '';
+  return [...names, `${total - items.length} more${unseen}`];
+}
+
+export function renderGroups(groups: readonly Group[]): string {
+  return groups
+    .map((group) => `${[`${safeForTerminal(group.title)}:`, ...linesOf(group)].join('\n  ')}\n\n`)
+    .join('');
+}
+
+export function renderDryRun(report: messages.ClusterRestoreReport): string {
+  const found =
+    renderGroups(report.groups) || 'Found no newer key, password, lease or revocation.\n';
+  const kept =
+    report.keptForMs > 0
+      ? `be kept for ${durationText(report.keptForMs)}`
+      : `not be kept, because ${safeForTerminal(report.whyNotKept)}`;
+  return `${found}Secrets and other data would go back. The replaced state would ${kept}.\nThis was a dry run: nothing was changed.\n`;
+}
+
+/** The parts of a restore's report that are not among its warnings, and the next steps. */
+export function renderAftermath(report: messages.ClusterRestoreReport): string {
+  const { groups, replacedState: id, keptForMs, whyNotKept, earlierStates } = report;
+  const lines =
+    id === ''
+      ? [`The replaced state was not kept, because ${whyNotKept}.`]
+      : [
+          `The replaced state is kept for ${durationText(keptForMs)}. To return to it: strongroom operator snapshot take-back ${id} --carry-forward --yes`,
+        ];
+  if (id !== '' && groups.some(isLoss))
+    lines.push(`To bring back its keys, passwords, leases and revocations: ${carryCommand(id)}`);
+  for (const earlier of earlierStates)
+    lines.push(`To bring back what an earlier restore has lost: ${carryCommand(earlier)}`);
+  const others = groups.filter(({ isCarried, meaning }) => isCarried || meaning === 'credential');
+  return renderGroups(others) + lines.map((line) => `${safeForTerminal(line)}\n`).join('');
+}
+
+export function isLoss({ isCarried, meaning }: Group): boolean {
+  return !isCarried && ['revocation', 'key', 'mirror', 'unreadable'].includes(meaning);
+}

@@ -1,0 +1,146 @@
+import { Readable } from 'node:stream';
+import { hasCode, StrongroomError } from '../../../lib/index.ts';
+import type { messages } from '../../../lib/wire/index.ts';
+import {
+  carryCommand,
+  isLoss,
+  renderAftermath,
+  renderDryRun,
+  renderGroups,
+} from '../../backups/restore-report.ts';
+import { restoreSnapshot } from '../../backups/restore-snapshot.ts';
+import type { Cli } from '../../cli.ts';
+import type { CommandTable } from '../../command-table.ts';
+import { usageError } from '../../errors/usage.ts';
+import { readShares } from '../../input/secret-text.ts';
+import { safeForTerminal } from '../../output/table.ts';
+import { timeText } from '../../output/times.ts';
+
+const NO_LEADER =
+  'A restore needs a majority of the voters. If most are lost for good, run "strongroom operator recover" on a remaining node, which has newer data than a backup.';
+const idArg = { '<id>': 'the replaced state, from "operator snapshot replaced"' };
+
+export const restoreFlags = {
+  '--dry-run': 'only list what would be lost, or become valid again',
+  '--carry-forward': 'keep newer keys, passwords, leases and revocations',
+  '--yes': 'confirm that everything else written since then is lost',
+  '--revive-tokens': 'also restore tokens that have expired or been revoked since then',
+};
+
+export const afterRestoreCommands: CommandTable = {
+  'operator snapshot replaced': {
+    about: 'list the states that restores have replaced, and what exists only there',
+    run: listReplaced,
+  },
+  'operator snapshot carry-forward': {
+    about: 'bring back the keys, passwords, leases and revocations of a replaced state',
+    args: idArg,
+    run: carryForward,
+  },
+  'operator snapshot take-back': {
+    about: 'undo a restore: replace all data with the state that it replaced',
+    args: idArg,
+    flags: restoreFlags,
+    run: (cli: Cli, id: string) => restore(cli, `state ${id}`, () => Readable.from([]), id),
+  },
+  'operator snapshot check-passwords': {
+    about: 'try each password that an engine stores once at its server',
+    run: checkPasswords,
+  },
+};
+
+/** Restores a file, or the replaced state with the given id. @param open reads the file from its beginning. */
+export async function restore(
+  cli: Cli,
+  name: string,
+  open: () => AsyncIterable<Uint8Array>,
+  replacedState = '',
+): Promise<void> {
+  const { io, options } = cli;
+  const dryRun = options.flag('dry-run');
+  if (!options.flag('yes') && !dryRun)
+    throw usageError(
+      'Cannot restore without --yes: everything written since the snapshot is lost. --dry-run lists the keys, passwords and revocations among it, and --carry-forward keeps them',
+    );
+  const client = await cli.client();
+  const result: { warnings?: string[]; report?: messages.ClusterRestoreReport } = {};
+  const how = {
+    onWarning(warning: string) {
+      result.warnings ??= [];
+      if (result.warnings.includes(warning)) return;
+      result.warnings.push(warning);
+      cli.warn({ warnings: [warning] });
+    },
+    onReport(report: messages.ClusterRestoreReport) {
+      result.report = report;
+    },
+    foreign: options.flag('foreign'),
+    shares: await readShares(io, options.list('shares-from')),
+    reviveTokens: options.flag('revive-tokens'),
+    carryForward: options.flag('carry-forward'),
+    rehearsal: options.flag('rehearsal'),
+    dryRun,
+    replacedState,
+  };
+  const onWait = ({ message }: Error) =>
+    io.err(`Waiting for a leader: ${safeForTerminal(message)}\n${NO_LEADER}\n`);
+  const revision = await (name === '-'
+    ? client.restoreSnapshot(open(), io.signal, how)
+    : restoreSnapshot(client, open, io.signal, { ...how, onWait })
+  ).catch(explainOlderLeader);
+  const { report } = result;
+  const document = { revision, ...result };
+  if (report?.isDryRun === true) return cli.print({ document, table: () => renderDryRun(report) });
+  if (report !== undefined) io.err(renderAftermath(report));
+  cli.printDone(`Restored from ${name}`, document);
+}
+
+/** An older leader has no code of its own for a field that it does not know. */
+function explainOlderLeader(cause: unknown): never {
+  if (!hasCode(cause, 'request.invalid') || !cause.message.includes('unknown field')) throw cause;
+  throw new StrongroomError(
+    cause.code,
+    'Cannot restore with these flags: the leader runs an earlier release. Nothing was changed; let an upgraded node lead',
+    { cause },
+  );
+}
+
+async function listReplaced(cli: Cli): Promise<void> {
+  const response = await cli.makeKeys('cluster.replacedStates', {});
+  const sections = response.states.map(({ id, replacedAtMs, groups }) => {
+    const found =
+      groups.length === 0
+        ? 'The cluster lacks none of its keys, passwords, leases and revocations.'
+        : `${renderGroups(groups)}To bring these back: ${carryCommand(id)}`;
+    return `State ${id}, replaced at ${timeText(replacedAtMs)}\n${found}\n`;
+  });
+  cli.print({ document: response, table: () => sections.join('\n') || 'No replaced states\n' });
+}
+
+async function carryForward(cli: Cli, id: string): Promise<void> {
+  const response = await cli.makeKeys('cluster.carryForward', { id });
+  const { groups } = response;
+  cli.print({
+    document: response,
+    table: () => renderGroups(groups) || 'Nothing to carry forward\n',
+  });
+  if (groups.some(isLoss))
+    throw new StrongroomError(
+      'cluster.change-refused',
+      "Cannot carry everything forward: repeat the remaining changes by hand. The leader's log may say why",
+    );
+}
+
+async function checkPasswords(cli: Cli): Promise<void> {
+  const groups: messages.ClusterRestoreGroup[] = [];
+  let working = 0;
+  let skip = 0;
+  do {
+    const page = await cli.makeKeys('cluster.checkPasswords', { skip });
+    groups.push(...page.groups);
+    working += page.working;
+    skip = page.next;
+  } while (skip > 0);
+  const table = () => `${renderGroups(groups)}Stored passwords that work: ${working}\n`;
+  cli.print({ document: { working, groups }, table });
+}

@@ -1,0 +1,53 @@
+import { hasCode } from '../../lib/index.ts';
+import { carryCommand, linesOf } from '../backups/restore-report.ts';
+import type { Check } from './check.ts';
+import type { Facts } from './facts.ts';
+
+export const restoreChecks: readonly Check[] = [
+  {
+    id: 'replaced-states',
+    fromDay: 0,
+    isOfCluster: true,
+    subject: 'states that restores have replaced',
+    about: 'No key, password, lease or revocation exists only in a replaced state',
+    problem: 'A restore has undone changes that exist only in the state that it replaced',
+    why: 'That state is purged after the waiting time, and data under its keys is then lost for good',
+    applies: mayHaveStates,
+    async look(facts) {
+      const { states } = await facts.query('cluster.replacedStates', {});
+      return states.flatMap(({ id, groups }) =>
+        groups.map((group) => ({
+          found: `${group.title}: ${linesOf(group).join('; ')}`,
+          mend: carryCommand(id),
+        })),
+      );
+    },
+  },
+  {
+    id: 'rehearsal',
+    fromDay: 0,
+    isOfCluster: true,
+    isAdvice: true,
+    subject: 'background jobs',
+    about: 'Background jobs run',
+    problem: 'This cluster is a copy for a rehearsal or rescue',
+    why: 'It revokes no lease, rotates nothing and syncs no secret',
+    applies: async (facts) => (await facts.query('cluster.replacedStates', {})).isRehearsal,
+    look: () =>
+      Promise.resolve([
+        {
+          found: 'Its background jobs rest',
+          mend: 'to serve from it, restore again without --rehearsal',
+        },
+      ]),
+  },
+];
+
+/** False for nodes of an earlier release, and for tokens that were made for its doctor. */
+function mayHaveStates(facts: Facts): Promise<boolean> {
+  return facts.query('cluster.replacedStates', {}).then(
+    ({ states }) => states.length > 0,
+    (error: unknown) =>
+      facts.isReached && hasCode(error, 'request.deadline-exceeded', 'barrier.wrong-key'),
+  );
+}

@@ -1,0 +1,72 @@
+import { hasCode } from '../../../lib/index.ts';
+import type { Logger } from '../../../lib/telemetry/index.ts';
+import type { Store } from '../../../store/index.ts';
+import type { CarryTarget, Difference, RestoreReport } from '../../../vault/index.ts';
+import { hasKey, recordsOf } from './stored-records.ts';
+import { tokenRanges } from './token-fence.ts';
+
+const TOKENS = { namespace: '', mount: 'auth/token', path: '' };
+
+/** Whether an error ends the whole request, and says nothing about the record at which it occurred. */
+export function isInterruption(error: unknown): boolean {
+  return hasCode(
+    error,
+    'barrier.sealed',
+    'cluster.restoring',
+    'raft.no-leader',
+    'raft.not-leader',
+    'raft.outcome-unknown',
+    'request.cancelled',
+    'request.deadline-exceeded',
+    'seal.sealed',
+    'store.disk-failed',
+    'store.disk-full',
+  );
+}
+
+/** Carries a difference. One that fails must not hold back the others. @returns whether it was carried. */
+export async function tryToCarry(
+  difference: Difference,
+  into: CarryTarget,
+  log: Logger,
+): Promise<boolean> {
+  try {
+    await difference.carry?.(into);
+    return difference.carry !== undefined;
+  } catch (error) {
+    if (isInterruption(error)) throw error;
+    log.warn({ mount: difference.mount, error: String(error) }, 'Cannot carry a change forward');
+    return false;
+  }
+}
+
+/** Counts the tokens that are valid in only one of the two states. Tokens have no names that a report could give. */
+export async function reportTokens(
+  report: RestoreReport,
+  { present, staged }: { readonly present: Store; readonly staged: Store },
+  rule: {
+    readonly nowMs: number;
+    readonly revives: boolean;
+    readonly survives: (key: Uint8Array) => boolean;
+  },
+): Promise<void> {
+  const count = async (store: Store, isCounted: (key: Uint8Array) => boolean) => {
+    let found = 0;
+    for (const range of await tokenRanges(store))
+      for await (const { key, expiresAtMs = rule.nowMs } of recordsOf(store, range))
+        if (expiresAtMs >= rule.nowMs && isCounted(key)) found++;
+    return found;
+  };
+  const newer = await count(present, (key) => !hasKey(staged, key));
+  const ended = await count(staged, (key) => !rule.survives(key));
+  if (newer > 0)
+    report.add({
+      ...TOKENS,
+      meaning: 'credential',
+      what: `tokens that the snapshot lacks: ${newer}`,
+    });
+  if (ended > 0) {
+    const what = `tokens that were revoked or have a use limit: ${ended}`;
+    report.add({ ...TOKENS, meaning: rule.revives ? 'revocation' : 'credential', what });
+  }
+}

@@ -1,0 +1,54 @@
+import { hash } from 'node:crypto';
+import type { RestoreOptions } from '../../../api/index.ts';
+import type { Cancellation } from '../../../lib/index.ts';
+import type { Logger } from '../../../lib/telemetry/index.ts';
+import type { Permit, Restores, Sight, Survival } from '../../../vault/index.ts';
+import type { SystemCommit } from '../../cluster/records/system-records.ts';
+import type { Feature } from '../../cluster/upgrades/formats-in-use.ts';
+import type { KeepDeps } from '../replaced/keep-state.ts';
+import type { ForeignSeals } from '../snapshots/foreign-seal.ts';
+
+export interface RestoreDeps extends KeepDeps {
+  /** See `RestoreFence.admitRestore`. */
+  readonly admit: () => SystemCommit;
+  /** The folder in which a snapshot is staged and verified before anything changes. */
+  readonly folder: string;
+  readonly foreignSeals: Pick<ForeignSeals, 'authenticate' | 'takeOver' | 'resealer'>;
+  readonly survival: Pick<
+    Survival,
+    'keyOf' | 'survives' | 'spendable' | 'counters' | 'continueCounters'
+  >;
+  readonly restores: Pick<Restores, 'waitingMs' | 'listStates' | 'checkPasswords'>;
+  /** Runs before a snapshot with a newer format is restored. @throws StrongroomError `cluster.change-refused` */
+  readonly prepareFormat?: (feature: Feature, signal: Cancellation) => Promise<void>;
+  readonly allowsFormat6: () => boolean;
+  /** Whether a text proves access to this node's data directory. */
+  readonly isControlKey?: (text: string) => boolean;
+  readonly log: Logger;
+}
+
+/** The facts that custodians consent to. Newer ones are absent unless set, so that an upgrade keeps a consent valid. */
+export interface RestoreFacts
+  extends Pick<
+    RestoreOptions,
+    'foreign' | 'reviveTokens' | 'carryForward' | 'rehearsal' | 'replacedState'
+  > {
+  /** Of the snapshot, without an archive around it. */
+  readonly sha256?: string;
+  readonly ofCluster: string;
+  readonly takenAt: string;
+}
+
+export interface RestoreRequest extends RestoreOptions {
+  /** Set under dual control. @throws StrongroomError `seal.consent-needed`, `seal.dual-control` */
+  readonly permit?: ((facts: RestoreFacts) => Promise<Permit>) | undefined;
+  readonly token: string | undefined;
+  /** The names that the report may show. Default: none. */
+  readonly sight?: Sight | undefined;
+  readonly signal: Cancellation;
+}
+
+/** Identifies the token that began a restore, and its kind. Tokens are random, so the hash reveals nothing. */
+export function markerOf(token: string, kind: 'any' | 'plain'): Uint8Array {
+  return hash('sha256', `strongroom/restore${kind === 'any' ? '' : '/plain'} ${token}`, 'buffer');
+}

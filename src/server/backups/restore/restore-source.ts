@@ -1,0 +1,153 @@
+import { createHash, type Hash } from 'node:crypto';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { systemKey } from '../../../barrier/index.ts';
+import { asAbortSignal, StrongroomError } from '../../../lib/index.ts';
+import { decodeLayout, LAYOUT_RECORD } from '../../../seal/index.ts';
+import type { Store } from '../../../store/index.ts';
+import { ALLOWED_FORMAT_RECORD, requireRestorable } from '../../cluster/upgrades/formats-in-use.ts';
+import { stageCopy } from '../replaced/keep-state.ts';
+import { rootOf } from '../replaced/replaced-states.ts';
+import { unarchived } from '../snapshots/snapshot-archive.ts';
+import {
+  readerOf,
+  type StagedState,
+  stageSnapshot,
+  stageState,
+} from '../snapshots/staged-state.ts';
+import { type Lineage, lineageOf, type PastRestore, sharedHistory } from './lineage.ts';
+import type { RestoreDeps, RestoreFacts, RestoreRequest } from './restore-request.ts';
+
+const SNAPSHOT_BYTES_MAX = 1024 ** 4;
+
+/** The staged state that a restore brings back: a snapshot, or a state that an earlier restore has replaced. */
+export interface RestoreSource extends StagedState {
+  readonly facts: Pick<RestoreFacts, 'sha256' | 'replacedState' | 'ofCluster' | 'takenAt'>;
+  readonly bytes: number;
+  readonly origin: Pick<PastRestore, 'from' | 'ofCluster'>;
+  /** Whether the present state descends from one that had the staged record with this revision. */
+  readonly isShared: (revision: number) => boolean;
+  /** Whether a credential comes back although the present state lacks it. */
+  readonly isReturning: (key: Uint8Array) => boolean;
+  /** See `ForeignSeals.takeOver`. */
+  takeOver(): Promise<ReadonlyMap<string, Uint8Array>>;
+}
+
+/** @throws StrongroomError `store.snapshot-invalid`, `seal.foreign-closed`, `store.disk-full` */
+export async function stageFile(
+  deps: RestoreDeps,
+  file: AsyncIterable<Uint8Array>,
+  request: RestoreRequest,
+): Promise<RestoreSource> {
+  const { clusterId: own, foreignSeals } = deps;
+  const arrived = { bytes: 0, digest: request.permit && createHash('sha256') };
+  const chunks = Readable.from(bounded(unarchived(file), deps, arrived), {
+    signal: asAbortSignal(request.signal),
+  });
+  const staged = await stageSnapshot(chunks, {
+    ...stageOf(deps),
+    clusterId: own,
+    foreign: request.foreign,
+    authenticate(header, store) {
+      requireRestorable(allowedIn(store), allowedIn(deps.store));
+      return foreignSeals.authenticate(header, store, request);
+    },
+  });
+  const { store, header } = staged;
+  const { clusterId } = header;
+  const ofCluster = clusterId === own ? undefined : clusterId;
+  try {
+    for (const warning of staged.warnings) request.onWarning?.(warning);
+    const target = { lineage: lineageOf(store), ofCluster };
+    return {
+      ...staged,
+      facts: {
+        sha256: arrived.digest?.digest('hex') ?? '',
+        ofCluster: clusterId,
+        takenAt: new Date(header.takenAtMs).toUTCString(),
+      },
+      bytes: arrived.bytes,
+      origin: { from: store.revision, ofCluster },
+      isShared: sharedHistory({ lineage: presentLineage(deps) }, target),
+      isReturning: () => false,
+      takeOver() {
+        const isOfPresentRoot = clusterId === own && rootIdOf(store) === rootIdOf(deps.store);
+        return foreignSeals.takeOver({ store, clusterId, isOfPresentRoot }, request.shares);
+      },
+    };
+  } catch (error) {
+    await staged[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/** @throws StrongroomError `cluster.change-refused`, `store.disk-full` */
+export async function stageReplaced(deps: RestoreDeps, id: string): Promise<RestoreSource> {
+  const { replaced, clusterId, foreignSeals } = deps;
+  const state = replaced.require(id);
+  deps.requireSpace?.(state.bytes);
+  const copy = replaced.copyOf(state);
+  const isShared = sharedHistory({ lineage: presentLineage(deps) }, { lineage: lineageOf(copy) });
+  let sharedUpTo = 0;
+  // Staged records get new revisions, so the shared ones are written first.
+  const staged = await stageState(stageOf(deps), async (store) => {
+    await stageCopy(copy, store, isShared);
+    sharedUpTo = store.revision;
+    await stageCopy(copy, store, (revision) => !isShared(revision));
+  });
+  return {
+    ...staged,
+    facts: {
+      replacedState: id,
+      ofCluster: clusterId,
+      takenAt: new Date(state.replacedAtMs).toUTCString(),
+    },
+    bytes: state.bytes,
+    origin: { from: state.revision },
+    isShared: (revision) => revision <= sharedUpTo,
+    isReturning: (key) => copy.wasEnded(key),
+    takeOver() {
+      // A purge may have begun while the copy was read.
+      const root = rootOf(replaced.require(id));
+      return foreignSeals.takeOver({ ...staged, clusterId, isOfPresentRoot: false, root }, []);
+    },
+  };
+}
+
+function stageOf({ folder, clock }: RestoreDeps) {
+  return { directory: join(folder, 'restore'), clock };
+}
+
+/** An interrupted restore may have erased the record, so its copy comes first. */
+function presentLineage({ replaced, store }: RestoreDeps): Lineage {
+  const copied = replaced.list().find(({ phase }) => phase === 'copied');
+  return lineageOf(copied === undefined ? store : replaced.copyOf(copied));
+}
+
+function allowedIn(store: Store) {
+  using view = store.view();
+  return view.get(systemKey(ALLOWED_FORMAT_RECORD));
+}
+
+/** The id of the root that this state's keyring is sealed under. */
+function rootIdOf(store: Store): string | undefined {
+  const layout = readerOf(store)(LAYOUT_RECORD);
+  return layout && decodeLayout(layout).rootId;
+}
+
+async function* bounded(
+  chunks: AsyncIterable<Uint8Array>,
+  { requireSpace }: RestoreDeps,
+  arrived: { bytes: number; readonly digest: Hash | undefined },
+): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    arrived.bytes += chunk.length;
+    // Space is checked while the file arrives, because its size is not known before, and it must not fill the disk.
+    requireSpace?.(arrived.bytes);
+    if (arrived.bytes > SNAPSHOT_BYTES_MAX) {
+      throw new StrongroomError('request.too-large', 'Cannot restore a snapshot of over 1 TiB');
+    }
+    arrived.digest?.update(chunk);
+    yield chunk;
+  }
+}

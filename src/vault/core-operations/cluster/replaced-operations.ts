@@ -1,0 +1,97 @@
+import { StrongroomError } from '../../../lib/index.ts';
+import { reportGroups as groups } from '../../going-back/restore-report.ts';
+import { revision } from '../../plugin/common-fields.ts';
+import type { CallContext } from '../../plugin/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { message, type ResponseFields } from '../../plugin/message.ts';
+import type { MessageSpec } from '../../plugin/operation.ts';
+
+const id = { type: 'string', max: 64, about: 'Id of the replaced state' } as const;
+
+const state = message('ClusterReplacedState', {
+  id,
+  replacedAtMs: { type: 'uint64', about: 'When a restore replaced it' },
+  groups,
+});
+
+const listResponse = {
+  revision,
+  states: { type: { list: { message: state } }, about: 'The states, the oldest first' },
+  isRehearsal: { type: 'bool', about: 'Whether this cluster is a copy whose background jobs rest' },
+} as const satisfies MessageSpec;
+
+const carryResponse = { revision, groups } as const satisfies MessageSpec;
+
+const checkResponse = {
+  revision,
+  working: { type: 'uint32', about: 'How many passwords their servers have accepted' },
+  next: { type: 'uint32', about: 'The `skip` of the next request; 0: all were tried' },
+  groups,
+} as const satisfies MessageSpec;
+
+/** The functions behind the operations that follow a whole restore. */
+export interface ReplacedControls {
+  list(context: CallContext): Promise<ResponseFields<typeof listResponse>>;
+  carryForward(context: CallContext, id: string): Promise<ResponseFields<typeof carryResponse>>;
+  checkPasswords(context: CallContext, skip: number): Promise<ResponseFields<typeof checkResponse>>;
+}
+
+function unavailable(): never {
+  throw new StrongroomError('request.unknown-operation', 'This node cannot restore snapshots');
+}
+
+const noReplacedStates: ReplacedControls = {
+  list: () => Promise.resolve({}),
+  carryForward: unavailable,
+  checkPasswords: unavailable,
+};
+
+export function replacedOperations(controls = noReplacedStates): readonly Operation[] {
+  return [
+    defineOperation({
+      name: 'cluster.replacedStates',
+      summary: 'Lists the states that restores have replaced, and what exists only there',
+      pathTemplate: 'sys/cluster/replaced-states',
+      capability: 'read',
+      rootNamespaceOnly: true,
+      request: {},
+      response: listResponse,
+      run: { kind: 'node', at: 'leader', handle: (context) => controls.list(context) },
+    }),
+    defineOperation({
+      name: 'cluster.carryForward',
+      summary: 'Brings back the keys, passwords, leases and revocations that a restore has undone',
+      pathTemplate: 'sys/storage/raft/snapshot',
+      capability: 'update',
+      rootNamespaceOnly: true,
+      request: { id },
+      consent: () => ({
+        effects: ['restore'],
+        consequence:
+          'Keys, passwords, leases, users and policies become what they were before a restore, where that restore has lost or loosened them.',
+      }),
+      response: carryResponse,
+      run: {
+        kind: 'node',
+        at: 'leader',
+        handle: (context, request) => controls.carryForward(context, request.id),
+      },
+    }),
+    defineOperation({
+      name: 'cluster.checkPasswords',
+      summary: 'Tries each password that an engine stores once at its server',
+      pathTemplate: 'sys/storage/raft/snapshot',
+      capability: 'update',
+      rootNamespaceOnly: true,
+      // A server may lock an account after a few wrong passwords.
+      repeat: 'never',
+      request: { skip: { type: 'uint32', about: 'The `next` of the previous response' } },
+      response: checkResponse,
+      run: {
+        kind: 'node',
+        at: 'leader',
+        handle: (context, { skip }) => controls.checkPasswords(context, skip),
+      },
+    }),
+  ];
+}

@@ -1,0 +1,128 @@
+import { Readable } from 'node:stream';
+import { expect, test } from 'vitest';
+import { insist, TestCluster } from '../harness/cluster.ts';
+import { advised, restoringOperator, succeeds } from '../harness/restoring-operator.ts';
+import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
+import { askedBy, foundGuarded } from '../server/keys/dual-control/guarded-cluster.ts';
+
+test('the next leader carries forward after the state was erased, even without waiting time or flag', async () => {
+  await using cluster = await TestCluster.start({ voters: 3, config: { log: { level: 'info' } } });
+  const { client, ok, encrypt, states } = await restoringOperator(cluster);
+  await ok('deleted waiting-time --set 0s');
+  await client.call('namespace.create', { path: 'older' });
+  // These make the restore last.
+  for (let at = 0; at < 60; at++) await client.kv.put(`large-${at}`, { text: 'x'.repeat(500_000) });
+  const chunks = await Readable.from(client.saveSnapshot()).toArray();
+  await client.call('seal.rotateKeyring', {});
+  await client.call('namespace.create', { path: 'team' });
+  await ok('secrets enable transit --namespace team');
+  const decrypts = await encrypt('files', 'transit', 'team');
+
+  const { members } = await client.call('cluster.status', {});
+  const leader = cluster.node(members.find(({ role }) => role === 'leader')?.node ?? 0);
+  const first = succeeds(client.restoreSnapshot(Readable.from(chunks), { carryForward: true }));
+  await expect.poll(() => leader.log(), { interval: 5 }).toContain('Erased the replaced state');
+  await leader.stop('SIGKILL');
+  expect(await first).toBe(false);
+  await insist(() => client.restoreSnapshot(Readable.from(chunks)), 'the restore ends');
+  expect(await decrypts()).toBe(true);
+  expect(await states()).toEqual([]);
+});
+
+test('taking a restore back returns the tokens and users that it ended, and none that were revoked', async () => {
+  await using cluster = await TestCluster.start({ voters: 1 });
+  const { client, run, ok, save, doctor } = await restoringOperator(cluster);
+  const create = async (token = cluster.rootToken) =>
+    (await client.call('token.create', {}, { token })).token;
+  const works = (token: string) => succeeds(client.call('token.lookupSelf', {}, { token }));
+  await ok('auth enable userpass');
+  await ok('write auth/userpass/users/older password=a-long-password');
+  const older = await create();
+  const restore = await save();
+  await ok('write auth/userpass/users/newer password=a-long-password');
+  const tokens = [await create(), older, await create(older)];
+
+  const output = await ok(`${restore} --yes`);
+  await client.call('token.revoke', { token: older });
+  await ok('delete auth/userpass/users/older');
+  const takeBack = advised(output, 'operator snapshot take-back');
+  await ok(takeBack);
+  expect(await Promise.all(tokens.map(works))).toEqual([true, false, false]);
+  expect((await ok('list auth/userpass/users')).match(/older|newer/g)).toEqual(['newer']);
+  expect(await doctor()).toEqual([]);
+  expect((await run(takeBack)).err).toContain('no replaced state');
+});
+
+test('further restores push out only states of which nothing is missing, and a purge erases one', async () => {
+  await using cluster = await TestCluster.start({ voters: 1 });
+  const { ok, save, encrypt, states } = await restoringOperator(cluster);
+  const restore = `${await save()} --yes`;
+  await ok('secrets enable transit');
+  const decrypts = await encrypt('cards');
+  for (let count = 0; count < 5; count++) await ok(restore);
+  const [first, ...others] = await states();
+  expect(others).toHaveLength(3);
+  await ok(`operator snapshot carry-forward ${first}`);
+  await ok(`deleted purge state-${first} --yes`);
+  await expect.poll(states).toEqual(others);
+  expect(await decrypts()).toBe(true);
+
+  await ok('deleted waiting-time --set 1s');
+  await ok(restore);
+  await expect.poll(states).toEqual(others.slice(1));
+});
+
+test.runIf(softHsmInstalled)(
+  'a seal-wrapped key of a replaced state outlasts the HSM that protected it',
+  async () => {
+    using hsm = new SoftHsm();
+    const slotOf = async (name: string) => {
+      const { module, label: token, environment } = await hsm.makeToken(name);
+      const access = { module, token, pinFile: hsm.pinFile(), environment: { ...environment } };
+      return { name, kind: 'pkcs11' as const, ...access };
+    };
+    await using cluster = await TestCluster.start({ voters: 1, slots: [await slotOf('old')] });
+    const { client, ok, save, encrypt } = await restoringOperator(cluster);
+    const node = cluster.node(1);
+    const restartWith = async (slots: typeof cluster.slots) => {
+      await node.stop();
+      node.configure({ ...node.config, seal: { ...node.config.seal, slots: [...slots] } });
+      await node.start();
+      await cluster.untilSettled();
+    };
+    await ok('secrets enable transit --seal-wrap');
+    const restore = await save();
+    for (let count = 0; count < 3; count++) await client.call('seal.rotateKeyring', {});
+    const decrypts = await encrypt('cards');
+    await ok(`${restore} --carry-forward --yes`);
+    expect(await decrypts()).toBe(true);
+    for (let count = 0; count < 3; count++) await client.call('seal.rotateKeyring', {});
+    const decryptsLater = await encrypt('later');
+    const output = await ok(`${restore} --yes`);
+
+    await client.call('seal.rotateKeyring', {});
+    const next = await slotOf('new');
+    await restartWith([...cluster.slots, next]);
+    await client.call('seal.addSlot', { name: 'new', kind: 'pkcs11' });
+    await insist(() => client.call('seal.removeSlot', { name: 'old' }), 'the new slot opens all');
+    await restartWith([next]);
+    await ok(advised(output, 'operator snapshot carry-forward'));
+    expect([await decrypts(), await decryptsLater()]).toEqual([true, true]);
+  },
+);
+
+test.runIf(softHsmInstalled)(
+  'custodians consent to the flag, to carrying and to taking back, but not to a dry run',
+  async () => {
+    const { root, save, grant, consented } = await foundGuarded();
+    const file = await save();
+    const restore = (options: object) => root.restoreSnapshot(Readable.from([file]), options);
+    await restore({ dryRun: true, carryForward: true });
+    await grant(await askedBy(restore({ carryForward: true })));
+    await askedBy(restore({}));
+    await consented(() => restore({}));
+    const id = (await root.call('cluster.replacedStates', {})).states[0]?.id ?? '';
+    await consented(() => root.call('cluster.carryForward', { id }));
+    expect(await consented(() => restore({ replacedState: id }))).toBeGreaterThan(0);
+  },
+);
