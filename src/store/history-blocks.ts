@@ -3,6 +3,7 @@ import {
   type HistoryEntry,
   openHistoryBlock,
   sealHistoryBlock,
+  withExpiredReceipt,
   withoutChange,
 } from './codec/history-block.ts';
 import { historyKey, numberIn } from './disk/key-spaces.ts';
@@ -28,8 +29,7 @@ interface Block {
 /**
  * The records of transactions that are not on the disk yet: many in one block, and each block is one record of the
  * database. A separate record for each transaction, written and later removed, would cost as much as the transaction's
- * own writes. The entries alone determine which revisions share a block, so it is the same on every node and after
- * every restart.
+ * own writes. No result depends on which revisions share a block.
  */
 export class HistoryBlocks {
   #open: Block | undefined;
@@ -89,6 +89,24 @@ export class HistoryBlocks {
     const entries =
       this.#changed.get(block)?.entries ?? (bytes === undefined ? [] : openBlock(diskKey, bytes));
     return entries.find((entry) => entry.revision === revision)?.encoded;
+  }
+
+  /** Empties the receipts up to a revision in a settled block. @returns the block, if it has changed */
+  expireReceipts(
+    first: number,
+    upTo: number,
+    read: (diskKey: Buffer) => Uint8Array | undefined,
+  ): SealedBlock | undefined {
+    const expire = (entry: HistoryEntry) => (entry.revision <= upTo ? withExpiredReceipt(entry) : entry);
+    // A block in memory is written again later.
+    const held = this.#open?.first === first ? this.#open : this.#keyed.get(first);
+    held?.entries.splice(0, held.entries.length, ...held.entries.map(expire));
+    const diskKey = historyKey(first);
+    const bytes = read(diskKey);
+    const stored = bytes === undefined ? [] : openBlock(diskKey, bytes);
+    const expired = stored.map(expire);
+    if (expired.every((entry, at) => entry === stored[at])) return undefined;
+    return { diskKey, bytes: sealHistoryBlock(diskKey, expired) };
   }
 
   /** The blocks that changed since the last call, as records. */

@@ -1,4 +1,4 @@
-import { ByteSlab, ByteWriter } from '../lib/index.ts';
+import { ByteSlab, ByteWriter, partitionPoint } from '../lib/index.ts';
 import {
   decodeHistory,
   encodeHistory,
@@ -42,7 +42,8 @@ const SLACK = 4096;
 
 /**
  * The recent transactions: which request ids were applied, and which keys changed at which revision. The entries alone
- * determine its content, so it decides identically on every node.
+ * determine its content, so it decides identically on every node. Only the receipts expire by each node's own clock,
+ * because no result and no digest depends on them.
  */
 export class History {
   readonly #limits: HistoryLimits;
@@ -54,6 +55,8 @@ export class History {
   #firstChange = 0;
   #changeBytes = 0;
   #changeFloor = 0;
+  /** The receipts up to this revision are empty. */
+  #expiredUpTo = 0;
   readonly #writer = new ByteWriter();
   /** Memory for the changes, which are released in the order in which they were added. */
   readonly #slab = new ByteSlab(BLOCK_BYTES);
@@ -139,6 +142,23 @@ export class History {
     const found = this.#ids.find(requestId);
     const encoded = found && this.#blocks.find(found.block, found.revision, read);
     return encoded && decodeHistory(encoded).receipt?.slice();
+  }
+
+  /**
+   * Empties the receipts up to a revision in the next block, which must be settled. Their request ids stay.
+   * @returns the records to write; undefined if no block is left.
+   */
+  expireReceipts(
+    upTo: number,
+    read: (diskKey: Buffer) => Uint8Array | undefined,
+  ): readonly SealedBlock[] | undefined {
+    const retained = this.#retained;
+    const isExpired = (at: number) => (retained[at]?.last ?? 0) <= this.#expiredUpTo;
+    const next = retained[partitionPoint(this.#firstRetained, retained.length, isExpired)];
+    if (next === undefined || this.#expiredUpTo >= upTo) return undefined;
+    const changed = this.#blocks.expireReceipts(next.block, upTo, read);
+    this.#expiredUpTo = Math.min(upTo, next.last);
+    return changed === undefined ? [] : [changed];
   }
 
   /** Returns a key in `range` that changed after `revision`, or the range's start if `revision` is too old to know. */

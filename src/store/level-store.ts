@@ -31,6 +31,7 @@ import { OlderRequestIds } from './older-request-ids.ts';
 import { preloadEntries } from './preload-entries.ts';
 import { RANGE_EVENTS_MAX } from './range-deletes.ts';
 import type { ScanPace } from './scan-pace.ts';
+import { expireReceipts, scrubState } from './scrub-state.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
 import { snapshotChunks } from './snapshot/write-snapshot.ts';
 import type { AppliedListener, Store } from './store.ts';
@@ -39,7 +40,7 @@ import { StoreView } from './store-view.ts';
 import { Tombstones } from './tombstones.ts';
 import type { Revision, Transaction, TransactionResult } from './transaction.ts';
 import { type StateContent, verifyState } from './verify-state.ts';
-import type { ExpiredKey, ExpiredSearch, View, WatchEvent, WatchNeeds } from './view.ts';
+import type { ExpiredKey, ExpiredSearch, KeyTest, View, WatchEvent, WatchNeeds } from './view.ts';
 import type { WatchHub } from './watch-hub.ts';
 
 interface LevelStoreOptions {
@@ -249,6 +250,18 @@ export class LevelStore implements Store {
     await disk.sortWrites();
   }
 
+  expireReceipts(upTo: number): Promise<void> {
+    return expireReceipts(() => this.#state, upTo);
+  }
+
+  async scrub(signal: Cancellation): Promise<void> {
+    const state = this.#state;
+    await scrubState(state, this.#options.stateOptions.clock, signal);
+    await Promise.all(this.#closing);
+    if (this.#installing || state !== this.#state)
+      throw new StrongroomError('store.conflict', 'Cannot scrub the state while a snapshot replaces it');
+  }
+
   digest(): { revision: Revision; digest: Uint8Array } {
     return { revision: this.revision, digest: this.#state.digests.latest() };
   }
@@ -276,6 +289,7 @@ export class LevelStore implements Store {
     revision: Revision,
     signal: Cancellation,
     pause?: (records: number) => Promise<void>,
+    omits?: KeyTest,
   ): Promise<StateContent> {
     const { tables, rangeDeletes } = this.#state;
     if (revision > this.revision || revision < this.#batchFirst) {
@@ -288,12 +302,13 @@ export class LevelStore implements Store {
     return await verifyState(view, {
       signal,
       tombstones: rangeDeletes.tombstones.upTo(revision),
+      omits,
       checkDeadlines: rangeDeletes.backlog === 0,
       ...(pause === undefined ? {} : { pause }),
     });
   }
 
-  async openSnapshot(): Promise<SnapshotSource> {
+  async openSnapshot(omits?: KeyTest): Promise<SnapshotSource> {
     const { tables, rangeDeletes, progress, history, digests } = this.#state;
     // Waits for the range deletes, so that the number of records matches this view.
     await rangeDeletes.settled();
@@ -302,10 +317,11 @@ export class LevelStore implements Store {
     tables.settle();
     const view = tables.view(index);
     const { tombstones } = rangeDeletes;
-    const meta = { ...progress, digest: digests.latest(), changeFloor: history.changeFloor };
+    const changeFloor = omits === undefined ? history.changeFloor : index;
+    const meta = { ...progress, digest: digests.latest(), changeFloor };
     return {
       meta: { index, term, membership },
-      chunks: () => snapshotChunks({ view, tombstones, meta }),
+      chunks: () => snapshotChunks({ view, tombstones, meta, omits }),
       async [Symbol.asyncDispose]() {
         view[Symbol.dispose]();
       },

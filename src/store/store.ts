@@ -1,12 +1,12 @@
 import type { Cancellation } from '../lib/index.ts';
-import type { Entry, LogIndex, Membership, StateMachine } from '../raft/index.ts';
+import type { Entry, LogIndex, Membership, SnapshotSource, StateMachine } from '../raft/index.ts';
 import type { HistoryRecord } from './codec/history-block.ts';
 import type { KeyRange } from './codec/records.ts';
 import type { CountedFolders } from './folder-counts.ts';
 import type { ScanPace } from './scan-pace.ts';
 import type { Revision } from './transaction.ts';
 import type { StateContent } from './verify-state.ts';
-import type { ExpiredKey, ExpiredSearch, View, WatchEvent, WatchNeeds } from './view.ts';
+import type { ExpiredKey, ExpiredSearch, KeyTest, View, WatchEvent, WatchNeeds } from './view.ts';
 
 /**
  * Called synchronously after each applied batch. `changedRanges` were deleted as a whole, or may have any content after
@@ -84,6 +84,18 @@ export interface Store extends StateMachine, AsyncDisposable {
   countedFolders(): CountedFolders | undefined;
   /** Prepares the files on disk so that the next start needs hardly any free space. */
   prepareRestart(): Promise<void>;
+  /** Empties the receipts up to a revision. Their request ids stay, so no retry is applied again. */
+  expireReceipts(upTo: number): Promise<void>;
+  /**
+   * Removes all values from the files that were deleted or overwritten so far. It waits for the views that are open.
+   * @throws StrongroomError `store.disk-full`, `store.disk-failed`, `store.conflict`
+   */
+  scrub(signal: Cancellation): Promise<void>;
+  /**
+   * @param omits makes a snapshot for restores, without these records and without the history. A node must never
+   *   continue from it, because it would apply retries again.
+   */
+  openSnapshot(omits?: KeyTest): Promise<SnapshotSource>;
   /** The running digest of everything applied: equal on all nodes at the same revision. */
   digest(): { readonly revision: Revision; readonly digest: Uint8Array };
   /** The digest at an earlier revision, while it is remembered. */
@@ -94,11 +106,13 @@ export interface Store extends StateMachine, AsyncDisposable {
    * Reads and checks every record as it was at `revision`, which must be in the last applied batch. Call it in an
    * `onApplied` listener, so that all nodes read exactly the same state.
    * @param pause awaited after each page, with its number of records.
+   * @param omits the records that the result does not cover.
    * @throws StrongroomError `store.corrupt`; `store.compacted` for any other revision.
    */
   contentAt(
     revision: Revision,
     signal: Cancellation,
     pause?: (records: number) => Promise<void>,
+    omits?: KeyTest,
   ): Promise<StateContent>;
 }

@@ -5,6 +5,7 @@ import { expiryKey, keySpaces, metaKey, userKey, wholeKeySpace } from './disk/ke
 import type { PhysicalEntry, PhysicalView } from './disk/physical-view.ts';
 import { openBlock } from './history-blocks.ts';
 import type { Tombstones } from './tombstones.ts';
+import type { KeyTest } from './view.ts';
 
 const PAGE = 256;
 
@@ -22,6 +23,8 @@ export interface StateContent {
 export interface VerifyOptions {
   readonly signal: Cancellation;
   readonly tombstones: Tombstones;
+  /** The records that are checked, but left out of the result. */
+  readonly omits?: KeyTest | undefined;
   /** The expected number of records, including hidden ones; not checked if undefined. */
   readonly expectedRecords?: number;
   /** Whether to check the expiry index. Off during range deletes, which remove records before deadlines. */
@@ -47,7 +50,8 @@ export async function verifyState(
     for (const { key, bytes } of page) {
       const record = decodeData(key, bytes);
       all++;
-      if (!options.tombstones.hides(userKey(key), record.revision)) {
+      const name = userKey(key);
+      if (!options.tombstones.hides(name, record.revision) && options.omits?.(name) !== true) {
         records++;
         addTo(content, key, bytes);
       }

@@ -72,3 +72,6 @@ export interface ExpiredSearch {
   /** Awaited before each page of the index, because the index may be long. */
   readonly goOn?: () => Promise<void>;
 }
+
+/** Selects records by their keys. */
+export type KeyTest = (key: Uint8Array) => boolean;

@@ -537,6 +537,7 @@ const clusterPort = {
   remove: done,
   stepDown: done,
   finishUpgrade: done,
+  scrub: done,
   preferRegion: done,
 } satisfies ClusterControls;
 

@@ -4,7 +4,7 @@ import type { StateMachine } from './state-machine.ts';
 import type { StorageWriter } from './storage-writer.ts';
 
 export interface LogRetentionOptions {
-  readonly core: Pick<RaftCore, 'neededByPeers'>;
+  readonly core: Pick<RaftCore, 'neededByPeers' | 'status'>;
   readonly stateMachine: StateMachine;
   readonly raftLog: RaftLog;
   readonly writer: StorageWriter;
@@ -21,6 +21,9 @@ export interface LogHold {
   after: LogIndex;
   release(): void;
 }
+
+/** Delays the removal of entries. `isNeeded` returns whether a connected node still lacks one of them. */
+export type BeforeRemoval = (isNeeded: () => boolean) => Promise<void>;
 
 /** Limits how much of the log is retained: in memory the entries that may be needed soon, on disk a limited tail. */
 export class LogRetention {
@@ -65,6 +68,34 @@ export class LogRetention {
       neededAfter: needed.length === 0 ? undefined : (Math.min(...needed) as LogIndex),
       neededBytesMax: catchUpKeepBytes,
     };
+  }
+
+  /**
+   * Removes all applied entries from the disk. A new segment repeats the entries that are not applied yet, so the older
+   * segments can go even on a node that is cut off with entries that may never be committed.
+   *
+   * This is an ordinary compaction (Raft thesis 5.1): only committed entries go, after the state has them durably, so a
+   * replaced leader changes nothing. The repeated entries, term and vote are synced first, so no promise is lost in a
+   * crash. A peer that is further behind, or has lost its disk, gets a snapshot. No clock takes part.
+   *
+   * @returns the last entry that is gone; undefined if the node has stopped.
+   */
+  async scrub(beforeRemoval: BeforeRemoval): Promise<LogIndex | undefined> {
+    const { raftLog, writer, stateMachine, core, isRunning } = this.#options;
+    await raftLog.older.whenRead();
+    if (!isRunning()) return undefined;
+    const split = raftLog.split();
+    const { index } = split.base;
+    // Until an entry is applied, only the first segment names the founders.
+    if (index === 0) return index;
+    if (!(await writer.split(split))) return undefined;
+    await stateMachine.persist(index);
+    await beforeRemoval(
+      () =>
+        (this.limits().neededAfter ?? index) < index ||
+        core.status().peers.some((peer) => peer.recentlyActive && peer.match < index),
+    );
+    return isRunning() && (await writer.discard(index)) ? index : undefined;
   }
 
   /** Frees old entries in memory, and compacts the log once the state is durable. */

@@ -20,7 +20,7 @@ import { logEnding, noLeader, removed, stopped } from './failures.ts';
 import type { LeadWatch } from './lead-watch.ts';
 import type { LeaderRequests } from './leader-requests.ts';
 import type { RaftLog } from './log/raft-log.ts';
-import type { LogHold, LogRetention } from './log-retention.ts';
+import type { BeforeRemoval, LogHold, LogRetention } from './log-retention.ts';
 import type { MessageFilter } from './message-filter.ts';
 import { readOlderLog } from './older-log.ts';
 import type { PeerReads } from './peer-reads.ts';
@@ -241,6 +241,12 @@ export class RaftDriver implements RaftNode {
 
   holdLog(after: LogIndex): LogHold {
     return this.#retention.hold(after);
+  }
+
+  async scrubLog(beforeRemoval: BeforeRemoval): Promise<LogIndex> {
+    const index = await this.#retention.scrub(beforeRemoval);
+    if (index === undefined) throw stopped(this.#options.id);
+    return index;
   }
 
   onStatusChange(listener: (status: RaftStatus) => void): () => void {

@@ -8,7 +8,7 @@ import type {
   Role,
   Term,
 } from '../core/index.ts';
-import type { LogHold } from './log-retention.ts';
+import type { BeforeRemoval, LogHold } from './log-retention.ts';
 import type { OnConfirmed } from './standing-questions.ts';
 
 export interface Proposed {
@@ -111,6 +111,13 @@ export interface RaftNode extends AsyncDisposable {
    * catching up with `committedEntries`.
    */
   holdLog(after: LogIndex): LogHold;
+
+  /**
+   * Removes all entries that are applied now from the disk. A node that still needs them gets a snapshot.
+   * @returns the last entry that is gone.
+   * @throws StrongroomError `raft.stopped`
+   */
+  scrubLog(beforeRemoval: BeforeRemoval): Promise<LogIndex>;
 
   /** Calls `listener` after each change of role, term, leader, membership, `settled` or `isCutOff`. */
   onStatusChange(listener: (status: RaftStatus) => void): () => void;

@@ -3,7 +3,7 @@ import { InvariantError, StrongroomError } from '../../lib/index.ts';
 import type { LogIndex, Message, Ready, StorageReceipt, Term } from '../core/index.ts';
 import type { DriverMetrics } from './driver-metrics.ts';
 import { type HighWater, type HighWaterFile, PLEDGES_CHARACTERS_MAX } from './log/high-water.ts';
-import type { LogChange, RaftLog, RetentionLimits } from './log/raft-log.ts';
+import type { LogChange, LogSplit, RaftLog, RetentionLimits } from './log/raft-log.ts';
 import type { RecoveryRecords } from './recovery-records.ts';
 
 /** A durable write: the messages to send now, and the receipt for the core. */
@@ -34,7 +34,12 @@ interface Pending extends Durable {
   readonly changes: readonly LogChange[];
   readonly bytes: number;
   readonly mustSync: boolean;
+  /** Work on the log that runs by itself, in its place among the writes. */
+  readonly task?: () => Promise<void>;
 }
+
+const NO_WRITE = { changes: [], bytes: 0, mustSync: false, afterPersist: [], receipt: undefined };
+const RETAIN_NOTHING: RetentionLimits = { bytes: 0, neededAfter: undefined, neededBytesMax: 0 };
 
 /**
  * Performs the storage writes of a node in order, one at a time. Everything submitted during a write goes into the next
@@ -96,6 +101,25 @@ export class StorageWriter {
     this.#pump();
   }
 
+  /** Writes a split after all that was submitted. @returns false if the writer has ended first. */
+  split(split: LogSplit): Promise<boolean> {
+    return this.#enqueue(() => this.#options.raftLog.write([split]));
+  }
+
+  /** Removes the segments up to `index`, whoever needs them. @returns false if the writer has ended first. */
+  discard(index: LogIndex): Promise<boolean> {
+    return this.#enqueue(() => this.#options.raftLog.compact(index, RETAIN_NOTHING));
+  }
+
+  #enqueue(work: () => Promise<void>): Promise<boolean> {
+    return new Promise((resolve) => {
+      if (this.#ended) return resolve(false);
+      this.#queue.push({ ...NO_WRITE, task: () => work().then(() => resolve(true)) });
+      this.#idleWaiters.push(() => resolve(false));
+      this.#pump();
+    });
+  }
+
   /**
    * Stores with the mark whether this node still has to catch up before it votes. Resolves when it is durable, or the
    * writer was abandoned.
@@ -151,6 +175,12 @@ export class StorageWriter {
         return;
       }
       if (this.#isCompactionLate) break;
+      const task = this.#queue[0]?.task;
+      if (task !== undefined) {
+        this.#queue.shift();
+        this.#run(task);
+        return;
+      }
       const batch = this.#take();
       if (batch.length === 0) break;
       if (batch.some((pending) => pending.mustSync)) {
@@ -201,7 +231,7 @@ export class StorageWriter {
     let count = 0;
     for (const pending of this.#queue) {
       bytes += pending.bytes;
-      if (count > 0 && bytes > WRITE_BYTES_MAX) break;
+      if (pending.task !== undefined || (count > 0 && bytes > WRITE_BYTES_MAX)) break;
       count += 1;
       // Entries before and after a snapshot reset belong to different logs, so they need separate writes.
       if (pending.changes.some((change) => change.kind === 'reset')) break;

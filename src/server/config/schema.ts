@@ -299,6 +299,7 @@ export const nodeConfigSchema = z
       .strictObject({
         compareEveryMs: milliseconds(100, 3_600_000).default(10_000),
         verifyEveryMs: milliseconds(0, 31 * 86_400_000).default(6 * 3_600_000),
+        scrubEveryMs: milliseconds(1_000, 31 * 86_400_000).default(12 * 3_600_000),
         verifyRecordsPerSecondMax: z.int().min(100).max(10_000_000).default(50_000),
       })
       .prefault({}),

@@ -16,6 +16,7 @@ import type { NodeReport, PeerRequest } from '../cluster/peers/peer-request.ts';
 import { hasRight } from '../cluster/peers/peer-rights.ts';
 import { watchPreviousLeaders } from '../cluster/peers/previous-leaders.ts';
 import { recordAddresses } from '../cluster/records/members.ts';
+import type { Scrubber } from '../cluster/scrub/scrubber.ts';
 import type { ReplicatedSealRecords } from '../keys/seal-records.ts';
 import type { HostGrants } from '../members/addresses/host-grants.ts';
 import { caTrustOf } from '../members/ca-rotation/ca-rotation.ts';
@@ -26,6 +27,7 @@ const LEADER_MS = 10_000;
 const WRITE_MS = 15_000;
 
 interface ExchangeDeps {
+  readonly scrubber: Scrubber;
   readonly renewal: Renewal;
   readonly hostGrants: HostGrants;
   readonly sealRecords: ReplicatedSealRecords;
@@ -127,6 +129,8 @@ function workOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers['work'
         return { revision: await confirmApplied(foundation) };
       case 'digests':
         return foundation.integrity.digests(request, AbortSignal.timeout(LEADER_MS));
+      case 'scrub':
+        return deps.scrubber.progress(request);
       case 'audit-head':
         return heads.accept(from, request.head);
       case 'rule-uses':

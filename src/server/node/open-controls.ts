@@ -4,6 +4,7 @@ import { permits } from '../../vault/index.ts';
 import { eraseReplacedState, replacedControls } from '../backups/replaced/replaced-controls.ts';
 import type { ControlKey } from '../cluster/lost-majority/control-key.ts';
 import { forgetCaKey, readCaKey } from '../cluster/records/ca-key.ts';
+import { scrubCluster } from '../cluster/scrub/scrub-cluster.ts';
 import {
   allowOwnFormat,
   allowsForeignMounts,
@@ -137,6 +138,7 @@ function openClusterControls(core: Core) {
       dataDir: core.config.dataDir,
     }),
     otherNodes: otherNodes(core, core.exchange),
+    scrub: ({ signal }, { upTo }) => scrubCluster(core, upTo, signal),
     self: core.identity,
     peerAddress: core.addresses.peer,
     raft: core.participation.raft,

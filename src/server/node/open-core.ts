@@ -3,6 +3,7 @@ import { runGuarded } from '../../lib/jobs/index.ts';
 import type { FileSink } from '../../plugins/audit-sinks/index.ts';
 import { openAuditLog } from '../audit/audit-log.ts';
 import { LastContacts } from '../cluster/peers/last-contacts.ts';
+import { Scrubber } from '../cluster/scrub/scrubber.ts';
 import { NodeHealth } from '../monitoring/node-health.ts';
 import { collectReports, reportOf } from '../monitoring/reports.ts';
 import { OwnCertificate } from '../serving/ports/api-certificate.ts';
@@ -25,7 +26,12 @@ export async function openCore(foundation: Foundation) {
   const certificate = await openCertificate(foundation, keys, audit.sinks);
   const membership = openMembership(foundation, keys.keyring);
   const status = openStatus(foundation, keys, audit.sinks, contacts);
-  const parts = { ...keys, ...audit, ...membership, ...status, contacts, certificate };
+  const scrubber = await Scrubber.open({
+    ...foundation,
+    scrubWorkers: (order, signal) => late.workers.ifSet()?.scrub(order, signal),
+  });
+  closers.own('scrubber', scrubber);
+  const parts = { ...keys, ...audit, ...membership, ...status, contacts, certificate, scrubber };
   const exchange = closers.own('exchange', late.exchange.set(openExchange(foundation, parts)));
   closers.own('clock watch', openClockWatch(foundation, exchange.calls));
   const caRotation = openCaRotation(foundation, keys.keyring, exchange);

@@ -49,6 +49,12 @@ export interface RootKey {
 
 export type Address = Pick<Socket, 'remoteAddress' | 'remotePort'>;
 
+/** Makes a worker remove from its copy what was destroyed up to `revision`, and the expired receipts. */
+export interface ScrubOrder {
+  readonly revision: number;
+  readonly receiptsUpTo: number;
+}
+
 export type ToWorker =
   | WorkerStart
   | WorkerFacts
@@ -61,6 +67,7 @@ export type ToWorker =
   | { readonly kind: 'random'; readonly bytes: Uint8Array }
   | { readonly kind: 'cut'; readonly id: number }
   | { readonly kind: 'metrics' }
+  | ({ readonly kind: 'scrub' } & ScrubOrder)
   /** Makes the worker's clients reconnect, without losing a request. */
   | { readonly kind: 'shed' }
   | { readonly kind: 'stop'; readonly graceMs: number };
@@ -70,6 +77,7 @@ export type FromWorker =
   | { readonly kind: 'ready' }
   /** The worker has overwritten its keys. It answers each `root` without a key. */
   | { readonly kind: 'sealed' }
+  | { readonly kind: 'scrubbed' }
   | { readonly kind: 'greeted'; readonly from: Address }
   | { readonly kind: 'closed'; readonly id: number }
   /** A line for the log of the node, as JSON. */

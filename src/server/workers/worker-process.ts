@@ -1,8 +1,8 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { type Deferred, deferred, forkProgram, systemClock } from '../../lib/index.ts';
+import { type Cancellation, type Deferred, deferred, forkProgram, systemClock } from '../../lib/index.ts';
 import { QuietWatch } from './load.ts';
-import type { Address, FromWorker, RootKey, ToWorker } from './messages.ts';
+import type { Address, FromWorker, RootKey, ScrubOrder, ToWorker } from './messages.ts';
 
 /** Timeout for a worker's metrics. Prometheus usually waits ten seconds for all of them. */
 const METRICS_MS_MAX = 1_000;
@@ -27,6 +27,7 @@ export class WorkerProcess {
   #hasKey = false;
   /** The orders to seal that the worker has not confirmed yet, oldest first. */
   readonly #sealings: Deferred<void>[] = [];
+  #onScrubbed: (() => void) | undefined;
   #metrics: readonly object[] = [];
   #pendingMetrics: Deferred<void> | undefined;
   /** Number of consecutive checks in which the worker has sent nothing. */
@@ -109,6 +110,20 @@ export class WorkerProcess {
     late.cancel();
   }
 
+  /** Has the worker scrub its copy. One that can't is ended. @returns false if it has exited instead. */
+  async scrub(order: ScrubOrder, signal: Cancellation): Promise<boolean> {
+    signal.throwIfAborted();
+    const scrubbed = deferred<boolean>();
+    this.#onScrubbed = () => scrubbed.resolve(true);
+    const kill = () => this.kill();
+    signal.addEventListener('abort', kill, { once: true });
+    if (this.isStarting) kill();
+    else this.send({ kind: 'scrub', ...order });
+    const isScrubbed = await Promise.race([scrubbed.promise, this.ended.then(() => false)]);
+    signal.removeEventListener('abort', kill);
+    return isScrubbed;
+  }
+
   /** Ends the worker after its requests have finished. */
   async stop(graceMs: number): Promise<void> {
     if (this.#phase === 'starting') this.kill();
@@ -166,6 +181,7 @@ export class WorkerProcess {
       return;
     }
     if (message.kind === 'sealed') return this.#sealings.shift()?.resolve();
+    if (message.kind === 'scrubbed') return this.#onScrubbed?.();
     if (message.kind === 'metrics') {
       this.#metrics = message.metrics;
       this.#pendingMetrics?.resolve();

@@ -56,7 +56,7 @@ export interface WorkerDeps {
 
 type FirstMessages = { readonly facts: WorkerFacts; readonly identity: PortIdentity | undefined };
 type Copy = Awaited<ReturnType<typeof openCopy>>;
-type Parts = Awaited<ReturnType<typeof openWorkerVault>> & ReturnType<typeof openWorkerApi>;
+type Parts = Awaited<ReturnType<typeof openWorkerVault>> & ReturnType<typeof openWorkerApi> & Pick<Copy, 'store'>;
 
 /** One more process of a node, with a copy of the state. It answers reads, and passes everything else on. */
 export class Worker {
@@ -100,7 +100,7 @@ export class Worker {
           ),
       );
     while (!(await isComplete())) await sleep(clock, PROBE_MS);
-    return new Worker(deps, { ...opened, ...port }, reportNow);
+    return new Worker(deps, { ...opened, ...port, store: copy.store }, reportNow);
   }
 
   receive(message: Exclude<ToWorker, WorkerStart>, socket?: Socket): void {
@@ -130,6 +130,9 @@ export class Worker {
           this.#deps.sendToMain({ kind: 'metrics', metrics });
         });
         break;
+      case 'scrub':
+        this.#scrub(message).catch(this.#deps.end);
+        break;
       case 'shed':
         this.#parts.api.shed(1);
         break;
@@ -140,6 +143,16 @@ export class Worker {
           .then(() => this.#deps.end('stopped'));
         break;
     }
+  }
+
+  async #scrub({ revision, receiptsUpTo }: ToWorker & { readonly kind: 'scrub' }): Promise<void> {
+    const { store } = this.#parts;
+    // The main process has the time limit.
+    const signal = new CancelSource();
+    await store.whenApplied(revision as typeof store.revision, signal);
+    await store.expireReceipts(receiptsUpTo);
+    await store.scrub(signal);
+    this.#deps.sendToMain({ kind: 'scrubbed' });
   }
 
   /** Sets the root key. People unseal at the main process, so clients of a sealed worker are made to reconnect. */

@@ -37,7 +37,7 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { ApiServer, ConnectionGate, PortIdentity } from '../../api/index.ts';
 import { MixedRandom } from '../../hsm/index.ts';
-import { CancelSource } from '../../lib/index.ts';
+import { type Cancellation, CancelSource } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import { grownTogether, type LogLevel } from '../../lib/telemetry/index.ts';
 import { OutageGuard } from '../../replication/index.ts';
@@ -50,7 +50,7 @@ import {
 } from '../machine/data-directory/state-copies.ts';
 import { Load, sampleLoad } from './load.ts';
 import { MainPort, type MainPortDeps } from './main-port.ts';
-import type { RootKey, ToWorker, WorkerFacts } from './messages.ts';
+import type { RootKey, ScrubOrder, ToWorker, WorkerFacts } from './messages.ts';
 import { WorkerProcess } from './worker-process.ts';
 import { readsOfWorkers } from './worker-vault.ts';
 
@@ -183,6 +183,14 @@ export class Workers implements AsyncDisposable {
     this.#gate = gate;
     least.serve(client, isPlain);
     return true;
+  }
+
+  /** Resolves when each worker's copy of the state is scrubbed or deleted. */
+  async scrub(order: ScrubOrder, signal: Cancellation): Promise<void> {
+    for (const [number, process] of [...this.#processes]) {
+      if (this.#processes.get(number) !== process) continue;
+      if (!(await process.scrub(order, signal))) await deleteCopies(this.#parts.config.dataDir, number);
+    }
   }
 
   /** Stops all workers after their requests have finished. */

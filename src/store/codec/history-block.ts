@@ -51,6 +51,17 @@ export function withoutChange(encoded: Uint8Array): Uint8Array {
   return new ByteWriter(stored + 2).raw(encoded.subarray(0, stored)).varint(0).varint(0).finish();
 }
 
+/**
+ * Empties the receipt of an entry; returns the same entry if there is nothing to remove. An empty receipt makes every
+ * release refuse the retry, while a missing one would be answered with an empty response.
+ */
+export function withExpiredReceipt(entry: HistoryEntry): HistoryEntry {
+  const record = decodeHistory(entry.encoded);
+  if (record.receipt === undefined || record.receipt.length === 0) return entry;
+  const out = new ByteWriter(entry.encoded.length);
+  return { revision: entry.revision, encoded: encodeHistory({ ...record, receipt: NOTHING }, out) };
+}
+
 export function decodeHistory(encoded: Uint8Array): HistoryRecord {
   const source = new ByteReader(encoded);
   const requestId = source.bytes(limits.requestIdBytesMax, 'request id');

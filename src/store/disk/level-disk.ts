@@ -13,6 +13,7 @@ import { journalKey, keySpaces, metaKey, wholeKeySpace } from './key-spaces.ts';
 import type { Layer } from './layer.ts';
 import { LevelDb } from './level.ts';
 import { randomPart } from './random-part.ts';
+import { scrubDisk } from './scrub-disk.ts';
 import { skippedWriteBytes } from './skipped-writes.ts';
 
 type Db = LevelDb<Buffer, Buffer>;
@@ -111,7 +112,9 @@ export class LevelDisk {
   /** An upper estimate of the bytes in the write buffer. */
   #unsorted = 0;
   #current: SharedSnapshot | undefined;
-  #held = 0;
+  readonly #held = new Set<SharedSnapshot>();
+  /** The end of the last write, whether it failed or not. */
+  #written: Promise<unknown> = Promise.resolve();
   #idle: (() => void) | undefined;
 
   private constructor(db: Db, batch: number, fileBatchesMax: number) {
@@ -174,10 +177,11 @@ export class LevelDisk {
 
   snapshot(): DiskSnapshot {
     if (this.#current === undefined) {
-      const opened = new SharedSnapshot(this.#db, () => {
-        if (--this.#held === 0) this.#idle?.();
+      const opened: SharedSnapshot = new SharedSnapshot(this.#db, () => {
+        this.#held.delete(opened);
+        if (this.#held.size === 0) this.#idle?.();
       });
-      this.#held++;
+      this.#held.add(opened);
       // While `close` waits, the caller gets the only reference, because nothing would drop the disk's own.
       if (this.#idle !== undefined) return opened;
       this.#current = opened;
@@ -204,7 +208,7 @@ export class LevelDisk {
       batch.put(metaKey, encodeMeta(metaKey, { ...meta, batch: number }));
       const slot = journalKey(number % JOURNAL_SLOTS);
       batch.put(slot, sealRecord(slot, new ByteWriter(16).varint(number)));
-      await batch.write({ sync: true });
+      await this.#inOrder(() => batch.write({ sync: true }));
       // Starts a new write-ahead file.
       if (number % this.#fileBatchesMax === 0) await this.sortWrites();
     } catch (error) {
@@ -226,11 +230,35 @@ export class LevelDisk {
     this.#unsorted = 0;
   }
 
+  /** See `scrubDisk`. */
+  scrub(rest: () => Promise<void>): Promise<void> {
+    const db = this.#db;
+    const watchReaders = () => {
+      this.#current?.drop();
+      this.#current = undefined;
+      const open = [...this.#held];
+      return () => open.some((snapshot) => this.#held.has(snapshot));
+    };
+    // The journal need not count this write, because nothing changes if it is lost.
+    const touch = (key: Buffer) =>
+      this.#inOrder(() => {
+        const value = this.get(key);
+        return value === undefined ? db.del(key, { sync: true }) : db.put(key, value, { sync: true });
+      });
+    return scrubDisk({ db, watchReaders, touch, sortWrites: () => this.sortWrites() }, rest);
+  }
+
+  #inOrder(write: () => Promise<void>): Promise<void> {
+    const written = this.#written.then(write);
+    this.#written = written.catch(() => undefined);
+    return written;
+  }
+
   /** Closes when the last snapshot is released. */
   async close(): Promise<void> {
     this.#current?.drop();
     this.#current = undefined;
-    if (this.#held > 0) {
+    if (this.#held.size > 0) {
       await new Promise<void>((resolve) => {
         this.#idle = resolve;
       });

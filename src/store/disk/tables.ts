@@ -159,6 +159,14 @@ export class Tables implements AsyncDisposable {
     }
   }
 
+  /** Like `flush`, but includes the changes that were made since the last entry, such as those of range deletes. */
+  async flushAll(): Promise<void> {
+    await this.#flushing;
+    this.#startFlush();
+    await this.#flushing;
+    this.checkHealthy();
+  }
+
   checkHealthy(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }

@@ -4,6 +4,7 @@ import { keySpaces, metaKey, userKey, wholeKeySpace } from '../disk/key-spaces.t
 import type { PhysicalEntry, PhysicalView } from '../disk/physical-view.ts';
 import { sealedAt } from '../history-blocks.ts';
 import type { Tombstones } from '../tombstones.ts';
+import type { KeyTest } from '../view.ts';
 import { ChunkPacker, chunkKinds, PAYLOAD_BYTES_MAX, SNAPSHOT_FORMAT } from './snapshot-format.ts';
 
 const PAGE = 500;
@@ -12,6 +13,8 @@ export interface SnapshotContent {
   readonly view: PhysicalView;
   readonly tombstones: Tombstones;
   readonly meta: Omit<MetaRecord, 'batch'>;
+  /** See `Store.openSnapshot`. */
+  readonly omits?: KeyTest | undefined;
 }
 
 /**
@@ -43,18 +46,20 @@ export async function* snapshotChunks(content: SnapshotContent): AsyncGenerator<
 }
 
 async function* recordPages(content: SnapshotContent): AsyncGenerator<readonly PhysicalEntry[]> {
-  const { view, tombstones, meta } = content;
+  const { view, tombstones, meta, omits } = content;
   let found = 0;
   for await (const page of view.pages({ ...wholeKeySpace(keySpaces.data), pageSize: PAGE })) {
     found += page.length;
     yield page.filter(({ key, bytes }) => {
       const record = decodeData(key, bytes);
+      if (omits?.(key.subarray(1)) === true) return false;
       return tombstones.isEmpty || !tombstones.hides(userKey(key), record.revision);
     });
   }
   if (found !== meta.records) {
     throw corrupt(metaKey, `it has ${found} data records instead of ${meta.records}`);
   }
+  if (omits !== undefined) return;
   for await (const page of view.pages({ ...wholeKeySpace(keySpaces.history), pageSize: PAGE })) {
     yield page.map(({ key, bytes }) => ({ key, bytes: sealedAt(meta.changeFloor, key, bytes) }));
   }

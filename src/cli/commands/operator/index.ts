@@ -18,6 +18,7 @@ import { recoverCommand } from './recover.ts';
 import { regionsCommands } from './regions.ts';
 import { rekeyCommands } from './rekey.ts';
 import { rotateCommands, slotCommands } from './rotate.ts';
+import { scrubCommand } from './scrub.ts';
 import { sealCommands } from './seal.ts';
 import { snapshotCommands } from './snapshot.ts';
 import { switchRegionCommand } from './switch-region.ts';
@@ -29,6 +30,7 @@ export const operatorCommands: CommandTable = {
   ...snapshotCommands('operator'),
   ...backupCommand,
   ...damagedCommands,
+  ...scrubCommand,
   ...consistencyCommands,
   ...rotateCommands,
   ...slotCommands,

@@ -50,7 +50,15 @@ const NOBODY: Membership = { voters: [], learners: [], removed: [] };
 export type LogChange =
   | { readonly kind: 'entries'; readonly entries: readonly Entry[] }
   | { readonly kind: 'hard'; readonly hard: HardState }
-  | { readonly kind: 'reset'; readonly base: LogBase };
+  | { readonly kind: 'reset'; readonly base: LogBase }
+  | LogSplit;
+
+/** Begins a segment after the applied entry `base`, and repeats the later entries in it. It is written alone. */
+export interface LogSplit {
+  readonly kind: 'split';
+  readonly base: LogBase;
+  readonly entries: readonly Entry[];
+}
 
 /**
  * The Raft log: readable in memory immediately (`stage`), on disk when `write` resolves. It consists of segments with
@@ -205,6 +213,16 @@ export class RaftLog implements LogReader {
     this.#window.reset(meta.index, meta.term);
   }
 
+  /** The split at the last applied entry. It must be written after all that is staged now, and before anything else. */
+  split(): LogSplit {
+    const index = Math.max(this.#settled, this.#window.baseIndex) as LogIndex;
+    const term = this.termOf(index);
+    const end = (this.lastIndex() + 1) as LogIndex;
+    const entries = this.#window.slice((index + 1) as LogIndex, end, Number.POSITIVE_INFINITY);
+    invariant(term !== undefined && entries !== undefined, 'Unapplied entries are not in memory');
+    return { kind: 'split', base: { index, term, membership: NOBODY }, entries };
+  }
+
   /** Limits the memory for applied entries; entries after `settled` stay. */
   evict(settled: LogIndex): void {
     this.#settled = settled;
@@ -244,7 +262,7 @@ export class RaftLog implements LogReader {
     if (this.#broken) throw diskFailed(new Error('An earlier write failed'));
     this.#writing = true;
     try {
-      await this.#write(changes);
+      await (changes[0]?.kind === 'split' ? this.#split(changes[0]) : this.#write(changes));
     } catch (error) {
       this.#broken = true;
       throw error instanceof InvariantError ? error : diskFailed(error);
@@ -279,7 +297,11 @@ export class RaftLog implements LogReader {
     this.#reader.forgetUpTo(removed.at(-1) ?? 0);
     this.#writing = true;
     try {
-      for (const number of removed) await this.#disk.remove(segmentName(number));
+      for (const number of removed) {
+        await this.#disk.remove(segmentName(number));
+        // Without a retained tail, a gap that a power cut leaves would be next to entries that are still needed.
+        if (limits.bytes === 0) await this.#disk.syncDirectory();
+      }
     } catch (error) {
       this.#broken = true;
       throw diskFailed(error);
@@ -343,6 +365,19 @@ export class RaftLog implements LogReader {
     if (isFirstWrite) await this.#disk.syncDirectory();
     this.#pendingReset = false;
     for (const segment of older) await this.#disk.remove(segmentName(segment.number));
+  }
+
+  async #split({ base, entries }: LogSplit): Promise<void> {
+    const older = [...this.#segments];
+    await this.#openSegment((older.at(-1)?.number ?? 0) + 1);
+    const records: LogRecord[] = [
+      { kind: 'segment', identity: this.#identity, base, reset: false },
+      ...entries.map((entry) => ({ kind: 'entry', entry }) as const),
+      { kind: 'hard', hard: this.#hard },
+    ];
+    await this.#append(records, entries[0]?.index, entries.at(-1)?.index ?? base.index);
+    await this.#disk.syncDirectory();
+    for (const segment of older) if (segment.lastIndex > base.index) segment.lastIndex = base.index;
   }
 
   async #append(records: readonly LogRecord[], first: LogIndex | undefined, last: LogIndex) {

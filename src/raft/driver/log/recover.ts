@@ -21,7 +21,7 @@ export interface Run {
 export interface Segment {
   readonly number: number;
   bytes: number;
-  /** The highest index ever written to this segment, which can be deleted once that is below the log's base. */
+  /** The highest index written to this segment, or that of a later split. It can be deleted once the state has that. */
   lastIndex: LogIndex;
 }
 

@@ -150,6 +150,8 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
     revision: z.number().int().nonnegative(),
     scrub: z.number().int().nonnegative(),
   }),
+  /** Starts the removal of destroyed records from the node's files, or queries its progress. */
+  z.strictObject({ kind: z.literal('scrub'), upTo: z.number().int().nonnegative(), start: z.boolean() }),
   z.strictObject({ kind: z.literal('audit-head'), head: headSchema }),
   /** Rules of policies that have allowed a request at this node. */
   z.strictObject({
@@ -214,6 +216,13 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
     proof: z.string().max(1_000).optional(),
   }),
 ]);
+
+/** The response to `scrub`. */
+export const scrubProgressSchema = z.object({
+  state: z.enum(['done', 'running', 'failed']),
+  reason: z.string().max(4_096),
+});
+export type ScrubProgress = z.infer<typeof scrubProgressSchema>;
 
 /** The response to `here-i-am`. */
 export const contactsSchema = z.object({

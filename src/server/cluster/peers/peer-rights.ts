@@ -50,6 +50,8 @@ export const peerRights: Readonly<Record<PeerAccess, Right>> = {
   confirm: rightOf('by-certificate', 'never'),
   /** The right to make a node compute digests of its state, as its leader. */
   digests: rightOf('by-certificate', 'never'),
+  /** The right to make a node scrub its files, as its leader. A sealed node could not check a proof of the keys. */
+  scrub: rightOf('by-certificate', 'never'),
   /** The right to submit heads of the member's own audit chains. */
   'audit-head': always,
   /** The right to report the member's own observations, for which it must be able to read the state. */

@@ -41,6 +41,7 @@ export interface ClusterControlsDeps {
   readonly self: { readonly clusterId: string; readonly node: number };
   readonly nodeItself: ClusterControls['nodeItself'];
   readonly otherNodes: ClusterControls['otherNodes'];
+  readonly scrub: ClusterControls['scrub'];
   readonly issuer: Pick<CertificateIssuer, 'trusted'>;
   readonly hostGrants: Pick<HostGrants, 'allow'>;
   /** Where other nodes reach this one. */
@@ -63,6 +64,7 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
   return {
     nodeItself: deps.nodeItself,
     otherNodes: deps.otherNodes,
+    scrub: deps.scrub,
     async status(context) {
       const reports = await deps.reports(context.signal);
       const own = deps.report();

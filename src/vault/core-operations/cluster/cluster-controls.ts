@@ -41,6 +41,7 @@ export interface ClusterControls {
     allowHosts(request: MessageOf<typeof messages.allowHostsRequest>): GuardedAction | undefined;
   };
   finishUpgrade(context: CallContext): ReplyOf<typeof messages.finishUpgradeResponse>;
+  scrub(context: CallContext, request: MessageOf<typeof messages.scrubRequest>): ReplyOf<typeof messages.scrubResponse>;
   preferRegion(
     context: CallContext,
     request: MessageOf<typeof messages.preferRegionRequest>,

@@ -205,6 +205,24 @@ export const finishUpgradeResponse = {
   isChanged: { type: 'bool', about: 'False if that format was already allowed' },
 } as const satisfies MessageSpec;
 
+export const scrubRequest = {
+  upTo: { type: 'uint64', about: 'Omit it to start a scrub. With the value from that response, only reports the progress' },
+} as const satisfies MessageSpec;
+
+const scrubbedNode = message('ClusterScrubbedNode', {
+  node: { type: 'uint64', about: 'Node id' },
+  name: { type: 'string', about: "The node's name" },
+  region: { type: 'string', about: "The node's region" },
+  state: { type: 'string', about: '"done", "running" or "failed"' },
+  reason: { type: 'string', about: 'The present step, or why the node has not confirmed' },
+});
+
+export const scrubResponse = {
+  revision,
+  upTo: { type: 'uint64', about: 'The scrub removes all that was destroyed up to this revision' },
+  nodes: { type: { list: { message: scrubbedNode } }, about: 'The progress of each member' },
+} as const satisfies MessageSpec;
+
 export const saveSnapshotRequest = {} as const satisfies MessageSpec;
 
 /** A chunk of a snapshot, as it is streamed for both saving and restoring. */

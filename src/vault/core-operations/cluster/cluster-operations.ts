@@ -98,6 +98,7 @@ function clusterOperations(cluster: ClusterControls): readonly Operation[] {
     ...memberOperations(cluster),
     hostOperation(cluster),
     upgradeOperation(cluster),
+    scrubOperation(cluster),
     preferenceOperation(cluster),
     ...snapshotOperations(),
   ];
@@ -223,6 +224,20 @@ function upgradeOperation(cluster: ClusterControls): Operation {
     request: {},
     response: messages.finishUpgradeResponse,
     run: { kind: 'node', at: 'leader', handle: (context) => cluster.finishUpgrade(context) },
+  });
+}
+
+function scrubOperation(cluster: ClusterControls): Operation {
+  return defineOperation({
+    name: 'cluster.scrub',
+    summary: 'Removes destroyed and overwritten records from the files of every node',
+    pathTemplate: 'sys/cluster/scrub',
+    capability: 'update',
+    needsSudo: always,
+    rootNamespaceOnly: true,
+    request: messages.scrubRequest,
+    response: messages.scrubResponse,
+    run: { kind: 'node', at: 'leader', handle: (context, request) => cluster.scrub(context, request) },
   });
 }
 
