@@ -6,6 +6,7 @@ import type { Conditions } from './conditions.ts';
 import { type Branch, FaultInjector } from './fault-injector.ts';
 import { FAULT_NAMES, type FaultName } from './faults.ts';
 import { type Focus, LEADERS } from './focus.ts';
+import { keepScrubbingLogs } from './scrub-logs.ts';
 import {
   type ClusterOptions,
   type Counts,
@@ -66,6 +67,7 @@ class Simulation {
   readonly #cluster: SimulatedCluster;
   readonly #clients: Clients;
   readonly #injector: FaultInjector;
+  readonly #scrubs: boolean;
   #ackedWhenCalm = 0;
 
   constructor(options: SimulationOptions) {
@@ -80,6 +82,8 @@ class Simulation {
     this.#seed = seed;
     const random = new SeededRandom(seed);
     const drawn = { ...drawSwarm(random, faults, focus), ...config };
+    // A caller that sets the log's size relies on it.
+    this.#scrubs = drawn.compacts && config?.logKeepBytes === undefined && seed % 2 === 0;
     this.#cluster = new SimulatedCluster({ random, config: drawn, ...watchers });
     this.#clients = new Clients(this.#cluster);
     this.#injector = new FaultInjector(this.#cluster, this.#clients, drawn, {
@@ -95,6 +99,7 @@ class Simulation {
     const { config, scheduler, checker, founders } = cluster;
     for (const id of founders.voters) cluster.addNode(id, founders).start();
     keepChangingMembers(cluster);
+    if (this.#scrubs) keepScrubbingLogs(cluster);
     cluster.every(
       () => config.proposeEveryMs,
       () => this.#clients.write(),

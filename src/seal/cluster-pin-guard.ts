@@ -27,6 +27,18 @@ const CUT_OFF_LOOK_MS = 250;
 /** How many bytes of the digest of the node's secret are in a PIN's mark. */
 const KEY_BYTES = 4;
 
+/**
+ * A secret of this node for each slot, with which it knows after a restart which PIN it presented last. The marks stay in
+ * the Raft log, where each would reveal 8 bits of the PIN, so the secret is deleted once the token has accepted one.
+ * Without it, a node assumes that an interrupted login had the present PIN, which never costs a further try.
+ */
+export interface MarkSecrets {
+  /** Creates the secret if there is none. Undefined if it cannot be stored. */
+  open(slot: string): Promise<Uint8Array | undefined>;
+  /** Never rejects. */
+  delete(slot: string): Promise<void>;
+}
+
 export interface ClusterPinGuardOptions {
   readonly slot: string;
   readonly clusterId: string;
@@ -38,8 +50,7 @@ export interface ClusterPinGuardOptions {
   readonly local: PinGuard;
   /** Takes over while the node cannot write a claim. */
   readonly regional?: RegionalPinGuard | undefined;
-  /** A secret of this node that survives restarts, so that the node knows which PIN it presented last. */
-  readonly nodeSecret?: Uint8Array;
+  readonly markSecrets?: MarkSecrets | undefined;
   /** How long a login may take. */
   readonly loginMs: number;
   /** Ends the wait for other nodes. */
@@ -80,7 +91,8 @@ export class ClusterPinGuard implements PinGuard {
   }
 
   async present(token: TokenFacts, pin: SecretBytes, login: () => Promise<void>): Promise<void> {
-    const { clusterId, nodeSecret, local, regional } = this.#options;
+    const { clusterId, slot, markSecrets, local, regional } = this.#options;
+    const nodeSecret = await markSecrets?.open(slot);
     const { tag, mark } = await describePin(clusterId, token.serial, pin, nodeSecret);
     const guarded = () => local.present(token, pin, login);
     this.#last = { token, tag };
@@ -99,10 +111,12 @@ export class ClusterPinGuard implements PinGuard {
     }
     this.#accepted = tag;
     this.#last = { token: { ...token, pinCountLow: false }, tag };
-    if (typeof claim !== 'string') return;
-    // The login succeeded, so the claim is deleted in the background.
-    void this.#settle(claim, undefined);
-    await regional?.record(token, { state: 'idle', acceptedTag: tag });
+    if (typeof claim === 'string') {
+      // The login succeeded, so the claim is deleted in the background.
+      void this.#settle(claim, undefined);
+      await regional?.record(token, { state: 'idle', acceptedTag: tag });
+    }
+    await markSecrets?.delete(slot);
   }
 
   /** Why an outage would prevent a login with the last PIN now; undefined if there is none, or it would not. */

@@ -33,6 +33,7 @@ import type { PinGuard, PrestartedProcesses, TokenDeadlines } from '../hsm/index
 import type { Clock, Random, SecretBytes } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import type { Agreement } from './agreement.ts';
+import type { MarkSecrets } from './cluster-pin-guard.ts';
 import type { SealRecords, SlotKind } from './records.ts';
 import type { RegionalPinGuard } from './regional-pin-guard.ts';
 import type { RetainedRoot } from './retained-root.ts';
@@ -80,8 +81,7 @@ export interface SealOptions {
   readonly regionalPins?: RegionalPinGuard;
   /** Why the node would serve nothing after a restart, even if a slot opens. */
   readonly restartObstacle?: () => string | undefined;
-  /** A secret of this node that survives restarts, so that the node knows which PIN it presented last. */
-  readonly nodeSecret?: Uint8Array;
+  readonly markSecrets?: MarkSecrets;
   readonly deadlines?: Partial<TokenDeadlines>;
   readonly askVoters?: AskVoters;
   readonly prestarted?: PrestartedProcesses;

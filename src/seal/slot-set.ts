@@ -346,7 +346,7 @@ export class SlotSet implements AsyncDisposable {
 
   /** The cluster-wide PIN guard of a slot, or of another login to a token (`loginOfHsm`). */
   pinGuardFor(slot: string): PinGuard {
-    const { clock, random, deadlines, clusterId, nodeId, records, pinGuard, nodeSecret } =
+    const { clock, random, deadlines, clusterId, nodeId, records, pinGuard, markSecrets } =
       this.#options;
     const guard = new ClusterPinGuard({
       slot,
@@ -357,7 +357,7 @@ export class SlotSet implements AsyncDisposable {
       random,
       local: pinGuard,
       regional: this.#options.regionalPins,
-      ...(nodeSecret === undefined ? {} : { nodeSecret }),
+      markSecrets,
       loginMs: deadlines?.loginMs ?? defaultDeadlines.loginMs,
       signal: this.#stopping.signal,
     });

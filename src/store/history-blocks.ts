@@ -97,7 +97,8 @@ export class HistoryBlocks {
     upTo: number,
     read: (diskKey: Buffer) => Uint8Array | undefined,
   ): SealedBlock | undefined {
-    const expire = (entry: HistoryEntry) => (entry.revision <= upTo ? withExpiredReceipt(entry) : entry);
+    const expire = (entry: HistoryEntry) =>
+      entry.revision <= upTo ? withExpiredReceipt(entry) : entry;
     // A block in memory is written again later.
     const held = this.#open?.first === first ? this.#open : this.#keyed.get(first);
     held?.entries.splice(0, held.entries.length, ...held.entries.map(expire));

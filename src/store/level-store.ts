@@ -259,7 +259,10 @@ export class LevelStore implements Store {
     await scrubState(state, this.#options.stateOptions.clock, signal);
     await Promise.all(this.#closing);
     if (this.#installing || state !== this.#state)
-      throw new StrongroomError('store.conflict', 'Cannot scrub the state while a snapshot replaces it');
+      throw new StrongroomError(
+        'store.conflict',
+        'Cannot scrub the state while a snapshot replaces it',
+      );
   }
 
   digest(): { revision: Revision; digest: Uint8Array } {

@@ -228,6 +228,7 @@ export { TOKEN_LIFE_MAX_MS } from './records/token-record.ts';
 export type { TouchedSecret } from './request/audit-records/touched-secrets.ts';
 export { withEnd } from './request/authorise-stream.ts';
 export { watchForNode } from './request/node-watch.ts';
+export { isForRetries } from './request/receipts.ts';
 export type { Restores } from './restores.ts';
 export type { FullVault, RunningVault } from './running-vault.ts';
 export {

@@ -49,3 +49,7 @@ export class MemorySealRecords implements SealRecords {
     this.contents.set(name, change(Uint8Array.from(bytes)));
   }
 }
+
+export function fixedMarkSecret(secret: Uint8Array) {
+  return { open: async () => secret, delete: async () => {} };
+}

@@ -34,6 +34,19 @@ export async function filesThatHold(
   return found;
 }
 
+/** The files below `folder` that contain these bytes, relative to it. */
+export async function filesWithBytes(
+  folder: string,
+  bytes: Uint8Array,
+): Promise<readonly string[]> {
+  const found: string[] = [];
+  for (const name of await readdir(folder, { recursive: true })) {
+    const content = await readFile(join(folder, name)).catch(() => undefined);
+    if (content?.includes(Buffer.from(bytes)) === true) found.push(name);
+  }
+  return found;
+}
+
 export function bytesHold(content: Buffer, marks: readonly string[]): readonly string[] {
   return marks.filter((mark) => disguises(mark).some((bytes) => content.includes(bytes)));
 }

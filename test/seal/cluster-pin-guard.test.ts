@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { createPinGuard, type TokenFacts } from '../../src/hsm/index.ts';
 import {
@@ -10,8 +11,11 @@ import {
   utf8Text,
 } from '../../src/lib/index.ts';
 import { ClusterPinGuard } from '../../src/seal/cluster-pin-guard.ts';
+import type { MarkSecrets } from '../../src/seal/index.ts';
+import { markSecretsIn } from '../../src/server/keys/mark-secrets.ts';
 import { CLUSTER_ID } from '../harness/seal.ts';
-import { MemorySealRecords } from '../harness/seal-records.ts';
+import { fixedMarkSecret, MemorySealRecords } from '../harness/seal-records.ts';
+import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const token: TokenFacts = {
   label: 'alpha',
@@ -48,7 +52,7 @@ function cluster() {
   const clock = handClock();
   const random = new SystemRandom();
   const stopping = new AbortController();
-  const node = (nodeId: number, secret = `key of node ${nodeId}`) =>
+  const node = (nodeId: number, secret: string | MarkSecrets = `key of node ${nodeId}`) =>
     new ClusterPinGuard({
       slot: 'hsm-a',
       clusterId: CLUSTER_ID,
@@ -58,7 +62,7 @@ function cluster() {
       random,
       local: createPinGuard(random),
       loginMs: 10_000,
-      nodeSecret: utf8Bytes(secret),
+      markSecrets: typeof secret === 'string' ? fixedMarkSecret(utf8Bytes(secret)) : secret,
       signal: stopping.signal,
     });
   return { records, clock, stopping, node };
@@ -104,6 +108,18 @@ describe('the guard of a cluster', () => {
     await expect(first).rejects.toMatchObject({ code: 'hsm.pin-rejected' });
     expect(await secondFailed).toMatchObject({ code: 'hsm.pin-rejected' });
     expect(presented).toEqual([1]);
+  });
+
+  it('stores the secret of its mark during a login, and deletes it once the PIN is accepted', async () => {
+    const folder = temporaryFolder();
+    const secrets = () => markSecretsIn(folder, new SystemRandom());
+    await cluster()
+      .node(1, secrets())
+      .present(token, pin('1234'), async () => {
+        expect(readdirSync(folder)).toHaveLength(1);
+        expect(await secrets().open('hsm-a')).toEqual(await secrets().open('hsm-a'));
+      });
+    expect(readdirSync(folder)).toEqual([]);
   });
 
   it('leaves no trace of a PIN that was right, and lets the next node in', async () => {

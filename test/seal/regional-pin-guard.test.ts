@@ -12,7 +12,7 @@ import {
 import { ClusterPinGuard } from '../../src/seal/cluster-pin-guard.ts';
 import { RegionalPinGuard } from '../../src/seal/regional-pin-guard.ts';
 import { CLUSTER_ID } from '../harness/seal.ts';
-import { MemorySealRecords } from '../harness/seal-records.ts';
+import { fixedMarkSecret, MemorySealRecords } from '../harness/seal-records.ts';
 
 const PIN = '1234';
 const TOKEN: TokenFacts = {
@@ -86,7 +86,7 @@ async function cutOffRegion({ isAllowed = true, seed = 1 } = {}) {
         local: createPinGuard(random),
         regional: this.regional,
         // A certificate's renewal changes this secret.
-        nodeSecret: random.bytes(8),
+        markSecrets: fixedMarkSecret(random.bytes(8)),
         loginMs: 10_000,
         signal: this.stopping.signal,
       });

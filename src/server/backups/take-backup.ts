@@ -11,6 +11,7 @@ import {
 } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { Store } from '../../store/index.ts';
+import { isForRetries } from '../../vault/index.ts';
 import { backupName, extraName, namesOf } from './backup-name.ts';
 import { baseAmong } from './incremental/base.ts';
 import { sweepPacks } from './incremental/sweep-packs.ts';
@@ -113,16 +114,17 @@ async function openBoth(
 ) {
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     signal.throwIfAborted();
-    const source = await store.openSnapshot();
+    const source = await store.openSnapshot(isForRetries);
     const { revision, digest } = store.digest();
     if (Number(revision) === Number(source.meta.index)) {
       let read = 0;
       const startMs = clock.monotonicMs();
-      const content = store.contentAt(revision, signal, async (records) => {
+      const pause = async (records: number) => {
         read += records;
         const aheadMs = (read / recordsPerSecondMax) * 1000 - (clock.monotonicMs() - startMs);
         if (aheadMs > 1) await sleep(clock, aheadMs);
-      });
+      };
+      const content = store.contentAt(revision, signal, pause, isForRetries);
       return { source, content, history: digest };
     }
     await source[Symbol.asyncDispose]();

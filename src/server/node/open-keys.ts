@@ -1,5 +1,5 @@
 import { createPinGuard, MixedRandom } from '../../hsm/index.ts';
-import { equalBytes, utf8Bytes } from '../../lib/index.ts';
+import { equalBytes } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import { createSeal, proofOfRoot, type Seal } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
@@ -14,6 +14,7 @@ import { askVoters } from '../keys/ask-voters.ts';
 import { Hsms } from '../keys/hsms.ts';
 import { noteKeyTimes } from '../keys/key-times.ts';
 import { type KeyringKeeper, opensKeyring } from '../keys/keyring-keeper.ts';
+import { markSecretsIn } from '../keys/mark-secrets.ts';
 import { ReplicatedSealRecords } from '../keys/seal-records.ts';
 import { isSealWrapUnused } from '../keys/seal-wrapped-mounts.ts';
 import { slotConfigOf } from '../keys/slots.ts';
@@ -106,7 +107,7 @@ function openSeal(foundation: Foundation, keyring: KeyringKeeper, deps: SealDeps
     random,
     log: log.child({ part: 'seal' }),
     metrics,
-    nodeSecret: utf8Bytes(foundation.peers.tls().privateKeyPem),
+    markSecrets: markSecretsIn(config.dataDir, random),
     retainedRoot: foundation.retainedRoot,
     prestarted: foundation.prestarted,
     askVoters: (slot, envelope) => askVoters(foundation, late.exchange.get().calls, slot, envelope),

@@ -1,6 +1,12 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { type Cancellation, type Deferred, deferred, forkProgram, systemClock } from '../../lib/index.ts';
+import {
+  type Cancellation,
+  type Deferred,
+  deferred,
+  forkProgram,
+  systemClock,
+} from '../../lib/index.ts';
 import { QuietWatch } from './load.ts';
 import type { Address, FromWorker, RootKey, ScrubOrder, ToWorker } from './messages.ts';
 

@@ -56,7 +56,9 @@ export interface WorkerDeps {
 
 type FirstMessages = { readonly facts: WorkerFacts; readonly identity: PortIdentity | undefined };
 type Copy = Awaited<ReturnType<typeof openCopy>>;
-type Parts = Awaited<ReturnType<typeof openWorkerVault>> & ReturnType<typeof openWorkerApi> & Pick<Copy, 'store'>;
+type Parts = Awaited<ReturnType<typeof openWorkerVault>> &
+  ReturnType<typeof openWorkerApi> &
+  Pick<Copy, 'store'>;
 
 /** One more process of a node, with a copy of the state. It answers reads, and passes everything else on. */
 export class Worker {

@@ -187,9 +187,9 @@ export class Workers implements AsyncDisposable {
 
   /** Resolves when each worker's copy of the state is scrubbed or deleted. */
   async scrub(order: ScrubOrder, signal: Cancellation): Promise<void> {
-    for (const [number, process] of [...this.#processes]) {
-      if (this.#processes.get(number) !== process) continue;
-      if (!(await process.scrub(order, signal))) await deleteCopies(this.#parts.config.dataDir, number);
+    for (const [number, process] of this.#processes) {
+      if (!(await process.scrub(order, signal)))
+        await deleteCopies(this.#parts.config.dataDir, number);
     }
   }
 

@@ -243,7 +243,9 @@ export class LevelDisk {
     const touch = (key: Buffer) =>
       this.#inOrder(() => {
         const value = this.get(key);
-        return value === undefined ? db.del(key, { sync: true }) : db.put(key, value, { sync: true });
+        return value === undefined
+          ? db.del(key, { sync: true })
+          : db.put(key, value, { sync: true });
       });
     return scrubDisk({ db, watchReaders, touch, sortWrites: () => this.sortWrites() }, rest);
   }

@@ -39,7 +39,7 @@ export async function rewriteTables(db: Db, steps: RewriteSteps): Promise<Readon
   const tableBytes = tables.reduce((sum, { bytes }) => sum + bytes, 0);
   const ends = tables
     .map(({ last }) => last)
-    .sort(Buffer.compare)
+    .sort((a, b) => a.compare(b))
     .filter((_, at) => (at + 1) % TABLES_AT_ONCE === 0);
   let start: Buffer = FIRST_KEY;
   for (const end of [...ends, LAST_KEY]) {
@@ -79,7 +79,13 @@ function tablesOf(db: Db): readonly Table[] {
 function tableIn(line: string, level: number): Table {
   const [, number, bytes, first, last] = TABLE_LINE.exec(line) ?? [];
   invariant(first !== undefined && last !== undefined, 'LevelDB lists a table in an unknown form');
-  return { number: Number(number), level, bytes: Number(bytes), first: keyIn(first), last: keyIn(last) };
+  return {
+    number: Number(number),
+    level,
+    bytes: Number(bytes),
+    first: keyIn(first),
+    last: keyIn(last),
+  };
 }
 
 /** LevelDB escapes only the bytes that are not printable. */

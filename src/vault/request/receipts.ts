@@ -1,5 +1,11 @@
 import { createHash } from 'node:crypto';
-import { type Barrier, isSealWrapped, type Location } from '../../barrier/index.ts';
+import {
+  type Barrier,
+  isInMount,
+  isSealWrapped,
+  kindOfKey,
+  type Location,
+} from '../../barrier/index.ts';
 import {
   hex,
   invalidRequest,
@@ -124,6 +130,13 @@ export function openReceipt(
   receipt: Uint8Array | undefined,
 ): Payload {
   if (receipt === undefined) return {};
+  if (receipt.length === 0) {
+    throw new StrongroomError(
+      'raft.outcome-unknown',
+      'An earlier attempt succeeded, but its response is no longer stored. Read the current state before you retry',
+      { details: { isFinal: true } },
+    );
+  }
   const response = unlessDamaged(() =>
     barrier.openValue(receiptLocation(owner, requestId), receipt),
   );
@@ -133,6 +146,11 @@ export function openReceipt(
     'An earlier attempt succeeded, but its response cannot be decrypted, so a restore has probably undone it. Read the current state before you retry',
     { details: { isFinal: true } },
   );
+}
+
+/** Whether a store key is that of a response which is stored only for a retry, and so belongs in no backup. */
+export function isForRetries(key: Uint8Array): boolean {
+  return kindOfKey(key) === systemKind.openedAnswer && isInMount(key, SYSTEM_MOUNT);
 }
 
 const LONG_FIELDS: readonly string[] = ['customMetadata', 'meta', 'warnings'];

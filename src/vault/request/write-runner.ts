@@ -31,6 +31,7 @@ import {
   type ResolvedRequest,
   withRevision,
 } from './resolved-request.ts';
+import { StoredIds } from './stored-ids.ts';
 
 type Identified = ResolvedRequest & { readonly caller?: Caller | undefined };
 
@@ -53,6 +54,7 @@ export class WriteRunner {
   readonly #runner: TransactionRunner;
   readonly #latches = new KeyedMutex();
   readonly #quotas: QuotaGate | undefined;
+  readonly #ids: StoredIds;
   readonly #proofs: Proofs;
   readonly #renewals: Renewals;
   readonly #handle: (request: VaultRequest) => Promise<VaultResponse>;
@@ -69,6 +71,7 @@ export class WriteRunner {
   ) {
     this.#quotas = quotas;
     this.#handle = handle;
+    this.#ids = new StoredIds(deps);
     this.#proofs = new Proofs(deps);
     this.#renewals = new Renewals(deps);
     this.#deps = deps;
@@ -88,11 +91,13 @@ export class WriteRunner {
     resolved: AllowedRequest | LoginRequest,
     proven?: Proven<(storage: StorageTransaction) => CurrentGrant>,
   ): Promise<Payload> {
-    const requestId = requestIdOf(resolved);
+    const scoped = requestIdOf(resolved);
+    let requestId: Uint8Array | undefined;
     const latch = latchOf(resolved);
     const turn = latch === undefined ? undefined : this.#latches.acquire(latch);
     if (turn !== undefined) await turn;
     try {
+      requestId = scoped && this.#ids.of(scoped);
       // The receipt is looked up inside the latch, so that a retry waits for the first attempt, and before the handler,
       // whose check-and-set would fail the second time.
       const previous = requestId && this.#deps.backend.store.receiptOf(requestId);
@@ -140,6 +145,9 @@ export class WriteRunner {
         default:
           return unreachable(run);
       }
+    } catch (error) {
+      if (scoped !== undefined && requestId === scoped) this.#ids.failedUnkeyed(scoped);
+      throw error;
     } finally {
       if (latch !== undefined) this.#latches.release(latch);
     }
@@ -148,7 +156,10 @@ export class WriteRunner {
   /** Whether an earlier attempt succeeded and its response is still known. */
   wasMade(resolved: Identified): boolean {
     const requestId = requestIdOf(resolved);
-    return requestId !== undefined && this.#deps.backend.store.receiptOf(requestId) !== undefined;
+    return (
+      requestId !== undefined &&
+      this.#deps.backend.store.receiptOf(this.#ids.of(requestId)) !== undefined
+    );
   }
 
   /** Runs a login, after querying other servers if necessary. The retry of a successful one never gets here. */

@@ -30,7 +30,9 @@ export async function scrubNodes(cli: Cli) {
 async function scrub(cli: Cli): Promise<number> {
   const response = await scrubNodes(cli);
   const lines = response.nodes.map(({ node, name, state, reason }) =>
-    safeForTerminal(`Node ${node} (${name}): ${state === 'done' ? 'scrubbed' : `not confirmed. ${reason}`}`),
+    safeForTerminal(
+      `Node ${node} (${name}): ${state === 'done' ? 'scrubbed' : `not confirmed. ${reason}`}`,
+    ),
   );
   const isComplete = response.nodes.every(({ state }) => state === 'done');
   const summary = isComplete

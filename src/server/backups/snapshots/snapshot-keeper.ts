@@ -1,6 +1,6 @@
 import type { RestoreOptions } from '../../../api/index.ts';
 import { equalBytes, StrongroomError } from '../../../lib/index.ts';
-import { bringsForeignRights } from '../../../vault/index.ts';
+import { bringsForeignRights, isForRetries } from '../../../vault/index.ts';
 import { RestoreAttempt } from '../restore/restore-attempt.ts';
 import { markerOf, type RestoreDeps, type RestoreRequest } from '../restore/restore-request.ts';
 import { stageFile, stageReplaced } from '../restore/restore-source.ts';
@@ -43,7 +43,7 @@ export class SnapshotKeeper {
 
   async *save(): AsyncGenerator<Uint8Array> {
     const { store, clusterId, clock, keyring } = this.#options;
-    await using source = await store.openSnapshot();
+    await using source = await store.openSnapshot(isForRetries);
     const header = snapshotHeader(clusterId, clock.wallMs(), source.meta);
     const access = { ...this.#options, root: () => keyring.root };
     yield* await authenticatedFile(header, () => source.chunks(), access);

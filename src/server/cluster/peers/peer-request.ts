@@ -151,7 +151,11 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
     scrub: z.number().int().nonnegative(),
   }),
   /** Starts the removal of destroyed records from the node's files, or queries its progress. */
-  z.strictObject({ kind: z.literal('scrub'), upTo: z.number().int().nonnegative(), start: z.boolean() }),
+  z.strictObject({
+    kind: z.literal('scrub'),
+    upTo: z.number().int().nonnegative(),
+    start: z.boolean(),
+  }),
   z.strictObject({ kind: z.literal('audit-head'), head: headSchema }),
   /** Rules of policies that have allowed a request at this node. */
   z.strictObject({

@@ -1,4 +1,10 @@
-import { asAbortSignal, type Cancellation, errorMessage, hasCode, withTimeout } from '../../../lib/index.ts';
+import {
+  asAbortSignal,
+  type Cancellation,
+  errorMessage,
+  hasCode,
+  withTimeout,
+} from '../../../lib/index.ts';
 import type { Needs } from '../needs.ts';
 import { type ScrubProgress, scrubProgressSchema } from '../peers/peer-request.ts';
 import type { Scrubber } from './scrubber.ts';
@@ -32,7 +38,9 @@ async function progressOf(
   using limit = withTimeout(signal, RESPONSE_MS);
   try {
     const request = { kind: 'scrub', ...order } as const;
-    return scrubProgressSchema.parse(await exchange.calls.request(node, request, asAbortSignal(limit)));
+    return scrubProgressSchema.parse(
+      await exchange.calls.request(node, request, asAbortSignal(limit)),
+    );
   } catch (error) {
     const reason = hasCode(error, 'request.invalid')
       ? 'It runs an earlier release, which cannot scrub'

@@ -27,7 +27,10 @@ export class ScrubSchedule {
   static async open(dataDir: string, clock: Clock): Promise<ScrubSchedule> {
     const file = join(dataDir, 'scrub.json');
     const text = await readFile(file, 'utf8').catch(() => undefined);
-    const note = text === undefined ? { atMs: clock.wallMs(), ranMs: 0 } : noteSchema.parse(jsonObjectIn(text));
+    const note =
+      text === undefined
+        ? { atMs: clock.wallMs(), ranMs: 0 }
+        : noteSchema.parse(jsonObjectIn(text));
     return new ScrubSchedule(file, clock, note);
   }
 

@@ -35,15 +35,20 @@ const POLL_MS = 50;
 const RESPONSE_MS = 2_000;
 /** How long a requested scrub waits for this node, and for those that it feeds, to catch up. */
 const CATCH_UP_MS = 10_000;
-/** The share of the interval that a scheduled scrub waits for other nodes, or after a failure: half an hour. */
-const WAIT_SHARE = 1 / 24;
+/** The share of the interval that a scheduled scrub waits for nodes that are catching up: three hours. */
+const WAIT_SHARE = 1 / 4;
+/** The share of the interval after which a failed scrub is repeated: half an hour. */
+const RETRY_SHARE = 1 / 24;
 /** How long a restarted node may need the log to recognise a retry: see `recallRequests`. */
 const RECALL_MS = 60_000;
 const SCRUB_MS_MAX = 6 * 3_600_000;
 
 type ScrubberDeps = Needs<'store' | 'participation' | 'end'> & {
   /** Scrubs the workers' copies of the state. */
-  readonly scrubWorkers: (order: { revision: number; receiptsUpTo: number }, signal: Cancellation) => Promise<void> | undefined;
+  readonly scrubWorkers: (
+    order: { revision: number; receiptsUpTo: number },
+    signal: Cancellation,
+  ) => Promise<void> | undefined;
 };
 
 export class Scrubber implements AsyncDisposable {
@@ -77,7 +82,7 @@ export class Scrubber implements AsyncDisposable {
       name: 'scrub',
       everyMs: Math.min(LOOK_MS, this.#everyMs / 4),
       first: 'again',
-      run: (signal) => this.#round(signal).finally(() => schedule.save()),
+      run: (signal) => this.#round(signal),
     });
   }
 
@@ -95,8 +100,12 @@ export class Scrubber implements AsyncDisposable {
     const isRunning = () => this.#requested !== undefined || this.#step !== undefined;
     if (await this.#waitWhile(isRunning, RESPONSE_MS, new CancelSource()))
       return { state: 'running', reason: this.#step ?? 'starting' };
-    if (this.#failure === undefined && this.#scrubbedUpTo >= upTo) return { state: 'done', reason: '' };
-    return { state: 'failed', reason: this.#failure ?? 'It was restarted, or has missed the request' };
+    if (this.#failure === undefined && this.#scrubbedUpTo >= upTo)
+      return { state: 'done', reason: '' };
+    return {
+      state: 'failed',
+      reason: this.#failure ?? 'It was restarted, or has missed the request',
+    };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -105,6 +114,7 @@ export class Scrubber implements AsyncDisposable {
 
   async #round(signal: Cancellation): Promise<void> {
     const { clock, log, end } = this.#deps;
+    await this.#schedule.save();
     const startMs = clock.monotonicMs();
     const requested = this.#requested;
     const isDue = this.#schedule.ageMs >= this.#everyMs && startMs >= this.#retryAtMs;
@@ -116,10 +126,11 @@ export class Scrubber implements AsyncDisposable {
       this.#failure = undefined;
       const durationMs = Math.round(clock.monotonicMs() - startMs);
       this.#schedule.scrubbed(durationMs);
+      await this.#schedule.save();
       log.info({ revision: this.#scrubbedUpTo, durationMs }, 'Scrubbed the log and the state');
     } catch (error) {
       this.#failure = errorMessage(error);
-      this.#retryAtMs = clock.monotonicMs() + this.#everyMs * WAIT_SHARE;
+      this.#retryAtMs = clock.monotonicMs() + this.#everyMs * RETRY_SHARE;
       if (hasCode(error, 'store.corrupt')) end(error);
       throw error;
     } finally {

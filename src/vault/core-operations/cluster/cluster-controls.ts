@@ -41,7 +41,10 @@ export interface ClusterControls {
     allowHosts(request: MessageOf<typeof messages.allowHostsRequest>): GuardedAction | undefined;
   };
   finishUpgrade(context: CallContext): ReplyOf<typeof messages.finishUpgradeResponse>;
-  scrub(context: CallContext, request: MessageOf<typeof messages.scrubRequest>): ReplyOf<typeof messages.scrubResponse>;
+  scrub(
+    context: CallContext,
+    request: MessageOf<typeof messages.scrubRequest>,
+  ): ReplyOf<typeof messages.scrubResponse>;
   preferRegion(
     context: CallContext,
     request: MessageOf<typeof messages.preferRegionRequest>,

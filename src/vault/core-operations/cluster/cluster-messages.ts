@@ -206,7 +206,10 @@ export const finishUpgradeResponse = {
 } as const satisfies MessageSpec;
 
 export const scrubRequest = {
-  upTo: { type: 'uint64', about: 'Omit it to start a scrub. With the value from that response, only reports the progress' },
+  upTo: {
+    type: 'uint64',
+    about: 'Omit it to start a scrub. With the value from that response, only reports the progress',
+  },
 } as const satisfies MessageSpec;
 
 const scrubbedNode = message('ClusterScrubbedNode', {

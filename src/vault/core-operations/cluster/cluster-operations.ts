@@ -237,7 +237,11 @@ function scrubOperation(cluster: ClusterControls): Operation {
     rootNamespaceOnly: true,
     request: messages.scrubRequest,
     response: messages.scrubResponse,
-    run: { kind: 'node', at: 'leader', handle: (context, request) => cluster.scrub(context, request) },
+    run: {
+      kind: 'node',
+      at: 'leader',
+      handle: (context, request) => cluster.scrub(context, request),
+    },
   });
 }
 
