@@ -427,6 +427,7 @@ const serverFloors = [
   'cluster/consensus',
   'cluster/integrity',
   'cluster/needs.ts',
+  'cluster/scrub',
   'members',
   'keys',
   'regions',

@@ -7,8 +7,9 @@ import { systemKey } from '../../src/barrier/index.ts';
 import { equalBytes } from '../../src/lib/index.ts';
 import { verifySnapshotFile } from '../../src/server/backups/snapshots/snapshot-file.ts';
 import { KEYRING_RECORD } from '../../src/vault/index.ts';
-import { TestCluster } from '../harness/cluster.ts';
+import { insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
+import { writeOff } from '../harness/recover.ts';
 import { filesWithBytes } from '../harness/search-files.ts';
 
 const SECRET_BYTES = 9_000;
@@ -81,6 +82,12 @@ test('"operator scrub" removes a destroyed secret and an old keyring from every 
   await cluster.untilSettled();
   await cluster.node(1).stop();
   await ok(cluster, 'kv put secret/later value=1');
+
+  // The last voter continues alone from a scrubbed log.
+  await strongroom(cluster, ['operator', 'scrub']);
+  await cluster.node(2).stop();
+  await writeOff(cluster, 3);
+  await insist(() => ok(cluster, 'kv get secret/later'), 'the survivor serves');
 });
 
 test('sealed nodes of a quiet cluster scrub themselves', async () => {
