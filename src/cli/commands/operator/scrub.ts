@@ -39,5 +39,6 @@ async function scrub(cli: Cli): Promise<number> {
     ? `Every node has removed what was destroyed up to revision ${response.upTo}. Backups, saved snapshots and deleted items that can be recovered are unchanged`
     : 'Nodes that have not confirmed may still hold destroyed data. Run the command again when they are ready';
   cli.print({ document: response, table: () => `${[...lines, summary].join('\n')}\n` });
+  cli.warn(response);
   return isComplete ? exitStatus.ok : exitStatus.failedCheck;
 }

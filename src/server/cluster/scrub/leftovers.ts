@@ -1,5 +1,5 @@
 /** The files beside the live log and state that hold records, too. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { StrongroomError, syncFolder } from '../../../lib/index.ts';
@@ -11,9 +11,19 @@ import { copiesFolder } from '../../machine/data-directory/state-copies.ts';
 export function temporaryCopies({ dataDir, backups }: NodeConfig): readonly string[] {
   return [
     join(dataDir, 'restore'),
+    join(dataDir, 'partial-restores'),
     join(backups?.proofDir ?? dataDir, 'backup-proof'),
     join(copiesFolder(dataDir), 'rehearsal'),
   ];
+}
+
+export function hasFiles(folder: string): boolean {
+  try {
+    return readdirSync(folder).length > 0;
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return false;
+    throw error;
+  }
 }
 
 /** Deletes the copies that a killed process has left. Call it before the node serves. */

@@ -7,11 +7,14 @@ import {
 } from '../../../lib/index.ts';
 import type { Needs } from '../needs.ts';
 import { type ScrubProgress, scrubProgressSchema } from '../peers/peer-request.ts';
+import { hasRecord } from '../records/system-records.ts';
 import type { Scrubber } from './scrubber.ts';
 
 const RESPONSE_MS = 5_000;
+const STATE_RETAINED =
+  'The cluster retains the state from before a restore. Like a backup, it holds what was destroyed later, so purge that deleted item and scrub again';
 
-type ScrubDeps = Needs<'members' | 'participation' | 'exchange'> & {
+type ScrubDeps = Needs<'store' | 'members' | 'participation' | 'exchange'> & {
   readonly scrubber: Pick<Scrubber, 'progress'>;
 };
 
@@ -25,7 +28,8 @@ export async function scrubCluster(deps: ScrubDeps, started: number, signal: Can
   const nodes = deps.members.all().map(async ({ node, name, region }) => {
     return { node, name, region, ...(await progressOf(deps, node, { upTo, start }, signal)) };
   });
-  return { upTo, nodes: await Promise.all(nodes) };
+  const warnings = hasRecord(deps.store, 'replaced-states') ? [STATE_RETAINED] : [];
+  return { upTo, nodes: await Promise.all(nodes), warnings };
 }
 
 async function progressOf(

@@ -11,7 +11,6 @@
  * - a wrong clock, which decides only when a scrub runs (`scrub-schedule.ts`).
  * - a restore in progress, whose entries are ordinary writes. The scrub waits until its staged copy is gone.
  */
-import { existsSync } from 'node:fs';
 import {
   type Cancellation,
   CancelSource,
@@ -25,7 +24,7 @@ import { BackgroundJob, runGuarded } from '../../../lib/jobs/index.ts';
 import { historyLimits } from '../../../store/index.ts';
 import type { Needs } from '../needs.ts';
 import type { ScrubProgress } from '../peers/peer-request.ts';
-import { deleteSetAside, deleteTemporaryCopies, temporaryCopies } from './leftovers.ts';
+import { deleteSetAside, deleteTemporaryCopies, hasFiles, temporaryCopies } from './leftovers.ts';
 import { RecentRevisions } from './recent-revisions.ts';
 import { ScrubSchedule } from './scrub-schedule.ts';
 
@@ -160,7 +159,7 @@ export class Scrubber implements AsyncDisposable {
     await deleteSetAside(config.dataDir, participation.raft?.status().role === 'recovering');
     for (const folder of temporaryCopies(config)) {
       this.#step = `waiting for the work that uses ${folder}`;
-      await this.#waitWhile(() => existsSync(folder), Number.POSITIVE_INFINITY, signal);
+      await this.#waitWhile(() => hasFiles(folder), Number.POSITIVE_INFINITY, signal);
     }
     return revision;
   }

@@ -224,6 +224,7 @@ export const scrubResponse = {
   revision,
   upTo: { type: 'uint64', about: 'The scrub removes all that was destroyed up to this revision' },
   nodes: { type: { list: { message: scrubbedNode } }, about: 'The progress of each member' },
+  warnings,
 } as const satisfies MessageSpec;
 
 export const saveSnapshotRequest = {} as const satisfies MessageSpec;
