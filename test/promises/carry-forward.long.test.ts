@@ -5,8 +5,7 @@ import { buildRelease, programIn } from './build-release.ts';
 import { restartWith } from './restart-with.ts';
 
 test('an older leader refuses the flags, and an unfinished upgrade carries forward and can go back', async () => {
-  const program =
-    '/tmp/rel/release-322c15bc7/dist/cli/main.js' || programIn(await buildRelease('322c15bc7'));
+  const program = programIn(await buildRelease('322c15bc7'));
   await using cluster = await TestCluster.start({ voters: 1, program });
   const { run, ok, save, encrypt, states } = await restoringOperator(cluster);
   await ok('secrets enable transit');

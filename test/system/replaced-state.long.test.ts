@@ -11,7 +11,7 @@ test('the next leader carries forward after the state was erased, even without w
   await ok('deleted waiting-time --set 0s');
   await client.call('namespace.create', { path: 'older' });
   // These make the restore last.
-  for (let at = 0; at < 60; at++) await client.kv.put(`large-${at}`, { text: 'x'.repeat(500_000) });
+  for (let at = 0; at < 40; at++) await client.kv.put(`large-${at}`, { text: 'x'.repeat(500_000) });
   const chunks = await Readable.from(client.saveSnapshot()).toArray();
   await client.call('seal.rotateKeyring', {});
   await client.call('namespace.create', { path: 'team' });

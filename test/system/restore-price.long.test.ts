@@ -122,7 +122,6 @@ test.runIf(hasPostgres)(
     expect(await works(leased)).toBe(true);
 
     const output = await ok(restore.replace(' --carry-forward', ''));
-    console.log(output);
     expect(output.match(/password no longer works.*/g)).toEqual([expect.stringContaining('shop')]);
     await ok(advised(output, ''));
     expect(await ok('operator snapshot check-passwords')).toBe('Stored passwords that work: 2\n');
@@ -148,7 +147,8 @@ test('a thousand KMIP keys hide no person, looser rule or locked-out client, and
   await enrol('tapes');
   await ok('write identity/entity/name/alice disabled=false');
   await ok('operator consistency set --mount secret --outage 72h');
-  const policy = 'path "sys/storage/raft/snapshot" { capabilities = ["update"] }';
+  const policy =
+    'path "sys/storage/raft/snapshot" { capabilities = ["update"] } path "sys/cluster/status" { capabilities = ["read"] }';
   await client.call('policy.put', { name: 'restorer', policy });
   const restorer = await client.call('token.create', { policies: ['restorer'] });
   const restore = await save();
@@ -168,7 +168,7 @@ test('a thousand KMIP keys hide no person, looser rule or locked-out client, and
   expect(limited).toContain('1010 more, of which your policies hide 1010');
   expect(limited).not.toMatch(/alice|tapes/);
 
-  await ok(`${restore} --carry-forward --yes`);
+  expect(await ok(`${restore} --carry-forward --yes`, restorer.token)).not.toMatch(/alice|tapes/);
   expect(await ok('read identity/entity/name/alice --field disabled')).toContain('true');
   expect(await ok(`${restore} --dry-run`)).toContain('consistency');
   using reader = await WireClient.open(site.addressOf(1), credential);

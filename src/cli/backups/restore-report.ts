@@ -32,21 +32,20 @@ export function renderDryRun(report: messages.ClusterRestoreReport): string {
 
 /** The parts of a restore's report that are not among its warnings, and the next steps. */
 export function renderAftermath(report: messages.ClusterRestoreReport): string {
-  const { groups, replacedState: id, keptForMs, whyNotKept, earlierStates } = report;
+  const { groups, replacedState: id, keptForMs, whyNotKept, statesToCarry } = report;
   const lines =
     id === ''
       ? [`The replaced state was not kept, because ${whyNotKept}.`]
       : [
           `The replaced state is kept for ${durationText(keptForMs)}. To return to it: strongroom operator snapshot take-back ${id} --carry-forward --yes`,
         ];
-  if (id !== '' && groups.some(isLoss))
-    lines.push(`To bring back its keys, passwords, leases and revocations: ${carryCommand(id)}`);
-  for (const earlier of earlierStates)
-    lines.push(`To bring back what an earlier restore has lost: ${carryCommand(earlier)}`);
+  for (const state of statesToCarry.toReversed()) {
+    const lost =
+      state === id
+        ? 'its keys, passwords, leases and revocations'
+        : 'what an earlier restore has lost';
+    lines.push(`To bring back ${lost}: ${carryCommand(state)}`);
+  }
   const others = groups.filter(({ isCarried, meaning }) => isCarried || meaning === 'credential');
   return renderGroups(others) + lines.map((line) => `${safeForTerminal(line)}\n`).join('');
-}
-
-export function isLoss({ isCarried, meaning }: Group): boolean {
-  return !isCarried && ['revocation', 'key', 'mirror', 'unreadable'].includes(meaning);
 }

@@ -51,9 +51,9 @@ export const restoreReport = message('ClusterRestoreReport', {
   replacedState: { type: 'string', about: 'Id of the replaced state; empty: none was kept' },
   keptForMs: { type: 'uint64', about: 'How long the replaced state is kept' },
   whyNotKept: { type: 'string', about: 'Why it is not kept' },
-  earlierStates: {
+  statesToCarry: {
     type: { list: 'string' },
-    about: 'Ids of earlier replaced states whose losses were not carried forward',
+    about: 'Ids of all replaced states whose losses were not carried forward',
   },
 });
 

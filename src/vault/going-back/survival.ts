@@ -69,7 +69,7 @@ export class Survival {
   }
 
   /** Reads the records with counters that must never go back, before a restore. @throws StrongroomError */
-  async counters(state?: StorageView): Promise<ReadonlyMap<string, Uint8Array>> {
+  async counters(state?: SoundView): Promise<ReadonlyMap<string, Uint8Array>> {
     const found = new Map<string, Uint8Array>();
     for (const { id, value } of await this.#counted(state)) found.set(id, value);
     return found;
@@ -95,7 +95,7 @@ export class Survival {
     }
   }
 
-  async #counted(state?: StorageView) {
+  async #counted(state?: SoundView) {
     using present = this.#storage.view();
     const view = state ?? present;
     const found = [];

@@ -152,7 +152,7 @@ it('nothing stays open if a client disconnects before the first piece of a snaps
 
 it('a dry run and carrying forward have their own paths, and are never ignored on another', async () => {
   api = await start();
-  const report = { groups: [], replacedState: '', keptForMs: 0, whyNotKept: '', earlierStates: [] };
+  const report = { groups: [], replacedState: '', keptForMs: 0, whyNotKept: '', statesToCarry: [] };
   const seen: RestoreOptions[] = [];
   const restore: SnapshotControls['restore'] = async (_, chunks, options) => {
     await text(chunks);

@@ -60,7 +60,7 @@ function reportJson(report: messages.ClusterRestoreReport) {
     replaced_state: report.replacedState,
     kept_for: report.keptForMs / 1000,
     why_not_kept: report.whyNotKept,
-    earlier_states: report.earlierStates,
+    states_to_carry: report.statesToCarry,
   };
 }
 

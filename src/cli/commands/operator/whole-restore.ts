@@ -3,7 +3,6 @@ import { hasCode, StrongroomError } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
 import {
   carryCommand,
-  isLoss,
   renderAftermath,
   renderDryRun,
   renderGroups,
@@ -124,7 +123,7 @@ async function carryForward(cli: Cli, id: string): Promise<void> {
     document: response,
     table: () => renderGroups(groups) || 'Nothing to carry forward\n',
   });
-  if (groups.some(isLoss))
+  if (groups.some(({ isCarried }) => !isCarried))
     throw new StrongroomError(
       'cluster.change-refused',
       "Cannot carry everything forward: repeat the remaining changes by hand. The leader's log may say why",

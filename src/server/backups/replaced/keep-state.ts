@@ -2,7 +2,7 @@ import { systemKey } from '../../../barrier/index.ts';
 import { type Clock, hasCode, hex, type Random, StrongroomError } from '../../../lib/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import type { Revision, Store, StoredEntry } from '../../../store/index.ts';
-import { type GoingBack, KEYRING_RECORD } from '../../../vault/index.ts';
+import { type GoingBack, isForRetries, KEYRING_RECORD } from '../../../vault/index.ts';
 import { systemRange } from '../../cluster/records/system-records.ts';
 import { batchesOf, type Put } from '../restore/restore-batches.ts';
 import { isWithin, retainedRanges } from '../restore/retained-records.ts';
@@ -118,6 +118,6 @@ async function* contentOf(store: Store): AsyncGenerator<StoredEntry> {
   for (const range of STATE_RANGES)
     for await (const record of recordsOf(store, range)) {
       const { key } = record;
-      if (!isWithin(retained, key) || isWithin(DESCRIBING, key)) yield record;
+      if (isWithin(retained, key) ? isWithin(DESCRIBING, key) : !isForRetries(key)) yield record;
     }
 }

@@ -40,7 +40,7 @@ export async function tryToCarry(
   }
 }
 
-/** Counts the tokens that are valid in only one of the two states. Tokens have no names that a report could give. */
+/** Counts the tokens that are valid in only one of the two states. The comparison names only the revoked ones. */
 export async function reportTokens(
   report: RestoreReport,
   { present, staged }: { readonly present: Store; readonly staged: Store },
@@ -66,7 +66,7 @@ export async function reportTokens(
       what: `tokens that the snapshot lacks: ${newer}`,
     });
   if (ended > 0) {
-    const what = `tokens that were revoked or have a use limit: ${ended}`;
+    const what = `tokens that were revoked or have a use limit, in all: ${ended}`;
     report.add({ ...TOKENS, meaning: rule.revives ? 'revocation' : 'credential', what });
   }
 }

@@ -105,6 +105,7 @@ export class RestoreAttempt {
       ),
     );
     for (const warning of this.#report.warnings()) this.#warn(warning);
+    this.#logLosses();
     const own = states.find(({ phase }) => phase !== 'kept');
     this.#sendReport(own?.id ?? '');
     return revision;
@@ -270,16 +271,28 @@ export class RestoreAttempt {
       );
   }
 
+  /** Vault's clients get no report, so their operators find it here. */
+  #logLosses(): void {
+    const { log } = this.#deps;
+    for (const { meaning, isCarried, title, total, items } of this.#report.groups()) {
+      if (isCarried) continue;
+      if (meaning === 'revocation') {
+        const ended = items.map(({ what }) => what);
+        log.warn({ ended, total }, 'The restore undoes revocations made since the snapshot');
+      } else log.warn({ total }, title);
+    }
+  }
+
   #sendReport(replacedState: string): void {
     const { copy, whyNoCopy } = this.#plan;
-    const earlier = this.#deps.replaced.list().filter(({ id }) => id !== copy?.id);
+    const kept = this.#deps.replaced.list().filter(({ phase }) => phase === 'kept');
     this.#request.onReport?.({
       isDryRun: this.#request.dryRun === true,
       groups: this.#report.groups(),
       replacedState,
       keptForMs: copy?.waitingMs ?? 0,
       whyNotKept: whyNoCopy,
-      earlierStates: earlier.filter(({ losses }) => losses !== 'none').map(({ id }) => id),
+      statesToCarry: kept.filter(({ losses }) => losses !== 'none').map(({ id }) => id),
     });
   }
 

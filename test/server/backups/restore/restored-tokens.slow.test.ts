@@ -38,6 +38,7 @@ let keeper: SnapshotKeeper;
 /** Transactions of a restore until one is refused, as if the leader were lost. */
 let writesLeft = Number.POSITIVE_INFINITY;
 let roomBytes = Number.POSITIVE_INFINITY;
+let keepsStates = false;
 /** Ranges of mounts without data. */
 let emptyRanges: readonly SpendableRange[] = [];
 
@@ -49,6 +50,7 @@ beforeEach(async () => {
   writesLeft = Number.POSITIVE_INFINITY;
   roomBytes = Number.POSITIVE_INFINITY;
   emptyRanges = [];
+  keepsStates = false;
   const { store, vault, clock } = fixture;
   const commit = async (transaction: Transaction) => {
     await Promise.resolve();
@@ -94,7 +96,7 @@ beforeEach(async () => {
     replaced: new ReplacedStates(keys),
     goingBack: vault.goingBack,
     restores: vault.restores,
-    allowsFormat6: () => false,
+    allowsFormat6: () => keepsStates,
     random: new SystemRandom(),
     survival: {
       keyOf: (token, nowMs) => vault.survival.keyOf(token, nowMs),
@@ -120,7 +122,7 @@ async function saved(): Promise<Uint8Array> {
 
 async function restore(
   file: Uint8Array,
-  more: Partial<typeof AS_IT_WAS> & { token?: string; onWarning?: (warning: string) => void } = {},
+  more: Partial<Parameters<SnapshotKeeper['restore']>[1]> = {},
 ) {
   async function* bytes() {
     yield await Promise.resolve(file);
@@ -327,6 +329,29 @@ describe('a snapshot that is restored', () => {
       await untilAbove(last);
       expect(await number()).toBeGreaterThan(restoredAtMs);
     });
+  });
+
+  it('needs space for a copy of the replaced state only to carry forward', async () => {
+    const file = await saved();
+    keepsStates = true;
+    roomBytes = file.length;
+    await expect(restore(file, { carryForward: true })).rejects.toThrow('no space');
+    const onReport = vi.fn<(report: object) => void>();
+    await restore(file, { onReport });
+    expect(onReport.mock.calls).toMatchObject([
+      [{ whyNotKept: expect.stringContaining('no space') }],
+    ]);
+  });
+
+  it('is abandoned if the flag may lose keys that no replaced state would keep', async () => {
+    const file = await saved();
+    const token = await made();
+    vi.spyOn(fixture.vault.goingBack, 'differences').mockImplementation(() => {
+      throw new StrongroomError('barrier.tampered', 'A record is damaged');
+    });
+    await expect(restore(file, { carryForward: true })).rejects.toThrow('Nothing was changed');
+    expect(keeper.mayContinue(fixture.rootToken, AS_IT_WAS)).toBe(false);
+    expect(await isAlive(token)).toBe(true);
   });
 
   it('warns if it cannot list what has ended since', async () => {
