@@ -34,6 +34,7 @@ const about = {
   'move-in': 'an import from a snapshot of another vault',
   processes: 'one node with as many processes as there are cores',
   regions: 'a distant region: reads, logins, a slow link and an outage',
+  'partial-restore': 'time and memory of restoring one secret or one mount',
   restore: 'secrets back from a snapshot',
   search: 'searching names',
   soak: 'an hour of mixed requests, with flat memory, descriptors and disk use',

@@ -55,9 +55,11 @@ import {
   leakPlugin,
   leaverPlugin,
   mountDiscoveryPlugin,
+  type OpenBackup,
   openFeatureParts,
   pageHeaderPlugin,
   providerPlugin,
+  restorePlugin,
   searchPlugin,
   syncPlugin,
   toolsPlugin,
@@ -163,29 +165,35 @@ export function features(
   core: VaultCore,
   allowAddresses = new Networks([]),
   exportControls?: ExportControls,
+  openBackup?: OpenBackup,
 ): Features {
   const deps = openFeatureParts(core, allowAddresses);
   const exports = exportsOf(deps, exportControls);
+  const restores = restorePlugin({ ...deps, exported, openBackup });
   return {
     ...deps,
-    plugins: [...featurePlugins(deps), exports],
+    plugins: [...featurePlugins(deps), exports, restores],
     forget() {
       deps.forget();
+      restores.forget();
       exports.forget();
     },
     stop() {
       deps.stop();
+      restores.forget();
       exports.forget();
     },
   };
 }
+
+const exported = { ...exportedEngines, ...exportedMethods, ...exportedHosts };
 
 function exportsOf({ core, due, copier }: FeatureDeps, given?: ExportControls) {
   return exportPlugin({
     core,
     due,
     wakeSync: () => copier.settingsChanged(),
-    exported: { ...exportedEngines, ...exportedMethods, ...exportedHosts },
+    exported,
     controls() {
       if (given !== undefined) return given;
       throw new StrongroomError('request.unknown-operation', 'This process cannot export keys');
@@ -222,7 +230,12 @@ function featurePlugins(deps: FeatureDeps): readonly Plugin[] {
 /** Every plug-in of a node, for its declarations only, such as the rights that an operation needs. They can't run. */
 export function allPlugins(): readonly Plugin[] {
   const idle = { core: { backend: {} } } as FeatureDeps;
-  return declaredPlugins([...featurePlugins(idle), exportsOf(idle), ...plugins()]);
+  return declaredPlugins([
+    ...featurePlugins(idle),
+    exportsOf(idle),
+    restorePlugin({ ...idle, exported, openBackup: undefined }),
+    ...plugins(),
+  ]);
 }
 
 /** Every operation by name, for its declaration only. */

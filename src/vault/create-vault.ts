@@ -110,6 +110,7 @@ function createCore(options: VaultOptions, state: State, late: LateParts) {
     paths: new OperationPaths(() => late.operations.get().values()),
     engines: options.engines,
     cluster: options.cluster,
+    namespacesBelowMax: options.namespacesBelowMax ?? Number.POSITIVE_INFINITY,
     plugins: () => late.plugins.get(),
     hash: (value: string) => options.audit.hashOf(value),
     wake: () => late.worker.get().wake(),

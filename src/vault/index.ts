@@ -61,6 +61,7 @@ export {
 } from './going-back/difference.ts';
 export { GoingBack } from './going-back/going-back.ts';
 export { RestoreReport, type Sight } from './going-back/restore-report.ts';
+export type { MountCompareOptions } from './going-back/mount-comparison.ts';
 export type { StateMount } from './going-back/state-mounts.ts';
 export type { SpendableRange, Survival } from './going-back/survival.ts';
 export { activePerson } from './identity/active-person.ts';
@@ -191,6 +192,13 @@ export {
   recordIn,
   spendableRule,
 } from './plugin/restore-rules.ts';
+export type {
+  BackedUpSecret,
+  CopiedRecord,
+  RestoredSecrets,
+  SecretContext,
+  SecretPlan,
+} from './plugin/restored-secrets.ts';
 export type { PlainRequest, SecretGuard, SecretRef } from './plugin/secret-guard.ts';
 export type { Synced } from './plugin/synced.ts';
 export { testedParameters } from './plugin/tested-parameters.ts';
@@ -214,7 +222,7 @@ export {
   waitingItem,
   waitingItems,
 } from './records/deleted-item.ts';
-export { areLoginsClosed, requireNotHeld, setLoginsClosed } from './records/hold.ts';
+export { areLoginsClosed, isRestoredCopy, requireNotHeld, setLoginsClosed } from './records/hold.ts';
 export { mountedKind } from './records/lease-record.ts';
 export type { ManagedKey } from './records/managed-key.ts';
 export type { ManagedKeys } from './records/managed-keys.ts';
@@ -242,7 +250,7 @@ export {
 } from './storage/damaged.ts';
 export {
   ALLOWED_FORMAT_RECORD,
-  type EarlierReleases,
+  EarlierReleases,
   FROM_020_RECORD,
   formatIn,
 } from './storage/earlier-releases.ts';
@@ -263,7 +271,7 @@ export { type StorageAccess, storageAccess } from './storage/storage-access.ts';
 export { openStorageView, type SoundView } from './storage/storage-view.ts';
 export { SYSTEM_MOUNT } from './storage/system-record.ts';
 export { TransactionRunner, throwIfAborted } from './storage/transaction-runner.ts';
-export { TOKEN_KEY_LOCATION } from './tokens/authenticator.ts';
+export { permissionDenied, TOKEN_KEY_LOCATION } from './tokens/authenticator.ts';
 export { checkNetworks, isWithin } from './tokens/bound-addresses.ts';
 export { CallerRights } from './tokens/caller-rights.ts';
 export { knownName } from './tokens/known-name.ts';

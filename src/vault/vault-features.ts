@@ -38,6 +38,7 @@ export interface VaultCore {
   readonly engines: readonly Plugin[];
   /** All plug-ins, including the vault's own. Call it only while serving. */
   readonly plugins: () => readonly Plugin[];
+  readonly namespacesBelowMax: number;
   readonly cluster: ClusterControls;
   /** The keyed hash that replaces sensitive values in the audit log. */
   readonly hash: (value: string) => string;

@@ -58,6 +58,7 @@ import {
   type VaultRequest,
   type VaultResponse,
 } from '../../src/vault/index.ts';
+import { KeptBackups } from './kept-backups.ts';
 import { SteppedClock } from './stepped-clock.ts';
 import { isThroughWorker } from './workers.ts';
 
@@ -90,6 +91,7 @@ export interface VaultFixture extends AsyncDisposable {
   readonly backend: VaultBackend;
   /** Which consumer has received which version of a secret. No background job writes it to the store. */
   readonly deliveries: Deliveries;
+  readonly backups: KeptBackups;
   readonly inventory: Inventory;
   readonly due: Features['due'];
   readonly clock: SteppedClock;
@@ -289,6 +291,7 @@ export async function startVault(
   };
   const deliveries = new Deliveries(handedOut, standing, clock);
   const backend: VaultBackend = { ...standing, deliveries };
+  const backups = new KeptBackups(store, clock, () => barrier);
   const parts: VaultOptions<Features> = {
     backend,
     seal: {
@@ -299,6 +302,7 @@ export async function startVault(
       },
     },
     cluster: clusterPort,
+    backups: backups.controls,
     ...(options.custodians === undefined ? {} : { custodians: options.custodians }),
     audit: {
       ...auditPort(),
@@ -315,7 +319,8 @@ export async function startVault(
     },
     sinks: Array.from({ length: options.sinks ?? 1 }, (_, at) => sink(at, audit, set)),
     engines: [kvEngine(options.kv), ...(options.plugins ?? [])],
-    features: (core) => features(core, options.allowAddresses, options.exportControls),
+    features: (core) =>
+      features(core, options.allowAddresses, options.exportControls, backups.open),
     signedTokens: signedTokenVerifier(options.allowAddresses),
     ...(options.namespacesBelowMax === undefined
       ? {}
@@ -375,6 +380,7 @@ export async function startVault(
     callOther: caller(other),
     store,
     backend,
+    backups,
     deliveries,
     inventory: own.features.inventory,
     due: own.features.due,
@@ -423,6 +429,7 @@ export async function startVault(
       // Work in progress may wait for the clock.
       const passing = setInterval(() => clock.advance(100), 5);
       await Promise.all([served.stop(), madeOther?.stop()]);
+      backups.clear();
       await store[Symbol.asyncDispose]();
       clearInterval(passing);
       await rm(directory, { recursive: true, force: true });

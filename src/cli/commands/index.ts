@@ -36,6 +36,7 @@ import { pluginCommands } from './plugin.ts';
 import { policyCommands } from './policy.ts';
 import { printCommands } from './print.ts';
 import { programRow } from './program-row.ts';
+import { restoreCommands } from './restore.ts';
 import { rotationCommands } from './rotation.ts';
 import { runCommand } from './run.ts';
 import { scanCommand } from './scan.ts';
@@ -124,6 +125,7 @@ const sections: Readonly<Record<string, readonly CommandTable[]>> = {
     importCommands,
     exportCommand,
     exportCommands,
+    restoreCommands,
     setupCommand,
     serverCommand,
     ceremonyCommands,

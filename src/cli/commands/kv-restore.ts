@@ -43,6 +43,7 @@ const words: Readonly<Record<string, string>> = {
   missing: 'nothing',
   damaged: 'damaged',
   destroyed: 'destroyed',
+  hidden: 'not shown',
 };
 
 async function restore(cli: Cli, path: string): Promise<number> {
@@ -97,7 +98,15 @@ async function pass(cli: Cli, path: string, write: boolean): Promise<RestoredSec
     write,
   };
   const secrets: messages.ClusterRestoredSecret[] = [];
-  for await (const some of takeSecretsBack(snapshot, request, restoreStep)) secrets.push(...some);
+  try {
+    for await (const some of takeSecretsBack(snapshot, request, restoreStep)) secrets.push(...some);
+  } catch (error) {
+    if (secrets.some(({ written }) => written > 0)) {
+      print(cli, secrets.map(legible));
+      io.err('The restore stopped after these secrets: run the command again\n');
+    }
+    throw error;
+  }
   if (secrets.length > 0) return secrets.map(legible);
   throw new StrongroomError(
     'kv.not-found',

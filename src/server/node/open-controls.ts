@@ -2,6 +2,7 @@ import { CancelSource } from '../../lib/index.ts';
 import { runGuarded } from '../../lib/jobs/index.ts';
 import { permits } from '../../vault/index.ts';
 import { eraseReplacedState, replacedControls } from '../backups/replaced/replaced-controls.ts';
+import { backupOpener } from '../backups/secret-restore/open-backup.ts';
 import type { ControlKey } from '../cluster/lost-majority/control-key.ts';
 import { forgetCaKey, readCaKey } from '../cluster/records/ca-key.ts';
 import { scrubCluster } from '../cluster/scrub/scrub-cluster.ts';
@@ -53,6 +54,7 @@ export function openControls(core: Core, controlKey: ControlKey): ProcessDeps {
     },
     exports: createExportControls(core),
     access: { ...access, eraseReplacedState: (id) => eraseReplacedState(core, id) },
+    openBackup: backupOpener(core),
     hsms: core.hsms,
     prepareLinks: (signal) => prepareFormat(core, LINKS, signal),
     prepareImport: (signal) => prepareFormat(core, IMPORTED, signal),
@@ -65,7 +67,7 @@ export function openControls(core: Core, controlKey: ControlKey): ProcessDeps {
     audit: createAuditControls({ ...core, key: gate.auditKey }),
     recovery: openRecoveryControls(core, custody, controlKey),
     backups: {
-      ...openBackups(core, { ...core, vault: () => late.vault.get() }, closers),
+      ...openBackups(core, core, closers),
       replaced: replacedControls(core, () => late.vault.get()),
     },
     sinks: core.sinks,

@@ -2,7 +2,7 @@ import { learnOperations } from '../../lib/wire/index.ts';
 import { signedTokenVerifier } from '../../plugins/auth/index.ts';
 import { handedOut, type KvOptions, type PrepareUse } from '../../plugins/engines/index.ts';
 import { ExternalPlugins } from '../../plugins/external/index.ts';
-import { Deliveries, type ExportControls } from '../../plugins/features/index.ts';
+import { Deliveries, type ExportControls, type OpenBackup } from '../../plugins/features/index.ts';
 import {
   createVault,
   type FullVault,
@@ -45,6 +45,7 @@ export interface ProcessDeps
   readonly prepareUse?: PrepareUse;
   /** Only the main process has them, for the same reason. */
   readonly exports?: ExportControls;
+  readonly openBackup?: OpenBackup;
   readonly preparePlugins?: KvOptions['prepareLinks'];
 }
 
@@ -56,7 +57,16 @@ export async function openVault(
   node: Pick<ClusterParts, 'config' | 'store' | 'clock' | 'log'> &
     Pick<VaultOptions, 'metrics'> & { readonly tracing: Tracing | undefined },
   gate: Gate,
-  { access, hsms, prepareLinks, prepareUse, preparePlugins, exports, ...own }: ProcessDeps,
+  {
+    access,
+    hsms,
+    prepareLinks,
+    prepareUse,
+    preparePlugins,
+    exports,
+    openBackup,
+    ...own
+  }: ProcessDeps,
 ) {
   const { config, store, tracing, clock, log, metrics } = node;
   const gated: VaultBackend = { ...access, store, barrier: () => gate.barrier() };
@@ -75,7 +85,7 @@ export async function openVault(
     engines,
     features(core) {
       external.attach(core);
-      return features(core, rotation.allowAddresses, exports);
+      return features(core, rotation.allowAddresses, exports, openBackup);
     },
     signedTokens: signedTokenVerifier(rotation.allowAddresses),
     approvalOutlet: outlets.approval,

@@ -22,6 +22,8 @@ export interface MountCompareOptions extends CompareOptions {
   /** Compares only the key with this name. */
   readonly keyName?: string | undefined;
   readonly newName?: string | undefined;
+  /** Compares only the records for which this returns true. */
+  readonly only?: (kind: number, path: readonly string[]) => boolean;
   /** The namespace's path, for the differences. */
   readonly namespace?: string;
   /** Set if the target lacks the mount. Runs before the first difference is carried. */
@@ -117,7 +119,8 @@ export class MountComparison {
 
   async #differenceOf(subject: Subject): Promise<Difference | undefined> {
     const { meaning, kind, path, value } = subject;
-    const { keyName } = this.#options;
+    const { keyName, only } = this.#options;
+    if (only?.(kind.number, path) === false) return undefined;
     const { key } = rulesOf(kind);
     if (
       keyName !== undefined &&

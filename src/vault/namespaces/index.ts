@@ -1,7 +1,7 @@
 export { forwardings, requireHere } from './moved-namespaces.ts';
 export { scheduleErasure } from './namespace-deletion.ts';
 export { namespaceInside } from './namespace-in-path.ts';
-export { requireFreeName } from './namespace-operations.ts';
+export { addNamespace, requireAddable, requireFreeName } from './namespace-operations.ts';
 export {
   NamespaceRegistry,
   relativePath,

@@ -222,6 +222,16 @@ function tooMany(tenant: string, max: number): StrongroomError {
   );
 }
 
+/** @throws StrongroomError like `requireFreeName`, and `namespace.too-many` */
+export async function requireAddable(
+  storage: StorageView,
+  full: readonly string[],
+  namespacesBelowMax: number,
+): Promise<void> {
+  await requireFreeName(storage, full);
+  await requireCapacity(storage, full, namespacesBelowMax);
+}
+
 /** Gives a namespace its path. @throws StrongroomError like `requireFreeName`, and `namespace.too-many` */
 export async function addNamespace(
   storage: StorageTransaction,
@@ -229,8 +239,7 @@ export async function addNamespace(
   record: NamespaceRecord,
   namespacesBelowMax = Number.POSITIVE_INFINITY,
 ): Promise<void> {
-  await requireFreeName(storage, full);
-  await requireCapacity(storage, full, namespacesBelowMax);
+  await requireAddable(storage, full, namespacesBelowMax);
   if (storage.has(ids, [record.uuid]))
     throw invalidRequest('Cannot add the namespace: a restore has already brought it back');
   storage.put(records, full, encodeRecord(record));

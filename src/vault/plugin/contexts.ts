@@ -93,6 +93,8 @@ export interface DelegatedRequest {
   readonly operation: string;
   readonly payload: Payload;
   readonly token?: string;
+  /** Sends it to this namespace with the token of the first request. */
+  readonly asCallerIn?: NamespaceRef;
   /** The client's certificates as DER, its own first. The engine must have checked that the client has the key. */
   readonly clientCertificates?: readonly Uint8Array[];
 }
@@ -102,6 +104,8 @@ export interface ProcedureContext extends Omit<AuthorisedContext<StorageView>, '
   readonly correlationId: string;
   /** The region of the node that the client has called. */
   readonly region: string | undefined;
+  /** Another namespace, which may be absent, and the guard for its secrets. @throws StrongroomError `namespace.locked` */
+  inNamespace(path: string): Pick<ReadContext, 'namespace' | 'secrets'>;
   /** See `IssuedLease.deferralMsMax`. */
   leaseDeferralMsMax(mount: MountRef): number;
   /**

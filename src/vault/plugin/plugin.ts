@@ -16,6 +16,7 @@ import type { Endings, Inventoried } from './inventoried.ts';
 import type { LeaseKind } from './lease-kind.ts';
 import type { PendingChange, PendingRequest } from './pending-change.ts';
 import type { Recognised } from './recognised.ts';
+import type { RestoredSecrets } from './restored-secrets.ts';
 import type { Searching } from './searching.ts';
 import type { Synced } from './synced.ts';
 
@@ -158,7 +159,7 @@ export interface Plugin {
   readonly successor?: Successor;
   /** Writes what a new mount needs. @throws StrongroomError to refuse the mount. */
   mounted?(storage: StorageTransaction, mount: MountRef, nowMs: number): void;
-  /** @throws StrongroomError if a deleted mount cannot return, because another one has taken over its accounts. */
+  /** @throws StrongroomError if a mount's records cannot return, because other roles have taken over its accounts. */
   requireUndeletable?(storage: StorageView, mount: MountRef): Promise<void>;
   /** Finds keys in HSMs for its mounts (`MountRef.managedKey`). */
   readonly managedKeys?: ManagedKeys;
@@ -179,6 +180,7 @@ export interface Plugin {
   readonly inForce?: InForce;
   /** The engine's values that can be recognised when they leak. */
   readonly recognised?: Recognised;
+  readonly restoredSecrets?: RestoredSecrets;
   /** The engine's secrets that can be copied to other stores. */
   readonly copied?: Synced;
   /** Returns the other paths whose readers can get values of the secret at `path`. All are as in policies, below the mount. */

@@ -29,10 +29,14 @@ export interface SecretGuard {
    * count as a use of the rule.
    */
   mightIfApproved(secret: SecretRef, plain?: PlainRequest): boolean;
+  /** Whether a plain request would only lack the approval of others. */
+  needsApproval(secret: SecretRef, plain: PlainRequest): boolean;
+  /** Requires the right to a request of the vault's own operations. @throws StrongroomError */
+  requireRequest(operation: string, request: Payload, target?: { readonly exists: boolean }): void;
   /** Whether a rule denies a plain request, which is stronger than having no rule that allows it. */
   forbids(secret: SecretRef, plain: PlainRequest): boolean;
-  /** Whether a plain list of its folder would show the secret's name. */
-  isListed(secret: SecretRef): boolean;
+  /** Whether a plain list of its folder would show the secret's name. @param from a folder above it from which each list must lead there. */
+  isListed(secret: SecretRef, from?: string): boolean;
   /** Whether a rule limits the caller to some fields of the secret. */
   isLimitedToFields(secret: SecretRef): boolean;
 }

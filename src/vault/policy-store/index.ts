@@ -5,6 +5,7 @@ export {
   policy as policyTextField,
   readOfPolicy,
 } from './policy-fields.ts';
+export { policies } from './policy-operations.ts';
 export { policyScope } from './policy-scope.ts';
 export { type ProposedPolicy, proposedPolicy } from './proposed-policy.ts';
 export { ReleaseDifferences } from './release-differences.ts';

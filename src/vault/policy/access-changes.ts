@@ -65,7 +65,7 @@ export function* accessChanges(
 }
 
 /** Yields the patterns, and then their overlaps with the others, with `undefined` after each pattern's. */
-function* withOverlaps(patterns: readonly string[], others: readonly string[]) {
+export function* withOverlaps(patterns: readonly string[], others: readonly string[]) {
   const known = new Set(patterns);
   yield* known;
   const split = others.flatMap(formsOf);
@@ -88,7 +88,7 @@ function formsOf(pattern: string): readonly (readonly string[])[] {
 }
 
 /** The pattern of the paths that match both patterns; undefined if there are none. */
-function overlap(a: readonly string[], b: readonly string[]): string | undefined {
+export function overlap(a: readonly string[], b: readonly string[]): string | undefined {
   const both: string[] = [];
   for (let at = 0; at < a.length && at < b.length; at++) {
     const [x = '', y = ''] = [a[at], b[at]];
@@ -110,7 +110,7 @@ function partly(glob: string): string {
 }
 
 /** Paths that match a pattern but as few other rules as possible: one for each depth that a "*" can stand for. */
-function examplesOf(pattern: string, depth: number): readonly string[] {
+export function examplesOf(pattern: string, depth: number): readonly string[] {
   // The "+" at the end of a name comes from `partly`, or is a part of the name, as in "c++".
   const starts = new Set(
     [/\+(?=\/|$)/g, /(?<=^|\/)\+(?=\/|$)/g].map((plus) => pattern.replace(plus, ANY)),
@@ -130,7 +130,7 @@ function examplesOf(pattern: string, depth: number): readonly string[] {
 
 type Deciding = readonly (Grant | undefined)[];
 
-function deciding({ sides }: Acl, path: string, capability: Capability): Deciding {
+export function deciding({ sides }: Acl, path: string, capability: Capability): Deciding {
   return sides.flatMap(({ acl }) => (acl.isRoot ? [] : [acl.decidingGrant(path, capability)]));
 }
 
@@ -163,7 +163,7 @@ function difference(
 type Limit = readonly [words: string, terms: unknown];
 
 /** The limits on a capability; undefined if it isn't allowed at all. */
-function limitsOf(grants: Deciding, capability: Capability): readonly Limit[] | undefined {
+export function limitsOf(grants: Deciding, capability: Capability): readonly Limit[] | undefined {
   const limits: Limit[] = [];
   for (const grant of grants) {
     if (grant === undefined || grant.capabilities.has('deny')) return undefined;

@@ -11,12 +11,19 @@ import { decodeRecord, encodeRecord } from './record-areas.ts';
 
 type Mount = Pick<MountRef, 'area'>;
 
+/** In place of an old vault's id: the mount is a copy from a backup, whose original manages the accounts. */
+export const RESTORED_COPY = 'restored-copy';
+
 const HOLD = ['hold'];
 const CLOSED = ['closed'];
 const POSTPONED = 'postponed';
 
 export function isHeld(storage: Pick<StorageView, 'get'>, mount: Mount): boolean {
   return heldFor(storage, mount) !== undefined;
+}
+
+export function isRestoredCopy(storage: Pick<StorageView, 'get'>, mount: Mount): boolean {
+  return heldFor(storage, mount) === RESTORED_COPY;
 }
 
 /** The old vault's id of a mount that is on hold. */
@@ -30,7 +37,9 @@ export function requireNotHeld(storage: Pick<StorageView, 'get'>, mount: Mount):
   if (!isHeld(storage, mount)) return;
   throw new StrongroomError(
     'import.on-hold',
-    'Cannot change or revoke credentials at another server: the old vault manages them until "strongroom import cut-over"',
+    isRestoredCopy(storage, mount)
+      ? 'Cannot change credentials at another server: this mount is a restored copy. If no other mount manages them, run "strongroom restore release"'
+      : 'Cannot change or revoke credentials at another server: the old vault manages them until "strongroom import cut-over"',
   );
 }
 

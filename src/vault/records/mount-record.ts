@@ -56,6 +56,8 @@ export interface MountRecord {
   readonly options: Readonly<Record<string, string>>;
   readonly createdAtMs: number;
   readonly tuning?: MountTuning;
+  /** For a copy from a backup: the id of its original, and the time of the backup. */
+  readonly restoredFrom?: string;
   /** The mount's previous path, if it was moved. */
   readonly movedFrom?: string;
   /** The type in the accessor of an imported auth method, if the old vault had another name for it. */

@@ -28,6 +28,8 @@ export interface NamespaceRecord {
   readonly customMetadata?: Readonly<Record<string, string>>;
   /** Set while the namespace is locked: SHA-256 of its unlock key, in hex. */
   readonly unlockHash?: string;
+  /** For a copy from a backup: the id of its original, and the time of the backup. */
+  readonly restoredFrom?: string;
   /** Set while it moves to another cluster, as part of the namespace `top`. `recipient` is that cluster's age key. */
   readonly leaving?: {
     readonly id: string;

@@ -2,6 +2,7 @@ import { type Cancellation, type Random, StrongroomError } from '../../lib/index
 import type { Logger } from '../../lib/telemetry/index.ts';
 import { leaseDeferralMsMax } from '../../replication/regions/index.ts';
 import { notMounted } from '../mounts/mount-table.ts';
+import { requireUnlocked } from '../namespaces/namespace-registry.ts';
 import type { SecretGuard } from '../plugin/secret-guard.ts';
 import type { Caller } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
@@ -48,6 +49,15 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
 
   get secrets(): SecretGuard {
     return new RequestGuard(this.#deps.operations, this.#authorised);
+  }
+
+  inNamespace(path: string): { readonly namespace: NamespaceRef; readonly secrets: SecretGuard } {
+    const namespace = this.#deps.namespaces.find(path);
+    requireUnlocked(namespace);
+    return {
+      namespace,
+      secrets: new RequestGuard(this.#deps.operations, this.#authorised, namespace),
+    };
   }
 
   get earlierReleases(): EarlierReleases {

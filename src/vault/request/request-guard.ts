@@ -1,4 +1,4 @@
-import { invariant } from '../../lib/index.ts';
+import { invariant, type Payload } from '../../lib/index.ts';
 import type { Operation } from '../plugin/define-operation.ts';
 import type {
   GrantedCase,
@@ -11,6 +11,7 @@ import type {
 import type { AclQuestion } from '../policy/acl.ts';
 import { refusedQuestion } from '../policy/refused-question.ts';
 import { listFilter, readableFields } from '../policy/response-part.ts';
+import type { NamespaceRef } from '../records/namespace-record.ts';
 import { permissionDenied } from '../tokens/authenticator.ts';
 import { PolicyRefusal } from '../tokens/policy-refusal.ts';
 import { TouchedSecrets } from './audit-records/touched-secrets.ts';
@@ -32,30 +33,37 @@ const WITHOUT_VERSIONS: Partial<Record<PlainRequest['as'], string>> = {
 export class RequestGuard implements SecretGuard {
   readonly #operations: ReadonlyMap<string, Operation>;
   readonly #allowed: AuthorisedRequest;
+  readonly #namespace: NamespaceRef;
 
-  constructor(operations: ReadonlyMap<string, Operation>, allowed: AuthorisedRequest) {
+  /** @param namespace that of secrets which name none. */
+  constructor(
+    operations: ReadonlyMap<string, Operation>,
+    allowed: AuthorisedRequest,
+    namespace = allowed.namespace,
+  ) {
+    this.#namespace = namespace;
     this.#operations = operations;
     this.#allowed = allowed;
   }
 
   read(secret: SecretRef, access: 'read' | 'inspect', plain = GET): void {
     this.require(secret, plain);
-    this.#touched.add(secret, access);
+    this.#record(secret, access);
   }
 
   list(folder: SecretRef): ListedNames | undefined {
     const listed = this.#listed(folder);
-    if (listed !== undefined) this.#touched.add(folder, 'list');
+    if (listed !== undefined) this.#record(folder, 'list');
     return listed;
   }
 
   write(secret: SecretRef, plain: PlainRequest): void {
     this.require(secret, plain);
-    this.#touched.add(secret, 'write');
+    this.#record(secret, 'write');
   }
 
   recordUnchecked(name: GrantedCase, secret: SecretRef, access: SecretAccess): void {
-    this.#touched.add(secret, access, name);
+    this.#record(secret, access, name);
   }
 
   may(secret: SecretRef, plain = GET): boolean {
@@ -97,15 +105,38 @@ export class RequestGuard implements SecretGuard {
     });
   }
 
+  needsApproval(secret: SecretRef, plain: PlainRequest): boolean {
+    return this.#allowed.caller.acl.judge(this.#plain(secret, plain).question) === 'approval';
+  }
+
+  requireRequest(name: string, request: Payload, { exists } = { exists: true }): void {
+    const operation = this.#operations.get(name);
+    invariant(operation !== undefined, 'The vault has no such operation', { name });
+    const { caller } = this.#allowed;
+    const at = { namespace: this.#namespace, policyPath: operation.policyPath(request) };
+    const question = policyQuestion({ ...at, operation, caller, request, wrapMs: undefined })(
+      exists,
+    );
+    const refused = refusedQuestion(caller.acl, question);
+    if (refused === undefined) return;
+    const because = refused.because === 'approval' ? 'capability' : refused.because;
+    throw new PolicyRefusal({ ...refused, because });
+  }
+
   forbids(secret: SecretRef, plain: PlainRequest): boolean {
     const question = { ...this.#plain(secret, plain).question, isUse: false };
     return this.#allowed.caller.acl.sides.some(({ acl }) => acl.judge(question) === 'deny');
   }
 
-  isListed(secret: SecretRef): boolean {
-    const start = secret.path.lastIndexOf('/') + 1;
-    const listed = this.#listed({ ...secret, path: secret.path.slice(0, start) });
-    return listed !== undefined && listed.isShown?.(secret.path.slice(start)) !== false;
+  isListed(secret: SecretRef, from?: string): boolean {
+    const { path } = secret;
+    for (let start = from?.length ?? path.lastIndexOf('/') + 1; ; ) {
+      const end = path.indexOf('/', start) + 1 || path.length;
+      const listed = this.#listed({ ...secret, path: path.slice(0, start) });
+      if (listed === undefined || listed.isShown?.(path.slice(start, end)) === false) return false;
+      if (end === path.length) return true;
+      start = end;
+    }
   }
 
   isLimitedToFields(secret: SecretRef): boolean {
@@ -113,9 +144,11 @@ export class RequestGuard implements SecretGuard {
     return !acl.isRoot && readableFields(acl, this.#plain(secret, GET).question) !== undefined;
   }
 
-  get #touched(): TouchedSecrets {
+  #record(secret: SecretRef, access: SecretAccess, granted?: GrantedCase): void {
     this.#allowed.touched ??= new TouchedSecrets();
-    return this.#allowed.touched;
+    const { mount, path, namespace = this.#namespace } = secret;
+    const isOwn = namespace.path === this.#allowed.namespace.path;
+    this.#allowed.touched.add(isOwn ? secret : { mount, path, namespace }, access, granted);
   }
 
   #listed(folder: SecretRef): ListedNames | undefined {
@@ -125,7 +158,7 @@ export class RequestGuard implements SecretGuard {
   }
 
   /** The question that the policies would get for the plain request. */
-  #plain({ mount, path, namespace = this.#allowed.namespace }: SecretRef, plain: PlainRequest) {
+  #plain({ mount, path, namespace = this.#namespace }: SecretRef, plain: PlainRequest) {
     const { caller, request: own } = this.#allowed;
     const wrapMs = plain.isUnwrapped === true ? undefined : own.wrapMs;
     const name = mount.type === 'kv' ? plain.as : (WITHOUT_VERSIONS[plain.as] ?? plain.as);

@@ -322,15 +322,15 @@ export class WriteRunner {
 /** Builds a delegated request, with the client's address, trace and deadline, but only the new credentials. */
 function delegatedRequest(
   { request, namespace }: AllowedRequest,
-  { operation, payload, token, clientCertificates }: DelegatedRequest,
+  { operation, payload, token, clientCertificates, asCallerIn }: DelegatedRequest,
 ): VaultRequest {
   const { correlationId, traceparent, traceId, remoteAddress, signal } = request;
   return {
     operation,
     payload,
-    token,
+    token: asCallerIn === undefined ? token : request.token,
     clientCertificates,
-    namespace: namespace.path,
+    namespace: (asCallerIn ?? namespace).path,
     requestId: undefined,
     consistency: undefined,
     correlationId,

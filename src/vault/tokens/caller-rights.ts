@@ -3,6 +3,7 @@ import { type AclQuestion, isPartial, isWithin } from '../policy/acl.ts';
 import type { Capability } from '../policy/policy-rule.ts';
 import { refusedQuestion } from '../policy/refused-question.ts';
 import { listFilter, type NameFilter, readableFields } from '../policy/response-part.ts';
+import { allowsAllBelow, gainsBelow, type Renaming } from '../policy/rights-below.ts';
 import type { Caller } from '../records/caller.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { permissionDenied } from './authenticator.ts';
@@ -86,6 +87,16 @@ export class CallerRights {
     if (acl.isRoot) return false;
     const grant = acl.decidingGrant(this.#before + path, capability);
     return grant?.capabilities.has('deny') === true;
+  }
+
+  /** Whether the caller has these capabilities, without limits, at every path in a folder. */
+  mayAllBelow(folder: string, capabilities: readonly Capability[]): Promise<boolean> {
+    return allowsAllBelow(this.#caller.acl, this.#before + folder, capabilities);
+  }
+
+  /** Whether the caller would gain a right if a folder, or only one item of it, appeared in the folder `to`. */
+  gainsAt(from: string, to: string, item?: Renaming): Promise<boolean> {
+    return gainsBelow(this.#caller.acl, this.#before + from, this.#before + to, item);
   }
 
   #question(path: string, capability: Capability, sudo: boolean): AclQuestion {

@@ -1,8 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
-import { SEALED_SPACE } from '../../../src/barrier/index.ts';
-import { CancelSource, invariant, StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
+import { StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
 import { KEY } from '../../../src/plugins/engines/transit/keys/key-record.ts';
-import { secretsRestorer } from '../../../src/server/backups/secret-restore/restore-secrets.ts';
 import { plugins } from '../../../src/server/plugins.ts';
 import { damageLast } from '../../harness/damage-last.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
@@ -225,36 +223,11 @@ it('a write with check-and-set does not replace a damaged policy', async () => {
 
 it('a restore over damaged metadata revives a destroyed version only on request, and explains cas_required', async () => {
   await using v = await start();
-  const barrier = v.barrier();
-  invariant(barrier !== undefined, 'The vault is unsealed');
   await v.call('kv.put', { ...db, data });
-  using view = v.store.view();
-  const records = await view.range({
-    start: Uint8Array.of(SEALED_SPACE),
-    end: Uint8Array.of(SEALED_SPACE + 1),
-    limit: 1_000,
-  });
-  const restorer = secretsRestorer({
-    store: v.store,
-    barrier: v.barrier,
-    opened: { barrierOf: async () => barrier },
-    vault: () => v.vault,
-  });
+  const records = await v.backups.records(v.backups.take());
   const restore = async (reviveDestroyed: boolean) => {
-    const call = [
-      { token: v.rootToken, remoteAddress: '127.0.0.1:1', signal: new CancelSource() },
-      {
-        ...db,
-        namespace: '',
-        step: 'data',
-        records,
-        version: 0,
-        takenAtMs: 0,
-        write: true,
-        reviveDestroyed,
-      },
-    ] as unknown as Parameters<typeof restorer>;
-    return (await restorer(...call)).secrets?.[0];
+    const request = { ...db, step: 'data', records, write: true, reviveDestroyed };
+    return (await v.call('cluster.restoreSecrets', request)).secrets[0];
   };
   await damageLast(v, 2);
   expect(await restore(false)).toMatchObject({ written: 1 });

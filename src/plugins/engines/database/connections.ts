@@ -145,9 +145,11 @@ export async function retireConnection(
 
 /** Deletes a retired connection after its last login has ended. */
 export async function forgetRetired(c: WritesMount, id: string): Promise<void> {
-  if (retired.read(c, id) === undefined || (await hasLogins(c, id))) return;
+  const found = retired.read(c, id);
+  if (found === undefined || (await hasLogins(c, id))) return;
   retired.delete(c, id);
-  roots.delete(c, id);
+  // A restore may have brought the connection back.
+  if (connections.read(c, found.name)?.id !== id) roots.delete(c, id);
 }
 
 async function hasLogins(

@@ -9,6 +9,7 @@ import { diff } from './environments/diff.ts';
 import { previewPromotion } from './environments/preview-promotion.ts';
 import { promote } from './environments/promote.ts';
 import { undoPromotion } from './environments/undo-promotion.ts';
+import { restoredSecrets } from './guarded/restore-secret.ts';
 import { importOperation } from './import/import-operation.ts';
 import { origins } from './import/import-secret.ts';
 import { kvImporters } from './import/snapshot-importers.ts';
@@ -117,6 +118,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     ],
     inForce: secretsInForce,
     recognised: recognisedVersions,
+    restoredSecrets: restoredSecrets(order, prepareLinks),
     copied: syncedSecrets,
     alsoReadAt: linkingPaths,
     searching: {

@@ -31,6 +31,7 @@ import { checkData, secretNotFound } from '../kv/secret.ts';
 import { writeFirstVersion } from '../kv/write-version.ts';
 import { importPlain, origins, plainImporter } from './import-plain.ts';
 import { CLOSING, requireOpen, SECRET } from './plain-secret.ts';
+import { restoredPlainSecrets } from './restore-plain.ts';
 
 const PATH = '{mount}/{path}';
 const engine = 'kv1';
@@ -57,6 +58,7 @@ export function kv1Engine(): Plugin {
       closing: { number: CLOSING, inRestore: 'data', exportedTo: 'all' },
       origin: { ...origins.record, exportedTo: 'all' },
     },
+    restoredSecrets: restoredPlainSecrets,
     successor: {
       type: 'kv',
       option: { name: 'version', value: '2' },

@@ -143,8 +143,7 @@ export class Copy {
       this.#report(`${namespace.path}/${at}`, whyUncopied(this.#deps, mount.type));
       return undefined;
     }
-    if (COPIED.has(kind) || (kind === systemKind.single && path[0] === 'password-policies'))
-      return record;
+    if (isCopiedOwn(kind, path)) return record;
     this.#report(namespace.path, this.#notCopied(undefined, kind));
     return undefined;
   }
@@ -160,6 +159,11 @@ export class Copy {
     this.#newIds.set(hex(uuid), id);
     return id;
   }
+}
+
+/** Whether a copy of a namespace contains this one of its own records. */
+export function isCopiedOwn(kind: number, path: readonly string[]): boolean {
+  return COPIED.has(kind) || (kind === systemKind.single && path[0] === 'password-policies');
 }
 
 export function whyUncopied({ exported }: ExportDeps, type: string): string {

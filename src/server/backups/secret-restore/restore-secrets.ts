@@ -1,46 +1,37 @@
-import { randomBytes } from 'node:crypto';
 import { type Barrier, namespaceKeyRecord, systemKey, type Uuid } from '../../../barrier/index.ts';
+import { equalBytes, hasCode, latin1Text, StrongroomError } from '../../../lib/index.ts';
+import type { HandlerResponseOf } from '../../../lib/wire/index.ts';
 import {
-  equalBytes,
-  hasCode,
-  hex,
-  latin1Text,
-  type Payload,
-  StrongroomError,
-} from '../../../lib/index.ts';
-import { type HandlerResponseOf, type RequestOf, type UnaryName } from '../../../lib/wire/index.ts';
-import {
-  decodeContent,
   isDeleted,
   kvKinds,
-  type SecretRecord,
-  type StoredVersion,
+  planSecretRestore,
   versionOf,
 } from '../../../plugins/engines/index.ts';
-import type { Store } from '../../../store/index.ts';
 import {
   type BackupControls,
   DAMAGED,
+  type MountRef,
+  mountAt,
+  type ProcedureContext,
   type RestoreSecretsRequest,
   type RestoreSecretsResponse,
   ROOT_NAMESPACE,
+  type SecretPlan,
   unlessDamaged,
-  unlessProvedDamaged,
-  type Vault,
 } from '../../../vault/index.ts';
 import { KEY_RECORDS } from '../../cluster/upgrades/formats-in-use.ts';
 import type { OpenedBackups } from './opened-backups.ts';
 import { SecretLocator, type SecretMount, wantedSegments } from './secret-locator.ts';
 
 type RestoreSecrets = BackupControls['restoreSecrets'];
-type RestoreContext = Parameters<RestoreSecrets>[0];
 type RestoredSecret = NonNullable<RestoreSecretsResponse['secrets']>[number];
 
-const DAMAGED_IN_SNAPSHOT = 'it cannot be decrypted in this snapshot; use an earlier one';
+const RECREATED = 'its namespace or mount was destroyed since; add --revive-destroyed';
 const DAMAGED_WITH_CAS =
   'its metadata cannot be decrypted, and the mount requires check-and-set; first run "strongroom kv metadata delete"';
 
 const SINGLE_SECRET_CODES = [
+  'auth.approval-needed',
   'auth.permission-denied',
   'barrier.tampered',
   'kv.check-and-set-required',
@@ -52,21 +43,8 @@ const SINGLE_SECRET_CODES = [
 ] as const;
 
 export interface RestoringDeps {
-  readonly store: Pick<Store, 'view'>;
   readonly barrier: () => Barrier | undefined;
   readonly opened: Pick<OpenedBackups, 'barrierOf'>;
-  readonly vault: () => Pick<Vault, 'handle'>;
-}
-
-/** One version of a secret in a snapshot, and the present record of that secret. */
-interface Candidate {
-  readonly path: readonly string[];
-  readonly version: number;
-  readonly stored: StoredVersion | undefined;
-  readonly present: SecretRecord | undefined;
-  readonly state: 'there' | 'deleted' | 'missing' | 'destroyed' | 'gone' | typeof DAMAGED;
-  /** Why the snapshot cannot provide the secret, although it has it. */
-  readonly reason?: string;
 }
 
 /**
@@ -96,21 +74,18 @@ export function secretsRestorer(deps: RestoringDeps): RestoreSecrets {
     if (request.step === 'mount') {
       return { next: 'history', wanted: [rangeOf(backup, mount, request.path)] };
     }
-    using view = deps.store.view();
     const own = deps.barrier();
     if (own === undefined) {
       throw new StrongroomError('seal.sealed', 'Cannot restore secrets: this node is sealed');
     }
-    const present = new SecretLocator(own, (key) => view.get(key)?.value);
-    const states = {
-      backup,
-      present,
-      mount,
-      isRecreated: isRecreated(present, backup, request, mount),
-    };
-    return request.step === 'history'
-      ? inspect(states, request)
-      : await take(states, { context, request, vault: deps.vault() });
+    const target = await presentMount(context, request);
+    // If this cluster never had the secrets of the snapshot, none of them was destroyed here.
+    const ownName = new SecretLocator(own, () => undefined).mountKey(ROOT_NAMESPACE, request.mount);
+    const isRecreated =
+      equalBytes(ownName, backup.mountKey(ROOT_NAMESPACE, request.mount)) &&
+      !equalBytes(target.uuid, mount.mount);
+    const step = { context, request, backup, mount, target, isRecreated };
+    return await (request.step === 'history' ? inspect(step) : take(step));
   };
 }
 
@@ -129,174 +104,126 @@ function requestKey(
   return { next: 'key', wanted: [only(systemKey(namespaceKeyRecord(namespace)))] };
 }
 
-interface States {
+interface Step {
+  readonly context: ProcedureContext;
+  readonly request: RestoreSecretsRequest;
   readonly backup: SecretLocator;
-  readonly present: SecretLocator;
   readonly mount: SecretMount;
+  readonly target: MountRef;
   /** Whether the namespace or mount was deleted since the snapshot, and a new one has the same name. */
   readonly isRecreated: boolean;
 }
 
-function isRecreated(
-  present: SecretLocator,
-  backup: SecretLocator,
+async function presentMount(
+  c: ProcedureContext,
   request: RestoreSecretsRequest,
-  then: SecretMount,
-): boolean {
-  const namespace = present.namespace(request.namespace);
-  const now = namespace === undefined ? undefined : present.mount(namespace, request.mount);
-  if (now === undefined) {
-    throw new StrongroomError(
-      'mount.not-found',
-      'Cannot restore these secrets: their namespace or mount no longer exists; create it first',
-    );
-  }
-  // If this cluster never had the secrets of the snapshot, none of them was destroyed here.
-  const ownName = present.mountKey(ROOT_NAMESPACE, request.mount);
-  if (!equalBytes(ownName, backup.mountKey(ROOT_NAMESPACE, request.mount))) return false;
-  return !equalBytes(now.namespace, then.namespace) || !equalBytes(now.mount, then.mount);
+): Promise<MountRef> {
+  const { namespace } = c.inNamespace(request.namespace);
+  const { result: found } = await c.transact((storage) =>
+    namespace.isAbsent ? undefined : mountAt(storage, namespace.uuid, request.mount),
+  );
+  if (found?.path === '' && found.mount.type === 'kv') return found.mount;
+  throw new StrongroomError(
+    'mount.not-found',
+    'Cannot restore these secrets: their namespace or mount no longer exists; create it first',
+  );
 }
 
 /** Finds the records with the data of the secrets whose histories were sent. */
-function inspect(states: States, request: RestoreSecretsRequest): RestoreSecretsResponse {
+async function inspect(step: Step): Promise<RestoreSecretsResponse> {
+  const { backup, mount, request } = step;
   const secrets: RestoredSecret[] = [];
   const wanted: { start: Uint8Array; end: Uint8Array }[] = [];
-  for (const one of candidates(states, request)) {
-    secrets.push(resultOf(one));
-    const { backup, mount } = states;
-    const nothing = { start: new Uint8Array(), end: new Uint8Array() };
+  for (const segments of requestedPaths(step)) {
+    const path = segments.join('/');
+    const history = unlessDamaged(() => backup.history(mount, segments));
+    const stored =
+      history === DAMAGED || history === undefined
+        ? undefined
+        : versionOf(history, request.version || history.currentVersion);
+    if (stored === undefined || isDeleted(stored, request.takenAtMs)) {
+      secrets.push(resultOf(step, path, await planOf(step, path)));
+      wanted.push({ start: new Uint8Array(), end: new Uint8Array() });
+      continue;
+    }
+    secrets.push({ path: shownPath(step, path) });
     wanted.push(
-      one.stored === undefined
-        ? nothing
-        : only(
-            backup.barrier.sealLocationOnce(backup.dataPlace(mount, one.path, one.stored.place)),
-          ),
+      only(backup.barrier.sealLocationOnce(backup.dataPlace(mount, segments, stored.place))),
     );
   }
   return { next: 'data', secrets, wanted };
 }
 
-async function take(states: States, request: RestoreCall): Promise<RestoreSecretsResponse> {
+async function take(step: Step): Promise<RestoreSecretsResponse> {
   const secrets: RestoredSecret[] = [];
-  for (const one of candidates(states, request.request))
-    secrets.push(await takeOne(states, one, request));
+  let hasStopped = false;
+  for (const segments of requestedPaths(step)) {
+    const path = segments.join('/');
+    const unwritten = (reason: string) => ({ path: shownPath(step, path), reason });
+    try {
+      secrets.push(
+        hasStopped ? unwritten('not tried; run the command again') : await takeOne(step, path),
+      );
+    } catch (error) {
+      // An error in place of the response would hide the secrets that were written.
+      if (!(error instanceof StrongroomError) || !secrets.some(({ written }) => written))
+        throw error;
+      secrets.push(unwritten(error.message));
+      hasStopped = true;
+    }
+  }
   return { next: '', secrets };
 }
 
-interface RestoreCall {
-  readonly context: RestoreContext;
-  readonly request: RestoreSecretsRequest;
-  readonly vault: Pick<Vault, 'handle'>;
-}
-
-async function takeOne(
-  states: States,
-  one: Candidate,
-  input: RestoreCall,
-): Promise<RestoredSecret> {
-  const { backup, present, mount } = states;
-  const { request, context } = input;
-  const data = unlessDamaged(
-    () => one.stored && backup.data(backup.dataPlace(mount, one.path, one.stored.place)),
-  );
-  if (data === DAMAGED) return { ...resultOf(one), state: 'gone', reason: DAMAGED_IN_SNAPSHOT };
-  if (data === undefined) return { ...resultOf(one), state: 'gone' };
-  context.signal.throwIfAborted();
+async function takeOne(step: Step, path: string): Promise<RestoredSecret> {
+  const { request, context } = step;
+  const plan = await planOf(step, path);
+  const { value, state, refusal } = plan;
+  const result = resultOf(step, path, plan);
+  if (value === undefined) return result;
+  if (step.isRecreated && !request.reviveDestroyed) return { ...result, reason: RECREATED };
   try {
-    const state =
-      one.state === 'there'
-        ? unlessDamaged(() => compared(present, request, one, data))
-        : one.state;
-    const response = { ...resultOf(one), state };
-    // A destroyed secret is neither written nor shown, because reading it from a backup would bring it back as well.
-    const destruction = request.reviveDestroyed ? undefined : destructionOf(states, request, one);
-    if (destruction !== undefined)
-      return { ...response, reason: `${destruction}; add --revive-destroyed` };
-    const content = decodeContent(data);
-    const visible = request.show ? await dataIfReadable(input, one, content.data) : {};
-    if (!request.write || state === 'same') return { ...response, ...visible };
-    const { version, warnings } = await callAsUser(input, 'kv.put', {
-      ...locationOf(request, one),
-      data: content.data,
-      // A version comes back with exactly its own links, and only if their sources allow them now.
-      ...(content.links.size === 0 ? {} : { links: Object.fromEntries(content.links) }),
-      ...(one.present?.versions.at(-1)?.writtenAs === undefined ? {} : { replaceLinks: true }),
-      ...(one.state === DAMAGED ? {} : { cas: one.present?.currentVersion ?? 0 }),
+    const visible = { ...result, ...(request.show && { data: value.reveal() }) };
+    if (!request.write || state === 'same') return visible;
+    if (refusal !== undefined) return { ...result, reason: refusal };
+    const { version, warnings }: HandlerResponseOf<'kv.put'> = await context.delegate({
+      operation: 'kv.put',
+      payload: { mount: request.mount, path, ...value.put },
+      asCallerIn: context.inNamespace(request.namespace).namespace,
     });
-    return { ...response, ...visible, written: version?.version ?? 0, warnings };
+    // A secret that was written is always named.
+    return { ...visible, path, written: version?.version ?? 0, warnings };
   } catch (error) {
     // A secret that may not be written must not stop the others in its folder.
     if (!hasCode(error, ...SINGLE_SECRET_CODES)) throw error;
-    const needsCas = one.state === DAMAGED && error.code === 'kv.check-and-set-required';
-    return { ...resultOf(one), reason: needsCas ? DAMAGED_WITH_CAS : error.message };
-  } finally {
-    if (!request.show) data.fill(0);
+    const needsCas = error.code === 'kv.check-and-set-required';
+    return { ...result, reason: needsCas ? DAMAGED_WITH_CAS : error.message };
   }
 }
 
-/** Why a version counts as destroyed since the snapshot, if it does. */
-function destructionOf(
-  states: States,
-  request: RestoreSecretsRequest,
-  { state, path, stored }: Candidate,
-): string | undefined {
-  if (state === 'destroyed') return 'it was destroyed since';
-  if (states.isRecreated) return 'its namespace or mount was destroyed since';
-  if (state !== DAMAGED || stored === undefined) return undefined;
-  // Without the metadata, the only trace of a destruction is that the version's data is gone.
-  const { present } = states;
-  const mount = presentMount(present, request);
-  if (mount !== undefined && present.has(present.dataPlace(mount, path, stored.place)))
-    return undefined;
-  return 'it may have been destroyed since';
-}
-
-/** Returns the data only if the caller may read all of that version in the present secret. */
-async function dataIfReadable(
-  request: RestoreCall,
-  one: Candidate,
-  data: Uint8Array,
-): Promise<Partial<RestoredSecret>> {
-  const version = one.version === one.present?.currentVersion ? 0 : one.version;
-  try {
-    await callAsUser(request, 'kv.get', {
-      ...locationOf(request.request, one),
-      version,
-      allFields: true,
-    });
-  } catch (error) {
-    if (!hasCode(error, 'kv.not-found', 'kv.version-not-found', 'kv.link-broken')) throw error;
-  }
-  return { data };
-}
-
-/** Runs an operation with the caller's own token, so that policies, limits and the audit log work as always. */
-async function callAsUser<Name extends UnaryName>(
-  { context, request, vault }: RestoreCall,
-  operation: Name,
-  payload: RequestOf<Name> & Payload,
-): Promise<HandlerResponseOf<Name>> {
-  const response = await vault.handle({
-    operation,
-    namespace: request.namespace,
-    token: context.token,
-    payload,
-    requestId: undefined,
-    consistency: undefined,
-    correlationId: hex(randomBytes(8)),
-    remoteAddress: context.remoteAddress,
-    signal: context.signal,
-  });
-  return response.payload as HandlerResponseOf<Name>;
-}
-
-function locationOf(request: RestoreSecretsRequest, { path }: Candidate) {
-  return { mount: request.mount, path: path.join('/') };
+async function planOf(step: Step, path: string): Promise<SecretPlan> {
+  const { context, request, backup, target: mount } = step;
+  const { caller, wrapMs, nowMs, signal } = context;
+  const { version, takenAtMs, reviveDestroyed } = request;
+  const read = (kind: number, at: readonly string[]) =>
+    backup.data({ ...step.mount, kind, path: at });
+  const source = {
+    mount,
+    path,
+    read,
+    present: mount,
+    isBeside: false,
+    version,
+    takenAtMs,
+    reviveDestroyed,
+  };
+  const c = { ...context.inNamespace(request.namespace), mount, caller, wrapMs, nowMs, signal };
+  return (await context.transact((storage) => planSecretRestore({ ...c, storage }, source, path)))
+    .result;
 }
 
 /** Each requested secret whose history is among the records in the request. */
-function* candidates(states: States, request: RestoreSecretsRequest): Generator<Candidate> {
-  const { backup, mount } = states;
+function* requestedPaths({ backup, mount, request }: Step): Generator<readonly string[]> {
   const { segments, isFolder } = wantedSegments(request.path);
   for (const { key } of request.records) {
     const place = backup.barrier.openLocation(key);
@@ -305,75 +232,20 @@ function* candidates(states: States, request: RestoreSecretsRequest): Generator<
     const isWanted =
       segments.every((segment, at) => place.path[at] === segment) &&
       (isFolder ? place.path.length > segments.length : place.path.length === segments.length);
-    if (isWanted) yield candidate(states, request, place.path);
+    if (isWanted) yield place.path;
   }
 }
 
-function candidate(
-  states: States,
-  request: RestoreSecretsRequest,
-  path: readonly string[],
-): Candidate {
-  const history = unlessDamaged(() => states.backup.history(states.mount, path));
-  if (history === DAMAGED)
-    return {
-      path,
-      version: 0,
-      stored: undefined,
-      present: undefined,
-      state: 'gone',
-      reason: DAMAGED_IN_SNAPSHOT,
-    };
-  const version = request.version === 0 ? (history?.currentVersion ?? 0) : request.version;
-  const stored = history === undefined ? undefined : versionOf(history, version);
-  const now = presentMount(states.present, request);
-  const found = now && unlessProvedDamaged(() => states.present.history(now, path));
-  const present = found === DAMAGED ? undefined : found;
-  if (stored === undefined || isDeleted(stored, request.takenAtMs)) {
-    return { path, version, stored: undefined, present, state: 'gone' };
-  }
-  return {
-    path,
-    version,
-    stored,
-    present,
-    state: found === DAMAGED ? DAMAGED : stateOf(present, stored),
-  };
+function resultOf(step: Step, path: string, plan: SecretPlan): RestoredSecret {
+  const { state, shown, obstacle, refusal } = plan;
+  const reason = obstacle ?? (state === 'hidden' ? refusal : undefined) ?? '';
+  return { path: shownPath(step, path), ...shown, state, reason };
 }
 
-function stateOf(present: SecretRecord | undefined, then: StoredVersion): Candidate['state'] {
-  if (present === undefined) return 'missing';
-  const same = versionOf(present, then.version);
-  if (same?.createdAtMs === then.createdAtMs && same.destroyed) return 'destroyed';
-  const current = versionOf(present, present.currentVersion);
-  return current === undefined || isDeleted(current, Date.now()) ? 'deleted' : 'there';
-}
-
-function compared(
-  present: SecretLocator,
-  request: RestoreSecretsRequest,
-  one: Candidate,
-  data: Uint8Array,
-): 'same' | 'changed' {
-  const now = presentMount(present, request);
-  const current = one.present && versionOf(one.present, one.present.currentVersion);
-  if (now === undefined || current === undefined) return 'changed';
-  const there = present.data(present.dataPlace(now, one.path, current.place));
-  const isSame = there !== undefined && equalBytes(there, data);
-  there?.fill(0);
-  return isSame ? 'same' : 'changed';
-}
-
-function presentMount(
-  present: SecretLocator,
-  request: RestoreSecretsRequest,
-): SecretMount | undefined {
-  const namespace = present.namespace(request.namespace);
-  return namespace === undefined ? undefined : present.mount(namespace, request.mount);
-}
-
-function resultOf({ path, version, stored, state, reason = '' }: Candidate): RestoredSecret {
-  return { path: path.join('/'), version, createdAtMs: stored?.createdAtMs ?? 0, state, reason };
+function shownPath({ context, request, target: mount }: Step, path: string): string {
+  const { secrets } = context.inNamespace(request.namespace);
+  const isKnown = path === request.path || secrets.isListed({ mount, path }, request.path);
+  return isKnown ? path : `${request.path}*`;
 }
 
 function rangeOf(backup: SecretLocator, mount: SecretMount, path: string) {

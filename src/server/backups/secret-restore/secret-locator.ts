@@ -68,10 +68,6 @@ export class SecretLocator {
     return { ...at, kind: kvKinds.data, path: [...path, `v${position}`] };
   }
 
-  has(location: Location): boolean {
-    return this.#read(this.barrier.sealLocation(location)) !== undefined;
-  }
-
   data(place: Location): Uint8Array | undefined {
     const stored = this.#read(this.barrier.sealLocation(place));
     return stored === undefined ? undefined : this.barrier.openValue(place, stored);

@@ -1,6 +1,6 @@
 import { KeyedMutex, StrongroomError } from '../../../lib/index.ts';
 import type { Seal } from '../../../seal/index.ts';
-import type { BackupControls, RunningVault } from '../../../vault/index.ts';
+import type { BackupControls } from '../../../vault/index.ts';
 import { backupStatus } from '../../backups/backup-status.ts';
 import { requestBackup } from '../../backups/request-backup.ts';
 import { OpenedBackups } from '../../backups/secret-restore/opened-backups.ts';
@@ -13,16 +13,15 @@ import type { Closers } from '../../machine/process/closers.ts';
 
 /** Implements the API's operations on backups. Opened backups are closed when the node is sealed. */
 export function openBackups(
-  { store, identity, records, config, clock }: Needs<'store' | 'records'>,
+  { identity, records, config, clock }: Needs<'records'>,
   deps: {
     readonly keyring: KeyringKeeper;
     readonly foreignSeals: ForeignSeals;
     readonly seal: Pick<Seal, 'openSnapshotSealWrap' | 'trySnapshot'>;
-    readonly vault: () => RunningVault;
   },
   closers: Closers,
 ): BackupControls {
-  const { keyring, foreignSeals: seals, seal, vault } = deps;
+  const { keyring, foreignSeals: seals, seal } = deps;
   const { clusterId } = identity;
   const opened = new OpenedBackups({ clusterId, seals, seal, clock });
   closers.own('opened backups', opened);
@@ -50,6 +49,6 @@ export function openBackups(
       await requestBackup(records);
       return { askedAtMs: requestedAtMs };
     },
-    restoreSecrets: secretsRestorer({ store, barrier: () => keyring.barrier(), opened, vault }),
+    restoreSecrets: secretsRestorer({ barrier: () => keyring.barrier(), opened }),
   };
 }

@@ -1,6 +1,6 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import { revision } from '../../plugin/common-fields.ts';
-import type { CallContext } from '../../plugin/contexts.ts';
+import type { ProcedureContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { type MessageOf, message, type ResponseFields } from '../../plugin/message.ts';
 import type { MessageSpec } from '../../plugin/operation.ts';
@@ -30,13 +30,17 @@ const range = message('ClusterKeyRange', {
 });
 
 const secret = message('ClusterRestoredSecret', {
-  path: { type: 'string', sensitive: true, about: 'Below the mount' },
+  path: {
+    type: 'string',
+    sensitive: true,
+    about: 'Below the mount; "*" stands for a name that the caller may not list',
+  },
   version: { type: 'uint32', about: 'The version in the snapshot' },
   createdAtMs: { type: 'uint64', about: 'When it was written' },
   state: {
     type: 'string',
     about:
-      'The current state: same, changed, deleted, missing, damaged or destroyed; gone: not in the snapshot either',
+      'The current state: same, changed, deleted, missing, damaged or destroyed; gone: not in the snapshot either; hidden: the caller may not know',
   },
   written: { type: 'uint32', about: 'The new version; 0: none was written' },
   reason: { type: 'string', about: 'Why none was written' },
@@ -158,7 +162,7 @@ export interface BackupControls {
   status(request: MessageOf<typeof backupsRequest>): Promise<BackupsResponse>;
   make(): Promise<ResponseFields<typeof makeBackupResponse>>;
   restoreSecrets(
-    context: CallContext,
+    context: ProcedureContext,
     request: RestoreSecretsRequest,
   ): Promise<RestoreSecretsResponse>;
 }
@@ -209,8 +213,7 @@ export function backupOperations(controls: BackupControls): readonly Operation[]
       request: restoreSecretsRequest,
       response: restoreSecretsResponse,
       run: {
-        kind: 'node',
-        at: 'leader',
+        kind: 'procedure',
         handle: (context, request) => controls.restoreSecrets(context, request),
       },
     }),

@@ -1,9 +1,9 @@
 import { StrongroomError } from '../../../../lib/index.ts';
 import type {
   PlainRequest,
+  SecretContext,
   SecretGuard,
   SecretRef,
-  WriteContext,
 } from '../../../../vault/index.ts';
 import { PLAIN_READ } from '../links/permissions.ts';
 import { openVersion, Sources } from '../links/sources.ts';
@@ -29,7 +29,7 @@ interface SecretWrite {
  * Writes a version of a secret in the request's mount, under all conditions of a plain put or patch.
  * @throws StrongroomError
  */
-export function writeSecret(c: WriteContext, path: string, write: SecretWrite) {
+export function writeSecret(c: SecretContext, path: string, write: SecretWrite) {
   const { storage, nowMs, mount, caller, secrets } = c;
   const { content, patch, retainsAll = false } = write;
   const location = { mount, path };
@@ -55,7 +55,7 @@ export function writeSecret(c: WriteContext, path: string, write: SecretWrite) {
   return writeVersion(context, path, () => content, cas);
 }
 
-function requiredCas({ storage, mount }: WriteContext, path: string): number | undefined {
+function requiredCas({ storage, mount }: SecretContext, path: string): number | undefined {
   const { casRequired, currentVersion } = new Secret(storage, mount, path).requireRecord();
   return casRequired || storedConfig(storage, mount).casRequired ? currentVersion : undefined;
 }
@@ -76,7 +76,10 @@ function requireWrite(
  * reading it and writing it back, which would erase the others.
  * @throws StrongroomError `kv.hidden-fields`
  */
-export function refuseErasingHidden({ storage, mount, secrets }: WriteContext, path: string): void {
+export function refuseErasingHidden(
+  { storage, mount, secrets }: SecretContext,
+  path: string,
+): void {
   if (!secrets.isLimitedToFields({ mount, path })) return;
   if ((new Secret(storage, mount, path).record()?.currentVersion ?? 0) === 0) return;
   throw new StrongroomError(

@@ -16,27 +16,20 @@ type Step = readonly [what: string, ...anyOf: (readonly [operation: string, fiel
 
 export class PlainCaller {
   readonly #v: VaultFixture;
-  readonly #token: string;
+  readonly token: string;
   readonly #triesWrapping: boolean;
 
   /** @param triesWrapping whether a refused request is repeated with response wrapping. */
   constructor(v: VaultFixture, token: string, triesWrapping: boolean) {
     this.#triesWrapping = triesWrapping;
     this.#v = v;
-    this.#token = token;
+    this.token = token;
   }
 
-  /** Returns the response, or all that the caller sees of the error. */
-  async send(operation: string, request: Payload, options: Partial<VaultRequest> = {}) {
-    try {
-      const sender = { token: this.#token, ...options };
-      const shown: Payload = await this.#v.call<string>(operation, request, sender);
-      return { code: 'ok', shown };
-    } catch (error) {
-      if (!(error instanceof StrongroomError) || error.code === 'node.internal') throw error;
-      const shown: Payload = { ...error.details, message: error.message };
-      return { code: String(error.code), shown };
-    }
+  send(operation: string, request: Payload, options: Partial<VaultRequest> = {}) {
+    return outcomeOf(() =>
+      this.#v.call<string>(operation, request, { token: this.token, ...options }),
+    );
   }
 
   /**
@@ -114,6 +107,17 @@ export class PlainCaller {
 
   async #currentVersion(whole: string): Promise<number> {
     return (await this.#v.call('kv.getMetadata', split(whole))).currentVersion;
+  }
+}
+
+/** Returns the response, or all that the caller sees of the error. */
+export async function outcomeOf(send: () => Promise<Payload>) {
+  try {
+    return { code: 'ok', shown: await send() };
+  } catch (error) {
+    if (!(error instanceof StrongroomError) || error.code === 'node.internal') throw error;
+    const shown: Payload = { ...error.details, message: error.message };
+    return { code: String(error.code), shown };
   }
 }
 

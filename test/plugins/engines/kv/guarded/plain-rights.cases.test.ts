@@ -7,10 +7,11 @@ import type { Payload } from '../../../../../src/lib/index.ts';
 import { kv1Engine } from '../../../../../src/plugins/engines/index.ts';
 import type { FieldSpec, MessageSpec, OperationFace } from '../../../../../src/vault/index.ts';
 import { cases } from '../../../../harness/all-cases.ts';
+import { restoreItem } from '../../../../harness/restore-item.ts';
 import { startVault, type TellingRecord, type VaultFixture } from '../../../../harness/vault.ts';
 import { temporaryFolder } from '../../../audit-sinks/chain-fixture.ts';
 import { auditTrail } from './audit-trail.ts';
-import { PLAIN, PlainCaller, WRAPPED } from './plain-caller.ts';
+import { outcomeOf, PLAIN, PlainCaller, WRAPPED } from './plain-caller.ts';
 import { LINK, marksIn, RandomCase, textOf } from './random-case.ts';
 import { reset, type Stored, storedSecrets } from './stored-secrets.ts';
 
@@ -24,7 +25,11 @@ const NEVER_SUCCEEDS = ['kv.takeBackRotation'];
 /** Sensitive fields with these names say which secrets a message is about. */
 const LOCATION = /^(paths?|from|to|below|secret|secretName)$/;
 
+/** They read a backup from the time before each secret's last version. */
+const RESTORES = ['cluster.restoreSecrets', 'restore.begin'];
+
 interface Trial {
+  readonly backup: Uint8Array;
   readonly random: RandomCase;
   readonly caller: PlainCaller;
   readonly stored: Stored;
@@ -48,7 +53,9 @@ beforeAll(async () => {
   await v.call('namespace.mount', { path: 'two', type: 'kv' });
   operations = [...v.vault.operations.values()].filter(
     ({ name, request, response }) =>
-      !PLAIN.test(name) && (isOfKv(name) || namesSecrets(request) || namesSecrets(response)),
+      !PLAIN.test(name) &&
+      name !== 'restore.step' &&
+      (isOfKv(name) || namesSecrets(request) || namesSecrets(response)),
   );
 });
 afterAll(() => v[Symbol.asyncDispose]());
@@ -74,6 +81,7 @@ function notSeen(): readonly string[] {
     ...writers.flatMap((name) => [`${name} changed`, `${name} auth.permission-denied`]),
     ...readers.map((name) => `${name} showed`),
     ...['name', 'field', 'value', 'tag'].map((kind) => `hidden ${kind}`),
+    ...RESTORES.flatMap((name) => [`${name} changed`, `${name} showed`]),
     'kv.rollback kv.hidden-fields',
   ];
   return wanted.filter((one) => !seen.has(one));
@@ -83,13 +91,21 @@ async function faultsOf(random: RandomCase, auditFile: string): Promise<readonly
   const { secrets, policy } = random;
   const paths = secrets.map(({ whole }) => whole);
   const caller = new PlainCaller(v, await v.tokenWith(policy), policy.includes('wrapping'));
+  const earlier = secrets.map((one) => ({
+    ...one,
+    versions: one.versions.slice(0, Math.max(1, one.versions.length - 1)),
+    deleted: [],
+  }));
+  await reset(v, earlier, paths);
+  v.backups.clear();
+  const backup = v.backups.take();
   await reset(v, secrets, paths);
   const stored = await storedSecrets(v);
   const known = new Set(await caller.learn(stored));
   await reset(v, secrets, paths);
   const hidden = new Set(marksIn(secrets).filter((mark) => !known.has(mark)));
   for (const mark of hidden) seen.add(`hidden ${mark.split('_')[0]}`);
-  const trial: Trial = { random, caller, stored, hidden, records: [], traces: [] };
+  const trial: Trial = { backup, random, caller, stored, hidden, records: [], traces: [] };
   const faults: string[] = [];
   for (const operation of operations)
     for (let left = triesOf(random, operation); left > 0; left--)
@@ -110,7 +126,7 @@ async function tryOperation(trial: Trial, operation: OperationFace): Promise<rea
   v.audit.length = 0;
   v.proposals.length = 0;
   const options = { correlationId: id, ...(random.chance(0.2) ? WRAPPED : {}) };
-  const { code, shown } = await caller.send(name, request, options);
+  const { code, shown } = await send(trial, name, request, options);
   trial.records.push(...v.audit);
   const hasWritten = v.proposals.length > 0;
   const after = hasWritten ? await storedSecrets(v) : stored;
@@ -118,7 +134,8 @@ async function tryOperation(trial: Trial, operation: OperationFace): Promise<rea
     (whole) => !isDeepStrictEqual(stored.get(whole), after.get(whole)),
   );
   const written = new Map([...after].filter(([whole]) => changed.includes(whole)));
-  const sent = marksIn(request);
+  // `kv restore` names each secret that it has written.
+  const sent = marksIn([request, name === 'cluster.restoreSecrets' && changed]);
   const learned = [...marksIn(shown), ...(await caller.learn(written))].filter(
     (mark) => !sent.includes(mark),
   );
@@ -150,8 +167,23 @@ async function tryOperation(trial: Trial, operation: OperationFace): Promise<rea
   return faults.map((fault) => `${name} ${textOf(request)} ${fault}`);
 }
 
+/** Sends a request. For a restore, that takes a backup, and may take several steps. */
+async function send({ caller, backup }: Trial, name: string, request: Payload, options: object) {
+  if (!RESTORES.includes(name)) return await caller.send(name, request, options);
+  if (name === 'cluster.restoreSecrets')
+    return await caller.send(
+      name,
+      { ...request, records: await v.backups.records(backup) },
+      options,
+    );
+  return await outcomeOf(() =>
+    restoreItem(v, backup, request, { ...options, token: caller.token }),
+  );
+}
+
 /** A random request. A field that a read returns, such as the secrets of a preview, is taken from that read. */
 async function requestFor({ random, caller }: Trial, { name, request: spec }: OperationFace) {
+  if (RESTORES.includes(name)) return random.restoreRequest(name);
   const subject = random.subject({ kv: 'two', kv1: 'one' }[name.split('.')[0] ?? ''] ?? '', spec);
   const request: Record<string, unknown> = { ...random.request(spec, subject) };
   for (const [field, { type }] of Object.entries(spec)) {
@@ -188,6 +220,7 @@ function withLinked(stored: Stored, paths: readonly string[]): readonly string[]
 
 /** Most tries go to the operations that write at the paths of the secrets, or between two paths. */
 function triesOf(random: RandomCase, { name, effect, pathTemplate }: OperationFace): number {
+  if (RESTORES.includes(name)) return 3;
   if (!isOfKv(name)) return random.chance(0.5) ? 1 : 0;
   if (effect === 'read' || /\/(rotat|links|import)/.test(pathTemplate)) return 1;
   return name.startsWith('kv1') ? 2 : 4;

@@ -128,6 +128,24 @@ export class RandomCase {
     );
   }
 
+  restoreRequest(operation: string): Payload {
+    const write = this.chance(0.7);
+    if (operation === 'cluster.restoreSecrets') {
+      const step = this.#pick(['history', 'data', 'data', 'data']);
+      const version = this.#pick([0, 0, 1]);
+      return {
+        ...split(this.subject('two', {}).from),
+        step,
+        version,
+        write,
+        show: this.chance(0.3),
+      };
+    }
+    const { from, to } = this.subject('', {});
+    if (this.chance(0.15)) return { kind: 'mount', from: split(from).mount, write };
+    return { kind: 'secret', from, to: this.#pick(['', to]), write };
+  }
+
   #secret(whole: string): PlannedSecret {
     const length = whole.startsWith('one/') ? 1 : this.#pick([1, 2, 2, 3]);
     const versions = Array.from({ length }, () => ({

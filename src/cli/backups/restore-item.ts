@@ -1,0 +1,150 @@
+import { StrongroomError } from '../../lib/index.ts';
+import type { messages, ResponseOf } from '../../lib/wire/index.ts';
+import type { Cli } from '../cli.ts';
+import { exitStatus } from '../errors/exit-status.ts';
+import { readShares } from '../input/secret-text.ts';
+import type { ApiClient } from '../io.ts';
+import { safeForTerminal } from '../output/table.ts';
+import { timeText } from '../output/times.ts';
+
+const CHUNK_BYTES = 512 * 1024;
+/** An HSM may need a minute to open the backup. */
+const CALL_MS = 120_000;
+const CLOSE_MS = 5_000;
+/** Formats for programs are one document, which is built in memory. */
+const DOCUMENT_ITEMS_MAX = 10_000;
+/** After these errors, everything that was written is known. */
+const REFUSALS = /^(auth\.|mount\.|namespace\.|request\.invalid|restore\.(refused|not-found))/;
+
+/** Uploads a backup, and restores or previews one item of it. @returns the exit status. */
+export async function restoreItem(
+  cli: Cli,
+  item: { readonly kind: string; readonly from: string },
+  file: AsyncIterable<Uint8Array>,
+): Promise<number> {
+  const { io, options } = cli;
+  const shares = await readShares(io, options.list('shares-from'));
+  const client = await cli.client();
+  // The right to restore belongs to the root namespace, wherever the item is.
+  const how = { namespace: '', signal: io.signal, timeoutMs: CALL_MS };
+  const { session } = await client.call(
+    'restore.open',
+    { foreign: options.flag('foreign'), shares },
+    how,
+  );
+  try {
+    const backup = await upload(client, session, file, how);
+    cli.warn(backup);
+    const write = options.flag('yes');
+    const choices = {
+      to: options.text('as') ?? '',
+      reviveRevoked: options.flag('revive-revoked'),
+      reviveDestroyed: options.flag('revive-destroyed'),
+    };
+    await client.call(
+      'restore.begin',
+      { ...item, ...choices, namespace: cli.namespace, session, write },
+      how,
+    );
+    const report = new Report(cli, backup.takenAtMs);
+    return await report.follow((number) => client.call('restore.step', { session, number }, how));
+  } finally {
+    // The leader also ends an idle session by itself.
+    await client
+      .call('restore.close', { session }, { namespace: '', timeoutMs: CLOSE_MS })
+      .catch(() => {});
+  }
+}
+
+async function upload(
+  client: ApiClient,
+  session: string,
+  file: AsyncIterable<Uint8Array>,
+  how: Parameters<ApiClient['call']>[2],
+): Promise<ResponseOf<'restore.upload'>> {
+  let offset = 0;
+  let pending: Uint8Array = new Uint8Array();
+  const send = async () => {
+    const chunk = pending.subarray(0, CHUNK_BYTES);
+    const response = await client.call('restore.upload', { session, offset, chunk }, how);
+    offset += chunk.length;
+    pending = pending.subarray(chunk.length);
+    return response;
+  };
+  for await (const bytes of file) {
+    pending = Buffer.concat([pending, bytes]);
+    while (pending.length >= CHUNK_BYTES) await send();
+  }
+  if (pending.length > 0) await send();
+  return await send();
+}
+
+/** Prints results as they arrive, so that an interruption hides none, and they take no memory. */
+class Report {
+  readonly #cli: Cli;
+  readonly #takenAtMs: number;
+  readonly #counts = new Map<string, number>();
+  readonly #items: messages.RestoreItem[] = [];
+  #omitted = 0;
+
+  constructor(cli: Cli, takenAtMs: number) {
+    this.#cli = cli;
+    this.#takenAtMs = takenAtMs;
+  }
+
+  async follow(step: (number: number) => Promise<ResponseOf<'restore.step'>>): Promise<number> {
+    const { io, options } = this.#cli;
+    try {
+      for (let number = 1, isDone = false; !isDone; number++) {
+        const response = await step(number);
+        this.#count('unchanged', response.unchanged);
+        for (const item of response.items) this.#add(item);
+        isDone = response.isDone;
+      }
+    } catch (error) {
+      if (this.#counts.size > 0) this.#printSummary(false);
+      const isRefusal = error instanceof StrongroomError && REFUSALS.test(error.code);
+      if (options.flag('yes') && (!isRefusal || this.#counts.size > 0))
+        io.err(
+          `The restore stopped; run the command again to finish it. Items listed as restored were written${isRefusal ? '' : ', and its last step may have written more'}\n`,
+        );
+      throw error;
+    }
+    this.#printSummary(true);
+    if (this.#counts.has('planned')) io.err('Nothing was changed: add --yes to restore\n');
+    return this.#counts.has('skipped') ? exitStatus.server : exitStatus.ok;
+  }
+
+  #add(item: messages.RestoreItem): void {
+    const { result, path, detail } = item;
+    const cli = this.#cli;
+    if (result !== 'warning') this.#count(result, 1);
+    if (cli.format !== 'table') {
+      if (this.#items.length < DOCUMENT_ITEMS_MAX) this.#items.push(item);
+      else this.#omitted++;
+    } else if (result === 'warning') cli.warn({ warnings: [detail] }, path);
+    else
+      cli.io.out(
+        `${result.padEnd(10)}${safeForTerminal(detail === '' ? path : `${path}: ${detail}`)}\n`,
+      );
+  }
+
+  #count(result: string, more: number): void {
+    if (more > 0) this.#counts.set(result, (this.#counts.get(result) ?? 0) + more);
+  }
+
+  #printSummary(isComplete: boolean): void {
+    const counts = [...this.#counts].sort(([a], [b]) => a.localeCompare(b));
+    const summary = counts.map(([result, count]) => `${count} ${result}`).join(', ');
+    this.#cli.printDone(
+      `Backup of ${timeText(this.#takenAtMs)}: ${summary || 'nothing to restore'}`,
+      {
+        takenAtMs: this.#takenAtMs,
+        isComplete,
+        counts: Object.fromEntries(counts),
+        items: this.#items,
+        omitted: this.#omitted,
+      },
+    );
+  }
+}

@@ -1,0 +1,53 @@
+import type { Cli } from '../cli.ts';
+import type { CommandTable } from '../command-table.ts';
+import { flag } from '../input/flag.ts';
+import { SOURCE, snapshotAt } from './operator/snapshot.ts';
+
+const destroyed = { '--revive-destroyed': 'include KV versions that were destroyed since then' };
+const revoked = {
+  '--revive-revoked': 'with --as: include what the original has revoked since then',
+};
+
+export const restoreCommands: CommandTable = {
+  restore: { about: 'restore one item from a backup while the cluster serves' },
+  ...command('mount', 'a secrets engine', 'its path', { ...destroyed, ...revoked }),
+  ...command('auth', 'an auth method', 'its path below auth/', revoked),
+  ...command('namespace', 'a namespace and those inside it', 'its path', {
+    ...destroyed,
+    ...revoked,
+  }),
+  ...command('key', 'a key of an engine', 'MOUNT/NAME, or its path in policies', revoked),
+  ...command('secret', 'a KV secret or folder', 'MOUNT/PATH, or MOUNT/FOLDER/', destroyed),
+  ...command('policy', 'a policy', 'its name'),
+  'restore release': {
+    about: 'let a restored copy of a mount rotate passwords, once its original is gone',
+    args: { '<path>': 'the path of the copy' },
+    async run(cli: Cli, path: string) {
+      cli.printDone(
+        `Released ${path}`,
+        await cli.call('restore.release', { path: path.replace(/\/$/, '') }),
+      );
+    },
+  },
+};
+
+function command(kind: string, what: string, name: string, flags = {}): CommandTable {
+  return {
+    [`restore ${kind}`]: {
+      about: `restore ${what}`,
+      args: { '<name>': name },
+      flags: {
+        '--from <file>': flag.text(SOURCE, { isRequired: true }),
+        '--as <name>': 'restore it beside the original, under this name',
+        '--yes': 'restore it; without this, only show what would change',
+        ...flags,
+        '--foreign': 'accept a snapshot of another cluster that the leader can decrypt',
+        '--shares-from <@file...>': 'key shares from the time of the backup, one per file',
+      },
+      async run(cli: Cli, from: string) {
+        const { restoreItem } = await import('../backups/restore-item.ts');
+        return restoreItem(cli, { kind, from }, snapshotAt(cli.io, cli.options.text('from') ?? ''));
+      },
+    },
+  };
+}

@@ -1,0 +1,41 @@
+import { type MessageOf, type MessageSpec, message, revision } from '../../../vault/index.ts';
+
+export const id = {
+  type: 'string',
+  max: 64,
+  about: 'The id that `restore.open` has returned',
+} as const;
+const name = { type: 'string', max: 4096, sensitive: true, approversRead: true } as const;
+
+export const selection = {
+  session: id,
+  kind: { type: 'string', max: 16, about: 'mount, auth, namespace, key, secret or policy' },
+  namespace: { type: 'string', max: 1024, about: 'The namespace of the item; empty: the root' },
+  from: { ...name, about: 'Its name in the backup; that of a key or secret begins with its mount' },
+  to: { ...name, about: 'Its new name; empty: it is restored in its place' },
+  write: { type: 'bool', about: 'Restore it; otherwise only say what would change' },
+  reviveDestroyed: { type: 'bool', about: 'Also restore versions that were destroyed since' },
+  reviveRevoked: {
+    type: 'bool',
+    about: 'Do not repeat in a copy what its original has revoked since',
+  },
+} as const satisfies MessageSpec;
+
+export type Selection = MessageOf<typeof selection>;
+
+const item = message('RestoreItem', {
+  result: {
+    type: 'string',
+    about:
+      'restored; planned: in a preview; left: on purpose; skipped: it cannot be restored; warning',
+  },
+  path: { type: 'string', sensitive: true, about: 'From the root namespace' },
+  detail: { type: 'string', sensitive: true, about: 'The change, or the reason' },
+});
+
+export const progress = {
+  revision,
+  items: { type: { list: { message: item } }, about: 'The results of this step' },
+  unchanged: { type: 'uint32', about: 'How many other items of this step are as in the backup' },
+  isDone: { type: 'bool', about: 'Whether this was the last step' },
+} as const satisfies MessageSpec;

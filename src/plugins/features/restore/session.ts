@@ -1,0 +1,123 @@
+import { createHash } from 'node:crypto';
+import { PassThrough } from 'node:stream';
+import { type Clock, invalidRequest } from '../../../lib/index.ts';
+import type { ProcedureContext } from '../../../vault/index.ts';
+import {
+  interrupted,
+  type OpenedBackup,
+  type Outcome,
+  type RestoreJob,
+  type Steps,
+} from './restore-job.ts';
+
+/** The limits of one step, which bound its response and its audit record. */
+const STEP_MS = 2_000;
+const STEP_PIECES_MAX = 8;
+
+interface Progress {
+  readonly items: readonly Outcome[];
+  readonly unchanged: number;
+  readonly isDone: boolean;
+}
+
+/** The upload of one backup, and the job that reads it. The latest chunk and the latest step can be sent again. */
+export class Session implements AsyncDisposable {
+  readonly #clock: Clock;
+  readonly #file = new PassThrough();
+  readonly #digest = createHash('sha256');
+  readonly #opening: Promise<OpenedBackup>;
+  #bytes = 0;
+  #sha256: string | undefined;
+  #running: { readonly job: RestoreJob; readonly steps: Steps } | undefined;
+  #last: { readonly number: number; readonly progress: Promise<Progress> } | undefined;
+  #failure: { readonly error: unknown } | undefined;
+  /** Wakes the request whose chunk waits for the disk. */
+  #resume: (() => void) | undefined;
+
+  constructor(clock: Clock, open: (file: AsyncIterable<Uint8Array>) => Promise<OpenedBackup>) {
+    this.#clock = clock;
+    this.#opening = open(this.#file);
+    // The reader's own error is reported instead of the stream's.
+    this.#file.on('error', () => {});
+    this.#opening.catch(() => this.#file.destroy());
+    this.#file.on('close', () => this.#resume?.());
+  }
+
+  get job(): RestoreJob | undefined {
+    return this.#running?.job;
+  }
+
+  /** Undefined until the upload is complete. */
+  get sha256(): string | undefined {
+    return this.#sha256;
+  }
+
+  /** Resolves once the upload is complete. */
+  backup(): Promise<OpenedBackup> {
+    return this.#opening;
+  }
+
+  /** Adds a chunk to the file. An empty one ends it. */
+  async upload(offset: number, chunk: Uint8Array): Promise<void> {
+    if (chunk.length > 0 && offset + chunk.length === this.#bytes) return;
+    if (offset !== this.#bytes || (chunk.length > 0 && this.#sha256 !== undefined))
+      throw invalidRequest('Cannot add the chunk: it does not continue the file');
+    if (chunk.length === 0) {
+      this.#sha256 ??= this.#digest.digest('hex');
+      this.#file.end();
+      return;
+    }
+    this.#bytes += chunk.length;
+    this.#digest.update(chunk);
+    await new Promise<void>((resolve) => {
+      this.#resume = resolve;
+      this.#file.write(Buffer.from(chunk), () => resolve());
+    });
+    if (this.#file.destroyed) await this.#opening;
+  }
+
+  begin(job: RestoreJob, steps: Steps): void {
+    this.#running = { job, steps };
+  }
+
+  step(context: ProcedureContext, number: number): Promise<Progress> {
+    if (number === this.#last?.number) return this.#last.progress;
+    if (this.#running === undefined || number !== (this.#last?.number ?? 0) + 1)
+      throw invalidRequest('Cannot run the step: steps follow `restore.begin`, and count from 1');
+    this.#running.job.context = context;
+    this.#last = { number, progress: this.#advance(this.#running.steps) };
+    return this.#last.progress;
+  }
+
+  async #advance(steps: Steps): Promise<Progress> {
+    const outcomes: Outcome[] = [];
+    const endMs = this.#clock.monotonicMs() + STEP_MS;
+    let isDone = false;
+    try {
+      for (
+        let left = STEP_PIECES_MAX;
+        left > 0 && !isDone && this.#clock.monotonicMs() < endMs;
+        left--
+      ) {
+        if (this.#failure !== undefined) throw this.#failure.error;
+        const next = await steps.next();
+        if (next.done) isDone = true;
+        else outcomes.push(...next.value);
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+    } catch (error) {
+      // The error waits for the next step, so that it hides nothing that was written.
+      this.#failure = { error };
+      if (outcomes.length === 0) throw error;
+    }
+    const items = outcomes.filter(({ result }) => result !== 'same');
+    return { items, unchanged: outcomes.length - items.length, isDone };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#failure ??= { error: interrupted() };
+    this.#file.destroy(interrupted());
+    await using _backup = await this.#opening.catch(() => undefined);
+    await this.#running?.steps.return();
+  }
+}

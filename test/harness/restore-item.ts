@@ -1,0 +1,28 @@
+import type { messages, RequestOf } from '../../src/lib/wire/index.ts';
+import type { VaultRequest } from '../../src/vault/index.ts';
+import type { VaultFixture } from './vault.ts';
+
+/** Runs a partial restore as the command does. @param afterStep gets the items so far. */
+export async function restoreItem(
+  v: Pick<VaultFixture, 'call'>,
+  file: Uint8Array,
+  selection: RequestOf<'restore.begin'>,
+  sender: Partial<VaultRequest> = {},
+  afterStep?: (items: readonly messages.RestoreItem[]) => unknown,
+) {
+  const { session } = await v.call('restore.open', {}, sender);
+  try {
+    await v.call('restore.upload', { session, chunk: file }, sender);
+    await v.call('restore.upload', { session, offset: file.length }, sender);
+    await v.call('restore.begin', { write: true, ...selection, session }, sender);
+    const items: messages.RestoreItem[] = [];
+    for (let number = 1; ; number++) {
+      const step = await v.call('restore.step', { session, number }, sender);
+      items.push(...step.items);
+      if (step.isDone) return { items };
+      await afterStep?.(items);
+    }
+  } finally {
+    await v.call('restore.close', { session }, sender);
+  }
+}
