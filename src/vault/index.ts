@@ -60,8 +60,8 @@ export {
   MEANINGS_WORST_FIRST,
 } from './going-back/difference.ts';
 export { GoingBack } from './going-back/going-back.ts';
-export { RestoreReport, type Sight } from './going-back/restore-report.ts';
 export type { MountCompareOptions } from './going-back/mount-comparison.ts';
+export { RestoreReport, type Sight } from './going-back/restore-report.ts';
 export type { StateMount } from './going-back/state-mounts.ts';
 export type { SpendableRange, Survival } from './going-back/survival.ts';
 export { activePerson } from './identity/active-person.ts';
@@ -222,7 +222,12 @@ export {
   waitingItem,
   waitingItems,
 } from './records/deleted-item.ts';
-export { areLoginsClosed, isRestoredCopy, requireNotHeld, setLoginsClosed } from './records/hold.ts';
+export {
+  areLoginsClosed,
+  isRestoredCopy,
+  requireNotHeld,
+  setLoginsClosed,
+} from './records/hold.ts';
 export { mountedKind } from './records/lease-record.ts';
 export type { ManagedKey } from './records/managed-key.ts';
 export type { ManagedKeys } from './records/managed-keys.ts';

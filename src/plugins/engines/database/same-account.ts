@@ -58,6 +58,13 @@ export async function requireAccountsFree(
     const isOwn = ({ uuid }: MountRef, role: string, username: string) =>
       equalBytes(uuid, mount.uuid) && owners.get(username) === role;
     if (usernames.size > 0)
-      await requireOnlyOne(databases, storage, mount.area(0).namespace, usernames, connection, isOwn);
+      await requireOnlyOne(
+        databases,
+        storage,
+        mount.area(0).namespace,
+        usernames,
+        connection,
+        isOwn,
+      );
   }
 }

@@ -1,5 +1,6 @@
 import {
   CallerRights,
+  isRestoredCopy,
   type MountRef,
   mountsWithDeleted,
   type ProcedureContext,
@@ -37,7 +38,9 @@ export async function sharingConnections(
   for await (const mount of mountsWithDeleted(storage, namespace, 'database')) {
     const at = { storage, mount };
     const addIfSharing = (candidate: Connection) => {
-      if (candidate.id === connection.id || !databases.isSameServer(candidate, connection)) return;
+      // A restored copy has the ids of its original, and rotates nothing itself.
+      const isItself = candidate.id === connection.id && !isRestoredCopy(storage, mount);
+      if (isItself || !databases.isSameServer(candidate, connection)) return;
       if (isSameLogin(roots.read(at, candidate.id)?.login, login))
         found.push({ mount, id: candidate.id });
     };

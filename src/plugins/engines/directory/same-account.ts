@@ -38,7 +38,8 @@ export async function requireOnlyOne(
   for await (const other of mountsOf(storage, namespace, 'directory')) {
     const at = { storage, mount: other };
     const theirs = readConfig(at);
-    if (other.path === mount.path || theirs === undefined || isRestoredCopy(storage, other)) continue;
+    if (other.path === mount.path || theirs === undefined || isRestoredCopy(storage, other))
+      continue;
     if (!isSameServer(theirs, config)) continue;
     const isSameFolder = dnKey(theirs.userdn) === dnKey(config.userdn);
     for (const account of accounts) {

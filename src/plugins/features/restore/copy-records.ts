@@ -143,13 +143,16 @@ export async function* carryRevocations(
 
 /** Gives the copy the passwords that the original has rotated since the backup. */
 async function* followPasswords(job: RestoreJob, { source, target, staging }: Copying): Steps {
-  const kinds = job.goingBack.kindsOf(source.mount).filter((kind) => rulesOf(kind).mirror?.password);
+  const kinds = job.goingBack
+    .kindsOf(source.mount)
+    .filter((kind) => rulesOf(kind).mirror?.password);
   if (source.original === undefined || kinds.length === 0 || !job.selection.write) return;
   using storage = job.deps.core.storage.view();
   const original = { storage, mount: source.original.mount };
   const copy = { storage, mount: target.mount };
   const only = (kind: number, path: readonly string[]) =>
-    kinds.some(({ number }) => number === kind) && [original, copy].every(({ mount }) => storage.has(mount.area(kind), path));
+    kinds.some(({ number }) => number === kind) &&
+    [original, copy].every(({ mount }) => storage.has(mount.area(kind), path));
   const options = { ...job.comparing, meanings: ['mirror'], only } as const;
   for await (const { carry } of job.goingBack.mountDifferences(original, copy, options)) {
     await carry?.(staging);
@@ -231,7 +234,6 @@ async function* hold(job: RestoreJob, { source, target, staging, isSecond }: Cop
       if (isHeld) beginHold(storage, target.mount, RESTORED_COPY);
       if (areLoginsClosed(job.source, mount)) setLoginsClosed(storage, target.mount, true);
     });
-  const detail =
-    'This copy rotates no password until "strongroom restore release"';
+  const detail = 'This copy rotates no password until "strongroom restore release"';
   if (isHeld) yield [{ result: 'warning', path: pathIn(target), detail }];
 }

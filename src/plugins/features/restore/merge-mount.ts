@@ -62,18 +62,32 @@ export async function* mergeMount(job: RestoreJob, source: SourceMount, target: 
 }
 
 /** Adds the passwords that the mount lacks, with their settings. Mirrors that no export has, such as leases, have ended. */
-async function* addLostPasswords(job: RestoreJob, source: SourceMount, target: MountIn, kinds: readonly RecordKind[]): Steps {
+async function* addLostPasswords(
+  job: RestoreJob,
+  source: SourceMount,
+  target: MountIn,
+  kinds: readonly RecordKind[],
+): Steps {
   if (!kinds.some((kind) => rulesOf(kind).mirror?.password)) return;
   const lasting = kinds.filter((kind) => {
     const { mirror, revocation } = rulesOf(kind);
-    return revocation === undefined && (mirror?.password !== undefined || kind.exportedTo !== undefined);
+    return (
+      revocation === undefined && (mirror?.password !== undefined || kind.exportedTo !== undefined)
+    );
   });
   const only = (kind: number, path: readonly string[]) => {
     using view = job.deps.core.storage.view();
-    return lasting.some(({ number }) => number === kind) && !view.has(target.mount.area(kind), path);
+    return (
+      lasting.some(({ number }) => number === kind) && !view.has(target.mount.area(kind), path)
+    );
   };
-  const count = yield* carryFromBackup(job, source, target, { meanings: ['mirror'], only, sourceKnows: () => true });
-  const detail = 'A password that was rotated after the backup, and then deleted, comes back outdated';
+  const count = yield* carryFromBackup(job, source, target, {
+    meanings: ['mirror'],
+    only,
+    sourceKnows: () => true,
+  });
+  const detail =
+    'A password that was rotated after the backup, and then deleted, comes back outdated';
   if (count > 0) yield [{ result: 'warning', path: pathIn(target), detail }];
 }
 

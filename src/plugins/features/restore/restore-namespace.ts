@@ -92,7 +92,10 @@ async function* beside(job: RestoreJob, source: NamespaceRef, path: string): Ste
 async function* merge(job: RestoreJob, source: NamespaceRef, namespace: NamespaceRef): Steps {
   await requireFullRights(job, joined(namespace.path, 'identity'));
   const own = { namespace, mount: systemMount(namespace.uuid) };
-  yield* carryFromBackup(job, ownRecords(job, source), own, { meanings: ['key'], only: isCopiedOwn });
+  yield* carryFromBackup(job, ownRecords(job, source), own, {
+    meanings: ['key'],
+    only: isCopiedOwn,
+  });
   for await (const mount of mountsOf(job.source, source.uuid)) {
     const path = pathIn({ namespace, mount });
     try {

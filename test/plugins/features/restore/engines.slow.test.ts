@@ -33,11 +33,11 @@ test.runIf(hasPostgres)(
     const restore = (to = '') => restoreItem(v, backup, { kind: 'mount', from: mount, to });
 
     const { leaseId } = await v.call('database.login', { mount, name: 'reader' });
-  await v.call('database.deleteStaticRole', at);
+    await v.call('database.deleteStaticRole', at);
     await v.call('database.deleteRole', { mount, name: 'reader' });
     await v.call('database.deleteConnection', at);
     await restore();
-  await v.call('lease.revoke', { leaseId });
+    await v.call('lease.revoke', { leaseId });
     await v.call('database.rotateRole', at);
     await v.call('database.rotateRoot', at);
     await v.call('database.deleteStaticRole', at);
@@ -62,7 +62,12 @@ test('a CA comes back, and its revoked certificates stay revoked', async () => {
   await using v = await startVault({ plugins: [pkiEngine()] });
   const mount = 'pki';
   await v.call('namespace.mount', { path: mount, type: 'pki' });
-  await v.call('pki.generateRoot', { mount, exported: 'internal', commonName: 'Root', keyType: 'ec' });
+  await v.call('pki.generateRoot', {
+    mount,
+    exported: 'internal',
+    commonName: 'Root',
+    keyType: 'ec',
+  });
   await v.call('pki.putRole', { mount, name: 'web', allowAnyName: true, keyType: 'ec' });
   const issue = (at: string) =>
     v.call('pki.issue', { mount: at, role: 'web', commonName: 'a.example', ttlMs: 3_600_000 });
@@ -73,8 +78,8 @@ test('a CA comes back, and its revoked certificates stay revoked', async () => {
   for (const to of ['copy', mount]) {
     await restoreItem(v, backup, { kind: 'mount', from: mount, to });
     expect(await issue(to)).toMatchObject({ issuingCa });
-    expect(
-      (await v.call('pki.getCertificate', { mount: to, serial })).revokedAtMs,
-    ).toBeGreaterThan(0);
+    expect((await v.call('pki.getCertificate', { mount: to, serial })).revokedAtMs).toBeGreaterThan(
+      0,
+    );
   }
 });
