@@ -101,7 +101,7 @@ it('a reported membership ends when its alias is deleted or moved', async () => 
   expect(await mayList(dora.other)).toBe(false);
 });
 
-it('a reported membership ends with the auth method that reported it', async () => {
+it('a reported membership ends with the auth method that reported it, and returns with it', async () => {
   await enable('passing', 'riddle');
   const { other, group } = await person('emil', 'passing');
   await solved('passing');
@@ -109,6 +109,8 @@ it('a reported membership ends with the auth method that reported it', async () 
   await http.ask('DELETE /v1/sys/auth/passing');
   expect(await mayList(other)).toBe(false);
   expect((await http.ask(`GET /v1/identity/group/id/${group}`)).json.data.alias).toEqual({});
+  await post('sys/deleted/undelete', { item: 'auth/passing' });
+  expect(await mayList(other)).toBe(true);
 });
 
 it('a merge drops the memberships of a dropped alias, and keeps those of the others', async () => {

@@ -179,6 +179,24 @@ it('the leases of an engine that is removed during an outage of its server are s
   await until(async () => (await v.store.expired(v.clock.nowMs, 10)).length === 0);
 });
 
+it.each(['undelete', 'purge'])(
+  'the stuck leases of a removed engine still end after its %s',
+  async (action) => {
+    await give('gone', 2);
+    folder.away.add('gone');
+    await v.call('namespace.unmount', { path: 'accounts' });
+    if (action === 'purge') {
+      await v.call('deleted.purge', { items: ['accounts'] });
+      await v.call('namespace.mount', { path: 'accounts', type: 'accounts' });
+    } else await v.call('deleted.undelete', { item: 'accounts' });
+    await give('there', 1);
+    v.vault.start();
+    folder.away.clear();
+    await until(async () => (await left('gone')) === 0);
+    expect(await left('there')).toBe(1);
+  },
+);
+
 it('the leftovers of a removed engine are dropped on request', async () => {
   await give('gone', 2);
   folder.away.add('gone');

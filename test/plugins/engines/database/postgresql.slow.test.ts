@@ -431,7 +431,9 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     const { leaseId, username } = await login('three');
     await v.call('database.deleteConnection', { mount, name: 'three' });
     await v.call('database.rotateRoot', { mount, name: 'one' });
+    await v.call('namespace.unmount', { path: 'beside' });
     await v.call('database.rotateRoot', { mount, name: 'two' });
+    await v.call('deleted.undelete', { item: 'beside' });
     for (const at of [mount, 'beside'])
       expect(await v.codeOf('database.login', { mount: at, name: 'one' })).toBe('ok');
     await v.call('lease.revoke', { leaseId });
@@ -633,5 +635,11 @@ describe.runIf(hasPostgres)('a static role of PostgreSQL', () => {
     await expect(v.call('database.putStaticRole', elsewhere)).rejects.toThrow(
       'leads to the same server',
     );
+    // Nor can a deleted one return while another rotates its account.
+    await db.query('CREATE ROLE handed LOGIN');
+    await v.call('database.putStaticRole', { ...role('handed', 'handed'), mount: 'second' });
+    await v.call('namespace.unmount', { path: 'second' });
+    await v.call('database.putStaticRole', role('handed', 'handed'));
+    await expect(v.call('deleted.undelete', { item: 'second' })).rejects.toThrow('already rotated');
   });
 });

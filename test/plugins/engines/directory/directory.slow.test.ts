@@ -444,6 +444,9 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     expect((await role('vault')).status).toBe(400);
     expect((await role('free')).status).toBe(204);
     await http.ask('DELETE /v1/sys/mounts/other');
+    await put('free', { username: 'free' });
+    const { json } = await http.ask('POST /v1/sys/deleted/undelete', { item: 'other' });
+    expect(json.errors[0]).toContain('is already rotated by another mount');
   });
 
   it('is refused for a missing account, and for a schedule that never fires', async () => {
