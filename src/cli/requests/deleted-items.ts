@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { ANY_CODE, rethrowUnless } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { timeText } from '../output/times.ts';
@@ -29,6 +29,6 @@ export async function adviseUndelete(cli: Cli, path: string, at: Cli = cli): Pro
     cli.io.err(`To undo this before ${timeText(item.purgeAtMs)}, run: ${command}\n`);
   } catch (error) {
     // The deletion has succeeded, whether or not the token may list deleted items.
-    if (!(error instanceof StrongroomError)) throw error;
+    rethrowUnless(error, ANY_CODE);
   }
 }
