@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { insist, TestCluster } from '../harness/cluster.ts';
 import { advised, restoringOperator, succeeds } from '../harness/restoring-operator.ts';
 import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
+import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { askedBy, foundGuarded } from '../server/keys/dual-control/guarded-cluster.ts';
 
 test('the next leader carries forward after the state was erased, even without waiting time or flag', async () => {
@@ -51,6 +52,23 @@ test('taking a restore back returns the tokens and users that it ended, and none
   expect((await ok('list auth/userpass/users')).match(/older|newer/g)).toEqual(['newer']);
   expect(await doctor()).toEqual([]);
   expect((await run(takeBack)).err).toContain('no replaced state');
+});
+
+test('a restore undoes an unmount with all key versions, and the next backup is verified and restores', async () => {
+  const to = temporaryFolder();
+  await using cluster = await TestCluster.start({ voters: 1, config: { backups: { to } } });
+  const { ok, save, encrypt, doctor, states } = await restoringOperator(cluster);
+  await ok('secrets enable transit');
+  const older = await encrypt('cards');
+  const restore = await save();
+  const newer = await encrypt('cards');
+  await ok('secrets disable transit --yes');
+  await ok(`${restore} --carry-forward --yes`);
+  await ok('operator backup');
+  await ok(`operator snapshot restore ${to} --yes`);
+  expect([await older(), await newer()]).toEqual([true, true]);
+  expect(await states()).toHaveLength(2);
+  expect(await doctor()).toEqual([]);
 });
 
 test('further restores push out only states of which nothing is missing, and a purge erases one', async () => {

@@ -323,6 +323,7 @@ describe('a snapshot that is restored', () => {
       const file = await saved();
       for (let times = 0; times < 3; times++) await rotate();
       const last = await number();
+      await fixture.call('deleted.putConfig', { waitingTimeMs: 0 });
       await fixture.call('namespace.unmount', { path: mount });
       const restoredAtMs = fixture.clock.wallMs();
       await restore(file);
