@@ -1,5 +1,5 @@
 import { systemKey } from '../../../barrier/index.ts';
-import { type Clock, hasCode, hex, type Random, StrongroomError } from '../../../lib/index.ts';
+import { type Clock, hasCode, hex, type Random, rethrowUnless } from '../../../lib/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import type { Revision, Store, StoredEntry } from '../../../store/index.ts';
 import { type GoingBack, isForRetries, KEYRING_RECORD } from '../../../vault/index.ts';
@@ -107,8 +107,14 @@ async function mayHaveLosses({ replaced, goingBack, clock }: KeepDeps, state: Re
     for await (const _ of replaced.losses(state, { goingBack, nowMs: clock.wallMs() })) return true;
     return false;
   } catch (error) {
-    if (error instanceof StrongroomError) return true;
-    throw error;
+    rethrowUnless(error, [
+      'barrier.tampered',
+      'barrier.wrong-key',
+      'barrier.no-namespace-key',
+      'seal.wrap-unavailable',
+      'store.corrupt',
+    ]);
+    return true;
   }
 }
 
