@@ -22,6 +22,7 @@ test('no command restores from a snapshot whose policies were removed', async ()
   const original = readFileSync(path);
   const restores = [
     `kv restore secret/db --from ${path} --yes`,
+    `restore policy deny --from ${path} --yes`,
     `operator snapshot restore ${path} --yes`,
   ];
 
