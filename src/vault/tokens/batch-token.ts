@@ -1,6 +1,7 @@
 import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
 import type { Barrier, Uuid } from '../../barrier/index.ts';
 import { fromHex, hex, type Random, StrongroomError, utf8Text } from '../../lib/index.ts';
+import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { type TokenRecord, unstored } from '../records/token-record.ts';
 
 const PREFIX = 'hvb.';
@@ -89,7 +90,9 @@ export function openBatchToken(
 ): { readonly namespace: Uuid; readonly record: TokenRecord } | undefined {
   const bytes = Buffer.from(token.slice(PREFIX.length), 'base64url');
   if (bytes.length <= SEED_BYTES + TAG_BYTES) return undefined;
-  return openAs(1, barrier, bytes) ?? openAs(2, barrier, bytes);
+  const opened = openAs(1, barrier, bytes) ?? openAs(2, barrier, bytes);
+  // No release has issued a batch token with this policy, so it was made with a leaked key.
+  return opened?.record.policies.includes(ROOT_POLICY_NAME) === true ? undefined : opened;
 }
 
 function openAs(format: Format, barrier: Barrier, bytes: Buffer) {

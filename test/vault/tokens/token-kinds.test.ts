@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { StrongroomError } from '../../../src/lib/index.ts';
+import { type StrongroomError, SystemRandom } from '../../../src/lib/index.ts';
+import { openBatchToken, sealBatchToken } from '../../../src/vault/tokens/batch-token.ts';
 import { forgetInTokens } from '../../harness/change-stored.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
@@ -41,6 +42,16 @@ it('a token in the form that clients of Vault know is accepted by every node', a
 });
 
 describe('a batch token', () => {
+  it('is refused if it names the root policy, even under the right key', async () => {
+    const opened = openBatchToken(v.barrier, (await make({ type: 'batch' })).token);
+    if (opened === undefined) throw new Error('The token does not open');
+    const withPolicies = (...policies: string[]) =>
+      sealBatchToken(v.barrier, new SystemRandom(), opened.namespace, { ...opened.record, policies });
+    expect(await isAlive(withPolicies('default'))).toBe(true);
+    expect(await isAlive(withPolicies('root'))).toBe(false);
+    expect(await isAlive(withPolicies('default', 'root'))).toBe(false);
+  });
+
   it('is not stored, and every node verifies it with the keyring alone', async () => {
     // Its existence is recorded once a month.
     await make({ type: 'batch' });
