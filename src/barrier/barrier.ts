@@ -31,6 +31,7 @@
 import type { SecretBytes } from '../lib/index.ts';
 import type { Keyring } from './keyring.ts';
 import type { Location, Uuid } from './location.ts';
+import type { SecretLabel } from './own-keys.ts';
 
 /** A store key, seen from a folder above it. */
 export interface Child {
@@ -120,9 +121,17 @@ export interface Barrier extends Disposable {
 
   /**
    * Derives 32 bytes that depend only on this cluster's keyring and are equal on all nodes and in all epochs: a key for
-   * a separate purpose, such as the audit log's hashes. The caller disposes it.
+   * a separate purpose, such as the audit log's hashes. `own-keys.ts` says which of them a compromise replaces. The caller
+   * disposes it.
    */
-  deriveSecret(label: string): SecretBytes;
+  deriveSecret(label: SecretLabel): SecretBytes;
+  /**
+   * A number that changes when derived secrets are replaced; 0 at first. Check it before trusting a cached result.
+   * @throws StrongroomError `seal.sealed` after `markLeaked`.
+   */
+  secretsVersion(): number;
+  /** Refuses `sealValue` and `secretsVersion` until the next keyring, because the cluster has replaced these keys. */
+  markLeaked(): void;
 
   /**
    * Replaces the keys by those of a changed keyring (copied; the caller disposes its own).

@@ -32,6 +32,7 @@ import {
   SEGMENTS_MAX,
 } from './location-key.ts';
 import type { ReadKeyRecord } from './namespace-key-record.ts';
+import type { SecretLabel } from './own-keys.ts';
 import { isSealWrapped, noSealWrapKey, type SealWrapKey, wrappedValueKey } from './seal-wrapped.ts';
 import { openSegment, sealSegment, segmentLengthAt } from './sealed-segment.ts';
 import { NONCE_BYTES } from './sodium.ts';
@@ -75,7 +76,13 @@ export interface BarrierOptions {
 export function createBarrier(options: BarrierOptions): Barrier {
   const { keyring, random, namesCachedMax, sealWrapKey = noSealWrapKey, isKeyringOld } = options;
   const keys = new KeyCache(keyring, options.readKeyRecord ?? (() => undefined));
-  const held = { keys, nonces: new HedgedNonces(random), sealWrapKey, isKeyringOld };
+  const held = {
+    keys,
+    nonces: new HedgedNonces(random),
+    sealWrapKey,
+    isKeyringOld,
+    isLeaked: false,
+  };
   const { sealed, opened } = NAMES_CACHED_MAX;
   return new KeyringBarrier(held, {
     sealed: namesCachedMax ?? sealed,
@@ -86,6 +93,7 @@ export function createBarrier(options: BarrierOptions): Barrier {
 /** State that a barrier shares with those that its `aside` creates. */
 interface SharedDeps {
   keys: KeyCache | undefined;
+  isLeaked: boolean;
   readonly nonces: HedgedNonces;
   readonly sealWrapKey: SealWrapKey;
   readonly isKeyringOld: BarrierOptions['isKeyringOld'];
@@ -146,6 +154,7 @@ class KeyringBarrier implements Barrier {
       );
     }
     this.#held.keys = present.renewed(keyring);
+    this.#held.isLeaked = false;
     present[Symbol.dispose]();
   }
 
@@ -198,7 +207,7 @@ class KeyringBarrier implements Barrier {
 
   sealValue(location: Location, plaintext: Uint8Array): Uint8Array {
     this.#check(location);
-    const { epoch } = this.#unsealed();
+    const { epoch } = this.#trusted();
     const context = this.#contextOf(epoch, location);
     const key = this.#valueKey(context);
     try {
@@ -225,6 +234,8 @@ class KeyringBarrier implements Barrier {
     if (!this.#sealedLocations.isLatest(location)) this.#check(location);
     const epoch = this.epochOf(ciphertext);
     const context = this.#contextOf(epoch, location);
+    // The additional data has the expected header, so the stored one must be compared.
+    if (ciphertext[0] !== context.head[0]) throw noValidHeader();
     const key = this.#valueKey(context);
     const aad = valueAad(location, context);
     const opening = { sealed: ciphertext, headBytes: VALUE_HEAD_BYTES, key, aad };
@@ -291,18 +302,21 @@ class KeyringBarrier implements Barrier {
 
   epochOf(ciphertext: Uint8Array): number {
     const isKnown = ciphertext[0] === VALUE_FORMAT || ciphertext[0] === WRAPPED_VALUE_FORMAT;
-    if (!isKnown || ciphertext.length < VALUE_OVERHEAD_BYTES) {
-      throw new StrongroomError(
-        'barrier.tampered',
-        'Cannot decrypt a stored value: it has no valid header',
-      );
-    }
+    if (!isKnown || ciphertext.length < VALUE_OVERHEAD_BYTES) throw noValidHeader();
     const byte = (at: number) => ciphertext[at] ?? 0;
     return ((byte(1) << 24) | (byte(2) << 16) | (byte(3) << 8) | byte(4)) >>> 0;
   }
 
-  deriveSecret(label: string): SecretBytes {
+  deriveSecret(label: SecretLabel): SecretBytes {
     return SecretBytes.take(this.#unsealed().secret(label));
+  }
+
+  secretsVersion(): number {
+    return this.#trusted().replacedAt;
+  }
+
+  markLeaked(): void {
+    this.#held.isLeaked = true;
   }
 
   [Symbol.dispose](): void {
@@ -356,6 +370,14 @@ class KeyringBarrier implements Barrier {
       throw new StrongroomError('barrier.sealed', 'Cannot read or write: this node is sealed');
     }
     return keys;
+  }
+
+  #trusted(): KeyCache {
+    if (!this.#held.isLeaked) return this.#unsealed();
+    throw new StrongroomError(
+      'seal.sealed',
+      'Cannot use the keys of this node: they were replaced after a compromise, and it does not have the new ones yet; retry, or use another node',
+    );
   }
 
   #locationSealer(): LocationSealer {
@@ -458,6 +480,13 @@ function hasNonce(ciphertext: Uint8Array, nonce: Uint8Array): boolean {
   for (let at = 0; at < NONCE_BYTES; at++)
     if (ciphertext[VALUE_HEAD_BYTES + at] !== nonce[at]) return false;
   return true;
+}
+
+function noValidHeader(): StrongroomError {
+  return new StrongroomError(
+    'barrier.tampered',
+    'Cannot decrypt a stored value: it has no valid header',
+  );
 }
 
 function tamperedName(): StrongroomError {

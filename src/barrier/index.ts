@@ -12,9 +12,12 @@ export {
   NAMESPACES_MAX,
   newKeyring,
   removeNamespaceKey,
+  replaceLeakedKeys,
+  URGENT_EPOCHS_MAX,
+  withAuthenticationKey,
   withCustodians,
 } from './keyring.ts';
-export { hasCustodians, openKeyring, requiresSnapshotMac, sealKeyring } from './keyring-blob.ts';
+export { hasAuthenticationKey, hasCustodians, openKeyring, requiresSnapshotMac, sealKeyring } from './keyring-blob.ts';
 export type { Location, Uuid } from './location.ts';
 export {
   areaOfKey,
@@ -37,6 +40,8 @@ export {
   type ReadKeyRecord,
   rewrapNamespaceKeyRecord,
 } from './namespace-key-record.ts';
+export { OWN_KEYS, type OwnKey, type ReplacementStep } from './own-keys.ts';
+export { restoredKeyring } from './restored-keyring.ts';
 export { isSealWrapped, newMountId, type SealWrapKey } from './seal-wrapped.ts';
 export { loadSodium } from './sodium.ts';
 export { systemKey } from './system-key.ts';

@@ -7,6 +7,7 @@ import {
   type ReadKeyRecord,
   unwrapNamespaceKey,
 } from './namespace-key-record.ts';
+import { LASTING_LABELS } from './own-keys.ts';
 import { NameKeys } from './sealed-segment.ts';
 import { KEY_BYTES } from './sodium.ts';
 
@@ -58,6 +59,10 @@ export class KeyCache implements Disposable {
     return this.#keyring.epoch;
   }
 
+  get replacedAt(): number {
+    return this.#keyring.replacedAt;
+  }
+
   hasEpoch(epoch: number): boolean {
     return this.#keyring.reveal().epochKeys.has(epoch);
   }
@@ -88,8 +93,9 @@ export class KeyCache implements Disposable {
   }
 
   secret(label: string): Uint8Array {
-    const { secretsKey } = this.#keyring.reveal();
-    return keyedHash(KEY_BYTES, secretsKey, lengthPrefixed(LABELS.secret, utf8Bytes(label)));
+    const { secretsKey, authentication } = this.#keyring.reveal();
+    const source = LASTING_LABELS.has(label) ? secretsKey : (authentication?.key ?? secretsKey);
+    return keyedHash(KEY_BYTES, source, lengthPrefixed(LABELS.secret, utf8Bytes(label)));
   }
 
   [Symbol.dispose](): void {

@@ -8,7 +8,7 @@ import {
   utf8Bytes,
 } from '../lib/index.ts';
 import { openCommitted, sealCommitted, type WriteAad } from './committing-aead.ts';
-import { EPOCHS_MAX, Keyring, NAMESPACES_MAX, UUID_BYTES } from './keyring.ts';
+import { EPOCHS_MAX, Keyring, NAMESPACES_MAX, URGENT_EPOCHS_MAX, UUID_BYTES } from './keyring.ts';
 import { KEY_BYTES, NONCE_BYTES } from './sodium.ts';
 
 const FORMAT = 1;
@@ -16,9 +16,12 @@ const FORMAT = 1;
 const WRAPPING_FORMAT = 2;
 /** The format with custodians. An older release rejects it, because it would not ask for their consent. */
 const CUSTODIANS_FORMAT = 3;
+/** The formats with an authentication key, without and with custodians. An older release would derive other secrets. */
+const AUTHENTICATION_FORMAT = 4;
+const AUTHENTICATION_CUSTODIANS_FORMAT = 5;
 const LABEL = utf8Bytes('strongroom/barrier/keyring/v1');
 const HEAD_BYTES = 1 + 8 + 4 + KEY_BYTES + 4 + 4;
-/** An epoch's key or a wrapping key, with its number. */
+/** An epoch's key, a wrapping key or the authentication key, with its number. */
 const NUMBERED_BYTES = 4 + KEY_BYTES;
 const NAMESPACE_BYTES = UUID_BYTES + KEY_BYTES;
 
@@ -55,10 +58,10 @@ export function sealKeyring(
  *   `barrier.tampered` when its content was changed.
  */
 export function openKeyring(root: SecretBytes, blob: Uint8Array, context: Uint8Array): Keyring {
-  if (blob[0] !== FORMAT && blob[0] !== WRAPPING_FORMAT && blob[0] !== CUSTODIANS_FORMAT) {
+  if (blob[0] === undefined || blob[0] < FORMAT || blob[0] > AUTHENTICATION_CUSTODIANS_FORMAT) {
     throw new StrongroomError(
       'barrier.tampered',
-      `Cannot decrypt the keyring: its format is ${blob[0] ?? 'missing'}, this version knows ${FORMAT} to ${CUSTODIANS_FORMAT}`,
+      `Cannot decrypt the keyring: its format is ${blob[0] ?? 'missing'}, this version knows ${FORMAT} to ${AUTHENTICATION_CUSTODIANS_FORMAT}`,
     );
   }
   const opened = openCommitted({
@@ -89,7 +92,12 @@ export function openKeyring(root: SecretBytes, blob: Uint8Array, context: Uint8A
 
 /** Whether a sealed keyring names custodians. This needs no key, and a blob with a changed format does not open. */
 export function hasCustodians(blob: Uint8Array | undefined): boolean {
-  return blob?.[0] === CUSTODIANS_FORMAT;
+  return blob?.[0] === CUSTODIANS_FORMAT || blob?.[0] === AUTHENTICATION_CUSTODIANS_FORMAT;
+}
+
+/** Whether a sealed keyring has an authentication key, as it does from data format 6 on. This needs no key either. */
+export function hasAuthenticationKey(blob: Uint8Array | undefined): boolean {
+  return blob?.[0] === AUTHENTICATION_FORMAT || blob?.[0] === AUTHENTICATION_CUSTODIANS_FORMAT;
 }
 
 /** Whether a snapshot with this sealed keyring must be authenticated as a whole. This needs no key either. */
@@ -105,20 +113,26 @@ function aadOf(context: Uint8Array): WriteAad {
 }
 
 function formatOf(keyring: Keyring): number {
+  if (keyring.reveal().authentication !== undefined)
+    return keyring.custodians === undefined
+      ? AUTHENTICATION_FORMAT
+      : AUTHENTICATION_CUSTODIANS_FORMAT;
   if (keyring.custodians !== undefined) return CUSTODIANS_FORMAT;
   return keyring.hasKeyRecords ? WRAPPING_FORMAT : FORMAT;
 }
 
 /**
- * Layout: format, generation (8), epoch (4), secrets key, two counts (4), epochs, namespaces, wrapping keys. Format 3
- * continues with the custodians and their length (4).
+ * Layout: format, generation (8), epoch (4), secrets key, two counts (4), epochs, namespaces, wrapping keys. Formats 3
+ * and 5 continue with the custodians and their length (4). Formats 4 and 5 have the authentication key before the epochs.
  */
 function encode(keyring: Keyring): Uint8Array {
   const { generation, epoch, secretsKey, epochKeys, namespaceKeys, wrappingKeys, custodians } =
     keyring.reveal();
+  const { authentication } = keyring.reveal();
+  const ownKeys = new Map(authentication && [[authentication.replacedAt, authentication.key]]);
   const out = new Uint8Array(
     HEAD_BYTES +
-      (epochKeys.size + wrappingKeys.size) * NUMBERED_BYTES +
+      (ownKeys.size + epochKeys.size + wrappingKeys.size) * NUMBERED_BYTES +
       namespaceKeys.size * NAMESPACE_BYTES +
       (custodians === undefined ? 0 : custodians.length + 4),
   );
@@ -137,6 +151,7 @@ function encode(keyring: Keyring): Uint8Array {
       at += NUMBERED_BYTES;
     }
   };
+  writeNumbered(ownKeys);
   writeNumbered(epochKeys);
   for (const [uuid, key] of namespaceKeys) {
     out.set(fromHex(uuid), at);
@@ -156,14 +171,14 @@ function decode(bytes: Uint8Array, format: number): Keyring {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const epochs = bytes.length >= HEAD_BYTES ? view.getUint32(13 + KEY_BYTES) : 0;
   const namespaces = bytes.length >= HEAD_BYTES ? view.getUint32(17 + KEY_BYTES) : 0;
-  const wanted = HEAD_BYTES + epochs * NUMBERED_BYTES + namespaces * NAMESPACE_BYTES;
-  const tail =
-    format === CUSTODIANS_FORMAT && epochs > 0 ? view.getUint32(bytes.length - 4) + 4 : 0;
+  const ownKeys = hasAuthenticationKey(bytes) ? 1 : 0;
+  const wanted = HEAD_BYTES + (ownKeys + epochs) * NUMBERED_BYTES + namespaces * NAMESPACE_BYTES;
+  const tail = hasCustodians(bytes) && epochs > 0 ? view.getUint32(bytes.length - 4) + 4 : 0;
   const wrapping = (bytes.length - tail - wanted) / NUMBERED_BYTES;
   if (
     bytes[0] !== format ||
     epochs < 1 ||
-    epochs > EPOCHS_MAX ||
+    epochs > (ownKeys === 0 ? EPOCHS_MAX : URGENT_EPOCHS_MAX) ||
     namespaces > NAMESPACES_MAX ||
     !Number.isInteger(wrapping) ||
     (format === FORMAT ? wrapping !== 0 : wrapping < (format === WRAPPING_FORMAT ? 1 : 0))
@@ -181,6 +196,7 @@ function decode(bytes: Uint8Array, format: number): Keyring {
     }
     return keys;
   };
+  const [own] = readNumbered(ownKeys);
   const epochKeys = readNumbered(epochs);
   const namespaceKeys = new Map<string, Uint8Array>();
   for (let i = 0; i < namespaces; i++, at += NAMESPACE_BYTES) {
@@ -191,6 +207,7 @@ function decode(bytes: Uint8Array, format: number): Keyring {
     generation: Number(view.getBigUint64(1)),
     epoch: view.getUint32(9),
     secretsKey: bytes.slice(13, 13 + KEY_BYTES),
+    authentication: own && { replacedAt: own[0], key: own[1] },
     epochKeys,
     namespaceKeys,
     wrappingKeys: readNumbered(wrapping),

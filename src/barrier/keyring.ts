@@ -4,6 +4,8 @@ import { KEY_BYTES } from './sodium.ts';
 
 /** The most epochs in a keyring, including old ones that are not swept yet. */
 export const EPOCHS_MAX = 64;
+/** The limit for restores and compromises, which cannot wait for a sweep. It needs an authentication key's format. */
+export const URGENT_EPOCHS_MAX = 256;
 /** The most namespace keys in the keyring itself, which is one record and one Raft entry. Key records have no limit. */
 export const NAMESPACES_MAX = 4096;
 export const UUID_BYTES = 16;
@@ -13,8 +15,13 @@ export interface KeyringContent {
   readonly generation: number;
   /** The epoch that new values are sealed under: always the highest. */
   readonly epoch: number;
-  /** The source of secrets that must outlive epochs, such as the audit log's hash key. */
+  /** The source of the audit log's hash key. It never changes. */
   readonly secretsKey: Uint8Array;
+  /**
+   * The source of all other derived secrets, and the epoch that was added when a compromise replaced it; 0: never.
+   * Keyrings of earlier releases lack it, and use the secrets key.
+   */
+  readonly authentication?: { readonly replacedAt: number; readonly key: Uint8Array } | undefined;
   /** The 32-byte key of each epoch, in ascending order. */
   readonly epochKeys: ReadonlyMap<number, Uint8Array>;
   /** The 32-byte keys of namespaces that have no key record, by uuid in hex. */
@@ -53,6 +60,17 @@ export class Keyring implements Disposable {
     return [...this.#content.epochKeys.keys()];
   }
 
+  /** The epoch with which the authentication key was last replaced; 0: never. */
+  get replacedAt(): number {
+    return this.#content.authentication?.replacedAt ?? 0;
+  }
+
+  /** Whether the keyring's format can store another epoch. */
+  get hasCapacity(): boolean {
+    const { epochKeys, authentication } = this.#content;
+    return epochKeys.size < (authentication === undefined ? EPOCHS_MAX : URGENT_EPOCHS_MAX);
+  }
+
   get custodians(): Uint8Array | undefined {
     return this.#content.custodians;
   }
@@ -85,6 +103,7 @@ export class Keyring implements Disposable {
 
   [Symbol.dispose](): void {
     this.#content.secretsKey.fill(0);
+    this.#content.authentication?.key.fill(0);
     for (const key of this.#content.epochKeys.values()) key.fill(0);
     for (const key of this.#content.namespaceKeys.values()) key.fill(0);
     for (const key of this.#content.wrappingKeys.values()) key.fill(0);
@@ -108,17 +127,32 @@ export function newKeyring(random: Random): Keyring {
 }
 
 /** A copy with a new epoch, under which new values are sealed; values of older epochs still open. */
-export function addEpoch(keyring: Keyring, random: Random): Keyring {
-  const content = copyOf(keyring);
-  if (content.epochKeys.size >= EPOCHS_MAX) {
+export function addEpoch(keyring: Keyring, random: Random, epochsMax = EPOCHS_MAX): Keyring {
+  if (keyring.epochs.length >= epochsMax) {
     throw new StrongroomError(
       'barrier.keyring-full',
-      `Cannot add an epoch: the keyring already has ${EPOCHS_MAX}, wait until old ones have been rewrapped and dropped`,
+      `Cannot add an epoch: the keyring already has ${keyring.epochs.length}, wait until old ones have been rewrapped and dropped`,
     );
   }
+  const content = copyOf(keyring);
   const epoch = content.epoch + 1;
   content.epochKeys.set(epoch, random.bytes(KEY_BYTES));
   return new Keyring({ ...content, epoch });
+}
+
+/** A copy that has an authentication key. That begins as the secrets key, so every derived secret stays valid. */
+export function withAuthenticationKey(keyring: Keyring): Keyring {
+  const content = copyOf(keyring);
+  const { authentication = { replacedAt: 0, key: Uint8Array.from(content.secretsKey) } } = content;
+  return new Keyring({ ...content, authentication });
+}
+
+/** A copy with a new epoch and a new authentication key. Store it only under a new root key. */
+export function replaceLeakedKeys(keyring: Keyring, random: Random): Keyring {
+  const content = addEpoch(keyring, random, URGENT_EPOCHS_MAX).reveal();
+  content.authentication?.key.fill(0);
+  const authentication = { replacedAt: content.epoch, key: random.bytes(KEY_BYTES) };
+  return new Keyring({ ...content, authentication });
 }
 
 /**
@@ -207,7 +241,8 @@ function dropKeys<K>(keys: Map<K, Uint8Array>, isDropped: (name: K) => boolean):
   }
 }
 
-function copyOf(keyring: Keyring): KeyringContent & {
+/** The content of the next generation, with keys of its own. For use in this folder only. */
+export function copyOf(keyring: Keyring): KeyringContent & {
   readonly epochKeys: Map<number, Uint8Array>;
   readonly namespaceKeys: Map<string, Uint8Array>;
   readonly wrappingKeys: Map<number, Uint8Array>;
@@ -217,6 +252,10 @@ function copyOf(keyring: Keyring): KeyringContent & {
     generation: content.generation + 1,
     epoch: content.epoch,
     secretsKey: Uint8Array.from(content.secretsKey),
+    authentication: content.authentication && {
+      ...content.authentication,
+      key: Uint8Array.from(content.authentication.key),
+    },
     epochKeys: copyOfMap(content.epochKeys),
     namespaceKeys: copyOfMap(content.namespaceKeys),
     wrappingKeys: copyOfMap(content.wrappingKeys),

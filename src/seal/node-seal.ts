@@ -365,6 +365,7 @@ class NodeSeal implements Seal {
   async #round(): Promise<'settled' | 'try-again'> {
     if (this.#held.root !== undefined) {
       await this.#follow();
+      if (this.state() !== 'unsealed') return 'try-again';
       await this.prove();
       return 'settled';
     }
@@ -450,6 +451,7 @@ class NodeSeal implements Seal {
       if (root === undefined) return;
       const next = await followedRoot(this.#deps, this.#layout(), root, this.#options.opensKeyring);
       if (next !== undefined) this.#adoptIfWanted(next);
+      else if (this.#options.isRootLeaked?.() === true) this.#close('its root key has leaked');
     });
   }
 

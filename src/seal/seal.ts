@@ -94,6 +94,8 @@ export interface SealOptions {
   readonly isSealWrapUnused?: (isEpoch: (epoch: number) => boolean) => Promise<boolean>;
   /** Whether a root key decrypts the stored keyring. An unsealed node switches to no other one. */
   readonly opensKeyring?: (root: SecretBytes, rootId: string) => boolean;
+  /** Whether this node's root key was replaced after a compromise. The node then seals unless it opens the new one. */
+  readonly isRootLeaked?: () => boolean;
   /** Passes the root key from the previous seal of this process to this one, and from this one to the next. */
   readonly retainedRoot?: RetainedRoot;
 }

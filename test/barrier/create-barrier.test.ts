@@ -511,7 +511,7 @@ describe('keys in memory', () => {
     using barrier = createBarrier({ keyring, random: new SeededRandom(1) });
     using other = barrierOf(33);
     using audit = barrier.deriveSecret('audit');
-    using tokens = barrier.deriveSecret('tokens');
+    using tokens = barrier.deriveSecret('batch tokens');
     using foreign = other.deriveSecret('audit');
     using next = addEpoch(keyring, new SeededRandom(2));
     barrier.useKeyring(next);
@@ -528,9 +528,9 @@ describe('keys in memory', () => {
     keyring[Symbol.dispose]();
     const keys = [content.secretsKey, ...content.epochKeys.values()];
     expect(keys.every((key) => key.every((byte) => byte === 0))).toBe(true);
-    using secret = barrier.deriveSecret('x');
+    using secret = barrier.deriveSecret('audit');
     using blank = createBarrier({ keyring, random: new SeededRandom(1) });
-    using blankSecret = blank.deriveSecret('x');
+    using blankSecret = blank.deriveSecret('audit');
     expect(secret.equals(blankSecret)).toBe(false);
   });
 });

@@ -9,6 +9,7 @@ import {
   sealKeyring,
 } from '../../src/barrier/index.ts';
 import { keyedHash } from '../../src/barrier/message-buffer.ts';
+import type { SecretLabel } from '../../src/barrier/own-keys.ts';
 import { fromHex, hex, SecretBytes, SeededRandom, utf8Bytes } from '../../src/lib/index.ts';
 import { keyringOf } from './fixture.ts';
 
@@ -68,7 +69,7 @@ describe('stored formats', () => {
       expect(hex(barrier.sealValue(place, fromHex(vector.plaintext)))).toBe(vector.sealed);
     }
     for (const { label, secret } of vectors.secrets) {
-      using derived = barrier.deriveSecret(label);
+      using derived = barrier.deriveSecret(label as SecretLabel);
       expect(hex(derived.reveal())).toBe(secret);
     }
     expect(vectors.places.length).toBeGreaterThan(3);

@@ -164,15 +164,24 @@ function* keyringKeys({ records }: NodeParts, { keyring, keyringDueMs }: Parts):
     ...common,
     name: 'sys/keyring/secrets',
     algorithm: 'blake2b-256',
-    purpose: 'Derives the keys of audit hashes, batch tokens, consents and transfers',
+    purpose: 'Derives the key of audit hashes',
     createdAtMs,
+  };
+  const replacedAt = keyring.barrier()?.secretsVersion() ?? 0;
+  const replacedAtMs = replacedAt === 0 ? createdAtMs : epochSince(records, replacedAt);
+  yield {
+    ...common,
+    name: 'sys/keyring/authentication',
+    algorithm: 'blake2b-256',
+    purpose: "Derives the keys of batch tokens, nodes' proofs, consents and transfers",
+    createdAtMs: replacedAtMs,
   };
   yield {
     name: 'sys/keyring/response-wrapping',
     algorithm: 'ecdsa-p521',
     purpose: 'Signs the tokens of wrapped responses',
     place: 'Derived in memory',
-    createdAtMs,
+    createdAtMs: replacedAtMs,
   };
 }
 

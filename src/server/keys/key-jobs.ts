@@ -1,9 +1,11 @@
 import type { BackgroundJob } from '../../lib/jobs/index.ts';
 import { markGoneNodes, signEndNotices } from '../cluster/lost-majority/sign-notices.ts';
 import type { Needs } from '../cluster/needs.ts';
+import { RESTORED_RECORD } from '../cluster/records/system-records.ts';
 import { caKeyWatch } from './ca-key-watch.ts';
 import { EpochSweep } from './epoch-sweep.ts';
 import { rotateAfterBreakGlass } from './rotate-root.ts';
+import { upgradeKeyring } from './upgrade-keyring.ts';
 
 const SWEEP_MS = 2_000;
 const NOTICES_LOOK_MS = 1_000;
@@ -20,6 +22,7 @@ type Job = ConstructorParameters<typeof BackgroundJob>[1];
 export function keyJobs(parts: Parts): readonly Job[] {
   const { keyring, seal, participation } = parts;
   const sweep = new EpochSweep(parts, keyring);
+  let renewedAfter: number | undefined;
   const onLeader = (name: string, everyMs: number, run: Job['run']): Job => ({
     name,
     everyMs,
@@ -30,6 +33,8 @@ export function keyJobs(parts: Parts): readonly Job[] {
   return [
     { name: 'rewrap', everyMs: SWEEP_MS, run: (signal) => sweep.run(signal) },
     { name: 'ca-key-watch', everyMs: CA_KEY_LOOK_MS, run: caKeyWatch(parts, keyring) },
+    // Continues a `finish-upgrade` that was interrupted.
+    onLeader('keyring-format', SWEEP_MS, () => upgradeKeyring(parts)),
     // Signs the notices for written-off nodes, once the CA's key can be used.
     onLeader('end-notices', NOTICES_LOOK_MS, async (signal) => {
       const barrier = keyring.barrier();
@@ -43,7 +48,13 @@ export function keyJobs(parts: Parts): readonly Job[] {
     ),
     // Lets the present key of every slot open the seal-wrapped mounts.
     onLeader('seal-wrap-keys', SPREAD_LOOK_MS, async () => {
-      if (seal.state() === 'unsealed') await seal.spreadSealWrap();
+      if (seal.state() !== 'unsealed') return;
+      await seal.spreadSealWrap();
+      // A restore adds an epoch, which takes the key that was created in advance.
+      const restoredAt = parts.records.get(RESTORED_RECORD)?.revision;
+      if (restoredAt === renewedAfter || keyring.epochs.length === 0) return;
+      await keyring.exclusively(() => seal.rotateSealWrap(keyring.stored));
+      renewedAfter = restoredAt;
     }),
   ];
 }

@@ -5,15 +5,20 @@ import {
   type Barrier,
   createBarrier,
   dropEpoch,
+  hasAuthenticationKey,
   hasCustodians,
   type Keyring,
   NAMESPACE_KEY_RECORDS,
   newKeyring,
   openKeyring,
   type ReadKeyRecord,
+  replaceLeakedKeys,
+  restoredKeyring,
   type SealWrapKey,
   sealKeyring,
+  URGENT_EPOCHS_MAX,
   type Uuid,
+  withAuthenticationKey,
   withCustodians,
 } from '../../barrier/index.ts';
 import {
@@ -33,6 +38,8 @@ import type { Revision } from '../../store/index.ts';
 import { type Census, KEYRING_RECORD } from '../../vault/index.ts';
 import { opens } from '../cluster/records/ca-key.ts';
 import { RESTORED_RECORD, type SystemRecords } from '../cluster/records/system-records.ts';
+import { safeEpoch, safeEpochNote } from './compromise/safe-epoch.ts';
+import { epochNote } from './epoch-times.ts';
 import { NamespaceKeys, type NamespaceKeysDeps } from './namespace-keys.ts';
 import { sealedRecords } from './sealed-records.ts';
 
@@ -43,6 +50,8 @@ const WRITE_MS = 30_000;
  * it, and so may answers to retries and events for watchers that come back.
  */
 const EPOCH_REST_MS = 3_600_000;
+/** The rest of the epoch before the present one, so that watchers who are away for hours survive a single rotation. */
+const PREVIOUS_EPOCH_REST_MS = 24 * 3_600_000;
 
 /** The root key of an unsealed node. The seal owns the bytes. */
 export interface Root {
@@ -73,6 +82,7 @@ export class KeyringKeeper implements Disposable {
   readonly #stops: readonly (() => void)[];
   readonly #changes = new KeyedMutex();
   readonly #listeners = new Set<(barrier: Barrier | undefined) => void>();
+  readonly #secretsListeners = new Set<(barrier: Barrier | undefined) => void>();
   #root: Root | undefined;
   #barrier: Barrier | undefined;
   #epochs: readonly number[] = [];
@@ -152,6 +162,18 @@ export class KeyringKeeper implements Disposable {
     return () => this.#listeners.delete(listener);
   }
 
+  /** Like `onBarrier`, but also when derived secrets are replaced. It gets `undefined` while this node's have leaked. */
+  onSecrets(listener: (barrier: Barrier | undefined) => void): void {
+    this.#listeners.add(listener);
+    this.#secretsListeners.add(listener);
+  }
+
+  /** Whether this node still holds a root key that the cluster has replaced after a compromise. */
+  isRootLeaked(): boolean {
+    if (this.#root === undefined || !this.#isOfNextRoot(this.#root)) return false;
+    return (this.#epochs.at(-1) ?? 0) < safeEpoch(this.#records);
+  }
+
   /** Called when the node was unsealed. Before initialisation there is neither a keyring nor a barrier. */
   open(root: Root): void {
     this.#root = root;
@@ -168,7 +190,8 @@ export class KeyringKeeper implements Disposable {
   /** The first keyring, for `init`, which writes it together with the seal's own records. */
   firstKeyring(root: Root, namespace: Uuid): Uint8Array {
     using empty = newKeyring(this.#keyRandom);
-    using keyring = addNamespaceKey(empty, namespace, this.#keyRandom);
+    using named = addNamespaceKey(empty, namespace, this.#keyRandom);
+    using keyring = withAuthenticationKey(named);
     return this.#seal(root, keyring);
   }
 
@@ -176,6 +199,31 @@ export class KeyringKeeper implements Disposable {
   resealed(root: Root, custodians = this.custodians()): Uint8Array {
     using keyring = this.#read().keyring;
     return this.#sealRenewed(root, keyring, custodians);
+  }
+
+  /** Like `resealed`, but with a new epoch and authentication key. @returns records for the write of the root key. */
+  resealedAfterLeak(root: Root, custodians = this.custodians()): ReadonlyMap<string, Uint8Array> {
+    using leaked = this.#read().keyring;
+    using keyring = replaceLeakedKeys(leaked, this.#keyRandom);
+    return new Map([
+      [KEYRING_RECORD, this.#sealRenewed(root, keyring, custodians)],
+      safeEpochNote(keyring.epoch),
+      epochNote(keyring.epoch, this.#clock.wallMs()),
+    ]);
+  }
+
+  /**
+   * Converts a keyring of an earlier release. It gets a new epoch, so that no later value can be passed off as part of
+   * a snapshot with the earlier keyring. @returns that epoch; undefined if the keyring was converted already.
+   */
+  upgrade(): Promise<number | undefined> {
+    return this.exclusively(async () => {
+      if (hasAuthenticationKey(this.#records.get(KEYRING_RECORD)?.value)) return undefined;
+      return await this.#changeAlone((keyring) => {
+        using converted = withAuthenticationKey(keyring);
+        return addEpoch(converted, this.#keyRandom, URGENT_EPOCHS_MAX);
+      });
+    });
   }
 
   /** The custodians in the stored keyring; undefined without dual control. @throws StrongroomError `seal.sealed` */
@@ -203,8 +251,8 @@ export class KeyringKeeper implements Disposable {
   /**
    * Prepares the use of a snapshot's keyring, and writes nothing.
    *
-   * @returns by record name: that keyring under this cluster's root, and this cluster's own sealed records under that
-   * keyring.
+   * @returns by record name: that keyring under this cluster's root (see `restoredKeyring`), and this cluster's own
+   * sealed records under it.
    * @throws StrongroomError `seal.sealed`, `barrier.wrong-key`
    */
   prepareTakeOver(foreign: SnapshotKeyring): ReadonlyMap<string, Uint8Array> {
@@ -216,10 +264,13 @@ export class KeyringKeeper implements Disposable {
         'Cannot restore: the root key was rotated, and this node does not have the new one yet; retry',
       );
     }
-    using keyring = this.#openSnapshotKeyring(foreign);
+    using saved = this.#openSnapshotKeyring(foreign);
+    using replaced = this.#read().keyring;
+    using keyring = restoredKeyring(saved, replaced, this.#keyRandom);
     using barrier = this.#barrierOver(keyring);
     // The custodians stay, like the seal, so that no snapshot turns dual control off.
     const taken = new Map([[KEYRING_RECORD, this.#sealRenewed(own, keyring, this.custodians())]]);
+    taken.set(...epochNote(keyring.epoch, this.#clock.wallMs()));
     for (const { name, place } of sealedRecords) {
       const record = this.#records.get(name);
       // A lost record stays lost, but does not prevent the restore.
@@ -269,14 +320,15 @@ export class KeyringKeeper implements Disposable {
 
   /**
    * Epochs that have been out of use for long enough. Read them before a sweep, and drop those under which it found
-   * nothing. The epoch before the present one always stays, so that watchers survive a single rotation.
+   * nothing.
    */
   retiredEpochs(): readonly number[] {
-    const present = this.#barrier?.epoch ?? 0;
+    const previous = this.#epochs.at(-2);
     const nowMs = this.#clock.monotonicMs();
     return this.#epochs.filter((epoch) => {
       const since = [...this.#usedSinceMs].filter(([later]) => later > epoch).map(([, ms]) => ms);
-      return epoch < present - 1 && Math.min(...since) + EPOCH_REST_MS <= nowMs;
+      const restMs = epoch === previous ? PREVIOUS_EPOCH_REST_MS : EPOCH_REST_MS;
+      return Math.min(...since) + restMs <= nowMs;
     });
   }
 
@@ -362,6 +414,8 @@ export class KeyringKeeper implements Disposable {
       const present = this.#barrier;
       if (present === undefined) this.#use(this.#barrierOver(keyring));
       else present.useKeyring(keyring);
+      if (present !== undefined && keyring.replacedAt > (this.#epochs.at(-1) ?? 0))
+        for (const listener of this.#secretsListeners) listener(present);
       this.#epochs = keyring.epochs;
       this.#record = record.value;
       this.#revision = record.revision;
@@ -374,6 +428,10 @@ export class KeyringKeeper implements Disposable {
       // A restore may bring an older keyring, which `renew` opens next.
       const isRestored = this.#records.get(RESTORED_RECORD)?.revision === record.revision;
       if (isRestored && error.code === 'barrier.keyring-stale') return;
+      if (this.isRootLeaked()) {
+        this.#barrier?.markLeaked();
+        for (const listener of this.#secretsListeners) listener(undefined);
+      }
       if (this.#isOfNextRoot(this.#root)) {
         this.#log.info(
           {},

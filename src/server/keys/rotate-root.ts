@@ -11,10 +11,13 @@ export function rotateRoot(
   keyring: KeyringKeeper,
   {
     custodians,
+    replacesLeakedKeys = false,
     ...options
   }: Pick<RootRotation, 'compromise' | 'renew'> & {
     /** The keyring's entry for the shares of `renew`, once they exist. */
     readonly custodians?: () => Uint8Array | undefined;
+    /** Whether the same write adds an epoch and replaces the authentication key. */
+    readonly replacesLeakedKeys?: boolean;
   },
 ): ReturnType<Seal['rotateRoot']> {
   return keyring.exclusively(async () => {
@@ -23,12 +26,17 @@ export function rotateRoot(
     return await seal.rotateRoot({
       ...options,
       reseal: (key, id) =>
-        new Map([[KEYRING_RECORD, keyring.resealed({ key, id }, custodians?.())]]),
+        replacesLeakedKeys
+          ? keyring.resealedAfterLeak({ key, id }, custodians?.())
+          : new Map([[KEYRING_RECORD, keyring.resealed({ key, id }, custodians?.())]]),
     });
   });
 }
 
-/** On the leader: replaces a root key that people opened with shares, as soon as an HSM works again. */
+/**
+ * On the leader: replaces a root key that people opened with shares, as soon as an HSM works again. The shares must stay
+ * valid, so the old root key leads to the new one through a catch-up record. This ends no compromise.
+ */
 export async function rotateAfterBreakGlass(
   deps: {
     readonly seal: Seal;
@@ -49,4 +57,8 @@ export async function rotateAfterBreakGlass(
   if (!found.some((report) => report?.details.isGlassBroken === true)) return;
   const { rootId } = await rotateRoot(seal, keyring, { compromise: false });
   log.warn({ rootId }, 'An HSM is back after a break-glass: rotated the root key');
+  log.warn(
+    {},
+    'The shares and the previous root key still lead to the new one: if either may have leaked, run strongroom operator end-compromise',
+  );
 }

@@ -20,6 +20,7 @@ import { DualControl, ROOT_BY_SHARES } from '../keys/dual-control/dual-control.t
 import { Rekey } from '../keys/rekey/rekey.ts';
 import { RootAttempt } from '../keys/rekey/root-attempt.ts';
 import { prepareSealWrap, requireSealWrapLost } from '../keys/seal-wrapped-mounts.ts';
+import { upgradeKeyring } from '../keys/upgrade-keyring.ts';
 import { openLocalReads } from '../regions/local-reads.ts';
 import { clusterAccessOf } from '../serving/forwarding/cluster-access.ts';
 import { otherNodes } from '../serving/forwarding/other-nodes.ts';
@@ -141,6 +142,7 @@ function openClusterControls(core: Core) {
     }),
     otherNodes: otherNodes(core, core.exchange),
     scrub: ({ signal }, { upTo }) => scrubCluster(core, upTo, signal),
+    upgradeKeyring: () => upgradeKeyring(core),
     self: core.identity,
     peerAddress: core.addresses.peer,
     raft: core.participation.raft,

@@ -52,7 +52,7 @@ export async function openKeys(foundation: Foundation, contacts: LastContacts) {
   const seal = openSeal(foundation, keyring, { ...guards, records });
   closers.add('key times', noteKeyTimes(foundation, records));
   const hsms = closers.own('HSMs', openHsms(foundation, seal));
-  keyring.onBarrier((barrier) => foundation.keys.use(barrier));
+  keyring.onSecrets((barrier) => foundation.keys.use(barrier));
   const foreignSeals = new ForeignSeals(foundation, keyring, seal, pinGuard);
   return {
     ...region,
@@ -114,6 +114,7 @@ function openSeal(foundation: Foundation, keyring: KeyringKeeper, deps: SealDeps
     isSealWrapUnused: (isEpoch) => isSealWrapUnused(foundation, keyring, isEpoch),
     opensKeyring: (key, id) =>
       opensKeyring(identity.clusterId, { key, id }, deps.records.read(KEYRING_RECORD)),
+    isRootLeaked: () => keyring.isRootLeaked(),
     onWrittenOff() {
       void runGuarded(foundation, 'retirement', () =>
         retire(foundation.config.dataDir, identity.node),

@@ -4,6 +4,8 @@ import type { PolicyRule } from '../policy/policy-rule.ts';
 export interface TokenRecord {
   /** Set for a batch token, which contains this record instead of being stored. */
   readonly type?: 'batch';
+  /** For a batch token: the barrier's `secretsVersion` when it was verified; absent: 0. */
+  readonly secretsVersion?: number;
   readonly accessor: string;
   /** Keyed hash of the parent and its namespace (hex); absent for an orphan. */
   readonly parent?: { readonly namespace: string; readonly hash: string };

@@ -199,7 +199,7 @@ export class Authenticator {
     const caller =
       found.batch === undefined
         ? this.findByHash(found.hash, namespace, nowMs)
-        : this.#callerOf(found.batch, found.hash, namespace, nowMs);
+        : this.#batchCallerOf(found.batch, found.hash, namespace, nowMs);
     if (caller === undefined) {
       this.#known.delete(token);
       if (found.seen !== undefined) this.#rememberEnded(found.hash, found.seen);
@@ -287,7 +287,7 @@ export class Authenticator {
     nowMs: number,
   ): Caller | undefined {
     if (batch === undefined) return this.findByHash(hash, namespace, nowMs);
-    if (!isSignedRecord(batch)) return this.#callerOf(batch, hash, namespace, nowMs);
+    if (!isSignedRecord(batch)) return this.#batchCallerOf(batch, hash, namespace, nowMs);
     if (this.#life.faultOf(batch, nowMs) !== undefined) return undefined;
     const found = this.#signed.callers.find(batch, hash, namespace);
     return typeof found === 'string' ? undefined : found;
@@ -334,6 +334,12 @@ export class Authenticator {
     if (carried === undefined || entityId === undefined) return undefined;
     if (this.#identities.find(caller.namespace, entityId) !== undefined) return undefined;
     return this.local.reports.storeNow(caller, signal);
+  }
+
+  /** A verified batch token may be cached, or stored with a request for approval. Neither outlives its key. */
+  #batchCallerOf(record: TokenRecord, hash: string, namespace: NamespaceRef, nowMs: number) {
+    if ((record.secretsVersion ?? 0) !== this.#records.barrier().secretsVersion()) return undefined;
+    return this.#callerOf(record, hash, namespace, nowMs);
   }
 
   #callerOf(

@@ -70,6 +70,8 @@ export function sealBatchToken(
   ];
   const content =
     format === 1 ? common : [...common, { carried, outage, aliasMetadata, holder, incarnation }];
+  // This throws if the key has leaked, because no other node would accept the token.
+  barrier.secretsVersion();
   const seed = random.bytes(SEED_BYTES);
   // Safe without a nonce, because each token has its own key, which is derived from its seed.
   const cipher = createCipheriv(CIPHER, keyOf(barrier, seed, format), NO_NONCE);
@@ -90,9 +92,13 @@ export function openBatchToken(
 ): { readonly namespace: Uuid; readonly record: TokenRecord } | undefined {
   const bytes = Buffer.from(token.slice(PREFIX.length), 'base64url');
   if (bytes.length <= SEED_BYTES + TAG_BYTES) return undefined;
+  const secretsVersion = barrier.secretsVersion();
   const opened = openAs(1, barrier, bytes) ?? openAs(2, barrier, bytes);
   // No release has issued a batch token with this policy, so it was made with a leaked key.
-  return opened?.record.policies.includes(ROOT_POLICY_NAME) === true ? undefined : opened;
+  if (opened === undefined || opened.record.policies.includes(ROOT_POLICY_NAME)) return undefined;
+  return secretsVersion === 0
+    ? opened
+    : { ...opened, record: { ...opened.record, secretsVersion } };
 }
 
 function openAs(format: Format, barrier: Barrier, bytes: Buffer) {

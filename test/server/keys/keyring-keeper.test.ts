@@ -72,6 +72,11 @@ it('records are swept after a rotation until no old ones are left, and unused ep
   // After a restore, nothing has been checked yet.
   keeper.renew();
   expect(keeper.needsSweep()).toBe(true);
+  // The previous epoch stays for a day, for watchers that come back.
+  clock.nowMs += 24 * HOUR_MS - 1;
+  expect(keeper.retiredEpochs()).toEqual([]);
+  clock.nowMs++;
+  expect(keeper.retiredEpochs()).toEqual([3]);
 });
 
 it('a rotated root does not make the keyring invalid, but an unknown root does', async () => {

@@ -43,10 +43,15 @@ it('a token in the form that clients of Vault know is accepted by every node', a
 
 describe('a batch token', () => {
   it('is refused if it names the root policy, even under the right key', async () => {
-    const opened = openBatchToken(v.barrier, (await make({ type: 'batch' })).token);
+    const barrier = v.barrier();
+    if (barrier === undefined) throw new Error('The vault is sealed');
+    const opened = openBatchToken(barrier, (await make({ type: 'batch' })).token);
     if (opened === undefined) throw new Error('The token does not open');
     const withPolicies = (...policies: string[]) =>
-      sealBatchToken(v.barrier, new SystemRandom(), opened.namespace, { ...opened.record, policies });
+      sealBatchToken(barrier, new SystemRandom(), opened.namespace, {
+        ...opened.record,
+        policies,
+      });
     expect(await isAlive(withPolicies('default'))).toBe(true);
     expect(await isAlive(withPolicies('root'))).toBe(false);
     expect(await isAlive(withPolicies('default', 'root'))).toBe(false);

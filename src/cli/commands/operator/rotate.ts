@@ -41,7 +41,8 @@ export const rotateCommands: CommandTable = {
   'operator rotate root': {
     about: 'create a new root key, wrapped for every slot',
     flags: {
-      '--compromise': "the old root key may have leaked: drop slots that can't switch at once",
+      '--compromise':
+        "the old root key may have leaked: end all batch tokens, and drop slots that can't switch at once",
       ...holderFlag,
     },
     operation: 'seal.rotateRoot',
@@ -51,6 +52,7 @@ export const rotateCommands: CommandTable = {
     }),
     print: (cli, response) => {
       printRotated(cli, response);
+      cli.warn(response);
       explainBoxes(cli, response.boxes);
       for (const name of response.dropped) {
         cli.io.err(
@@ -231,7 +233,7 @@ async function collectShares(
 
 /** Prints the result of a key rotation, without the fields that only other kinds of rotation fill. */
 function printRotated(cli: Cli, response: Payload): void {
-  const { boxes: _, ...shown } = response;
+  const { boxes: _, warnings: _warnings, ...shown } = response;
   const filled = Object.entries(shown).filter(([, value]) =>
     Array.isArray(value) ? value.length > 0 : value !== '' && value !== undefined,
   );

@@ -42,6 +42,7 @@ const retained = [
   KEYRING_RECORD,
   // The seal stays, because nodes have the present root, and slots that were removed must not open anything again.
   'seal/',
+  'cluster/compromise/',
   'cluster/lift',
   'cluster/key-times/',
   'cluster/rekey-backup',

@@ -47,6 +47,8 @@ export const DUAL_CONTROL_FORMAT = 5;
 export const REPLACED_STATES_FORMAT = 6;
 /** The format with the KMIP engine. An older leader would serve no keys, and its restore would undo revocations. */
 export const KMIP_FORMAT = 5;
+/** The format with a replaceable key for batch tokens and proofs. An older release could not decrypt the keyring. */
+export const AUTHENTICATION_KEY_FORMAT = 6;
 
 const noteSchema = z.object({
   version: z.number().int().positive(),

@@ -3,9 +3,11 @@ import { connect } from '../../../client/index.ts';
 import {
   type Cancellation,
   type Clock,
+  equalBytes,
   hasCode,
   StrongroomError,
   sleep,
+  utf8Bytes,
   withTimeout,
 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
@@ -157,7 +159,8 @@ async function trustIn(
         joinToken,
         trust: { ca, serverName: NODE_SERVER_NAME },
         check({ certificate, keyProof }) {
-          if (keyProof !== key.answerTo(joinToken, certificate)) throw notWithThisKey(address);
+          const wanted = key.answerTo(joinToken, certificate);
+          if (!equalBytes(utf8Bytes(keyProof), utf8Bytes(wanted))) throw notWithThisKey(address);
         },
       };
     };

@@ -25,6 +25,7 @@ import { epochSince, noteEpoch } from '../../keys/epoch-times.ts';
 import { requirePeople } from '../../keys/new-shares.ts';
 import { rotateRoot } from '../../keys/rotate-root.ts';
 import { type AskPin, slotConfigOf } from '../../keys/slots.ts';
+import { allowsAuthenticationKey } from '../../keys/upgrade-keyring.ts';
 import type { CaRotation, CaStatus } from '../../members/ca-rotation/ca-rotation.ts';
 import type { NodeHealth } from '../../monitoring/node-health.ts';
 import { type InitialiseDeps, initialise } from './initialise.ts';
@@ -34,6 +35,10 @@ const WRITE_MS = 15_000;
 /** How long sealing waits for nodes that answer, but are behind. A node needs less to end a worker that hangs. */
 const OTHERS_SEALED_MS = 5_000;
 const OTHERS_POLL_MS = 20;
+const OTHER_KEYS_STAY =
+  'All batch tokens are invalid now. The old root key also opened the key of the cluster CA, and stored secrets: run "strongroom operator end-compromise"';
+const BATCH_KEY_STAYS =
+  'The key of batch tokens was not replaced, because the upgrade is not finished, so the old root key can still create tokens. Run "strongroom operator finish-upgrade", then "strongroom operator end-compromise"';
 
 /** The nodes' reports by node id; undefined for a node that does not answer. */
 type Reports = ReadonlyMap<number, NodeReport | undefined>;
@@ -157,9 +162,13 @@ function keyControls(deps: SealControlsDeps) {
       return { epoch, rootId, kekFingerprint: '', shares: [], dropped: [] };
     },
     async rotateRoot(_context, request) {
-      const { dropped, ...rotated } = await rotateRootFor(deps, request);
+      const replacesLeakedKeys = request.compromise && allowsAuthenticationKey(records);
+      const { dropped, ...rotated } = await rotateRootFor(deps, request, replacesLeakedKeys);
+      if (replacesLeakedKeys) await keyring.exclusively(() => seal.rotateSealWrap(keyring.stored));
+      const warning = replacesLeakedKeys ? OTHER_KEYS_STAY : BATCH_KEY_STAYS;
+      const warnings = request.compromise ? [warning] : [];
       const epoch = keyring.barrier()?.epoch ?? 0;
-      return { epoch, kekFingerprint: '', shares: [], ...rotated, dropped: [...dropped] };
+      return { epoch, kekFingerprint: '', shares: [], ...rotated, dropped: [...dropped], warnings };
     },
     async rotateKek(_context, request) {
       if (!dualControl.isDualControlOn()) await requirePeople(deps, request);
@@ -193,10 +202,12 @@ function keyControls(deps: SealControlsDeps) {
 async function rotateRootFor(
   { seal, keyring, dualControl }: SealControlsDeps,
   { compromise, holders }: { readonly compromise: boolean; readonly holders: readonly Holder[] },
+  replacesLeakedKeys: boolean,
 ) {
   const quorum = compromise ? dualControl.quorum() : undefined;
   if (quorum === undefined) {
-    if (holders.length === 0) return await rotateRoot(seal, keyring, { compromise });
+    if (holders.length === 0)
+      return await rotateRoot(seal, keyring, { compromise, replacesLeakedKeys });
     throw invalidRequest(
       'Cannot use holders: a new root key comes with new shares only after a compromise under dual control',
     );
@@ -209,6 +220,7 @@ async function rotateRootFor(
   });
   const rotated = await rotateRoot(seal, keyring, {
     compromise,
+    replacesLeakedKeys,
     renew: { slot, counts },
     custodians: () => pinned,
   });

@@ -229,6 +229,7 @@ export const sealRotateResponse = message('SealRotateResponse', {
   },
   boxes,
   dropped: { type: { list: 'string' }, about: 'Slots dropped with the compromised root key' },
+  warnings,
 });
 
 export const sealRotateCaRequest = {

@@ -7,9 +7,9 @@ const ORDER = BigInt(
 );
 const SCALAR_BYTES = 66;
 /** The key is derived from three parts of 32 bytes, so that reducing them to a scalar has no noticeable bias. */
-const PARTS = [1, 2, 3];
+const PARTS = [1, 2, 3] as const;
 
-const known = new WeakMap<object, WrappingKey>();
+const known = new WeakMap<object, { readonly version: number; readonly key: WrappingKey }>();
 
 /**
  * Signs the tokens of wrapped responses, so that recipients can check where a token comes from before they use it. All
@@ -33,9 +33,10 @@ export class WrappingKey {
     this.y = numberOf(y);
   }
 
-  static of(barrier: Pick<Barrier, 'deriveSecret'>): WrappingKey {
+  static of(barrier: Pick<Barrier, 'deriveSecret' | 'secretsVersion'>): WrappingKey {
     const found = known.get(barrier);
-    if (found !== undefined) return found;
+    const version = barrier.secretsVersion();
+    if (found?.version === version) return found.key;
     const parts = PARTS.map((part) => {
       using secret = barrier.deriveSecret(`wrapping key ${part}`);
       return Buffer.from(secret.reveal());
@@ -44,7 +45,7 @@ export class WrappingKey {
     const scalar = Buffer.from(number.toString(16).padStart(2 * SCALAR_BYTES, '0'), 'hex');
     const created = new WrappingKey(scalar);
     for (const bytes of [scalar, ...parts]) bytes.fill(0);
-    known.set(barrier, created);
+    known.set(barrier, { version, key: created });
     return created;
   }
 
