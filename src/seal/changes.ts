@@ -239,7 +239,7 @@ export async function rotateRoot(
   const dropped = compromise ? behind : [];
   const stored = layout.slots.filter((slot) => !dropped.includes(slot.name));
   // New shares alone are not enough, because the other nodes could not follow to the new root.
-  if (stored.every(({ name }) => name === renew?.slot)) {
+  if (renew?.isEnough !== true && stored.every(({ name }) => name === renew?.slot)) {
     next.secret[Symbol.dispose]();
     throw new StrongroomError(
       'seal.last-slot',

@@ -43,6 +43,7 @@ import { ExternalPlugins, exportedHosts, hostingPlugins } from '../plugins/exter
 import {
   bookmarkPlugin,
   brokerPlugin,
+  compromisePlugin,
   corsPlugin,
   counterPlugin,
   driftPlugin,
@@ -214,6 +215,7 @@ function featurePlugins(deps: FeatureDeps): readonly Plugin[] {
     mountDiscoveryPlugin(core),
     searchPlugin({ pace, engines }),
     inventoryPlugin({ pace, engines, noted }, core),
+    compromisePlugin(core),
     duePlugin(),
     bookmarkPlugin(),
     brokerPlugin(backend.deliveries),

@@ -285,3 +285,4 @@ export { IMPORTED_LOGIN, importedToken, type TokenName } from './tokens/token-im
 export { takeUse } from './tokens/token-uses.ts';
 export { noFeatures, type VaultCore, type VaultFeatures } from './vault-features.ts';
 export type { VaultOptions } from './vault-options.ts';
+export { COMPROMISE_RECORD, type Compromise } from './core-operations/seal/compromise-record.ts';

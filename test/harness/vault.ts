@@ -494,6 +494,7 @@ const sealPort: SealControls = {
     removeSlot: unguarded,
     rotateKek: unguarded,
     rotateRoot: unguarded,
+    endCompromise: unguarded,
     setDualControl: () => Promise.resolve(undefined),
   },
   getDualControl: done,
@@ -510,6 +511,8 @@ const sealPort: SealControls = {
   rotateKek: done,
   rotateCa: done,
   rotations: done,
+  endCompromise: done,
+  getCompromise: done,
   recordCeremony: done,
 };
 

@@ -15,6 +15,7 @@ import { earlierMeaningsCheck } from './earlier-meanings-check.ts';
 import { Facts } from './facts.ts';
 import { kmipCheck, kmipPortsCheck } from './kmip-check.ts';
 import { pluginCheck } from './plugin-check.ts';
+import { compromiseCheck } from './compromise-check.ts';
 import { recordsCheck } from './records-check.ts';
 import { regionChecks } from './region-checks.ts';
 import { renewalsCheck } from './renewals-check.ts';
@@ -33,6 +34,7 @@ const checks: readonly Check[] = [
   alertCheck,
   azureRolesCheck,
   renewalsCheck,
+  compromiseCheck,
   kmipCheck,
   kmipPortsCheck,
   pluginCheck,

@@ -1,6 +1,7 @@
 export { bookmarkPlugin } from './bookmarks/bookmark-plugin.ts';
 export { brokerPlugin } from './broker-services/broker-plugin.ts';
 export { counterPlugin } from './client-counts/counter-operations.ts';
+export { compromisePlugin } from './compromise/compromise-plugin.ts';
 export { corsPlugin } from './cors/cors-operations.ts';
 export { Deliveries } from './drift/deliveries.ts';
 export { driftPlugin } from './drift/drift-plugin.ts';

@@ -19,12 +19,20 @@ interface ClusterConnection extends AsyncDisposable {
  */
 export function clusterEnvironment(
   tokens: Pick<CeremonyEnvironment, 'slots' | 'hsms'>,
-  open: (token: string | undefined) => Promise<ClusterConnection>,
+  open: (token: string | undefined, newCaPem: string) => Promise<ClusterConnection>,
   duties: NodeActions,
 ): CeremonyEnvironment & AsyncDisposable {
   const connections = new Map<string | undefined, Promise<ClusterConnection>>();
+  let newCaPem = '';
+  const disconnect = async () => {
+    const opened = Promise.allSettled([...connections.values()]);
+    connections.clear();
+    for (const connection of await opened) {
+      if (connection.status === 'fulfilled') await connection.value[Symbol.asyncDispose]();
+    }
+  };
   const call: CeremonyEnvironment['call'] = async (operation, payload, token) => {
-    const connection = connections.get(token) ?? open(token);
+    const connection = connections.get(token) ?? open(token, newCaPem);
     connections.set(token, connection);
     return (await connection).call(operation, payload, { timeoutMs: KEYS_MS });
   };
@@ -37,12 +45,11 @@ export function clusterEnvironment(
       if (!initialized) return undefined;
       return sealFactsOf(await publicRecords(call));
     },
-    async [Symbol.asyncDispose]() {
-      const opened = await Promise.allSettled(connections.values());
-      for (const connection of opened) {
-        if (connection.status === 'fulfilled') await connection.value[Symbol.asyncDispose]();
-      }
+    async trust(caPem) {
+      newCaPem = caPem;
+      await disconnect();
     },
+    [Symbol.asyncDispose]: disconnect,
   };
 }
 

@@ -4,6 +4,7 @@
 // A gap is a fault until ceremonies have renewed what a founding creates: the key of every slot, and then the root key.
 // The root key comes last, because a slot from the gap would otherwise receive it. The gap then remains as a deviation.
 
+import { replacesRoot } from './transcript/index.ts';
 import type { SealFacts } from '../index.ts';
 import type { SlotChange } from './slot-history.ts';
 import type { SealState, SlotState } from './transcript/index.ts';
@@ -98,7 +99,7 @@ class Chain {
       this.origins.set(slot, { key, ceremony });
       this.renewed.add(slot);
     }
-    if (removed !== undefined) this.origins.delete(removed);
+    for (const slot of removed) this.origins.delete(slot);
     if (after === undefined) {
       this.#last &&= {
         ...this.#last,
@@ -108,7 +109,7 @@ class Chain {
     }
     this.compare(after, `during ceremony ${ceremony}`, created);
     const isRenewal =
-      action === 'rotate-root' &&
+      replacesRoot(action) &&
       before?.slotChanges === after.slotChanges &&
       before.rootId !== after.rootId &&
       after.slots.every(({ name }) => this.renewed.has(name));

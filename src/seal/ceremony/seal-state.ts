@@ -1,7 +1,7 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { SealFacts } from '../index.ts';
 import { dualControlOf } from './dual-control.ts';
-import { changesSlots, recordsOf, type SealState, type Step } from './transcript/index.ts';
+import { changesSlots, recordsOf, replacesRoot, type SealState, type Step } from './transcript/index.ts';
 import type { CeremonyEnvironment, Work } from './work.ts';
 
 /** The field that a step's records get if it changes the seal. Empty for other steps, and before the founding. */
@@ -9,7 +9,7 @@ export async function sealFieldOf(
   environment: CeremonyEnvironment,
   { action }: Step,
 ): Promise<{ readonly seal?: SealState }> {
-  const isChange = changesSlots(action) || action === 'rotate-root';
+  const isChange = changesSlots(action) || replacesRoot(action);
   const facts = isChange ? await environment.sealFacts() : undefined;
   return facts === undefined ? {} : { seal: await sealStateOf(facts, environment.call) };
 }

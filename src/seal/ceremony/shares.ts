@@ -68,7 +68,7 @@ export function sharesIssuedIn(
   records: readonly CeremonyRecord[],
 ): readonly (SharesEvidence & { readonly at: string; readonly clusterId: string | undefined })[] {
   return recordsOf(records, 'done')
-    .filter(({ action }) => action === 'found' || action === 'new-shares')
+    .filter(({ action }) => ['found', 'new-shares', 'end-compromise'].includes(action))
     .flatMap(({ evidence, seal, at }) => {
       const { shares = [], clusterId = seal?.clusterId } = evidence as Partial<Evidence['found']>;
       return shares.map((set) => ({ ...set, at, clusterId }));

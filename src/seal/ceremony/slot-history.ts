@@ -4,7 +4,7 @@ import {
   type Evidence,
   evidenceFrom,
   type RecordOf,
-  recordsOf,
+  recordsOf, replacesRoot,
   type SealState,
 } from './transcript/index.ts';
 
@@ -14,7 +14,7 @@ export interface SlotChange {
   readonly action: string;
   /** The keys that the step created, by slot: a fingerprint, the id of a set of shares, or undefined if unrecorded. */
   readonly created: ReadonlyMap<string, string | undefined>;
-  readonly removed: string | undefined;
+  readonly removed: readonly string[];
   /** What the step added to the cluster's count of slot changes. */
   readonly count: 0 | 1;
   /** The seal at the step's approval, and at its end. Older transcripts lack both. */
@@ -28,7 +28,7 @@ export function slotChangesIn(records: readonly CeremonyRecord[]): readonly Slot
     .filter(({ action, seal }) => changesSlots(action) || seal !== undefined)
     .map((done) => {
       const { ceremony, action, seal: after } = done;
-      const { slot = '' } = done.evidence as { readonly slot?: string };
+      const { slot = '', dropped = [] } = done.evidence as Partial<Evidence['remove-slot'] & Evidence['end-compromise']>;
       const before = recordsOf(records, 'begun').find(({ step }) => step === done.step)?.seal;
       const isIdle =
         before !== undefined && slot !== '' && keyIn(before, slot) === keyIn(after, slot);
@@ -36,8 +36,8 @@ export function slotChangesIn(records: readonly CeremonyRecord[]): readonly Slot
         ceremony,
         action,
         created: new Map(isIdle ? [] : createdBy(done, records.slice(records.indexOf(done)))),
-        removed: action === 'remove-slot' ? slot : undefined,
-        count: action === 'found' || action === 'rotate-root' || isIdle ? 0 : 1,
+        removed: action === 'remove-slot' ? [slot] : dropped,
+        count: action === 'found' || replacesRoot(action) || isIdle ? 0 : 1,
         before,
         after,
       };

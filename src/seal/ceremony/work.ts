@@ -26,6 +26,8 @@ export interface CeremonyEnvironment extends NodeActions {
   readonly authoritiesDir?: string;
   /** Calls an operation of the cluster, with a new cluster's first `token` or else the operator's own login. */
   readonly call: CallOperation<[token?: string]>;
+  /** Makes later calls accept these CAs, too, because the cluster replaces its own. */
+  trust?(caPem: string): Promise<void>;
   /** The public facts of the cluster's seal; undefined if it has no root key yet. */
   sealFacts(): Promise<SealFacts | undefined>;
 }

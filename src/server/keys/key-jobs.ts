@@ -3,6 +3,7 @@ import { markGoneNodes, signEndNotices } from '../cluster/lost-majority/sign-not
 import type { Needs } from '../cluster/needs.ts';
 import { RESTORED_RECORD } from '../cluster/records/system-records.ts';
 import { caKeyWatch } from './ca-key-watch.ts';
+import type { CompromiseEnd } from './end-compromise.ts';
 import { EpochSweep } from './epoch-sweep.ts';
 import { rotateAfterBreakGlass } from './rotate-root.ts';
 import { upgradeKeyring } from './upgrade-keyring.ts';
@@ -15,7 +16,7 @@ const GLASS_LOOK_MS = 10_000;
 const CA_KEY_LOOK_MS = 5_000;
 
 type Parts = Needs<'store' | 'records' | 'participation'> &
-  Parameters<typeof rotateAfterBreakGlass>[0];
+  Parameters<typeof rotateAfterBreakGlass>[0] & { readonly compromise: CompromiseEnd };
 type Job = ConstructorParameters<typeof BackgroundJob>[1];
 
 /** The recurring work with the keyring, the CA's key and the seal. */
@@ -33,6 +34,7 @@ export function keyJobs(parts: Parts): readonly Job[] {
   return [
     { name: 'rewrap', everyMs: SWEEP_MS, run: (signal) => sweep.run(signal) },
     { name: 'ca-key-watch', everyMs: CA_KEY_LOOK_MS, run: caKeyWatch(parts, keyring) },
+    onLeader('end-compromise', SWEEP_MS, (signal) => parts.compromise.advance(signal)),
     // Continues a `finish-upgrade` that was interrupted.
     onLeader('keyring-format', SWEEP_MS, () => upgradeKeyring(parts)),
     // Signs the notices for written-off nodes, once the CA's key can be used.

@@ -38,7 +38,7 @@ import type { Revision } from '../../store/index.ts';
 import { type Census, KEYRING_RECORD } from '../../vault/index.ts';
 import { opens } from '../cluster/records/ca-key.ts';
 import { RESTORED_RECORD, type SystemRecords } from '../cluster/records/system-records.ts';
-import { safeEpoch, safeEpochNote } from './compromise/safe-epoch.ts';
+import { readCompromise, safeEpoch, safeEpochNote } from './compromise-records.ts';
 import { epochNote } from './epoch-times.ts';
 import { NamespaceKeys, type NamespaceKeysDeps } from './namespace-keys.ts';
 import { sealedRecords } from './sealed-records.ts';
@@ -324,8 +324,12 @@ export class KeyringKeeper implements Disposable {
    */
   retiredEpochs(): readonly number[] {
     const previous = this.#epochs.at(-2);
+    if (previous === undefined) return [];
+    const firstSafe = readCompromise(this.#records)?.epoch ?? 0;
     const nowMs = this.#clock.monotonicMs();
     return this.#epochs.filter((epoch) => {
+      // A leaked epoch gets no rest, because a value that is planted under it would be accepted.
+      if (epoch < firstSafe && epoch <= previous) return true;
       const since = [...this.#usedSinceMs].filter(([later]) => later > epoch).map(([, ms]) => ms);
       const restMs = epoch === previous ? PREVIOUS_EPOCH_REST_MS : EPOCH_REST_MS;
       return Math.min(...since) + restMs <= nowMs;

@@ -124,10 +124,11 @@ export class NamespaceKeys {
   /**
    * Moves all key records under a new wrapping key, and drops the older ones. Call it inside `exclusively`. If it is
    * interrupted, the keyring has one more wrapping key until the next call.
+   * @returns false if older wrapping keys stay, because a record is damaged.
    */
-  async rewrapAll(): Promise<void> {
+  async rewrapAll(): Promise<boolean> {
     const { records, keyRandom, log } = this.#deps;
-    if (!this.#inspect((keyring) => keyring.hasKeyRecords)) return;
+    if (!this.#inspect((keyring) => keyring.hasKeyRecords)) return true;
     // Every entry expects the keyring that the one before has left, so nothing else can have replaced it.
     let own = records.get(KEYRING_RECORD)?.value;
     const changeOwn = async (plan: (keyring: Keyring) => Changes) => {
@@ -148,13 +149,14 @@ export class NamespaceKeys {
     }
     if (damaged.size === 0) {
       await changeOwn((keyring) => this.#replacedBy(dropOlderWrappingKeys(keyring)));
-      return;
+      return true;
     }
     // The damage may be on this node only, so the other nodes still need the old wrapping keys.
     log.error(
       { records: damaged.size, first: [...damaged][0] },
       'Keys of namespaces cannot be decrypted, so the keyring keeps its older wrapping keys',
     );
+    return false;
   }
 
   async #createAll(namespaces: readonly Uuid[]): Promise<void> {

@@ -37,7 +37,7 @@ export function openMembership(foundation: Foundation, keyring: KeyringKeeper) {
   };
   const issuer = new CertificateIssuer(deps);
   const admission = new Admission({ ...deps, issuer });
-  const renewal = new Renewal({ ...deps, issuer });
+  const renewal = new Renewal({ ...deps, issuer, keys: foundation.keys });
   return { issuer, admission, renewal, hostGrants: new HostGrants(deps) };
 }
 
@@ -52,10 +52,11 @@ export function openCaRotation(
     records,
     barrier: () => keyring.barrier(),
     members: () => members.all(),
+    keys: foundation.keys,
     firstCaPem: tls.caPem,
     clusterId: identity.clusterId,
     async query(node, signal) {
-      if (node === identity.node) return caTrustOf(peers.tls());
+      if (node === identity.node) return caTrustOf(peers.tls(), foundation.keys, node);
       using limit = withTimeout(signal, QUERY_MS);
       const response = await calls.request(node, { kind: 'authority' }, asAbortSignal(limit));
       return caTrustSchema.parse(response);

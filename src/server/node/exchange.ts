@@ -155,9 +155,9 @@ function workOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers['work'
         return { objection: await deps.seal.objectionTo(request.slot, envelope) };
       }
       case 'authority':
-        return caTrustOf(foundation.peers.tls());
+        return caTrustOf(foundation.peers.tls(), foundation.keys, identity.node);
       case 'renew-certificate':
-        return { certificate: await deps.renewal.renew(caller, request.csr) };
+        return { certificate: await deps.renewal.renew(caller, request.csr, request.proof) };
       case 'allow-hosts':
         return deps.hostGrants.allowByKey(from, request.hosts, request.proof);
       case 'advertise': {

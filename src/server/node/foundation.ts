@@ -1,3 +1,4 @@
+import { AUTHORITY_RECORD } from '../cluster/records/authority.ts';
 import { dirname, join } from 'node:path';
 import { sharedLookup } from '../../client/index.ts';
 import {
@@ -171,6 +172,8 @@ function openPeerPort(platform: Platform, records: SystemRecords): OwnPeerPort {
   const members = new PeerGate(records, () => tls.caPem);
   const unwatch = records.onChange(MEMBER_RECORDS, () => members.recheck());
   closers.add('peer gate', unwatch);
+  // Connections with a certificate of a leaked CA get no time to finish.
+  closers.add('peer gate', records.onChange(AUTHORITY_RECORD, () => members.recheck()));
   // Closed late, so that other nodes still get answers while this one hands over leadership.
   const port = closers.own('peer port', new PeerPort({ tls, members, clock }));
   return {

@@ -4,6 +4,7 @@ import type { FileSink } from '../../plugins/audit-sinks/index.ts';
 import { openAuditLog } from '../audit/audit-log.ts';
 import { LastContacts } from '../cluster/peers/last-contacts.ts';
 import { Scrubber } from '../cluster/scrub/scrubber.ts';
+import { CompromiseEnd } from '../keys/end-compromise.ts';
 import { NodeHealth } from '../monitoring/node-health.ts';
 import { collectReports, reportOf } from '../monitoring/reports.ts';
 import { OwnCertificate } from '../serving/ports/api-certificate.ts';
@@ -35,7 +36,8 @@ export async function openCore(foundation: Foundation) {
   const exchange = closers.own('exchange', late.exchange.set(openExchange(foundation, parts)));
   closers.own('clock watch', openClockWatch(foundation, exchange.calls));
   const caRotation = openCaRotation(foundation, keys.keyring, exchange);
-  return { ...foundation, ...parts, exchange, caRotation };
+  const compromise = new CompromiseEnd({ ...foundation, ...keys, caRotation });
+  return { ...foundation, ...parts, exchange, compromise, caRotation };
 }
 
 /** Opens the configured certificate for clients. From then on, SIGHUP reloads it, the seal and the audit files. */

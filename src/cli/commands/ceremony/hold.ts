@@ -81,8 +81,8 @@ async function realEnvironment(cli: Cli, script: Script | undefined) {
     };
   }
   const target = resolveTarget(io, options);
-  const open = (token: string | undefined) =>
-    io.connect({ ...target, token: token ?? target.token });
+  const open = (token: string | undefined, newCaPem = '') =>
+    io.connect({ ...target, caPem: target.caPem && `${target.caPem}\n${newCaPem}`, token: token ?? target.token });
   return clusterEnvironment(await tokensOfConfig(io, config), open, nodeActions(io, config, open));
 }
 

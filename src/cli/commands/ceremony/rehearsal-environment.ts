@@ -85,7 +85,7 @@ async function slotsFor(
 ): Promise<{ readonly before: Slots; readonly added: Slots }> {
   const slotsOf = (...names: readonly ActionName[]) =>
     steps.filter(({ action }) => names.includes(action)).map(({ slot }) => slot);
-  const [ofShares = ''] = slotsOf('new-shares', 'prove-shares');
+  const [ofShares = ''] = slotsOf('new-shares', 'end-compromise', 'prove-shares');
   const added = [...slotsOf('add-slot'), ...steps.flatMap(({ to }) => (to === '' ? [] : to))];
   const named = steps
     .map(({ slot }) => slot)

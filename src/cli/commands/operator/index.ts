@@ -7,6 +7,7 @@ import { nodeId } from '../node-id.ts';
 import { autopilotCommands } from './autopilot.ts';
 import { backupCommand } from './backup.ts';
 import { checkHsmCommand } from './check-hsm.ts';
+import { compromiseCommands } from './compromise.ts';
 import { consentCommand } from './consent.ts';
 import { consistencyCommands } from './consistency.ts';
 import { damagedCommands } from './damaged.ts';
@@ -33,6 +34,7 @@ export const operatorCommands: CommandTable = {
   ...scrubCommand,
   ...consistencyCommands,
   ...rotateCommands,
+  ...compromiseCommands,
   ...slotCommands,
   ...generateRootCommand,
   ...dualControlCommands,

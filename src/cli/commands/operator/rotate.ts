@@ -52,7 +52,6 @@ export const rotateCommands: CommandTable = {
     }),
     print: (cli, response) => {
       printRotated(cli, response);
-      cli.warn(response);
       explainBoxes(cli, response.boxes);
       for (const name of response.dropped) {
         cli.io.err(

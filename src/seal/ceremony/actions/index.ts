@@ -8,6 +8,7 @@ import { checkNodes } from './check-nodes.ts';
 import { checkSoftware } from './check-software.ts';
 import { destroyKeys } from './destroy-keys.ts';
 import { drill } from './drill.ts';
+import { endCompromise } from './end-compromise.ts';
 import { exportKek } from './export-kek.ts';
 import { found } from './found.ts';
 import { inspectKey } from './inspect-key.ts';
@@ -36,6 +37,7 @@ export const actionTable: { readonly [Name in ActionName]: Action<Name> } = {
   'remove-slot': removeSlot,
   'rotate-kek': rotateKek,
   'rotate-root': rotateRoot,
+  'end-compromise': endCompromise,
   'new-shares': newShares,
   'destroy-keys': destroyKeys,
   'change-pin': changePin,

@@ -113,7 +113,7 @@ async function issueShares(work: Work, now: SlotFacts): Promise<readonly SealedB
     : (await environment.call('seal.rotateKek', { ...request, holders })).boxes;
 }
 
-async function factsNow(environment: CeremonyEnvironment): Promise<SealFacts> {
+export async function factsNow(environment: CeremonyEnvironment): Promise<SealFacts> {
   const facts = await environment.sealFacts();
   if (facts !== undefined) return facts;
   throw new StrongroomError('ceremony.stopped', 'The cluster has no keys yet: initialise it first');

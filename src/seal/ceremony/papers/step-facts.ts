@@ -64,6 +64,12 @@ const descriptions: {
   'remove-slot': ({ slot }) => [['Slot removed', slot]],
   'rotate-kek': (rotation) => [['Slot', rotation.slot], ...rotationFacts(rotation)],
   'rotate-root': rotationFacts,
+  'end-compromise': ({ shares, dropped, pending, ...rotation }) => [
+    ...rotationFacts(rotation),
+    ...shares.map(({ slot, set }): Fact => [`New set of slot ${slot}`, set]),
+    ['Dropped slots', dropped.join(', ') || 'none'],
+    ['Still pending', pending.join(', ') || 'nothing'],
+  ],
   'new-shares': ({ shares }) => shares.map(({ slot, set }) => [`New set of slot ${slot}`, set]),
   'export-kek': (copy) => [
     ['Tokens', `${copy.slot} (${copy.serial}) and ${copy.to} (${copy.toSerial})`],

@@ -167,6 +167,10 @@ const checks: { readonly [Name in ActionName]: Check<Name> } = {
   ],
   'rotate-root': ({ before, after }) =>
     before === after ? ['the root key is the same as before'] : [],
+  'end-compromise': ({ before, after, shares }, known) => {
+    known.shares.push(...shares);
+    return before === after ? ['the root key is the same as before'] : [];
+  },
   'export-kek': ({ slot, serial, to, toSerial, after }, known) => {
     known.exported.push(after);
     return [

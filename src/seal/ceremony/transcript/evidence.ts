@@ -180,6 +180,12 @@ export type Evidence = {
   readonly 'remove-slot': { readonly slot: string };
   readonly 'rotate-kek': Rotation & { readonly slot: string; readonly serial?: string };
   readonly 'rotate-root': Rotation;
+  readonly 'end-compromise': Rotation & {
+    readonly shares: readonly SharesEvidence[];
+    readonly dropped: readonly string[];
+    /** The keys and nodes that the leader still waited for at the end of the step. */
+    readonly pending: readonly string[];
+  };
   readonly 'new-shares': { readonly shares: readonly SharesEvidence[] };
   readonly 'export-kek': Rotation & {
     readonly slot: string;

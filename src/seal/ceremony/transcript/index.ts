@@ -39,6 +39,7 @@ export {
   type ActionName,
   actions,
   changesSlots,
+  replacesRoot,
   ENGINE_HSM,
   isDrafting,
   isOffline,

@@ -43,6 +43,7 @@ export const actions = {
   'rotate-root': { slot: 'none', changes: true },
   'new-shares': { slot: 'must', changes: true, needsBackup: 'after' },
   'destroy-keys': { slot: 'must', changes: true, needsBackup: 'before' },
+  'end-compromise': { slot: 'may', changes: true, needsBackup: 'after' },
   'change-pin': { slot: 'must', changes: true },
   'restore-backup': { slot: 'none', changes: false },
   'export-kek': { slot: 'must', to: 'must', changes: true, makesKey: true },
@@ -62,6 +63,9 @@ export const actionNames = Object.keys(actions) as readonly ActionName[];
 /** Whether an action adds or removes a slot, or gives one a new key or new shares. */
 export const changesSlots = (action: string): boolean =>
   ['found', 'add-slot', 'remove-slot', 'rotate-kek', 'export-kek', 'new-shares'].includes(action);
+
+export const replacesRoot = (action: string): boolean =>
+  action === 'rotate-root' || action === 'end-compromise';
 
 export const isDrafting = (action: string): boolean => action.startsWith('draft-');
 
@@ -116,6 +120,7 @@ export const kinds = {
   ],
   'rotate-kek': ['check-clock', 'inspect-key', 'rotate-kek', 'inspect-key', 'check-nodes'],
   'rotate-root': ['check-clock', 'inspect-key', 'rotate-root', 'inspect-key', 'check-nodes'],
+  'end-compromise': ['check-clock', 'inspect-key', 'end-compromise', 'inspect-key', 'check-nodes'],
   'export-kek': ['check-clock', 'inspect-token', 'export-kek', 'inspect-key', 'check-nodes'],
   'replace-custodian': ['check-clock', 'new-shares', 'prove-shares'],
   'destroy-kek': ['check-clock', 'inspect-key', 'check-nodes', 'destroy-keys', 'inspect-key'],

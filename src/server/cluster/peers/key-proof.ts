@@ -1,6 +1,6 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import type { Barrier } from '../../../barrier/index.ts';
-import { hex, type SecretBytes } from '../../../lib/index.ts';
+import { equalBytes, hex, type SecretBytes } from '../../../lib/index.ts';
 
 const SECRET = 'proof of nodes that are unsealed';
 const CHALLENGE_BYTES = 16;
@@ -9,7 +9,7 @@ export const newChallenge = (): string => hex(randomBytes(CHALLENGE_BYTES));
 
 /** Binds a proof to the two nodes, to a challenge, and to the side that shows it: the caller or the called node. */
 interface ProofContext {
-  readonly as: 'asking' | 'asked';
+  readonly as: 'asking' | 'asked' | 'owner';
   readonly node: number;
   readonly to: number;
   readonly challenge: string;
@@ -48,6 +48,18 @@ export class KeyProof implements Disposable {
         createHmac('sha256', key.reveal()).update(`${as} ${node} ${to} ${challenge}`).digest();
       return proof;
     };
+  }
+
+  /**
+   * Vouches that a certificate or a request for one is this node's own. A proof for a connection is not enough after the
+   * CA has leaked, because its holder can sit between two nodes. @returns base64; empty while sealed.
+   */
+  vouchFor(node: number, text: string): string {
+    return Buffer.from(this.of({ as: 'owner', node, to: 0, challenge: text })() ?? []).toString('base64');
+  }
+
+  isVouched(node: number, text: string, proof = ''): boolean {
+    return proof !== '' && equalBytes(Buffer.from(proof), Buffer.from(this.vouchFor(node, text)));
   }
 
   [Symbol.dispose](): void {

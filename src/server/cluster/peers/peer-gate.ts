@@ -5,6 +5,7 @@ import type { PeerCertificate } from 'node:tls';
 import { StrongroomError, utf8Text } from '../../../lib/index.ts';
 import { refusalStatus } from '../../../raft/index.ts';
 import { identityInAltNames, issuerAmong } from '../certificates/index.ts';
+import { readAuthority } from '../records/authority.ts';
 import { NOTICE_HEADER, noticeRecord } from '../records/end-notice.ts';
 import { removed, wasRemoved } from '../records/members.ts';
 import type { SystemRecords } from '../records/system-records.ts';
@@ -59,11 +60,22 @@ export class PeerGate {
 
   #refusal({ node, pem }: PeerIdentity): StrongroomError | undefined {
     if (node !== undefined && wasRemoved(this.#records, node)) return removed(node);
-    if (issuerAmong(pem, this.#trusted()) !== undefined) return undefined;
+    if (issuerAmong(pem, this.#trusted()) !== undefined && !this.#isOfLeakedCa({ node, pem })) return undefined;
     return new StrongroomError(
       'cluster.certificate-invalid',
       'Cannot serve this node: its certificate was issued by a CA that the cluster has replaced',
     );
+  }
+
+  /** Whether a certificate may be forged. The record decides, because this node's trusted CAs follow it later. */
+  #isOfLeakedCa({ node, pem }: PeerIdentity): boolean {
+    const authority = readAuthority(this.#records);
+    if (authority?.leaked === undefined) return false;
+    const { pins, leaked } = authority;
+    if (issuerAmong(pem, leaked) === undefined) return false;
+    if (pins === undefined) return true;
+    const pinned = pins[String(node)];
+    return pinned !== undefined && pinned !== new X509Certificate(pem).fingerprint256;
   }
 
   /** Closes the connections of nodes that are refused by now. They may connect again to learn the reason. */

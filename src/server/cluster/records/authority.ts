@@ -29,6 +29,17 @@ const authoritySchema = z.object({
   stageAtMs: z.number(),
   /** Until when the replacement waits for clients, and for nodes that are off. */
   untilMs: z.number(),
+  /** The epoch of the last compromise for which a replacement has begun. */
+  compromise: z.number().optional(),
+  /** The CAs that leaked in it, in PEM. */
+  leaked: z.string().optional(),
+  /**
+   * Present while a leaked CA is still trusted, as it must be for absent nodes to come back. By node: the fingerprint of
+   * the only certificate of that CA which counts for it. A node is added when it has proved the new keys.
+   */
+  pins: z.record(z.string(), z.string()).optional(),
+  /** The nodes that still had a certificate of a leaked CA when that was dropped. */
+  leftBehind: z.array(z.number()).optional(),
 });
 
 export type Authority = z.infer<typeof authoritySchema>;

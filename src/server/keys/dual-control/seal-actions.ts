@@ -17,6 +17,7 @@ import {
   requireAllNodesKnow,
 } from '../../cluster/upgrades/formats-in-use.ts';
 import { joinTokenRecord } from '../../members/joining/join-tokens.ts';
+import type { CompromiseEnd } from '../end-compromise.ts';
 import { type DualControl, notAllowed } from './dual-control.ts';
 import type { SharesRequest } from './hand-out.ts';
 
@@ -24,6 +25,7 @@ interface ActionDeps extends FormatDeps {
   readonly seal: Seal;
   readonly records: SystemRecords;
   readonly dualControl: DualControl;
+  readonly compromise: Pick<CompromiseEnd, 'starts'>;
 }
 
 /** Describes changes of the seal for the custodians. @param configured a new slot's entry in the configuration. */
@@ -72,6 +74,12 @@ export function sealActions(
     },
     rotateRoot: ({ compromise, holders }) =>
       compromise ? replacingRoot(deps, holders) : undefined,
+    endCompromise(request) {
+      if (!deps.compromise.starts(request, dualControl)) return undefined;
+      const action = replacingRoot(deps, request.holders);
+      const others = "All batch tokens end, and the cluster's CA is replaced.";
+      return action && { ...action, consequence: `${action.consequence} ${others}` };
+    },
     async setDualControl({ enabled, slot }, signal) {
       const present = dualControl.quorum()?.slot;
       if (present === undefined) return enabled ? await turningOn(deps, slot, signal) : undefined;

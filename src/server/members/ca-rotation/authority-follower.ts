@@ -13,7 +13,7 @@ import type { PeerRequest } from '../../cluster/peers/peer-request.ts';
 import { type Authority, readAuthority, trustedOf } from '../../cluster/records/authority.ts';
 import type { NodeConfig } from '../../config/index.ts';
 
-export interface AuthorityFollowerDeps extends Pick<ClusterParts, 'records' | 'peers' | 'log'> {
+export interface AuthorityFollowerDeps extends Pick<ClusterParts, 'records' | 'peers' | 'log' | 'keys' | 'identity'> {
   readonly clock: Clock;
   readonly config: Pick<NodeConfig, 'dataDir' | 'name'>;
   readonly callLeader: (request: PeerRequest) => Promise<Payload>;
@@ -72,9 +72,11 @@ export class AuthorityFollower {
   }
 
   async #renew(): Promise<void> {
-    const { config, peers, callLeader, clock, log } = this.#deps;
+    const { config, peers, callLeader, records, keys, identity, clock, log } = this.#deps;
     const { csrPem, privateKeyPem } = await createCertificateRequest({ name: config.name });
-    const response = await callLeader({ kind: 'renew-certificate', csr: csrPem });
+    const isCaLeaked = readAuthority(records)?.pins !== undefined;
+    const proven = isCaLeaked ? { proof: keys.vouchFor(identity.node, csrPem) } : {};
+    const response = await callLeader({ kind: 'renew-certificate', csr: csrPem, ...proven });
     const certificatePem = String(response['certificate']);
     const { caPem } = peers.tls();
     if (issuerAmong(certificatePem, caPem) === undefined) {

@@ -1,3 +1,6 @@
+import { X509Certificate } from 'node:crypto';
+import type { Compromise } from '../../../vault/index.ts';
+import type { KeyProof } from '../../cluster/peers/key-proof.ts';
 import type { Barrier } from '../../../barrier/index.ts';
 import {
   type Cancellation,
@@ -49,10 +52,23 @@ const ABSENT_MS = 10 * 60_000;
 export interface CaTrust {
   readonly trusted: string;
   readonly shown: string;
+  /** The fingerprint of its certificate, for which it vouches. Earlier releases send neither. */
+  readonly fingerprint?: string | undefined;
+  readonly proof?: string | undefined;
 }
 
-export function caTrustOf({ caPem, certificatePem }: NodeTls): CaTrust {
-  return { trusted: caPem, shown: issuerAmong(certificatePem, caPem) ?? '' };
+export function caTrustOf({ caPem, certificatePem }: NodeTls, keys: KeyProof, node: number): CaTrust {
+  const fingerprint = new X509Certificate(certificatePem).fingerprint256;
+  const shown = issuerAmong(certificatePem, caPem) ?? '';
+  return { trusted: caPem, shown, fingerprint, proof: keys.vouchFor(node, fingerprint + shown) };
+}
+
+/** @throws StrongroomError `request.invalid` if the previous CA cannot be trusted for so long. */
+export function requirePreviousCaMs(previousCaMs: number): void {
+  if (previousCaMs <= PREVIOUS_CA_MS_MAX) return;
+  throw invalidRequest(
+    `Cannot trust the previous CA for ${Math.ceil(previousCaMs / DAY_MS)} days: choose ${PREVIOUS_CA_MS_MAX / DAY_MS} at most`,
+  );
 }
 
 export type Progress = 'behind' | 'trusts' | 'moved' | 'unreachable' | 'too-old';
@@ -61,6 +77,7 @@ export interface CaRotationDeps {
   readonly records: SystemRecords;
   readonly barrier: () => Barrier | undefined;
   readonly members: () => readonly Member[];
+  readonly keys: Pick<KeyProof, 'isVouched'>;
   /** The CA that the cluster was founded with. */
   readonly firstCaPem: string;
   readonly clusterId: string;
@@ -75,7 +92,13 @@ export interface CaStatus {
   readonly authority: Authority | undefined;
   /** PEM: the CAs that clients must trust now. */
   readonly trusted: string;
-  readonly nodes: readonly { readonly member: Member; readonly progress: Progress }[];
+  readonly nodes: readonly ({ readonly member: Member } & NodeProgress)[];
+}
+
+interface NodeProgress {
+  readonly progress: Progress;
+  /** The fingerprint of the node's certificate, if the node has proved that it has the leader's keys. */
+  readonly proven?: string | undefined;
 }
 
 /**
@@ -122,13 +145,19 @@ export class CaRotation {
     return this.status(signal);
   }
 
+  /** Starts a replacement after a compromise. One in progress starts again, because its new key has leaked, too. */
+  async replaceLeaked({ epoch, keepFormerMs }: Compromise, signal: Cancellation): Promise<void> {
+    const before = readAuthority(this.#deps.records);
+    await this.#begin(before, this.#revision(), keepFormerMs, signal, epoch);
+  }
+
   async status(signal: Cancellation): Promise<CaStatus> {
     const { records, members, firstCaPem } = this.#deps;
     const authority = readAuthority(records);
     const trusted = authority === undefined ? firstCaPem : trustedOf(authority);
     const nodes = members().map(async (member) => ({
       member,
-      progress: await this.#progressOf(member.node, authority, signal),
+      ...(await this.#progressOf(member.node, authority, signal)),
     }));
     return { authority, trusted, nodes: await Promise.all(nodes) };
   }
@@ -146,21 +175,40 @@ export class CaRotation {
     // Absent nodes are shut out for good, so a jump of the clock does not end their time.
     const isOver = earliestMs(clock) >= authority.untilMs;
     const isTrusting = authority.stage === 'trust';
-    if (isTrusting && !isOver && !authority.isFinishing) return;
+    const waitsForClients = isTrusting && !isOver && !authority.isFinishing;
+    if (waitsForClients && authority.pins === undefined) return;
     const { nodes } = await this.status(signal);
-    const waitsFor = nodes.filter(({ progress }) => {
+    if ((await this.#pin(authority, nodes, since)) || waitsForClients) return;
+    const waitsFor = nodes.filter(({ progress, proven }) => {
       if (progress === 'moved' || (isTrusting && progress === 'trusts')) return false;
       // A node that answers will follow soon. The others are left behind some time after the deadline.
-      const isAbsent = progress === 'unreachable' || progress === 'too-old';
+      const isUnproven = authority.pins !== undefined && proven === undefined;
+      const isAbsent = progress === 'unreachable' || progress === 'too-old' || isUnproven;
       return !(isAbsent && isOver && nowMs >= authority.stageAtMs + ABSENT_MS);
     });
     if (waitsFor.length > 0) return;
     if (isTrusting) await this.#write({ ...authority, stage: 'use', stageAtMs: nowMs }, since);
-    else await this.#finish(authority, since, nowMs);
+    else await this.#finish(withoutPins(authority, nodes), since, nowMs);
     log.info(
       { rotation: authority.rotation },
       isTrusting ? 'Nodes move to the new CA' : 'The previous CA is no longer trusted',
     );
+  }
+
+  /** Records the certificates of nodes that have the new keys. @returns whether the record has changed. */
+  async #pin(authority: Authority, nodes: CaStatus['nodes'], since: Revision): Promise<boolean> {
+    if (authority.pins === undefined) return false;
+    const pins = { ...authority.pins };
+    let isChanged = false;
+    for (const { member, progress, proven } of nodes) {
+      // A node that has moved still has connections with its previous certificate.
+      const isPinned = pins[member.node] === proven || (progress === 'moved' && member.node in pins);
+      if (proven === undefined || isPinned) continue;
+      pins[member.node] = proven;
+      isChanged = true;
+    }
+    if (isChanged) await this.#write({ ...authority, pins }, since);
+    return isChanged;
   }
 
   async #begin(
@@ -168,13 +216,10 @@ export class CaRotation {
     since: Revision,
     previousCaMs: number,
     signal: Cancellation,
+    compromise?: number,
   ): Promise<void> {
     const { records, clusterId, clock, random, firstCaPem, log } = this.#deps;
-    if (previousCaMs > PREVIOUS_CA_MS_MAX) {
-      throw invalidRequest(
-        `Cannot trust the previous CA for ${Math.ceil(previousCaMs / DAY_MS)} days: choose ${PREVIOUS_CA_MS_MAX / DAY_MS} at most`,
-      );
-    }
+    requirePreviousCaMs(previousCaMs);
     const barrier = this.#openBarrier();
     const { nodes } = await this.status(signal);
     const old = nodes.filter(({ progress }) => progress === 'too-old');
@@ -188,16 +233,20 @@ export class CaRotation {
     const ca = await createClusterCa({ clusterId, rotation, clock, random });
     const nowMs = clock.wallMs();
     requireKeyringForCa(records, barrier);
+    const former = before === undefined ? certificatesIn(firstCaPem).join('') : issuersOf(before);
     const authority: Authority = {
+      ...before,
       rotation,
       stage: 'trust',
       present: certificatesIn(ca.certificatePem).join(''),
-      former: before === undefined ? certificatesIn(firstCaPem).join('') : issuersOf(before),
+      former,
       isFormerKeyLost: !canSign(records, barrier),
       isFinishing: false,
       startedAtMs: nowMs,
       stageAtMs: nowMs,
       untilMs: nowMs + (previousCaMs === 0 ? PREVIOUS_CA_MS : previousCaMs),
+      // A leaked key signs nothing more, like a lost one.
+      ...(compromise !== undefined && { compromise, leaked: former, pins: {}, isFormerKeyLost: true, isFinishing: previousCaMs === 0 }),
     };
     const sealed = barrier.sealValue(nextCaKey.place, utf8Bytes(ca.privateKeyPem));
     await this.#write(authority, since, new Map([[nextCaKey.name, sealed]]));
@@ -247,15 +296,21 @@ export class CaRotation {
     node: number,
     authority: Authority | undefined,
     signal: Cancellation,
-  ): Promise<Progress> {
+  ): Promise<NodeProgress> {
     let trust: CaTrust;
     try {
       trust = await this.#deps.query(node, signal);
     } catch (error) {
-      return hasCode(error, 'request.invalid') ? 'too-old' : 'unreachable';
+      return { progress: hasCode(error, 'request.invalid') ? 'too-old' : 'unreachable' };
     }
-    if (authority === undefined || trust.shown === authority.present) return 'moved';
-    return certificatesIn(trust.trusted).includes(authority.present) ? 'trusts' : 'behind';
+    if (authority === undefined) return { progress: 'moved' };
+    const { fingerprint = '', shown, proof } = trust;
+    const needsProof = authority.pins !== undefined;
+    const isProven = needsProof && this.#deps.keys.isVouched(node, fingerprint + shown, proof);
+    const proven = isProven ? fingerprint : undefined;
+    if (shown === authority.present && (isProven || !needsProof)) return { progress: 'moved', proven };
+    const trusts = certificatesIn(trust.trusted).includes(authority.present);
+    return { progress: trusts ? 'trusts' : 'behind', proven };
   }
 
   #openBarrier(): Barrier {
@@ -263,6 +318,13 @@ export class CaRotation {
     if (barrier !== undefined) return barrier;
     throw new StrongroomError('seal.sealed', 'Cannot replace the CA: the leader is sealed');
   }
+}
+
+/** Ends the trust in a leaked CA, and notes the nodes that this shuts out. */
+function withoutPins({ pins, ...authority }: Authority, nodes: CaStatus['nodes']): Authority {
+  if (pins === undefined) return authority;
+  const behind = nodes.filter(({ progress }) => progress !== 'moved');
+  return { ...authority, leftBehind: behind.map(({ member }) => member.node) };
 }
 
 /** The CAs that may have signed a node's certificate, in PEM. They stay trusted until the next replacement is done. */

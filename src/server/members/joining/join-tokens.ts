@@ -20,7 +20,7 @@ import { requirePlainNames } from './plain-names.ts';
 const PREFIX = 'join-tokens/';
 const TTL_MS = 10 * 60_000;
 const WRITE_MS = 30_000;
-const TOKENS_MAX = 1_000;
+export const TOKENS_MAX = 1_000;
 /** How long a node whose answer was lost may repeat the request with a token that it has used. */
 const AGAIN_MS = 60 * 60_000;
 

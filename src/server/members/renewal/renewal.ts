@@ -6,6 +6,8 @@ import {
   issuerAmong,
 } from '../../cluster/certificates/index.ts';
 import type { ClusterParts } from '../../cluster/needs.ts';
+import type { KeyProof } from '../../cluster/peers/key-proof.ts';
+import { readAuthority } from '../../cluster/records/authority.ts';
 import type { PeerCaller } from '../../cluster/peers/peer-exchange.ts';
 import { grantedHosts } from '../../cluster/records/members.ts';
 import { hostsOfOthers, hostsWithoutRight, ipOf, systemNetwork } from '../addresses/host-rights.ts';
@@ -13,6 +15,7 @@ import type { CertificateIssuer } from '../certificate-issuer.ts';
 
 interface RenewalDeps extends Pick<ClusterParts, 'records' | 'members' | 'log'> {
   readonly issuer: CertificateIssuer;
+  readonly keys: Pick<KeyProof, 'isVouched'>;
 }
 
 /** On the leader: renews the certificates of members, and checks the addresses that go into them. */
@@ -27,7 +30,7 @@ export class Renewal {
    * Signs a new key for a member, for its recorded addresses. Hosts that it has no right to are left out, because other
    * nodes accept the certificate without them.
    */
-  async renew(caller: Omit<PeerCaller, 'hasKeys'>, csrPem: string): Promise<string> {
+  async renew(caller: Omit<PeerCaller, 'hasKeys'>, csrPem: string, proof?: string): Promise<string> {
     const { node, address, altNames, endsAtMs } = caller;
     const member = this.#deps.members.get(node);
     if (member === undefined) {
@@ -36,6 +39,9 @@ export class Renewal {
         `Cannot renew the certificate of node ${node}: it is not a member of this cluster`,
       );
     }
+    const isCaLeaked = () => readAuthority(this.#deps.records)?.pins !== undefined;
+    // This is read twice, because the replacement may begin or end while the hosts are checked.
+    const wasCaLeaked = isCaLeaked();
     const granted = grantedHosts(this.#deps.records, node);
     const without = await hostsWithoutRight(
       {
@@ -51,6 +57,13 @@ export class Renewal {
       this.#deps.log.warn(
         { member: node, hosts: without },
         'Issued a certificate without some hosts, because the node is unreachable there; if they are correct, allow them: strongroom operator members allow-host',
+      );
+    }
+    // Otherwise the holder of the leaked CA could exchange a forged certificate for one of the new CA.
+    if ((wasCaLeaked || isCaLeaked()) && !this.#deps.keys.isVouched(node, csrPem, proof)) {
+      throw new StrongroomError(
+        'seal.sealed',
+        `Cannot renew the certificate of node ${node}: the CA has leaked, and the node has not proved that it has the new root key; unseal it`,
       );
     }
     const request = { certificateRequest: csrPem };

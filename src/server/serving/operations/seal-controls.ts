@@ -19,8 +19,10 @@ import type { Members } from '../../cluster/records/members.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
 import { formatStatus } from '../../cluster/upgrades/formats-in-use.ts';
 import { recordCeremony } from '../../keys/ceremony-records.ts';
+import { hadCompromise } from '../../keys/compromise-records.ts';
 import { handOut } from '../../keys/dual-control/hand-out.ts';
 import { sealActions } from '../../keys/dual-control/seal-actions.ts';
+import type { CompromiseEnd } from '../../keys/end-compromise.ts';
 import { epochSince, noteEpoch } from '../../keys/epoch-times.ts';
 import { requirePeople } from '../../keys/new-shares.ts';
 import { rotateRoot } from '../../keys/rotate-root.ts';
@@ -54,6 +56,7 @@ export interface SealControlsDeps extends InitialiseDeps {
   /** The report of every node, including this one. */
   readonly reports: (signal: Cancellation) => Promise<Reports>;
   readonly caRotation: Pick<CaRotation, 'rotate' | 'status'>;
+  readonly compromise: CompromiseEnd;
   readonly rekey: SealControls['rekey'];
   readonly keys: SealControls['keys'];
   /** Resolves when each worker of this sealed node has dropped the root key, or has ended. */
@@ -130,6 +133,8 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
       await seal.removeSlot(request.name);
       return {};
     },
+    endCompromise: ({ signal }, request) => deps.compromise.start(request, dualControl, signal),
+    getCompromise: ({ signal }) => deps.compromise.status(signal),
     ...keyControls(deps),
   };
 }
@@ -310,6 +315,7 @@ function statusOf(deps: SealControlsDeps, reports: Reports) {
     keyringEpochs: [...deps.keyring.epochs],
     caKey: barrier === undefined ? '' : isCaKeyLost(deps.records, barrier) ? 'lost' : 'ok',
     ...(own.state === 'uninitialized' ? {} : formatStatus(deps.records)),
+    hadCompromise: barrier !== undefined && hadCompromise(deps.records),
     version: deps.version,
     manuallySealed: own.manuallySealed,
     ...kindsOf(deps),

@@ -12,6 +12,7 @@ interface SealActions {
   removeSlot(request: MessageOf<typeof messages.sealRemoveSlotRequest>): GuardedAction;
   rotateKek(request: MessageOf<typeof messages.sealRotateKekRequest>): GuardedAction;
   rotateRoot(request: MessageOf<typeof messages.sealRotateRootRequest>): GuardedAction | undefined;
+  endCompromise(request: MessageOf<typeof messages.sealEndCompromiseRequest>): GuardedAction | undefined;
   setDualControl(
     request: MessageOf<typeof messages.sealSetDualControlRequest>,
     signal: Cancellation,
@@ -69,5 +70,10 @@ export interface SealControls {
     context: CallContext,
     request: MessageOf<typeof messages.sealRotateCaRequest>,
   ): ReplyOf<typeof messages.sealRotationsResponse>;
+  endCompromise(
+    context: CallContext,
+    request: MessageOf<typeof messages.sealEndCompromiseRequest>,
+  ): ReplyOf<typeof messages.sealCompromiseResponse>;
+  getCompromise(context: CallContext): ReplyOf<typeof messages.sealCompromiseResponse>;
   rotations(context: CallContext): ReplyOf<typeof messages.sealRotationsResponse>;
 }

@@ -100,6 +100,7 @@ export const sealStatusResponse = message('SealStatusResponse', {
     about: 'Why this node does not serve although it is unsealed; empty while it does',
   },
   warnings,
+  hadCompromise: { type: 'bool', about: 'Whether a compromise was ended; only for trusted callers' },
   stateAgeMs: {
     type: 'uint64',
     optional: true,
@@ -305,4 +306,50 @@ export const sealDualControlResponse = message('SealDualControlResponse', {
     type: 'string',
     about: 'Changes each time it is turned on; empty while the leader is sealed',
   },
+});
+
+export const sealEndCompromiseRequest = {
+  previous: {
+    type: 'uint32',
+    about:
+      'The epoch of the last compromise; 0: none. With another number nothing starts, so a retry is safe',
+  },
+  holders,
+  slot: { type: 'string', max: 128, about: 'With holders: their slot, if several have shares' },
+  threshold: { type: 'uint32', about: 'With holders: the shares needed to unseal; 0: as before' },
+  keepFormerMs: {
+    type: 'uint64',
+    about: 'Time for clients to get the new CA; 0: nodes switch to it at once',
+  },
+} as const satisfies MessageSpec;
+
+const ownKey = message('SealOwnKey', {
+  name: { type: 'string', about: 'The kind of key' },
+  state: { type: 'string', about: 'replaced, pending, by-operator or stays' },
+  note: { type: 'string', about: 'Unless it is replaced: why, or what to do' },
+});
+
+const awaitedNode = message('SealAwaitedNode', {
+  node: { type: 'uint64', about: 'Node id' },
+  name: { type: 'string', about: 'Its name' },
+  region: { type: 'string', about: 'Its region' },
+  state: { type: 'string', about: 'unreachable, old-keys or old-certificate' },
+});
+
+export const sealCompromiseResponse = message('SealCompromiseResponse', {
+  revision,
+  epoch: { type: 'uint32', about: 'The first epoch after the last compromise; 0: there was none' },
+  startedAtMs: { type: 'uint64', about: 'When the root key was replaced' },
+  leakedRootId: { type: 'string', about: 'Id of the root key that was replaced' },
+  finished: {
+    type: 'bool',
+    about: 'Whether no key is pending, and every node has proved that it has the new ones',
+  },
+  keys: { type: { list: { message: ownKey } }, about: "The cluster's own keys" },
+  awaited: { type: { list: { message: awaitedNode } }, about: 'Nodes that have not confirmed' },
+  waitsForClients: { type: 'bool', about: 'Whether clients still have time to get the new CA' },
+  caCertificates: { type: 'string', about: 'The CAs that clients must trust now, in PEM' },
+  dropped: { type: { list: 'string' }, about: 'Slots from before that are missing now' },
+  boxes,
+  warnings,
 });

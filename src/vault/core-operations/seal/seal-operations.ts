@@ -2,6 +2,7 @@ import { alias } from '../../plugin/alias.ts';
 import type { CallContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
+import { compromiseOperations } from './compromise-operations.ts';
 import { dualControlOperations } from './dual-control-operations.ts';
 import { rekeyOperations } from './rekey-operations.ts';
 import {
@@ -30,6 +31,7 @@ export function sealPlugin(seal: SealControls, schedule: ScheduleDeps): Plugin {
       ...openOperations(seal),
       ...slotOperations(seal),
       ...rotateOperations(seal),
+      ...compromiseOperations(seal),
       ...dualControlOperations(seal),
       ...scheduleOperations(),
       ...rekeyOperations(() => seal.rekey),
@@ -47,7 +49,7 @@ export function sealPlugin(seal: SealControls, schedule: ScheduleDeps): Plugin {
 function visibleTo(context: CallContext, status: SealStatus): SealStatus {
   if (context.isTrusted()) return status;
   const reason = (status.reason ?? '') === '' ? '' : WITHHELD;
-  return { ...status, reason, slots: [], nodes: [], caKey: '' };
+  return { ...status, reason, slots: [], nodes: [], caKey: '', hadCompromise: false };
 }
 
 /** Operations that must work without a token while the node is sealed. */
