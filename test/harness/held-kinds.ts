@@ -72,7 +72,7 @@ export function holdsEveryKind(makeToken: () => Promise<TokenAddress>, remarks =
     rmSync(home, { recursive: true, force: true });
   });
 
-  const hold = async (kind: (typeof kinds | typeof lastKinds)[number]) => {
+  const hold = async (kind: (typeof kinds | typeof lastKinds)[number] | 'end-compromise') => {
     const shipped = shippedScript(kind) ?? '';
     // Only SoftHSM lets a trusted key export another one.
     const script =
@@ -141,6 +141,13 @@ export function holdsEveryKind(makeToken: () => Promise<TokenAddress>, remarks =
     expect((await live()).faults).toEqual(['None of these ceremonies founded the cluster']);
     await hold('rotate-root');
     expect(await live()).toMatchObject({ faults: [], chainChecked: true });
+  });
+
+  it('ends a compromise in a ceremony that continues the chain', async () => {
+    expect(await hold('end-compromise')).toEqual(accepted);
+    const { call } = cluster.ground;
+    expect(await call('seal.getCompromise', {})).toMatchObject({ finished: true, dropped: [] });
+    expect(await checkLive(transcripts, call)).toMatchObject({ faults: [], chainChecked: true });
   });
 
   it('can be unsealed by either of two HSMs after an export', async () => {

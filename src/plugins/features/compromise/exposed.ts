@@ -38,7 +38,7 @@ export interface Exposed {
   readonly isInUse?: boolean;
 }
 
-type Reader = (c: MountState, path: readonly string[], value: Uint8Array) => Exposed | undefined;
+type Reader = (c: MountState, path: readonly string[], value: Uint8Array) => Exposed | undefined | Promise<Exposed | undefined>;
 
 /** All mounts, also deleted ones that wait, and the system mount of each namespace. */
 export async function mountsOf(core: VaultCore): Promise<readonly StateMount[]> {
@@ -58,7 +58,7 @@ export async function* exposedIn(core: VaultCore, at: StateMount): AsyncIterable
   if (isWrapped || !isCovered) {
     const ofMount = `${isWrapped ? 'seal-wrapped content' : 'settings'} of the ${mount.type} mount`;
     const what = isSystem(at) ? 'policies, identities, destinations, cubbyholes and wrapped responses' : ofMount;
-    yield { kind: 'settings', path: `${mount.path}/`.replace(/^\/$/, 'sys/'), what, material: [idOf(at)] };
+    yield { kind: 'settings', path: groupPath(at, 'settings'), what, material: [idOf(at)] };
   }
   // A mark would let a holder of the root key alone test guesses of a seal-wrapped value.
   if (isWrapped) return;
@@ -103,10 +103,10 @@ function* materialReaders(at: StateMount, declared: RecordKind): Iterable<Reader
   const { key, mirror } = rulesOf(declared);
   for (const [kind, rule] of [['key', key], ['password', mirror?.password]] as const) {
     if (rule === undefined) continue;
-    yield (c, path, value) => {
+    yield async (c, path, value) => {
       const material = rule.material(path, value);
       if (material.length === 0) return undefined;
-      const { noun, name, policyPath } = rule.describe(c, path, value);
+      const { noun, name, policyPath } = await rule.describe(c, path, value);
       return { kind, path: pathIn(at, policyPath), what: `${noun} ${name}`.trim(), material };
     };
   }
@@ -129,11 +129,11 @@ function* otherReaders(core: VaultCore, at: StateMount, declared: RecordKind): I
       return hasEnded ? undefined : issued('tokens', 'auth/token', path);
     };
   else if (number === mountedKind.lease)
-    yield (_, path) => issued('leases', `sys/leases/${at.mount.path}`, path);
+    yield (_, path) => issued('leases', groupPath(at, 'leases'), path);
   else if (revocation?.isUnspent !== undefined)
     yield (c, path, value) =>
       revocation.isUnspent?.({ ...c, nowMs }, path, value) === true
-        ? issued('credentials', isSystem(at) ? 'sys' : at.mount.path, path)
+        ? issued('credentials', groupPath(at, 'credentials'), path)
         : undefined;
   for (const { recognised, watching } of pluginsOf(core, at)) {
     if (recognised?.kind !== number) continue;
@@ -151,7 +151,7 @@ async function* readAll(core: VaultCore, at: StateMount, kind: number, readers: 
   const { mount } = at;
   const unreadable: Exposed = {
     kind: 'unreadable',
-    path: `sys/damaged/${mount.path}`,
+    path: groupPath(at, 'unreadable'),
     what: 'records that cannot be decrypted',
     material: [idOf(at)],
   };
@@ -162,7 +162,10 @@ async function* readAll(core: VaultCore, at: StateMount, kind: number, readers: 
     for await (const { path, value } of storage.walkPast(mount.area(kind), [], after)) {
       try {
         if (value === undefined) yield unreadable;
-        else yield* readers.flatMap((read) => read({ storage, mount }, path, value) ?? []);
+        else for (const read of readers) {
+ const exposed = await read({ storage, mount }, path, value);
+ if (exposed !== undefined) yield exposed;
+}
       } catch (error) {
         rethrowUnless(error, ['barrier.tampered']);
         yield unreadable;
@@ -180,6 +183,10 @@ function pluginsOf(core: VaultCore, at: StateMount): readonly Plugin[] {
     .filter(({ kind, type }) => (isSystem(at) ? kind === 'system' : kind !== 'system' && type === at.mount.type));
 }
 
-function pathIn(at: StateMount, path: string): string {
+function groupPath(at: StateMount, kind: ExposedKind): string {
+  return `${isSystem(at) ? 'sys' : at.mount.path}/${kind}`;
+}
+
+export function pathIn(at: StateMount, path: string): string {
   return isSystem(at) ? path : `${at.mount.path}/${path}`;
 }

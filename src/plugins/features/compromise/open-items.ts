@@ -1,6 +1,6 @@
 import { OWN_KEYS } from '../../../barrier/index.ts';
 import type { StateMount, VaultCore } from '../../../vault/index.ts';
-import { type Exposed, type ExposedKind, exposedIn, mountsOf, registerOf } from './exposed.ts';
+import { type Exposed, type ExposedKind, exposedIn, mountsOf, pathIn, registerOf } from './exposed.ts';
 import { isMarked, type LeakList } from './leak-marks.ts';
 
 /** Items of one kind that are named. The others are only counted, so that many secrets hide no key. */
@@ -65,7 +65,7 @@ async function* allItems(core: VaultCore, list: LeakList): AsyncIterable<Item> {
   yield { kind: 'backups', path: 'sys/backups', what: 'copies that the old root key opens' };
   for (const at of await mountsOf(core)) {
     const prefix = at.namespace.path === '' ? '' : `${at.namespace.path}/`;
-    if (at.isDeleted || isDismissed(list, `${prefix}${at.mount.path}/*`)) continue;
+    if (at.isDeleted || isDismissed(list, prefix + pathIn(at, '*'))) continue;
     for await (const item of itemsOf(core, list, at)) yield { ...item, path: prefix + item.path };
   }
 }

@@ -1,14 +1,10 @@
 import { fromHex } from '../../../lib/index.ts';
 import {
-  decodeRecord,
   type ProcedureContext,
-  type StorageView,
-  SYSTEM_MOUNT,
   systemKind,
-  type TokenRecord,
   type VaultCore,
 } from '../../../vault/index.ts';
-import { putToken } from '../../../vault/tokens/index.ts';
+import { putToken, readToken } from '../../../vault/tokens/index.ts';
 import { idOf, isSystem, mountsOf } from './exposed.ts';
 import { isMarked, type LeakList } from './leak-marks.ts';
 
@@ -20,7 +16,7 @@ export async function revokeTokens(core: VaultCore, c: ProcedureContext, list: L
   const spared = new Set([c.caller.hash]);
   for (let { parent } = c.caller.record; parent !== undefined; ) {
     spared.add(parent.hash);
-    parent = readToken(view, fromHex(parent.namespace), parent.hash)?.parent;
+    parent = readToken(view, { ...parent, namespace: fromHex(parent.namespace) })?.parent;
   }
   let revoked = 0;
   for (const at of (await mountsOf(core)).filter(isSystem)) {
@@ -41,7 +37,7 @@ async function revoke(c: ProcedureContext, namespace: Uint8Array, hashes: readon
   const { result } = await c.transact((storage) => {
     let count = 0;
     for (const hash of hashes) {
-      const record = readToken(storage, namespace, hash);
+      const record = readToken(storage, { namespace, hash });
       if (record === undefined || record.revoked !== undefined) continue;
       putToken(storage, namespace, hash, { ...record, revoked: 'with-children' });
       count++;
@@ -49,9 +45,4 @@ async function revoke(c: ProcedureContext, namespace: Uint8Array, hashes: readon
     return count;
   });
   return result;
-}
-
-function readToken(storage: StorageView, namespace: Uint8Array, hash: string) {
-  const bytes = storage.get({ namespace, mount: SYSTEM_MOUNT, kind: systemKind.token }, [hash]);
-  return bytes && decodeRecord<TokenRecord>(bytes);
 }

@@ -4,8 +4,8 @@ title: Replacing a custodian
 about: |
   Somebody who kept a share has left. Everybody who keeps one from now on sits here and gets a new one,
   sealed to them alone; nobody shows or gives away the share that they have. The former shares, also that
-  of whoever left, open the vault no more. They still open backups that were made before: rotate the root
-  key next, and let old backups expire.
+  of whoever left, open the vault no more. They still open backups that were made before, and so today's root
+  key: if enough of them may be in the wrong hands, hold end-compromise instead.
 roles:
   administrator:
     people: 1

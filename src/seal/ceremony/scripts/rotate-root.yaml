@@ -2,7 +2,7 @@
 ceremony: rotate-root
 title: A new root key
 about: |
-  The root key that opens everything is replaced: once a year, when custodians change, or on suspicion.
+  The root key that opens everything is replaced, once a year. After a leak, hold end-compromise instead.
   Shares stay good; the first use of them seals the new root for them, too.
 roles:
   administrator:
