@@ -17,7 +17,13 @@ export {
   withAuthenticationKey,
   withCustodians,
 } from './keyring.ts';
-export { hasAuthenticationKey, hasCustodians, openKeyring, requiresSnapshotMac, sealKeyring } from './keyring-blob.ts';
+export {
+  hasAuthenticationKey,
+  hasCustodians,
+  openKeyring,
+  requiresSnapshotMac,
+  sealKeyring,
+} from './keyring-blob.ts';
 export type { Location, Uuid } from './location.ts';
 export {
   areaOfKey,

@@ -42,7 +42,8 @@ export const OWN_KEYS = {
       'if others can use its HSM or key service, lock them out, run "operator rotate kek", and end the compromise again',
   },
   'signing keys of identity tokens': {
-    byOperator: 'rotate each twice with verification_ttl=0, because the next key is made in advance',
+    byOperator:
+      'rotate each twice with verification_ttl=0, because the next key is made in advance',
   },
   'join key and audit signing keys': {
     stays: "they are files on the nodes' disks, and in no backup",

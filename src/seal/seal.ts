@@ -111,9 +111,11 @@ export interface RootRotation {
   readonly compromise?: boolean;
   /** A shamir slot that gets new shares for the new root. */
   readonly renew?: {
- readonly slot: string; readonly counts: ShareCounts;
- /** Whether no other slot has to stay. The other nodes then seal, and need the new shares. */
- readonly isEnough?: boolean };
+    readonly slot: string;
+    readonly counts: ShareCounts;
+    /** Whether no other slot has to stay. The other nodes then seal, and need the new shares. */
+    readonly isEnough?: boolean;
+  };
 }
 
 export type UnsealOutcome =

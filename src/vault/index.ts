@@ -49,6 +49,7 @@ export type { Rehearse } from './core-operations/import/import-plugin.ts';
 export { foldedLogin, forgetGuessed } from './core-operations/lockout/guessed-names.ts';
 export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts';
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
+export { COMPROMISE_RECORD, type Compromise } from './core-operations/seal/compromise-record.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
 export { createVault } from './create-vault.ts';
 export { retainDeletedItems } from './deleted-items/waiting-time.ts';
@@ -285,4 +286,3 @@ export { IMPORTED_LOGIN, importedToken, type TokenName } from './tokens/token-im
 export { takeUse } from './tokens/token-uses.ts';
 export { noFeatures, type VaultCore, type VaultFeatures } from './vault-features.ts';
 export type { VaultOptions } from './vault-options.ts';
-export { COMPROMISE_RECORD, type Compromise } from './core-operations/seal/compromise-record.ts';

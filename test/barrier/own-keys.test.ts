@@ -1,8 +1,21 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, expect, it } from 'vitest';
 import {
-  addEpoch, addNamespaceKey, createBarrier, EPOCHS_MAX, hasCustodians, type Keyring, loadSodium, newKeyring, OWN_KEYS,
-  openKeyring, replaceLeakedKeys, restoredKeyring, sealKeyring, withAuthenticationKey, withCustodians,
+  addEpoch,
+  addNamespaceKey,
+  createBarrier,
+  EPOCHS_MAX,
+  hasCustodians,
+  type Keyring,
+  loadSodium,
+  newKeyring,
+  OWN_KEYS,
+  openKeyring,
+  replaceLeakedKeys,
+  restoredKeyring,
+  sealKeyring,
+  withAuthenticationKey,
+  withCustodians,
 } from '../../src/barrier/index.ts';
 import { hex, SecretBytes, SystemRandom } from '../../src/lib/index.ts';
 
@@ -16,7 +29,10 @@ const newestKey = (keyring: Keyring) => keyring.reveal().epochKeys.get(keyring.e
 
 /** The labels whose secrets two keyrings share. */
 function shared(...both: readonly [Keyring, Keyring]) {
-  return labels.filter((label) => new Set(both.map((one) => hex(barrierOf(one).deriveSecret(label).reveal()))).size === 1);
+  return labels.filter(
+    (label) =>
+      new Set(both.map((one) => hex(barrierOf(one).deriveSecret(label).reveal()))).size === 1,
+  );
 }
 
 beforeAll(loadSodium);
@@ -42,23 +58,30 @@ it('a restore encrypts with a key that the snapshot lacks, the same one if it is
 
 it("a new cluster takes over a snapshot's secrets, and an unfinished upgrade keeps the earlier format", () => {
   for (const saved of [earlier(), replaceLeakedKeys(earlier(), random)])
-    expect(shared(restoredKeyring(saved, withAuthenticationKey(earlier()), random), saved)).toEqual(labels);
+    expect(shared(restoredKeyring(saved, withAuthenticationKey(earlier()), random), saved)).toEqual(
+      labels,
+    );
   expect(restoredKeyring(earlier(), earlier(), random).reveal().authentication).toBeUndefined();
 });
 
-it.each([undefined, Uint8Array.of(7)])('a full keyring still ends a compromise, and is stored whole (%#)', (custodians) => {
-  let full = withCustodians(earlier(), custodians);
-  while (full.epochs.length < EPOCHS_MAX) full = addEpoch(full, random);
-  const keyring = replaceLeakedKeys(full, random);
-  using root = SecretBytes.take(random.bytes(32));
-  const blob = sealKeyring(root, keyring, uuid, random);
-  expect(hasCustodians(blob)).toBe(custodians !== undefined);
-  expect(sealKeyring(root, full, uuid, random)[0]).toBeLessThan(4);
-  expect(shared(openKeyring(root, blob, uuid), keyring)).toEqual(labels);
-  expect(openKeyring(root, blob, uuid)).toMatchObject({ replacedAt: EPOCHS_MAX + 1, custodians });
-  for (const format of [1, 2, 3, 4, 5].filter((one) => one !== blob[0]))
-    expect(() => openKeyring(root, Uint8Array.of(format, ...blob.subarray(1)), uuid)).toThrow('keyring');
-});
+it.each([undefined, Uint8Array.of(7)])(
+  'a full keyring still ends a compromise, and is stored whole (%#)',
+  (custodians) => {
+    let full = withCustodians(earlier(), custodians);
+    while (full.epochs.length < EPOCHS_MAX) full = addEpoch(full, random);
+    const keyring = replaceLeakedKeys(full, random);
+    using root = SecretBytes.take(random.bytes(32));
+    const blob = sealKeyring(root, keyring, uuid, random);
+    expect(hasCustodians(blob)).toBe(custodians !== undefined);
+    expect(sealKeyring(root, full, uuid, random)[0]).toBeLessThan(4);
+    expect(shared(openKeyring(root, blob, uuid), keyring)).toEqual(labels);
+    expect(openKeyring(root, blob, uuid)).toMatchObject({ replacedAt: EPOCHS_MAX + 1, custodians });
+    for (const format of [1, 2, 3, 4, 5].filter((one) => one !== blob[0]))
+      expect(() => openKeyring(root, Uint8Array.of(format, ...blob.subarray(1)), uuid)).toThrow(
+        'keyring',
+      );
+  },
+);
 
 it('a barrier whose keys have leaked encrypts nothing until it has the new ones', () => {
   const old = earlier();

@@ -1,6 +1,12 @@
 import { Readable } from 'node:stream';
 import { onTestFinished } from 'vitest';
-import { createBarrier, loadSodium, openKeyring, SEALED_SPACE, systemKey } from '../../src/barrier/index.ts';
+import {
+  createBarrier,
+  loadSodium,
+  openKeyring,
+  SEALED_SPACE,
+  systemKey,
+} from '../../src/barrier/index.ts';
 import { SystemRandom, systemClock } from '../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../src/lib/telemetry/index.ts';
 import type { SlotConfig } from '../../src/seal/index.ts';
@@ -24,7 +30,13 @@ export async function openedSnapshot(file: Uint8Array, slots: readonly SlotConfi
     using view = store.view();
     return view.get(systemKey(name))?.value;
   };
-  const root = await openRoot({ ...deps, clusterId, slots, records: externalRecords(read), shares: [] });
+  const root = await openRoot({
+    ...deps,
+    clusterId,
+    slots,
+    records: externalRecords(read),
+    shares: [],
+  });
   if (typeof root === 'string') throw new Error(root);
   const keyringUnder = (key: typeof root.key) =>
     openKeyring(key, read(KEYRING_RECORD) ?? new Uint8Array(), contextOf(clusterId, root));

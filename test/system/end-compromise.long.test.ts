@@ -7,7 +7,11 @@ import { hex, SystemRandom, systemClock, utf8Text } from '../../src/lib/index.ts
 import { quietLogger } from '../../src/lib/telemetry/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import { catchUpRecord } from '../../src/seal/records.ts';
-import { createCertificateRequest, issueNodeCertificate, namesForHosts } from '../../src/server/cluster/certificates/index.ts';
+import {
+  createCertificateRequest,
+  issueNodeCertificate,
+  namesForHosts,
+} from '../../src/server/cluster/certificates/index.ts';
 import { KeyProof } from '../../src/server/cluster/peers/key-proof.ts';
 import { peerChannelCredentials } from '../../src/server/cluster/peers/peer-credentials.ts';
 import { PeerCalls } from '../../src/server/cluster/peers/peer-exchange.ts';
@@ -28,7 +32,9 @@ const outcomeOf = (request: Promise<unknown>) =>
     () => 'accepted',
     (error: { readonly code: string }) => error.code,
   );
-const slotsIn = (folder: string) => [{ name: 'dev', kind: 'dev' as const, path: join(folder, 'dev.key') }];
+const slotsIn = (folder: string) => [
+  { name: 'dev', kind: 'dev' as const, path: join(folder, 'dev.key') },
+];
 
 function toolsOf(cluster: TestCluster) {
   const ca = () => readFileSync(cluster.caFile, 'utf8');
@@ -43,30 +49,42 @@ function toolsOf(cluster: TestCluster) {
   };
   return {
     operator,
-    async save(name: string) {
+    async save(this: void, name: string) {
       const file = join(cluster.folder, name);
       await operator(`operator snapshot save ${file}`);
       return { file, ...(await openedSnapshot(readFileSync(file), slotsIn(cluster.folder))) };
     },
-    async batchToken() {
+    async batchToken(this: void) {
       const created = await operator('token create --type batch --policy default --format json');
       return (JSON.parse(created) as { readonly token: string }).token;
     },
     /** The distinct outcomes of a token at all nodes. */
-    async everywhere(token: string) {
+    async everywhere(this: void, token: string) {
       await using client = await connect({ addresses: cluster.addresses, ca: ca(), token });
-      const outcomes = cluster.addresses.map((address) => outcomeOf(client.call('token.lookupSelf', {}, { address })));
+      const outcomes = cluster.addresses.map((address) =>
+        outcomeOf(client.call('token.lookupSelf', {}, { address })),
+      );
       return [...new Set(await Promise.all(outcomes))];
     },
     /** Sends a request with a certificate of the old CA, and with the proofs of the old keyring. */
-    async asNode(old: Keys, node: number, to: number, request: PeerRequest | 'renew') {
+    async asNode(this: void, old: Keys, node: number, to: number, request: PeerRequest | 'renew') {
       const { clusterId, barrier } = old;
-      const key = utf8Text(barrier.openValue(caKey.place, old.read(caKey.name) ?? new Uint8Array()));
+      const key = utf8Text(
+        barrier.openValue(caKey.place, old.read(caKey.name) ?? new Uint8Array()),
+      );
       const { csrPem, privateKeyPem } = await createCertificateRequest({ name: 'copy' });
       const role = node === REPLICA ? 'replica' : 'voter';
       const certificatePem = await issueNodeCertificate(
         { certificatePem: firstCa, privateKeyPem: key },
-        { clusterId, node, role, csrPem, ...namesForHosts([]), clock: systemClock, random: new SystemRandom() },
+        {
+          clusterId,
+          node,
+          role,
+          csrPem,
+          ...namesForHosts([]),
+          clock: systemClock,
+          random: new SystemRandom(),
+        },
       );
       const tls = { certificatePem, privateKeyPem, caPem: firstCa + ca() };
       using keys = new KeyProof();
@@ -79,8 +97,14 @@ function toolsOf(cluster: TestCluster) {
         clock: systemClock,
         log: quietLogger,
       });
-      const renewal = { kind: 'renew-certificate', csr: csrPem, proof: keys.vouchFor(node, csrPem) } as const;
-      return await outcomeOf(new PeerCalls(links).request(to, request === 'renew' ? renewal : request));
+      const renewal = {
+        kind: 'renew-certificate',
+        csr: csrPem,
+        proof: keys.vouchFor(node, csrPem),
+      } as const;
+      return await outcomeOf(
+        new PeerCalls(links).request(to, request === 'renew' ? renewal : request),
+      );
     },
   };
 }
@@ -88,27 +112,35 @@ function toolsOf(cluster: TestCluster) {
 function expectWorthless(old: Keys, now: Keys): void {
   expect(() => now.keyringUnder(old.root.key)).toThrow('another root key');
   for (const generation of [1, 2, 3]) expect(now.read(catchUpRecord(generation))).toBeUndefined();
-  const materialOf = ({ keyring, barrier, read }: Keys) => [
-    ...keyring.reveal().epochKeys.values(),
-    ...keyring.reveal().wrappingKeys.values(),
-    ...Object.values(OWN_KEYS)
-      .flatMap((key) => ('labels' in key && 'replacedIn' in key ? [...key.labels] : []))
-      .map((label) => barrier.deriveSecret(label).reveal()),
-    ...[caKey, nextCaKey].flatMap(({ name, place }) => {
-      const sealed = read(name);
-      return sealed === undefined ? [] : [barrier.openValue(place, sealed)];
-    }),
-  ].map((key) => hex(key));
+  const materialOf = ({ keyring, barrier, read }: Keys) =>
+    [
+      ...keyring.reveal().epochKeys.values(),
+      ...keyring.reveal().wrappingKeys.values(),
+      ...Object.values(OWN_KEYS)
+        .flatMap((key) => ('labels' in key && 'replacedIn' in key ? [...key.labels] : []))
+        .map((label) => barrier.deriveSecret(label).reveal()),
+      ...[caKey, nextCaKey].flatMap(({ name, place }) => {
+        const sealed = read(name);
+        return sealed === undefined ? [] : [barrier.openValue(place, sealed)];
+      }),
+    ].map((key) => hex(key));
   expect(materialOf(now).filter((key) => materialOf(old).includes(key))).toEqual([]);
   const readableBy = ({ barrier }: Keys) =>
-    now.values.filter(({ key, value }) => opens(barrier, now.barrier.openLocation(key), value)).length;
+    now.values.filter(({ key, value }) => opens(barrier, now.barrier.openLocation(key), value))
+      .length;
   expect(readableBy(now)).toBe(now.values.length);
   expect(readableBy(old)).toBe(0);
-  expect(now.barrier.deriveSecret('audit').reveal()).toEqual(old.barrier.deriveSecret('audit').reveal());
+  expect(now.barrier.deriveSecret('audit').reveal()).toEqual(
+    old.barrier.deriveSecret('audit').reveal(),
+  );
 }
 
 test('no key of an old backup is accepted or decrypts a value, also at a replica that was cut off, and after a restore', async () => {
-  await using cluster = await TestCluster.start({ voters: 3, replicas: ['west'], slots: async (folder) => slotsIn(folder) });
+  await using cluster = await TestCluster.start({
+    voters: 3,
+    replicas: ['west'],
+    slots: async (folder) => slotsIn(folder),
+  });
   const { operator, save, batchToken, everywhere, asNode } = toolsOf(cluster);
   const status = () => operator('operator compromise status');
   await operator('namespace create team');
@@ -143,7 +175,8 @@ test('no key of an old backup is accepted or decrypts a value, also at a replica
     expect(await status()).not.toContain('secret/data/db');
     await poll(() => everywhere(newToken)).toEqual(['accepted']);
     expect(await everywhere(oldToken)).toEqual(['auth.permission-denied']);
-    for (const to of [1, 3, REPLICA]) expect(await asNode(old, 2, to, { kind: 'alive' })).not.toBe('accepted');
+    for (const to of [1, 3, REPLICA])
+      expect(await asNode(old, 2, to, { kind: 'alive' })).not.toBe('accepted');
     expectWorthless(old, await save(name));
   };
   await expectEnded('ended.snapshot');
@@ -155,7 +188,9 @@ test('no key of an old backup is accepted or decrypts a value, also at a replica
   expect(await operator('doctor')).toMatch(/TROUBLE +Work is left after a leaked root key/);
   await expectEnded('restored.snapshot');
 
-  expect(await operator('operator rotate root --compromise')).toContain('All batch tokens are invalid');
+  expect(await operator('operator rotate root --compromise')).toContain(
+    'All batch tokens are invalid',
+  );
   await poll(() => everywhere(newToken)).toEqual(['auth.permission-denied']);
   // The command finishes although its own file has only the CA that it replaces.
   const copy = join(cluster.folder, 'copy.pem');
@@ -168,13 +203,19 @@ test('under dual control one consent ends a compromise, and only the new shares 
   const [oldShare = ''] = await shares();
   await consented(() => root.call('cluster.createJoinToken', {}));
   await expect(root.call('seal.endCompromise', {})).rejects.toThrow('--holder');
-  const { epoch, boxes, dropped } = await consented(() => root.call('seal.endCompromise', { holders }));
+  const { epoch, boxes, dropped } = await consented(() =>
+    root.call('seal.endCompromise', { holders }),
+  );
   expect([boxes.length, dropped]).toEqual([3, []]);
   expect(await root.call('seal.endCompromise', { holders })).toMatchObject({ epoch, boxes: [] });
   await poll(() => root.call('seal.getCompromise', {})).toMatchObject({ finished: true });
-  expect(await outcomeOf(anybody.call('seal.unseal', { share: oldShare }))).toBe('seal.share-foreign');
+  expect(await outcomeOf(anybody.call('seal.unseal', { share: oldShare }))).toBe(
+    'seal.share-foreign',
+  );
   expect(await root.call('cluster.listJoinTokens', {})).toMatchObject({ tokens: [] });
-  expect((await root.call('seal.status', {})).slots.map(({ health }) => health)).not.toContain('stale');
+  expect((await root.call('seal.status', {})).slots.map(({ health }) => health)).not.toContain(
+    'stale',
+  );
   await consented(() => root.call('cluster.createJoinToken', {}));
 });
 
@@ -182,14 +223,22 @@ test('with shares alone, the other nodes seal until they get the new shares', as
   const { root, holders, consented, shares, start, target, file } = await foundGuarded();
   const [, address = ''] = target.addresses;
   const other = () => root.call('seal.status', {}, { address });
-  const { joinToken } = await consented(() => root.call('cluster.createJoinToken', { kind: 'replica' }));
-  start(1, { join: { tokenFile: file('join-token', joinToken), addresses: target.addresses.slice(0, 1) } });
+  const { joinToken } = await consented(() =>
+    root.call('cluster.createJoinToken', { kind: 'replica' }),
+  );
+  start(1, {
+    join: { tokenFile: file('join-token', joinToken), addresses: target.addresses.slice(0, 1) },
+  });
   await poll(other).toMatchObject({ sealed: false });
   await consented(() => root.call('seal.removeSlot', { name: 'hsm' }));
-  await consented(() => root.call('seal.endCompromise', { holders }));
+  const { boxes } = await consented(() => root.call('seal.endCompromise', { holders }));
+  expect(boxes).toHaveLength(3);
   await poll(other).toMatchObject({ sealed: true });
   const status = () => root.call('seal.getCompromise', {});
-  await poll(status).toMatchObject({ finished: false, awaited: [{ name: 'n1', state: 'old-keys' }] });
+  await poll(status).toMatchObject({
+    finished: false,
+    awaited: [{ name: 'n1', state: 'old-keys' }],
+  });
   for (const share of await shares()) await root.call('seal.unseal', { share }, { address });
   await poll(status).toMatchObject({ finished: true });
 });

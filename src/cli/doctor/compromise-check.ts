@@ -20,12 +20,16 @@ export const compromiseCheck: Check = {
     const pending = keys.filter(({ state }) => state === 'pending');
     const others = [
       ...pending.map(({ name, note }) => `Not yet replaced: ${name}, because ${note}`),
-      ...awaited.map(({ name, region, state }) => `Node ${name} in ${region} has not finished (${state})`),
+      ...awaited.map(
+        ({ name, region, state }) => `Node ${name} in ${region} has not finished (${state})`,
+      ),
       ...(checkedAtMs === 0 ? ['The list of leaked items is still being checked'] : []),
       ...(open > named.length ? [`Further open items: ${open - named.length}`] : []),
     ];
     return [
-      ...named.map(({ path, what, advice }): Trouble => ({ found: `${path}: ${what}`, mend: advice })),
+      ...named.map(
+        ({ path, what, advice }): Trouble => ({ found: `${path}: ${what}`, mend: advice }),
+      ),
       ...others.map((found) => ({ found, mend: STATUS })),
     ];
   },

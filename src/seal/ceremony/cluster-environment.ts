@@ -25,7 +25,7 @@ export function clusterEnvironment(
   const connections = new Map<string | undefined, Promise<ClusterConnection>>();
   let newCaPem = '';
   const disconnect = async () => {
-    const opened = Promise.allSettled([...connections.values()]);
+    const opened = Promise.allSettled(connections.values());
     connections.clear();
     for (const connection of await opened) {
       if (connection.status === 'fulfilled') await connection.value[Symbol.asyncDispose]();

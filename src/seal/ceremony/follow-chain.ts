@@ -4,10 +4,10 @@
 // A gap is a fault until ceremonies have renewed what a founding creates: the key of every slot, and then the root key.
 // The root key comes last, because a slot from the gap would otherwise receive it. The gap then remains as a deviation.
 
-import { replacesRoot } from './transcript/index.ts';
 import type { SealFacts } from '../index.ts';
 import type { SlotChange } from './slot-history.ts';
 import type { SealState, SlotState } from './transcript/index.ts';
+import { replacesRoot } from './transcript/index.ts';
 
 export interface ChainFindings {
   readonly faults: readonly string[];

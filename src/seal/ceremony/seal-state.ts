@@ -1,7 +1,13 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { SealFacts } from '../index.ts';
 import { dualControlOf } from './dual-control.ts';
-import { changesSlots, recordsOf, replacesRoot, type SealState, type Step } from './transcript/index.ts';
+import {
+  changesSlots,
+  recordsOf,
+  replacesRoot,
+  type SealState,
+  type Step,
+} from './transcript/index.ts';
 import type { CeremonyEnvironment, Work } from './work.ts';
 
 /** The field that a step's records get if it changes the seal. Empty for other steps, and before the founding. */

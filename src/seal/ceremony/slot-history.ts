@@ -4,7 +4,8 @@ import {
   type Evidence,
   evidenceFrom,
   type RecordOf,
-  recordsOf, replacesRoot,
+  recordsOf,
+  replacesRoot,
   type SealState,
 } from './transcript/index.ts';
 
@@ -28,7 +29,9 @@ export function slotChangesIn(records: readonly CeremonyRecord[]): readonly Slot
     .filter(({ action, seal }) => changesSlots(action) || seal !== undefined)
     .map((done) => {
       const { ceremony, action, seal: after } = done;
-      const { slot = '', dropped = [] } = done.evidence as Partial<Evidence['remove-slot'] & Evidence['end-compromise']>;
+      const { slot = '', dropped = [] } = done.evidence as Partial<
+        Evidence['remove-slot'] & Evidence['end-compromise']
+      >;
       const before = recordsOf(records, 'begun').find(({ step }) => step === done.step)?.seal;
       const isIdle =
         before !== undefined && slot !== '' && keyIn(before, slot) === keyIn(after, slot);

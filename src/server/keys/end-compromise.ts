@@ -26,7 +26,11 @@ import type { Seal } from '../../seal/index.ts';
 import { COMPROMISE_RECORD, type Compromise, type SealControls } from '../../vault/index.ts';
 import type { Needs } from '../cluster/needs.ts';
 import { readAuthority } from '../cluster/records/authority.ts';
-import { encodeJson, RESTORED_RECORD, RESTORING_RECORD } from '../cluster/records/system-records.ts';
+import {
+  encodeJson,
+  RESTORED_RECORD,
+  RESTORING_RECORD,
+} from '../cluster/records/system-records.ts';
 import { type CaRotation, requirePreviousCaMs } from '../members/ca-rotation/ca-rotation.ts';
 import { joinTokenRecord, TOKENS_MAX } from '../members/joining/join-tokens.ts';
 import { COMPROMISE_RECORDS, ENDED_RECORD, readCompromise } from './compromise-records.ts';
@@ -44,7 +48,8 @@ const WRITE_MS = 15_000;
 const WAITS_FOR: Readonly<Record<ReplacementStep, string>> = {
   root: 'the leader does not have the new root key yet',
   wrapping: "the keys of namespaces are being encrypted again; the leader's log names damaged ones",
-  epochs: 'older values are being encrypted again; "operator rotate status" shows how many are left',
+  epochs:
+    'older values are being encrypted again; "operator rotate status" shows how many are left',
   ca: 'not every node has switched to the new CA',
 };
 
@@ -131,7 +136,10 @@ export class CompromiseEnd {
       leakedRootId,
       startedAtMs,
       finished: Object.values(isDone).every(Boolean) && awaited.length === 0,
-      keys: Object.entries<OwnKey>(OWN_KEYS).map(([name, key]) => ({ name, ...stateOf(key, isDone) })),
+      keys: Object.entries<OwnKey>(OWN_KEYS).map(([name, key]) => ({
+        name,
+        ...stateOf(key, isDone),
+      })),
       awaited,
       waitsForClients: !isDone.ca && authority?.stage === 'trust' && !authority.isFinishing,
       caCertificates: trusted,
@@ -153,11 +161,16 @@ export class CompromiseEnd {
     const slots = seal.status().slots.map(({ name, kind }) => ({ name, kind }));
     const { dropped } = await seal.rotateRoot({
       compromise: true,
-      onlyProven: true,
       ...(slot !== undefined && { renew: { slot, counts, isEnough: this.#hasOnlyShares() } }),
       reseal(key, id) {
         const epoch = (keyring.epochs.at(-1) ?? 0) + 1;
-        const compromise: Compromise = { epoch, leakedRootId, startedAtMs: clock.wallMs(), keepFormerMs, slots };
+        const compromise: Compromise = {
+          epoch,
+          leakedRootId,
+          startedAtMs: clock.wallMs(),
+          keepFormerMs,
+          slots,
+        };
         return new Map<string, Uint8Array | undefined>([
           ...keyring.resealedAfterLeak({ key, id }, custodians),
           ...joinTokens.map(({ name }) => [name, undefined] as const),

@@ -1,4 +1,3 @@
-import { AUTHORITY_RECORD } from '../cluster/records/authority.ts';
 import { dirname, join } from 'node:path';
 import { sharedLookup } from '../../client/index.ts';
 import {
@@ -29,6 +28,7 @@ import { KeyProof } from '../cluster/peers/key-proof.ts';
 import { peerChannelCredentials } from '../cluster/peers/peer-credentials.ts';
 import { PeerGate } from '../cluster/peers/peer-gate.ts';
 import { PeerPort } from '../cluster/peers/peer-port.ts';
+import { AUTHORITY_RECORD } from '../cluster/records/authority.ts';
 import { readContacts } from '../cluster/records/contacts.ts';
 import type { Identity } from '../cluster/records/identity.ts';
 import { MEMBER_RECORDS, Members } from '../cluster/records/members.ts';
@@ -173,7 +173,10 @@ function openPeerPort(platform: Platform, records: SystemRecords): OwnPeerPort {
   const unwatch = records.onChange(MEMBER_RECORDS, () => members.recheck());
   closers.add('peer gate', unwatch);
   // Connections with a certificate of a leaked CA get no time to finish.
-  closers.add('peer gate', records.onChange(AUTHORITY_RECORD, () => members.recheck()));
+  closers.add(
+    'peer gate',
+    records.onChange(AUTHORITY_RECORD, () => members.recheck()),
+  );
   // Closed late, so that other nodes still get answers while this one hands over leadership.
   const port = closers.own('peer port', new PeerPort({ tls, members, clock }));
   return {

@@ -122,7 +122,10 @@ it('the CA signs after any number of rotations, though their epochs are gone', a
   });
   await expect.poll(() => members.get(member.node)).toBeDefined();
   const caller = { node: member.node, address: '', altNames: '' };
-  const renewed = await new Renewal({ ...deps, issuer }).renew(caller, csrPem);
+  const renewed = await new Renewal({ ...deps, issuer, keys: { isVouched: () => false } }).renew(
+    caller,
+    csrPem,
+  );
   expect(describeCertificate(renewed).identity?.node).toBe(member.node);
 });
 

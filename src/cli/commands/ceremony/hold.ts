@@ -82,7 +82,11 @@ async function realEnvironment(cli: Cli, script: Script | undefined) {
   }
   const target = resolveTarget(io, options);
   const open = (token: string | undefined, newCaPem = '') =>
-    io.connect({ ...target, caPem: target.caPem && `${target.caPem}\n${newCaPem}`, token: token ?? target.token });
+    io.connect({
+      ...target,
+      caPem: target.caPem && `${target.caPem}\n${newCaPem}`,
+      token: token ?? target.token,
+    });
   return clusterEnvironment(await tokensOfConfig(io, config), open, nodeActions(io, config, open));
 }
 

@@ -43,7 +43,11 @@ export const compromiseCommands: CommandTable = {
   'operator compromise status': {
     about: 'show which keys are replaced, and what you must still replace',
     run: async (cli) =>
-      report(cli, await cli.call('seal.getCompromise', {}, {}), await cli.call('compromise.list', {}, {})),
+      report(
+        cli,
+        await cli.call('seal.getCompromise', {}, {}),
+        await cli.call('compromise.list', {}, {}),
+      ),
   },
   'operator compromise dismiss': {
     about: 'take items off the list without replacing them',
@@ -52,7 +56,10 @@ export const compromiseCommands: CommandTable = {
     operation: 'compromise.dismiss',
     request: ({ options }, path) => ({ path, undo: options.flag('undo') }),
     print: (cli, response, path) =>
-      cli.printDone(`Items at ${path} are ${cli.options.flag('undo') ? 'no longer ' : ''}dismissed`, response),
+      cli.printDone(
+        `Items at ${path} are ${cli.options.flag('undo') ? 'no longer ' : ''}dismissed`,
+        response,
+      ),
   },
   'operator compromise revoke-tokens': {
     about: 'revoke all tokens from before, except your own and its ancestors',
@@ -68,7 +75,9 @@ async function endCompromise(cli: Cli): Promise<number> {
   let status = await cli.call('seal.getCompromise', {}, {});
   const isRecent = !status.finished || Date.now() - status.startedAtMs < SAME_COMPROMISE_MS;
   if (status.epoch > 0 && isRecent && !options.flag('again'))
-    io.err(`Continuing from ${timeText(status.startedAtMs)}. If keys have leaked since then, use --again.\n`);
+    io.err(
+      `Continuing from ${timeText(status.startedAtMs)}. If keys have leaked since then, use --again.\n`,
+    );
   else status = await start(cli, status.epoch);
   // The nodes are about to get certificates of a CA that this command's file lacks.
   const target = resolveTarget(io, options);
@@ -113,16 +122,28 @@ function report(cli: Cli, status: Status, list: List): number {
   return status.epoch > 0 && !status.finished ? exitStatus.failedCheck : exitStatus.ok;
 }
 
-function progressOf({ keys, awaited, dropped, finished, waitsForClients }: Status): readonly string[] {
+function progressOf({
+  keys,
+  awaited,
+  dropped,
+  finished,
+  waitsForClients,
+}: Status): readonly string[] {
   const lacking = awaited.filter(({ state }) => state !== 'old-certificate');
   const regions = [...new Set(lacking.map(({ region }) => region))].sort();
   const sentences = [
     finished
       ? 'Finished: every node has the new keys.'
       : 'Not finished. The cluster continues; "strongroom operator compromise status" shows its progress.',
-    ...(regions.length > 0 ? [`Regions that have not confirmed the new keys: ${regions.join(', ')}`] : []),
-    ...awaited.map(({ name, region, state }) => `Node ${name} in ${region} ${NODE_ADVICE[state] ?? state}.`),
-    ...(waitsForClients ? ['When all clients have the new CA, run "strongroom operator rotate ca --finish".'] : []),
+    ...(regions.length > 0
+      ? [`Regions that have not confirmed the new keys: ${regions.join(', ')}`]
+      : []),
+    ...awaited.map(
+      ({ name, region, state }) => `Node ${name} in ${region} ${NODE_ADVICE[state] ?? state}.`,
+    ),
+    ...(waitsForClients
+      ? ['When all clients have the new CA, run "strongroom operator rotate ca --finish".']
+      : []),
     ...dropped.map((name) => `Slot "${name}" was dropped: add it again with "operator slot add".`),
   ];
   const rows = keys.map(({ name, state, note }) => [name, state, note]);
@@ -131,8 +152,11 @@ function progressOf({ keys, awaited, dropped, finished, waitsForClients }: Statu
 
 function itemsOf({ items, open, checkedAtMs }: List): readonly string[] {
   if (checkedAtMs === 0)
-    return ['The list of what you must replace is not ready: run "strongroom operator compromise status" later.\n'];
-  if (open === 0) return [`Everything else was replaced or dismissed by ${timeText(checkedAtMs)}.\n`];
+    return [
+      'The list of what you must replace is not ready: run "strongroom operator compromise status" later.\n',
+    ];
+  if (open === 0)
+    return [`Everything else was replaced or dismissed by ${timeText(checkedAtMs)}.\n`];
   const rows = items.map(({ kind, path, what }) => [kind, path, what]);
   const advice = new Map(items.map((item) => [item.kind, item.advice]));
   return [

@@ -58,7 +58,8 @@ function listOperation(core: VaultCore, keeper: ListKeeper): Operation {
       open: { type: 'uint64', about: 'The number of open items, also of those that are not named' },
       items: {
         type: { list: { message: item } },
-        about: 'Up to 200 of each kind; keys, passwords and secrets only if the caller may read them',
+        about:
+          'Up to 200 of each kind; keys, passwords and secrets only if the caller may read them',
       },
     },
     run: {
@@ -71,7 +72,8 @@ function listOperation(core: VaultCore, keeper: ListKeeper): Operation {
         const found = await keeper.openItems();
         const rights = new CallerRights(c);
         const items = (found?.items ?? []).filter(
-          ({ kind, path }) => !['key', 'password', 'secret'].includes(kind) || rights.may(path, 'read'),
+          ({ kind, path }) =>
+            !['key', 'password', 'secret'].includes(kind) || rights.may(path, 'read'),
         );
         return { ...found, items, startedAtMs: list.startedAtMs };
       },
@@ -128,5 +130,7 @@ function changeOperations(core: VaultCore, keeper: ListKeeper): readonly Operati
 
 function requireList(list: LeakList | undefined): LeakList {
   if (list !== undefined) return list;
-  throw invalidRequest('There is no list of leaked items: "strongroom operator end-compromise" creates it');
+  throw invalidRequest(
+    'There is no list of leaked items: "strongroom operator end-compromise" creates it',
+  );
 }

@@ -38,7 +38,11 @@ export interface Exposed {
   readonly isInUse?: boolean;
 }
 
-type Reader = (c: MountState, path: readonly string[], value: Uint8Array) => Exposed | undefined | Promise<Exposed | undefined>;
+type Reader = (
+  c: MountState,
+  path: readonly string[],
+  value: Uint8Array,
+) => Exposed | undefined | Promise<Exposed | undefined>;
 
 /** All mounts, also deleted ones that wait, and the system mount of each namespace. */
 export async function mountsOf(core: VaultCore): Promise<readonly StateMount[]> {
@@ -54,10 +58,14 @@ export async function* exposedIn(core: VaultCore, at: StateMount): AsyncIterable
   const plugins = pluginsOf(core, at);
   const declared = new GoingBack(core.plugins()).kindsOf(mount);
   const hasMaterial = declared.map(rulesOf).some(({ key, mirror }) => key ?? mirror?.password);
-  const isCovered = plugins.some((one) => one.kind === 'secrets' && (hasMaterial || one.recognised));
+  const isCovered = plugins.some(
+    (one) => one.kind === 'secrets' && (hasMaterial || one.recognised),
+  );
   if (isWrapped || !isCovered) {
     const ofMount = `${isWrapped ? 'seal-wrapped content' : 'settings'} of the ${mount.type} mount`;
-    const what = isSystem(at) ? 'policies, identities, destinations, cubbyholes and wrapped responses' : ofMount;
+    const what = isSystem(at)
+      ? 'policies, identities, destinations, cubbyholes and wrapped responses'
+      : ofMount;
     yield { kind: 'settings', path: groupPath(at, 'settings'), what, material: [idOf(at)] };
   }
   // A mark would let a holder of the root key alone test guesses of a seal-wrapped value.
@@ -95,13 +103,19 @@ export async function* registerOf(core: VaultCore, at: StateMount) {
 export const isSystem = ({ mount }: StateMount): boolean => mount.uuid.every((byte) => byte === 0);
 
 /** The material of something that is stored only as a hash, or not at all. */
-export function idOf({ namespace, mount }: StateMount, ...names: readonly (string | number)[]): string {
+export function idOf(
+  { namespace, mount }: StateMount,
+  ...names: readonly (string | number)[]
+): string {
   return JSON.stringify([hex(namespace.uuid), hex(mount.uuid), ...names]);
 }
 
 function* materialReaders(at: StateMount, declared: RecordKind): Iterable<Reader> {
   const { key, mirror } = rulesOf(declared);
-  for (const [kind, rule] of [['key', key], ['password', mirror?.password]] as const) {
+  for (const [kind, rule] of [
+    ['key', key],
+    ['password', mirror?.password],
+  ] as const) {
     if (rule === undefined) continue;
     yield async (c, path, value) => {
       const material = rule.material(path, value);
@@ -162,10 +176,11 @@ async function* readAll(core: VaultCore, at: StateMount, kind: number, readers: 
     for await (const { path, value } of storage.walkPast(mount.area(kind), [], after)) {
       try {
         if (value === undefined) yield unreadable;
-        else for (const read of readers) {
- const exposed = await read({ storage, mount }, path, value);
- if (exposed !== undefined) yield exposed;
-}
+        else
+          for (const read of readers) {
+            const exposed = await read({ storage, mount }, path, value);
+            if (exposed !== undefined) yield exposed;
+          }
       } catch (error) {
         rethrowUnless(error, ['barrier.tampered']);
         yield unreadable;
@@ -180,7 +195,9 @@ async function* readAll(core: VaultCore, at: StateMount, kind: number, readers: 
 function pluginsOf(core: VaultCore, at: StateMount): readonly Plugin[] {
   return core
     .plugins()
-    .filter(({ kind, type }) => (isSystem(at) ? kind === 'system' : kind !== 'system' && type === at.mount.type));
+    .filter(({ kind, type }) =>
+      isSystem(at) ? kind === 'system' : kind !== 'system' && type === at.mount.type,
+    );
 }
 
 function groupPath(at: StateMount, kind: ExposedKind): string {

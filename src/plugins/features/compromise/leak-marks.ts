@@ -58,7 +58,8 @@ export function currentList(core: VaultCore): LeakList | undefined {
   const compromise = record && decodeRecord<Compromise>(record.value);
   const stored = readList(storage);
   if (compromise === undefined) return stored;
-  const isSame = stored?.epoch === compromise.epoch && stored.startedAtMs === compromise.startedAtMs;
+  const isSame =
+    stored?.epoch === compromise.epoch && stored.startedAtMs === compromise.startedAtMs;
   if (isSame) return stored;
   return { ...compromise, key: hex(core.random.bytes(32)), isMarked: false, dismissed: [] };
 }

@@ -1,6 +1,13 @@
 import { OWN_KEYS } from '../../../barrier/index.ts';
 import type { StateMount, VaultCore } from '../../../vault/index.ts';
-import { type Exposed, type ExposedKind, exposedIn, mountsOf, pathIn, registerOf } from './exposed.ts';
+import {
+  type Exposed,
+  type ExposedKind,
+  exposedIn,
+  mountsOf,
+  pathIn,
+  registerOf,
+} from './exposed.ts';
 import { isMarked, type LeakList } from './leak-marks.ts';
 
 /** Items of one kind that are named. The others are only counted, so that many secrets hide no key. */
@@ -17,7 +24,8 @@ const ADVICE: Readonly<Record<ItemKind, string>> = {
   password: 'rotate it',
   key: 'rotate or replace it, and stop trusting its old versions',
   leases: 'revoke them',
-  settings: 'replace the credentials in them, look for changes that you did not make, then dismiss it',
+  settings:
+    'replace the credentials in them, look for changes that you did not make, then dismiss it',
   secret: 'change it where it is used, and store the new value',
   unreadable: 'see "operator damaged list"',
   backups: 'run "operator scrub", take a backup, delete older ones when you can, then dismiss it',
@@ -54,7 +62,9 @@ export async function findOpenItems(core: VaultCore, list: LeakList): Promise<Op
 }
 
 function isDismissed({ dismissed }: LeakList, path: string): boolean {
-  return dismissed.some((one) => (one.endsWith('*') ? path.startsWith(one.slice(0, -1)) : path === one));
+  return dismissed.some((one) =>
+    one.endsWith('*') ? path.startsWith(one.slice(0, -1)) : path === one,
+  );
 }
 
 async function* allItems(core: VaultCore, list: LeakList): AsyncIterable<Item> {

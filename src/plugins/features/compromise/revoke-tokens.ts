@@ -1,9 +1,5 @@
 import { fromHex } from '../../../lib/index.ts';
-import {
-  type ProcedureContext,
-  systemKind,
-  type VaultCore,
-} from '../../../vault/index.ts';
+import { type ProcedureContext, systemKind, type VaultCore } from '../../../vault/index.ts';
 import { putToken, readToken } from '../../../vault/tokens/index.ts';
 import { idOf, isSystem, mountsOf } from './exposed.ts';
 import { isMarked, type LeakList } from './leak-marks.ts';
@@ -11,7 +7,11 @@ import { isMarked, type LeakList } from './leak-marks.ts';
 const TOKENS_AN_ENTRY = 100;
 
 /** Revokes the marked tokens with their children, except the caller's and its ancestors. @returns their number. */
-export async function revokeTokens(core: VaultCore, c: ProcedureContext, list: LeakList): Promise<number> {
+export async function revokeTokens(
+  core: VaultCore,
+  c: ProcedureContext,
+  list: LeakList,
+): Promise<number> {
   using view = core.storage.view();
   const spared = new Set([c.caller.hash]);
   for (let { parent } = c.caller.record; parent !== undefined; ) {
@@ -25,7 +25,8 @@ export async function revokeTokens(core: VaultCore, c: ProcedureContext, list: L
       const [hash = ''] = path;
       if (value === undefined || spared.has(hash)) continue;
       if (isMarked(core, list, idOf(at, systemKind.token, hash))) hashes.push(hash);
-      if (hashes.length === TOKENS_AN_ENTRY) revoked += await revoke(c, at.namespace.uuid, hashes.splice(0));
+      if (hashes.length === TOKENS_AN_ENTRY)
+        revoked += await revoke(c, at.namespace.uuid, hashes.splice(0));
     }
     if (hashes.length > 0) revoked += await revoke(c, at.namespace.uuid, hashes);
   }

@@ -19,7 +19,12 @@ export const endCompromise: Action<'end-compromise'> = async (work) => {
   // After an interruption, the cluster may have replaced the root key that people saw already.
   if (status.leakedRootId !== before) {
     const threshold = script.roles.find(({ name }) => name === 'custodian')?.quorum ?? 0;
-    const request = { previous: status.epoch, slot: step.slot, holders: holdersOf(people), threshold };
+    const request = {
+      previous: status.epoch,
+      slot: step.slot,
+      holders: holdersOf(people),
+      threshold,
+    };
     status = await environment.call('seal.endCompromise', request);
   }
   await environment.trust?.(status.caCertificates);

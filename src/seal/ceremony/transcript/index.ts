@@ -39,13 +39,13 @@ export {
   type ActionName,
   actions,
   changesSlots,
-  replacesRoot,
   ENGINE_HSM,
   isDrafting,
   isOffline,
   kindNames,
   kinds,
   type RoleName,
+  replacesRoot,
 } from './kinds.ts';
 export { matterOf } from './matter.ts';
 export { readTranscript } from './read-transcript.ts';

@@ -55,7 +55,9 @@ export class KeyProof implements Disposable {
    * CA has leaked, because its holder can sit between two nodes. @returns base64; empty while sealed.
    */
   vouchFor(node: number, text: string): string {
-    return Buffer.from(this.of({ as: 'owner', node, to: 0, challenge: text })() ?? []).toString('base64');
+    return Buffer.from(this.of({ as: 'owner', node, to: 0, challenge: text })() ?? []).toString(
+      'base64',
+    );
   }
 
   isVouched(node: number, text: string, proof = ''): boolean {

@@ -60,7 +60,8 @@ export class PeerGate {
 
   #refusal({ node, pem }: PeerIdentity): StrongroomError | undefined {
     if (node !== undefined && wasRemoved(this.#records, node)) return removed(node);
-    if (issuerAmong(pem, this.#trusted()) !== undefined && !this.#isOfLeakedCa({ node, pem })) return undefined;
+    if (issuerAmong(pem, this.#trusted()) !== undefined && !this.#isOfLeakedCa({ node, pem }))
+      return undefined;
     return new StrongroomError(
       'cluster.certificate-invalid',
       'Cannot serve this node: its certificate was issued by a CA that the cluster has replaced',

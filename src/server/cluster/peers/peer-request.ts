@@ -188,9 +188,12 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
   }),
   /** Asks which CAs the node trusts, and which one signed its certificate. */
   z.strictObject({ kind: z.literal('authority') }),
-  z.strictObject({ kind: z.literal('renew-certificate'), csr: z.string().max(16_384),
-/** Only sent while a leaked CA is replaced: see `KeyProof.vouchFor`. */
-proof: z.string().max(64).optional() }),
+  z.strictObject({
+    kind: z.literal('renew-certificate'),
+    csr: z.string().max(16_384),
+    /** Only sent while a leaked CA is replaced: see `KeyProof.vouchFor`. */
+    proof: z.string().max(64).optional(),
+  }),
   z.strictObject({
     kind: z.literal('allow-hosts'),
     hosts: z.array(z.string().max(253)).max(32),
@@ -239,9 +242,13 @@ export const contactsSchema = z.object({
 export const keyProofSchema = z.object({ proof: z.string() });
 
 /** The response to `authority`, PEM. */
-export const caTrustSchema = z.object({ trusted: z.string(), shown: z.string(),
-/** The fingerprint of the node's certificate, and its proof: see `KeyProof.vouchFor`. */
-fingerprint: z.string().optional(), proof: z.string().optional() });
+export const caTrustSchema = z.object({
+  trusted: z.string(),
+  shown: z.string(),
+  /** The fingerprint of the node's certificate, and its proof: see `KeyProof.vouchFor`. */
+  fingerprint: z.string().optional(),
+  proof: z.string().optional(),
+});
 
 export type PeerRequest = z.infer<typeof peerRequestSchema>;
 

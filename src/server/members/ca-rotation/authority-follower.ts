@@ -9,11 +9,14 @@ import {
   saveNodeTls,
 } from '../../cluster/certificates/index.ts';
 import type { ClusterParts } from '../../cluster/needs.ts';
+import type { KeyProof } from '../../cluster/peers/key-proof.ts';
 import type { PeerRequest } from '../../cluster/peers/peer-request.ts';
 import { type Authority, readAuthority, trustedOf } from '../../cluster/records/authority.ts';
 import type { NodeConfig } from '../../config/index.ts';
 
-export interface AuthorityFollowerDeps extends Pick<ClusterParts, 'records' | 'peers' | 'log' | 'keys' | 'identity'> {
+export interface AuthorityFollowerDeps extends Pick<ClusterParts, 'records' | 'peers' | 'log'> {
+  readonly keys: Pick<KeyProof, 'vouchFor'>;
+  readonly identity: { readonly node: number };
   readonly clock: Clock;
   readonly config: Pick<NodeConfig, 'dataDir' | 'name'>;
   readonly callLeader: (request: PeerRequest) => Promise<Payload>;

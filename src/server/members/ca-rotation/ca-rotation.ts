@@ -1,6 +1,4 @@
 import { X509Certificate } from 'node:crypto';
-import type { Compromise } from '../../../vault/index.ts';
-import type { KeyProof } from '../../cluster/peers/key-proof.ts';
 import type { Barrier } from '../../../barrier/index.ts';
 import {
   type Cancellation,
@@ -14,12 +12,14 @@ import {
 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { Revision } from '../../../store/index.ts';
+import type { Compromise } from '../../../vault/index.ts';
 import {
   certificatesIn,
   createClusterCa,
   issuerAmong,
   type NodeTls,
 } from '../../cluster/certificates/index.ts';
+import type { KeyProof } from '../../cluster/peers/key-proof.ts';
 import {
   AUTHORITY_RECORD,
   type Authority,
@@ -57,7 +57,11 @@ export interface CaTrust {
   readonly proof?: string | undefined;
 }
 
-export function caTrustOf({ caPem, certificatePem }: NodeTls, keys: KeyProof, node: number): CaTrust {
+export function caTrustOf(
+  { caPem, certificatePem }: NodeTls,
+  keys: KeyProof,
+  node: number,
+): CaTrust {
   const fingerprint = new X509Certificate(certificatePem).fingerprint256;
   const shown = issuerAmong(certificatePem, caPem) ?? '';
   return { trusted: caPem, shown, fingerprint, proof: keys.vouchFor(node, fingerprint + shown) };
@@ -202,7 +206,8 @@ export class CaRotation {
     let isChanged = false;
     for (const { member, progress, proven } of nodes) {
       // A node that has moved still has connections with its previous certificate.
-      const isPinned = pins[member.node] === proven || (progress === 'moved' && member.node in pins);
+      const isPinned =
+        pins[member.node] === proven || (progress === 'moved' && member.node in pins);
       if (proven === undefined || isPinned) continue;
       pins[member.node] = proven;
       isChanged = true;
@@ -246,7 +251,13 @@ export class CaRotation {
       stageAtMs: nowMs,
       untilMs: nowMs + (previousCaMs === 0 ? PREVIOUS_CA_MS : previousCaMs),
       // A leaked key signs nothing more, like a lost one.
-      ...(compromise !== undefined && { compromise, leaked: former, pins: {}, isFormerKeyLost: true, isFinishing: previousCaMs === 0 }),
+      ...(compromise !== undefined && {
+        compromise,
+        leaked: former,
+        pins: {},
+        isFormerKeyLost: true,
+        isFinishing: previousCaMs === 0,
+      }),
     };
     const sealed = barrier.sealValue(nextCaKey.place, utf8Bytes(ca.privateKeyPem));
     await this.#write(authority, since, new Map([[nextCaKey.name, sealed]]));
@@ -308,7 +319,8 @@ export class CaRotation {
     const needsProof = authority.pins !== undefined;
     const isProven = needsProof && this.#deps.keys.isVouched(node, fingerprint + shown, proof);
     const proven = isProven ? fingerprint : undefined;
-    if (shown === authority.present && (isProven || !needsProof)) return { progress: 'moved', proven };
+    if (shown === authority.present && (isProven || !needsProof))
+      return { progress: 'moved', proven };
     const trusts = certificatesIn(trust.trusted).includes(authority.present);
     return { progress: trusts ? 'trusts' : 'behind', proven };
   }

@@ -7,8 +7,8 @@ import {
 } from '../../cluster/certificates/index.ts';
 import type { ClusterParts } from '../../cluster/needs.ts';
 import type { KeyProof } from '../../cluster/peers/key-proof.ts';
-import { readAuthority } from '../../cluster/records/authority.ts';
 import type { PeerCaller } from '../../cluster/peers/peer-exchange.ts';
+import { readAuthority } from '../../cluster/records/authority.ts';
 import { grantedHosts } from '../../cluster/records/members.ts';
 import { hostsOfOthers, hostsWithoutRight, ipOf, systemNetwork } from '../addresses/host-rights.ts';
 import type { CertificateIssuer } from '../certificate-issuer.ts';
@@ -30,7 +30,11 @@ export class Renewal {
    * Signs a new key for a member, for its recorded addresses. Hosts that it has no right to are left out, because other
    * nodes accept the certificate without them.
    */
-  async renew(caller: Omit<PeerCaller, 'hasKeys'>, csrPem: string, proof?: string): Promise<string> {
+  async renew(
+    caller: Omit<PeerCaller, 'hasKeys'>,
+    csrPem: string,
+    proof?: string,
+  ): Promise<string> {
     const { node, address, altNames, endsAtMs } = caller;
     const member = this.#deps.members.get(node);
     if (member === undefined) {

@@ -12,7 +12,9 @@ interface SealActions {
   removeSlot(request: MessageOf<typeof messages.sealRemoveSlotRequest>): GuardedAction;
   rotateKek(request: MessageOf<typeof messages.sealRotateKekRequest>): GuardedAction;
   rotateRoot(request: MessageOf<typeof messages.sealRotateRootRequest>): GuardedAction | undefined;
-  endCompromise(request: MessageOf<typeof messages.sealEndCompromiseRequest>): GuardedAction | undefined;
+  endCompromise(
+    request: MessageOf<typeof messages.sealEndCompromiseRequest>,
+  ): GuardedAction | undefined;
   setDualControl(
     request: MessageOf<typeof messages.sealSetDualControlRequest>,
     signal: Cancellation,

@@ -100,7 +100,10 @@ export const sealStatusResponse = message('SealStatusResponse', {
     about: 'Why this node does not serve although it is unsealed; empty while it does',
   },
   warnings,
-  hadCompromise: { type: 'bool', about: 'Whether a compromise was ended; only for trusted callers' },
+  hadCompromise: {
+    type: 'bool',
+    about: 'Whether a compromise was ended; only for trusted callers',
+  },
   stateAgeMs: {
     type: 'uint64',
     optional: true,

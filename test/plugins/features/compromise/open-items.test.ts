@@ -1,12 +1,23 @@
 import { expect, it } from 'vitest';
 import { systemKey } from '../../../../src/barrier/index.ts';
+import { plugins } from '../../../../src/server/plugins.ts';
 import { COMPROMISE_RECORD, type Compromise, encodeRecord } from '../../../../src/vault/index.ts';
 import { startVault, type VaultFixture } from '../../../harness/vault.ts';
 
 async function endCompromise(v: VaultFixture, epoch = 2) {
   const startedAtMs = v.clock.wallMs();
-  const record: Compromise = { epoch, leakedRootId: 'old', startedAtMs, keepFormerMs: 0, slots: [] };
-  const write = { kind: 'put', key: systemKey(COMPROMISE_RECORD), value: encodeRecord(record) } as const;
+  const record: Compromise = {
+    epoch,
+    leakedRootId: 'old',
+    startedAtMs,
+    keepFormerMs: 0,
+    slots: [],
+  };
+  const write = {
+    kind: 'put',
+    key: systemKey(COMPROMISE_RECORD),
+    value: encodeRecord(record),
+  } as const;
   await v.backend.commit({ reads: [], writes: [write] }, new AbortController().signal);
   return await v.call('compromise.list', {});
 }
@@ -50,7 +61,7 @@ it('all secrets are counted, and a dismissal lasts until it is withdrawn or the 
 });
 
 it('a key is listed until no leaked version is in use or comes next', async () => {
-  await using v = await startVault();
+  await using v = await startVault({ engines: plugins() });
   const team = { namespace: 'team' };
   const key = { mount: 'transit', name: 'orders' };
   await v.call('namespace.create', { path: 'team' });
@@ -67,9 +78,15 @@ it('a key is listed until no leaked version is in use or comes next', async () =
 });
 
 it("a connection's password and a role's secret ids are listed until they are replaced", async () => {
-  await using v = await startVault();
+  await using v = await startVault({ engines: plugins() });
   const connection = (password: string) =>
-    v.call('rabbitmq.putConnection', { mount: 'mq', connectionUri: 'https://mq.example', username: 'vault', password, verifyConnection: false });
+    v.call('rabbitmq.putConnection', {
+      mount: 'mq',
+      connectionUri: 'https://mq.example',
+      username: 'vault',
+      password,
+      verifyConnection: false,
+    });
   const role = { mount: 'approle', role: 'app' };
   await v.call('namespace.mount', { path: 'mq', type: 'rabbitmq' });
   await connection('first');

@@ -44,6 +44,7 @@ it.each([
       ...deps,
       records,
       barrier: () => barrier,
+      keys: { isVouched: () => false },
       members: () => [],
       firstCaPem: first.certificatePem,
       query: () => Promise.reject(new Error('There is no node')),

@@ -31,6 +31,8 @@ const triesWith = (holders: readonly object[]): readonly Try[] => [
   ['seal.rotateKek', { slot: 'hsm' }, ASKS],
   ['seal.rotateRoot', { compromise: true }, NEVER],
   ['seal.rotateRoot', { compromise: true, holders }, ASKS],
+  ['seal.endCompromise', {}, INVALID],
+  ['seal.endCompromise', { holders }, ASKS],
   ['seal.rotateRoot', { holders }, INVALID],
   ['seal.rotateRoot', {}, 'ok'],
   ['seal.rotateKeyring', {}, 'ok'],

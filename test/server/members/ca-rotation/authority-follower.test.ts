@@ -34,6 +34,8 @@ it('a certificate that arrives while the CA is replaced is never stored with a C
   let authority: Authority | undefined;
   let following: Promise<void> | undefined;
   const follower = new AuthorityFollower({
+    keys: { vouchFor: () => '' },
+    identity: { node: 1 },
     config: { dataDir, name: 'n1' },
     clock: systemClock,
     log: quietLogger,
