@@ -160,7 +160,7 @@ test('no key of an old backup is accepted or decrypts a value, also at a replica
   await cluster.node(1).stop('SIGKILL');
   await cluster.node(1).start();
   // The old CA is still trusted for the replica's sake, but gives no voter's identity, no proof and no new certificate.
-  await poll(() => asNode(old, 2, 3, { kind: 'alive' })).toBe('cluster.certificate-invalid');
+  await poll(() => asNode(old, 2, 3, { kind: 'alive' })).toBe('replication.unreachable');
   expect(await asNode(old, REPLICA, 3, needsProof)).toBe('seal.sealed');
   expect(await asNode(old, REPLICA, 3, 'renew')).toBe('seal.sealed');
 
@@ -212,7 +212,7 @@ test('under dual control one consent ends a compromise, and only the new shares 
   expect(await outcomeOf(anybody.call('seal.unseal', { share: oldShare }))).toBe(
     'seal.share-foreign',
   );
-  expect(await root.call('cluster.listJoinTokens', {})).toMatchObject({ tokens: [] });
+  expect(await root.call('cluster.listJoinTokens', {})).toMatchObject({ joinTokens: [] });
   expect((await root.call('seal.status', {})).slots.map(({ health }) => health)).not.toContain(
     'stale',
   );

@@ -4,6 +4,8 @@ import { plugins } from '../../../../src/server/plugins.ts';
 import { COMPROMISE_RECORD, type Compromise, encodeRecord } from '../../../../src/vault/index.ts';
 import { startVault, type VaultFixture } from '../../../harness/vault.ts';
 
+const otherEngines = plugins().filter(({ type }) => type !== 'kv');
+
 async function endCompromise(v: VaultFixture, epoch = 2) {
   const startedAtMs = v.clock.wallMs();
   const record: Compromise = {
@@ -61,7 +63,7 @@ it('all secrets are counted, and a dismissal lasts until it is withdrawn or the 
 });
 
 it('a key is listed until no leaked version is in use or comes next', async () => {
-  await using v = await startVault({ engines: plugins() });
+  await using v = await startVault({ otherEngines });
   const team = { namespace: 'team' };
   const key = { mount: 'transit', name: 'orders' };
   await v.call('namespace.create', { path: 'team' });
@@ -78,7 +80,7 @@ it('a key is listed until no leaked version is in use or comes next', async () =
 });
 
 it("a connection's password and a role's secret ids are listed until they are replaced", async () => {
-  await using v = await startVault({ engines: plugins() });
+  await using v = await startVault({ otherEngines });
   const connection = (password: string) =>
     v.call('rabbitmq.putConnection', {
       mount: 'mq',
