@@ -48,6 +48,9 @@ export const OWN_KEYS = {
   'join key and audit signing keys': {
     stays: "they are files on the nodes' disks, and in no backup",
   },
+  'keys of replaced states': {
+    stays: 'each opens only the state that an earlier restore replaced',
+  },
   'namespace keys': {
     stays: 'lookups need them; with a later backup they reveal names, but no value',
   },

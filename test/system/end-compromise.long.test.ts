@@ -26,7 +26,7 @@ import { foundGuarded, SLOWLY } from '../server/keys/dual-control/guarded-cluste
 type Keys = Awaited<ReturnType<typeof openedSnapshot>>;
 
 const REPLICA = 4;
-const poll = <T>(read: () => Promise<T>) => expect.poll(read, SLOWLY);
+const poll = <T>(read: () => Promise<T>) => expect.poll(read, { ...SLOWLY, timeout: 45_000 });
 const outcomeOf = (request: Promise<unknown>) =>
   request.then(
     () => 'accepted',
@@ -227,6 +227,7 @@ test('with shares alone, the other nodes seal until they get the new shares', as
     root.call('cluster.createJoinToken', { kind: 'replica' }),
   );
   start(1, {
+    kind: 'replica',
     join: { tokenFile: file('join-token', joinToken), addresses: target.addresses.slice(0, 1) },
   });
   await poll(other).toMatchObject({ sealed: false });

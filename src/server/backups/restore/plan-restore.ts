@@ -16,6 +16,7 @@ import { hasKey } from './stored-records.ts';
 
 /** The records of this cluster that `takeOver` reads. The restore changes the list of replaced states itself. */
 const TAKE_OVER_SOURCES = [
+  KEYRING_RECORD,
   LAYOUT_RECORD,
   SEAL_WRAP_RECORD,
   ...sealedRecords.filter((one) => one !== replacedList).map(({ name }) => name),
