@@ -21,7 +21,6 @@ export {
   hasAuthenticationKey,
   hasCustodians,
   openKeyring,
-  requiresSnapshotMac,
   sealKeyring,
 } from './keyring-blob.ts';
 export type { Location, Uuid } from './location.ts';

@@ -100,11 +100,6 @@ export function hasAuthenticationKey(blob: Uint8Array | undefined): boolean {
   return blob?.[0] === AUTHENTICATION_FORMAT || blob?.[0] === AUTHENTICATION_CUSTODIANS_FORMAT;
 }
 
-/** Whether a snapshot with this sealed keyring must be authenticated as a whole. This needs no key either. */
-export function requiresSnapshotMac(blob: Uint8Array): boolean {
-  return (blob[0] ?? 0) > CUSTODIANS_FORMAT;
-}
-
 function aadOf(context: Uint8Array): WriteAad {
   return (draft) => {
     draft.part(LABEL);

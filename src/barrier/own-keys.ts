@@ -20,7 +20,7 @@ export type OwnKey = (
 export const OWN_KEYS = {
   'root key': { replacedIn: 'root' },
   'key shares': { replacedIn: 'root' },
-  'key of snapshots': { replacedIn: 'root' },
+  'key of snapshots': { replacedIn: 'root', labels: ['origin of snapshots'] },
   'authentication key': { replacedIn: 'root' },
   'keys of batch tokens': { replacedIn: 'root', labels: ['batch tokens', 'batch tokens 2'] },
   "key of nodes' proofs": { replacedIn: 'root', labels: ['proof of nodes that are unsealed'] },

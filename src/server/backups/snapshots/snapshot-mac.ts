@@ -10,7 +10,7 @@
  * repeated restore reaches the same one.
  */
 import { createHmac, hkdfSync } from 'node:crypto';
-import { requiresSnapshotMac, systemKey } from '../../../barrier/index.ts';
+import { hasAuthenticationKey, systemKey } from '../../../barrier/index.ts';
 import { equalBytes, lengthPrefixed, type SecretBytes, utf8Bytes } from '../../../lib/index.ts';
 import type { SnapshotReader } from '../../../store/index.ts';
 import { ALLOWED_FORMAT_RECORD, formatIn, KEYRING_RECORD } from '../../../vault/index.ts';
@@ -54,7 +54,7 @@ export async function findKeyring(reader: SnapshotReader) {
   const blob = (await find(KEYRING_RECORD))?.value;
   return {
     blob,
-    needsMac: blob !== undefined && (requiresSnapshotMac(blob) || format >= SNAPSHOT_MAC_FORMAT),
+    needsMac: blob !== undefined && (hasAuthenticationKey(blob) || format >= SNAPSHOT_MAC_FORMAT),
   };
 }
 

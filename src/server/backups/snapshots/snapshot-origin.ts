@@ -11,7 +11,9 @@ import { invalid } from './snapshot-failure.ts';
 import { macRemoved } from './snapshot-mac.ts';
 
 /** The one derived secret that no rotation replaces. */
-const ORIGIN_LABEL = 'audit';
+const LASTING_LABEL = 'audit';
+const LEAKED =
+  'The snapshot is from before the last compromise, so the holder of the leaked root key could have forged it: make sure that this copy was out of their reach';
 const PAGE = 500;
 
 interface Barriers {
@@ -27,13 +29,16 @@ interface Barriers {
  * @throws StrongroomError `store.snapshot-invalid`
  */
 export function checkOrigin(
-  { present, restored }: Barriers,
+  barriers: Barriers,
   read: SealRecords['read'],
   foreign: boolean,
 ): readonly string[] {
-  using ofCluster = present.deriveSecret(ORIGIN_LABEL);
-  using ofSnapshot = restored.deriveSecret(ORIGIN_LABEL);
-  if (equalBytes(ofCluster.reveal(), ofSnapshot.reveal())) return [];
+  if (haveSameSecret(barriers, LASTING_LABEL)) {
+    // A secret decides, because a forger chooses every number and date in the file.
+    const isLeaked =
+      barriers.present.secretsVersion() > 0 && !haveSameSecret(barriers, 'origin of snapshots');
+    return isLeaked ? [LEAKED] : [];
+  }
   const { slots = [], rootId } = sealKeysOf({ read }) ?? {};
   const advice = `compare its root id ${rootId} with your own records`;
   if (!slots.some(({ envelope }) => envelope?.context.mechanism.startsWith('rsa-')))
@@ -66,6 +71,15 @@ export async function refuseOlderKeyring(barriers: Barriers, staged: Store): Pro
     if (last === undefined) return;
     start = concatBytes(last.key, Uint8Array.of(0));
   }
+}
+
+function haveSameSecret(
+  { present, restored }: Barriers,
+  label: Parameters<Barrier['deriveSecret']>[0],
+): boolean {
+  using ofCluster = present.deriveSecret(label);
+  using ofSnapshot = restored.deriveSecret(label);
+  return equalBytes(ofCluster.reveal(), ofSnapshot.reveal());
 }
 
 /** The record must also decrypt, because a damaged one may name any epoch. */
