@@ -34,7 +34,6 @@ export const OWN_KEYS = {
   'join tokens': { replacedIn: 'root' },
   'wrapping keys': { replacedIn: 'wrapping' },
   'epoch keys': { replacedIn: 'epochs' },
-  'seal-wrap keys': { replacedIn: 'epochs' },
   'cluster CA': { replacedIn: 'ca' },
   "nodes' TLS keys": { replacedIn: 'ca' },
   'key-encryption keys': {
@@ -50,6 +49,9 @@ export const OWN_KEYS = {
   },
   'keys of replaced states': {
     stays: 'each opens only the state that an earlier restore replaced',
+  },
+  'seal-wrap keys': {
+    stays: 'the root key does not open them, and they decrypt nothing without the new epoch key',
   },
   'namespace keys': {
     stays: 'lookups need them; with a later backup they reveal names, but no value',

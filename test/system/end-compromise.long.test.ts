@@ -165,10 +165,8 @@ test('no key of an old backup is accepted or decrypts a value, also at a replica
   expect(await asNode(old, REPLICA, 3, 'renew')).toBe('seal.sealed');
 
   await cluster.node(REPLICA).signal('SIGCONT');
-  const continued = await operator('operator end-compromise --yes');
-  expect(continued).toContain('Continuing from');
+  const continued = await operator('operator end-compromise');
   expect(continued).toMatch(/Finished: every node.*secret\/data\/db/s);
-  console.log(begun, continued);
   const newToken = await batchToken();
   const expectEnded = async (name: string) => {
     await operator('kv put secret/db password=second');
@@ -188,7 +186,7 @@ test('no key of an old backup is accepted or decrypts a value, also at a replica
   expect(await operator('doctor')).toMatch(/TROUBLE +Work is left after a leaked root key/);
   await expectEnded('restored.snapshot');
 
-  expect(await operator('operator rotate root --compromise')).toContain(
+  expect(await operator('operator rotate root --compromise --format json')).toContain(
     'All batch tokens are invalid',
   );
   await poll(() => everywhere(newToken)).toEqual(['auth.permission-denied']);

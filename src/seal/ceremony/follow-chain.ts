@@ -99,7 +99,8 @@ class Chain {
       this.origins.set(slot, { key, ceremony });
       this.renewed.add(slot);
     }
-    for (const slot of removed) this.origins.delete(slot);
+    if (removed !== undefined) this.origins.delete(removed);
+    for (const slot of change.dropped ?? []) this.origins.delete(slot);
     if (after === undefined) {
       this.#last &&= {
         ...this.#last,

@@ -15,7 +15,9 @@ export interface SlotChange {
   readonly action: string;
   /** The keys that the step created, by slot: a fingerprint, the id of a set of shares, or undefined if unrecorded. */
   readonly created: ReadonlyMap<string, string | undefined>;
-  readonly removed: readonly string[];
+  readonly removed: string | undefined;
+  /** The slots that were dropped with a leaked root key. */
+  readonly dropped?: readonly string[];
   /** What the step added to the cluster's count of slot changes. */
   readonly count: 0 | 1;
   /** The seal at the step's approval, and at its end. Older transcripts lack both. */
@@ -39,7 +41,8 @@ export function slotChangesIn(records: readonly CeremonyRecord[]): readonly Slot
         ceremony,
         action,
         created: new Map(isIdle ? [] : createdBy(done, records.slice(records.indexOf(done)))),
-        removed: action === 'remove-slot' ? [slot] : dropped,
+        removed: action === 'remove-slot' ? slot : undefined,
+        dropped,
         count: action === 'found' || replacesRoot(action) || isIdle ? 0 : 1,
         before,
         after,

@@ -52,6 +52,7 @@ export const rotateCommands: CommandTable = {
     }),
     print: (cli, response) => {
       printRotated(cli, response);
+      cli.warn(response);
       explainBoxes(cli, response.boxes);
       for (const name of response.dropped) {
         cli.io.err(
@@ -232,11 +233,13 @@ async function collectShares(
 
 /** Prints the result of a key rotation, without the fields that only other kinds of rotation fill. */
 function printRotated(cli: Cli, response: Payload): void {
-  const { boxes: _, warnings: _warnings, ...shown } = response;
+  const { warnings, ...fields } = response;
+  const { boxes: _, ...shown } = fields;
+  const hasWarnings = Array.isArray(warnings) && warnings.length > 0;
   const filled = Object.entries(shown).filter(([, value]) =>
     Array.isArray(value) ? value.length > 0 : value !== '' && value !== undefined,
   );
-  cli.printResponse(response, Object.fromEntries(filled));
+  cli.printResponse(hasWarnings ? response : fields, Object.fromEntries(filled));
 }
 
 function addedTable(name: string, { slot }: ResponseOf<'seal.addSlot'>): string {

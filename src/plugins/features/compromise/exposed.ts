@@ -90,6 +90,7 @@ export async function* registerOf(core: VaultCore, at: StateMount) {
           paths: [seenAt, ...alsoAt].map((path) => pathIn(at, path)),
           identity: JSON.stringify([idOf(at), seenAt, version]),
           isInUse: state === 'active' || state === 'pending',
+          isNext: state === 'pending' && version !== undefined,
           createdAtMs,
         };
       }

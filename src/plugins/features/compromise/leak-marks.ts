@@ -93,9 +93,13 @@ export async function markLeaked(core: VaultCore): Promise<void> {
 async function* allMaterial(core: VaultCore): AsyncIterable<string | Uint8Array> {
   for (const at of await mountsOf(core)) {
     for await (const { material } of exposedIn(core, at)) yield* material;
-    for await (const { identity } of registerOf(core, at)) yield identity;
+    for await (const { identity, isNext } of registerOf(core, at))
+      yield isNext ? madeInAdvance(identity) : identity;
   }
 }
+
+/** The material that marks a key's next version, which need not be among the declared material yet. */
+export const madeInAdvance = (identity: string): string => `next ${identity}`;
 
 function markOf({ key }: LeakList, material: string | Uint8Array): readonly string[] {
   return [createHmac('sha256', key).update(material).digest('hex').slice(0, 30)];

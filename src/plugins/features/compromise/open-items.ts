@@ -8,7 +8,7 @@ import {
   pathIn,
   registerOf,
 } from './exposed.ts';
-import { isMarked, type LeakList } from './leak-marks.ts';
+import { isMarked, type LeakList, madeInAdvance } from './leak-marks.ts';
 
 /** Items of one kind that are named. The others are only counted, so that many secrets hide no key. */
 const NAMED_MAX = 200;
@@ -99,14 +99,17 @@ async function* itemsOf(core: VaultCore, list: LeakList, at: StateMount): AsyncI
 /** A rotated key keeps its leaked versions, so it counts as replaced when the register has retired them. */
 async function judgeOf(core: VaultCore, list: LeakList, at: StateMount) {
   const usesLeaked = new Map<string, boolean>();
+  const usesLeakedNext = new Set<string>();
   for await (const { paths, identity, isInUse, createdAtMs } of registerOf(core, at)) {
+    if (isInUse && isMarked(core, list, madeInAdvance(identity)))
+      for (const path of paths) usesLeakedNext.add(path);
     // The time covers a key that came back under another name.
     const isOld = createdAtMs > 0 && createdAtMs < list.startedAtMs;
     const isLeaked = isInUse && (isOld || isMarked(core, list, identity));
     for (const path of paths) usesLeaked.set(path, isLeaked || usesLeaked.get(path) === true);
   }
   return ({ kind, path, material, isInUse }: Exposed): boolean => {
-    if (kind === 'unreadable') return true;
+    if (kind === 'unreadable' || (kind === 'key' && usesLeakedNext.has(path))) return true;
     if (isInUse === false || (kind === 'key' && usesLeaked.get(path) === false)) return false;
     return material.some((one) => isMarked(core, list, one));
   };

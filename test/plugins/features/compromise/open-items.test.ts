@@ -63,7 +63,7 @@ it('all secrets are counted, and a dismissal lasts until it is withdrawn or the 
 });
 
 it('a key is listed until no leaked version is in use or comes next', async () => {
-  await using v = await startVault({ otherEngines });
+  await using v = await startVault({ plugins: otherEngines });
   const team = { namespace: 'team' };
   const key = { mount: 'transit', name: 'orders' };
   await v.call('namespace.create', { path: 'team' });
@@ -80,7 +80,7 @@ it('a key is listed until no leaked version is in use or comes next', async () =
 });
 
 it("a connection's password and a role's secret ids are listed until they are replaced", async () => {
-  await using v = await startVault({ otherEngines });
+  await using v = await startVault({ plugins: otherEngines });
   const connection = (password: string) =>
     v.call('rabbitmq.putConnection', {
       mount: 'mq',
