@@ -47,6 +47,8 @@ const NOT_TO_BE_DONE = new Set([
     .map((verb) => `acme.${verb}`),
   'audit.disable',
   'audit.enable',
+  // It needs a mount that was restored from a backup.
+  'restore.release',
   // These need the file of an external plug-in, as in test/plugins/external/.
   ...['register', 'get', 'deregister'].map((name) => `catalog.${name}`),
   ...['read', 'list', 'write', 'patch', 'delete'].flatMap((verb) => [
@@ -153,7 +155,7 @@ function askingBy(face: FaceName, operation: Operation, mine = both.requestFor(o
     face === 'approval'
       ? [tokens.controlled, tokens.mightyControlled]
       : [tokens.usual, tokens.mighty];
-  const token = operation.needsSudo(mine) ? mighty : usual;
+  const token = operation.needsSudo({ shares: [], ...mine }) ? mighty : usual;
   const path = operation.policyPath(mine);
   return (more: object) => faces[face]({ operation, payload: { ...mine, ...more }, path, token });
 }

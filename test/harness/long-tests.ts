@@ -64,6 +64,7 @@ export const ESSENTIAL = {
     'test/system/backups.',
     'test/system/damaged-records.',
     'test/system/disaster-recovery.',
+    'test/system/partial-restore.',
     'test/system/secrets-back.',
   ],
   workers: ['test/api/through-worker.', 'test/system/processes.', 'test/system/workers.'],

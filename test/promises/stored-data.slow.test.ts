@@ -98,6 +98,15 @@ describe.each(releases)('what a node of release %s stored', (release) => {
     await using node = await open(hsm);
     await node.untilUnsealed();
     await node.must(command('kv put secret/team/db since=then'));
+    for (const item of ['secret secret/team/db', 'namespace acme --as copy']) {
+      const step = command(`restore ${item} --yes --from {folder}/${backup}`);
+      await (hasDualControl && item.includes('--as')
+        ? runWithConsent(node, shares, step)
+        : node.must(step));
+    }
+    expect(await node.run(command('kv get -f since secret/team/db'))).not.toMatchObject({
+      status: 0,
+    });
     await restore(node, backup);
     expect(await node.run(lastWrite)).not.toMatchObject({ status: 0 });
     // This secret id has a number of uses. A restore drops it, because it may have been used up since.

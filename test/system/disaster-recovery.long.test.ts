@@ -148,6 +148,10 @@ describe('a cluster whose machines are gone', () => {
     expect(await back(...opened)).toMatchObject({ status: 0 });
     expect(valueOf(await client.call('kv.get', place))).toBe('kept');
     expect(valueOf(await client.call('kv.get', { ...place, version: 1 }))).toBe('own');
+    const copy = ['restore', 'mount', 'secret', '--as', 'old', '--yes', '--from', snapshot];
+    expect((await strongroom(cluster, copy)).err).toContain('--foreign');
+    expect(await strongroom(cluster, [...copy, ...opened])).toMatchObject({ status: 0 });
+    expect(valueOf(await client.call('kv.get', { ...place, mount: 'old' }))).toBe('kept');
 
     await client.restoreSnapshot(streamOf(old.snapshot), { foreign: true, shares });
     const after = await cluster.client({ token: old.rootToken });

@@ -53,6 +53,7 @@ export const ownKinds: readonly DeclaredKind[] = [
     leftTokens: BY_PLUGIN,
     deletedItem: BY_PLUGIN,
     deletedGroupAlias: { partOf: systemKind.deletedItem },
+    stagedRestore: BY_PLUGIN,
     leftMount: BY_PLUGIN,
     lostLease: BY_PLUGIN,
     askedRequest: BY_PLUGIN,

@@ -165,9 +165,8 @@ export function notInBackup(what: string): StrongroomError {
   return pluginError('restore.not-found', `Cannot find in the backup: ${what}`);
 }
 
-export function interrupted(): StrongroomError {
-  return pluginError(
-    'restore.interrupted',
-    'The restore was interrupted, because the leader has changed, was sealed or has waited too long: run it again',
-  );
+export function interrupted(
+  why = 'the leader has changed, was sealed or has ended the session',
+): StrongroomError {
+  return pluginError('restore.interrupted', `The restore was interrupted: ${why}. Run it again`);
 }

@@ -20,6 +20,7 @@ import {
   type Steps,
 } from './restore-job.ts';
 import { denied } from './rights.ts';
+import { undelete, waitingKeys } from './undelete.ts';
 
 export async function* restoreKey(job: RestoreJob): Steps {
   const { source, target, ...names } = await selectedInMount(job);
@@ -54,6 +55,7 @@ export async function* carryFromBackup(
   using view = job.deps.core.storage.view();
   const from = { storage: job.source, mount: source.mount };
   const to = { storage: view, mount: target.mount };
+  const waiting = job.selection.to === '' ? await waitingKeys(job, target) : undefined;
   let count = 0;
   for await (const difference of job.goingBack.mountDifferences(from, to, {
     ...job.comparing,
@@ -71,6 +73,8 @@ export async function* carryFromBackup(
         { source, target },
         { from: lastSegment(options.keyName), to: lastSegment(renamedTo) },
       );
+    for (const item of waiting?.get(difference.path)?.splice(0) ?? [])
+      yield* undelete(job, target.namespace, item);
     yield [await carryOne(job, target, difference)];
   }
   return count;

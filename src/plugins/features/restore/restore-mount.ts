@@ -31,7 +31,6 @@ import {
 } from './originals.ts';
 import {
   isAuth,
-  joined,
   type MountIn,
   notInBackup,
   pathIn,
@@ -40,6 +39,7 @@ import {
   type Steps,
 } from './restore-job.ts';
 import { Staging } from './staging.ts';
+import { undelete } from './undelete.ts';
 
 const INCARNATION_BYTES = 8;
 
@@ -83,20 +83,8 @@ export async function* restoreInPlace(
     return yield* mergeMount(job, source, target);
   }
   if (original === undefined) return yield* createMount(job, source, namespace, path);
-  // The deleted mount has the newer keys, passwords and revocations.
   yield* undelete(job, namespace, { id: hex(source.mount.uuid), path });
   yield* mergeMount(job, source, original);
-}
-
-export async function* undelete(
-  job: RestoreJob,
-  home: NamespaceRef,
-  { id, path }: Record<'id' | 'path', string>,
-): Steps {
-  const request = { operation: 'deleted.undelete', payload: { item: id }, asCallerIn: home };
-  job.guardIn(home).requireRequest(request.operation, request.payload);
-  if (job.selection.write) await job.context.delegate(request);
-  yield [{ result: job.done, path: joined(home.path, path), detail: 'from the deleted items' }];
 }
 
 export function requireRightToMount(

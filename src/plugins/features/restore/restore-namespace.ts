@@ -37,14 +37,10 @@ import {
   type Steps,
 } from './restore-job.ts';
 import { carryFromBackup } from './restore-keys.ts';
-import {
-  copiedMountRecord,
-  requireRightToMount,
-  restoreInPlace,
-  undelete,
-} from './restore-mount.ts';
+import { copiedMountRecord, requireRightToMount, restoreInPlace } from './restore-mount.ts';
 import { requireFullRights, requireNoGain } from './rights.ts';
 import { Staging } from './staging.ts';
+import { undelete } from './undelete.ts';
 
 /** Restores a namespace and those inside it, one after the other, each before its children. */
 export async function* restoreNamespace(job: RestoreJob): Steps {

@@ -9,7 +9,13 @@
  * ends all sessions. No decision depends on the wall clock, except whether a version has expired.
  */
 import { invalidRequest } from '../../../lib/index.ts';
-import { defineOperation, type Operation, type Plugin, revision } from '../../../vault/index.ts';
+import {
+  defineOperation,
+  type Operation,
+  type Plugin,
+  revision,
+  systemKind,
+} from '../../../vault/index.ts';
 import { id, progress, type Selection, selection } from './messages.ts';
 import { release } from './release.ts';
 import { type RestoreDeps, RestoreJob, type Steps } from './restore-job.ts';
@@ -19,7 +25,7 @@ import { restoreNamespace } from './restore-namespace.ts';
 import { restorePolicy } from './restore-policy.ts';
 import { restoreNamedSecrets } from './restore-secrets.ts';
 import { Sessions } from './sessions.ts';
-import { eraseAbandoned, STAGED, useConsent } from './staging.ts';
+import { eraseAbandoned, useConsent } from './staging.ts';
 
 const KINDS = new Map<string, (job: RestoreJob) => Steps>([
   ['mount', restoreNamedMount],
@@ -50,7 +56,7 @@ export function restorePlugin(deps: RestoreDeps): Plugin & { forget(): void } {
       step(deps, sessions),
       release(deps),
     ],
-    records: { staged: { number: STAGED, inRestore: 'data' } },
+    records: { staged: { number: systemKind.stagedRestore, inRestore: 'data' } },
     duties: [{ name: 'partial-restores', run: () => eraseAbandoned(deps.core, sessions) }],
     forget: () => sessions.forget(),
   };

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { PassThrough } from 'node:stream';
-import { type Clock, invalidRequest } from '../../../lib/index.ts';
+import { type Clock, invalidRequest, StrongroomError } from '../../../lib/index.ts';
 import type { ProcedureContext } from '../../../vault/index.ts';
 import {
   interrupted,
@@ -81,7 +81,12 @@ export class Session implements AsyncDisposable {
   }
 
   step(context: ProcedureContext, number: number): Promise<Progress> {
-    if (number === this.#last?.number) return this.#last.progress;
+    if (number === this.#last?.number) {
+      // A job that has failed cannot continue, so the client must stop retrying.
+      return this.#last.progress.catch((error: unknown) => {
+        throw error instanceof StrongroomError ? interrupted(error.message) : error;
+      });
+    }
     if (this.#running === undefined || number !== (this.#last?.number ?? 0) + 1)
       throw invalidRequest('Cannot run the step: steps follow `restore.begin`, and count from 1');
     this.#running.job.context = context;

@@ -18,6 +18,7 @@ interface Entry {
 /** The leader's sessions. Each belongs to one token, and ends when it is idle. */
 export class Sessions {
   readonly #deps: RestoreDeps;
+  /** The least recently used comes first. */
   readonly #open = new Map<string, Entry>();
 
   constructor(deps: RestoreDeps) {
@@ -29,6 +30,9 @@ export class Sessions {
     const { core, openBackup } = this.#deps;
     if (openBackup === undefined)
       throw new StrongroomError('request.unknown-operation', 'Cannot read snapshots here');
+    // A command that was killed has not closed its session, and must be repeatable at once.
+    const [oldest] = [...this.#open].find(([, { tokenHash }]) => tokenHash === caller.hash) ?? [];
+    if (this.#open.size >= SESSIONS_MAX && oldest !== undefined) void this.close(oldest);
     if (this.#open.size >= SESSIONS_MAX)
       throw refused(
         `${SESSIONS_MAX} other restores are running; an abandoned one ends within three minutes`,
@@ -49,6 +53,8 @@ export class Sessions {
     if (entry?.tokenHash !== caller.hash) throw interrupted();
     entry.timer.cancel();
     entry.timer = this.#closeLater(id);
+    this.#open.delete(id);
+    this.#open.set(id, entry);
     return entry.session;
   }
 

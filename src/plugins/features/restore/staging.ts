@@ -5,16 +5,15 @@ import {
   GoingBack,
   ROOT_NAMESPACE,
   type StorageTransaction,
-  SYSTEM_MOUNT,
+  systemKind,
   type VaultCore,
 } from '../../../vault/index.ts';
 import { scheduleErasure } from '../../../vault/namespaces/index.ts';
+import { systemArea } from '../../../vault/records/index.ts';
 import { isMountIdInUse } from './originals.ts';
 import { interrupted, type RestoreJob } from './restore-job.ts';
 
-/** The kind of the notes about unfinished copies, in the root namespace. On disk: never renumber. */
-export const STAGED = 115;
-const area = { namespace: ROOT_NAMESPACE, mount: SYSTEM_MOUNT, kind: STAGED };
+const area = systemArea(ROOT_NAMESPACE, systemKind.stagedRestore);
 const ERASE_MS = 30_000;
 
 /** The ids of a new namespace, or of a new mount, in hex. */

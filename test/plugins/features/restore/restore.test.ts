@@ -130,15 +130,19 @@ test('a deleted mount comes back with its newer keys, and a purged one with thos
 
 test('a key comes back in its place or beside it, and overwrites no other', async () => {
   const old = await withKey();
+  await v.call('transit.rotateKey', key);
+  const rotated = await encrypt();
   await v.call('transit.deleteKey', key);
   await restore('key', 'transit/keys/cards');
-  expect(await decrypts(old)).toBe('ok');
+  expect([await decrypts(old), await decrypts(rotated)]).toEqual(['ok', 'ok']);
   await v.call('transit.deleteKey', key);
+  await purge('transit/keys/cards');
   await v.call('transit.createKey', key);
   const newer = await encrypt();
   await restore('key', 'transit/cards', { to: 'transit/old' });
   await restore('key', 'transit/cards');
   expect([await decrypts(old, { name: 'old' }), await decrypts(newer)]).toEqual(['ok', 'ok']);
+  expect(await decrypts(old)).toBe('ok');
   expect(await restore('key', 'transit/cards', { to: 'transit/old' })).toEqual([]);
 });
 
