@@ -12,6 +12,7 @@ import {
   describedAs,
   encodeRecord,
   type InRestore,
+  isSameSecret,
   type Label,
   type MountState,
   type PasswordRule,
@@ -21,7 +22,7 @@ import {
 } from '../../vault/index.ts';
 import type { Login, PasswordServer } from './account-server.ts';
 import type { RotatingKey } from './key-rotator.ts';
-import { isSameLogin } from './own-login.ts';
+import { isSameLogin, sharedLogin } from './own-login.ts';
 import type { RotatingAccount } from './rotating-account.ts';
 import type { MountAccess } from './static-roles/managed-account.ts';
 
@@ -36,6 +37,8 @@ export interface AccountUse extends Pick<PasswordRule, 'repair'> {
   describe(c: MountState, key: string): Described | Promise<Described>;
   /** The account's server and owner, if the key does not imply them. A password is never sent to another address. */
   address?(c: MountState, key: string): string;
+  /** For an account that the source has deleted: the same account, if the source stores it under another key. */
+  successor?(pair: RecordPair, username: string): Promise<RotatingAccount | undefined>;
   /** The records that make up the address. */
   settings?(c: MountState, key: string): readonly RecordAddress[];
 }
@@ -53,9 +56,13 @@ export function accountInRestore(options: AccountOptions): InRestore {
   return {
     mirror: {
       async compare(pair) {
-        const carry = carryOf(pair, options);
+        const isDeleted = pair.source.value === undefined;
+        const carry = isDeleted ? await inherited(pair, options) : carryOf(pair, options);
         if (carry === undefined) return undefined;
-        const { noun, name, policyPath } = await options.describe(pair.source, pair.path[0] ?? '');
+        const { noun, name, policyPath } = await options.describe(
+          isDeleted ? pair.target : pair.source,
+          pair.path[0] ?? '',
+        );
         const event = pair.target.value === undefined ? 'set' : 'changed';
         return { what: `${noun} ${name}, ${event}`, policyPath, carry };
       },
@@ -80,6 +87,14 @@ export function accountInRestore(options: AccountOptions): InRestore {
       },
     },
   };
+}
+
+async function inherited(pair: RecordPair, options: AccountOptions): Promise<Change['carry']> {
+  const { target } = decodePair<RotatingAccount>(pair);
+  if (target === undefined || !pair.isSourceLater) return undefined;
+  const successor = await options.successor?.(pair, target.login.username);
+  const account = successor?.rotatedAtMs ? sharedLogin(target, target.login, successor) : undefined;
+  return account && ((c) => c.write(pair.kind, pair.path, account));
 }
 
 function carryOf(pair: RecordPair, options: AccountOptions): Change['carry'] {
@@ -158,7 +173,8 @@ export function cloudKeyInRestore(options: KeyOptions): InRestore {
         if (source === undefined) return undefined;
         if (target !== undefined) {
           const isSame =
-            source.key?.secret === target.key?.secret && source.next?.id === target.next?.id;
+            isSameSecret(source.key?.secret ?? '', target.key?.secret ?? '') &&
+            source.next?.id === target.next?.id;
           // The target's record is also written by a rotation that fails with the outdated key.
           const isOutdated =
             source.createdAtMs > target.createdAtMs &&

@@ -23,7 +23,7 @@ import { type Issuer, otherNamesOfIssuer, requireIssuer } from './ssh/issuers.ts
 import { privateKeyText } from './ssh/openssh/private-key.ts';
 import { kinds as sshKinds } from './ssh/records.ts';
 import { KEY as TOTP_KEY, type StoredKey as TotpKey } from './totp/records.ts';
-import { backupText } from './transit/keys/backup.ts';
+import { backupText, omissionOf } from './transit/keys/backup.ts';
 import {
   KEY,
   type KeyRecord,
@@ -183,5 +183,5 @@ function transitKey(...[c, name]: Parameters<ReadProtected>): ReturnType<ReadPro
     if (version === undefined) return `its version ${at} is missing`;
     versions.push(version);
   }
-  return { backup: backupText(name, { key, versions }) };
+  return omissionOf({ key, versions }) ?? { backup: backupText(name, { key, versions }) };
 }

@@ -3,6 +3,9 @@ import {
   defineOperation,
   type Exported,
   encodeRecord,
+  grantRule,
+  type InRestore,
+  type Label,
   type LeaseKind,
   latestRule,
   leaseImporter,
@@ -147,6 +150,22 @@ function authMethod(external: ExternalPlugins): Plugin {
 }
 
 /** What the engine and the auth method share: the plug-in's storage, and its periodic work. */
+const ENTRY: Label = ['record of the plug-in', ''];
+
+/**
+ * A plug-in's records are opaque, so any of them may be a password or a key: the later one counts. One that an engine has
+ * deleted comes back. In an auth method, it may be a user, so it stays deleted.
+ */
+const entryInRestore: InRestore = {
+  mirror: latestRule(ENTRY),
+  revocation: {
+    compare: (pair) =>
+      pair.source.mount.type === AUTH && pair.source.value === undefined
+        ? grantRule(ENTRY).compare(pair)
+        : undefined,
+  },
+};
+
 function hosting(external: ExternalPlugins): Pick<Plugin, 'hostsExternal' | 'records' | 'mounted'> {
   const schedule: NonNullable<Plugin['mounted']> = (storage, mount, expiresAtMs) =>
     storage.put(mount.area(kinds.tick), TICK_PATH, encodeRecord({ expiresAtMs }), { expiresAtMs });
@@ -156,7 +175,7 @@ function hosting(external: ExternalPlugins): Pick<Plugin, 'hostsExternal' | 'rec
     records: {
       entry: {
         number: kinds.entry,
-        inRestore: { mirror: latestRule(['record of the plug-in', '']) },
+        inRestore: entryInRestore,
       },
       tick: {
         number: kinds.tick,

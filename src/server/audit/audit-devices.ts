@@ -14,7 +14,7 @@ import type { SystemRecords } from '../cluster/records/system-records.ts';
 
 type Devices = NonNullable<AuditControls['devices']>;
 
-const DEVICES_RECORD = 'cluster/audit-devices';
+export const DEVICES_RECORD = 'cluster/audit-devices';
 const DEVICES_MAX = 16;
 const WRITE_MS = 15_000;
 
@@ -29,6 +29,25 @@ const devicesSchema = z.array(
   }),
 );
 type Device = z.infer<typeof devicesSchema>[number];
+
+function devicesIn(record: Uint8Array | undefined): readonly Device[] {
+  return record === undefined ? [] : devicesSchema.parse(JSON.parse(utf8Text(record)));
+}
+
+/** The names of the devices that only the source's record has, and a record with the devices of both. */
+export function mergedDevices(source: Uint8Array | undefined, target: Uint8Array | undefined) {
+  const restored = devicesIn(target);
+  const added = devicesIn(source).filter(
+    (one) => !restored.some(({ name, path }) => name === one.name && path === one.path),
+  );
+  const others = restored.filter(
+    (one) => !added.some(({ name, path }) => name === one.name || path === one.path),
+  );
+  return {
+    added: added.map(({ name }) => name),
+    record: utf8Bytes(JSON.stringify([...others, ...added])),
+  };
+}
 
 export interface AuditDevicesDeps {
   /** The folders in which clients may create audit files. */
@@ -167,8 +186,7 @@ export class AuditDevices implements Devices, AsyncDisposable {
   }
 
   #wanted(): readonly Device[] {
-    const found = this.#deps.records.get(DEVICES_RECORD);
-    return found === undefined ? [] : devicesSchema.parse(JSON.parse(utf8Text(found.value)));
+    return devicesIn(this.#deps.records.get(DEVICES_RECORD)?.value);
   }
 
   async #store(devices: readonly Device[], signal: Cancellation): Promise<void> {

@@ -1,10 +1,12 @@
 /** The rules for policies, locks and the cluster's settings, whose older versions may allow more. */
+
 import { isDeepStrictEqual } from 'node:util';
 import {
   type ConsistencyRecord,
   type ConsistencyRule,
   effectiveRule,
 } from '../../replication/regions/index.ts';
+import { leaveTokens } from '../mounts/unmount.ts';
 import type { Change, RecordPair, RestoreRule } from '../plugin/in-restore.ts';
 import {
   copyChange,
@@ -12,8 +14,10 @@ import {
   describeChange,
   isDenying,
   type Label,
+  namespaceOf,
 } from '../plugin/restore-rules.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
+import { type MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import { systemKind } from '../records/record-areas.ts';
@@ -71,11 +75,32 @@ export const namespaceRule: RestoreRule = {
     // It may hold keys, so only an operator deletes it again.
     if (source?.uuid !== target.uuid)
       return describeChange(label, pair.path, 'deleted with its logins');
-    const { unlockHash } = source;
-    if (unlockHash === undefined || unlockHash === target.unlockHash) return undefined;
+    const { unlockHash = target.unlockHash, incarnation = target.incarnation } = source;
+    const isLocked = unlockHash !== target.unlockHash;
+    if (!isLocked && incarnation === target.incarnation) return undefined;
     return {
-      ...describeChange(label, pair.path, 'locked'),
-      carry: (c) => c.write(pair.kind, pair.path, { ...target, unlockHash }),
+      ...describeChange(label, pair.path, isLocked ? 'locked' : UNDELETED),
+      carry: (c) => c.write(pair.kind, pair.path, { ...target, unlockHash, incarnation }),
+    };
+  },
+};
+
+const UNDELETED = 'its tokens revoked by a deletion';
+
+/** Mounts that only one state has are found by id and not by path: see `GoingBack.differences`. */
+export const mountRule: RestoreRule = {
+  compare(pair) {
+    const { source, target } = decodePair<MountRecord>(pair);
+    if (pair.path[0] !== 'auth' || !pair.isSourceLater || !source || source.uuid !== target?.uuid)
+      return undefined;
+    const { incarnation = target.incarnation } = source;
+    if (incarnation === target.incarnation) return undefined;
+    return {
+      ...describeChange(['auth method', 'sys/auth/{name}'], pair.path.slice(1), UNDELETED),
+      async carry(c) {
+        leaveTokens(c.storage, namespaceOf(c), pair.path.join('/'), target);
+        await c.write(pair.kind, pair.path, { ...target, incarnation });
+      },
     };
   },
 };

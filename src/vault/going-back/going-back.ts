@@ -78,7 +78,13 @@ export class GoingBack {
       }
       const { namespace, path, create } = missing.plan(from);
       const absent = { storage: emptyLike(target), mount: { ...from.mount, path } };
-      yield* this.mountDifferences(state, absent, { ...options, namespace, createMount: create });
+      const isMoved = namespace !== from.namespace.path || path !== from.mount.path;
+      for await (const one of this.mountDifferences(state, absent, {
+        ...options,
+        namespace,
+        createMount: create,
+      }))
+        yield isMoved ? { ...one, renamedTo: pathIn({ path: namespace }, one.path) } : one;
     }
     if (options.meanings?.includes('revocation') === false) return;
     for (const [id, to] of targets) {
@@ -128,6 +134,7 @@ async function* holdingsOf(
   for await (const { path, value } of intactRecords(storage, mount.area(kind.number))) {
     const fingerprints = fingerprintsOf(rule, path, value);
     if (fingerprints.length === 0) continue;
+    if (password?.isKnownOutside?.({ storage, mount }, path) === false) continue;
     const described = await rule.describe({ storage, mount }, path, value);
     const works = password?.works;
     yield {

@@ -1,4 +1,5 @@
 /** The declarations of the vault's own kinds of records. A kind that is missing here does not compile. */
+
 import { identityKind } from '../identity/identity-records.ts';
 import { issuerPath } from '../identity/oauth-profiles.ts';
 import type { InRestore } from '../plugin/in-restore.ts';
@@ -6,7 +7,7 @@ import { grantRule, latestRule } from '../plugin/restore-rules.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { OAuthProfile } from '../records/oauth-profile.ts';
 import { systemKind } from '../records/record-areas.ts';
-import { holdRule, namespaceRule, policyRule, settingRule } from './access-rules.ts';
+import { holdRule, mountRule, namespaceRule, policyRule, settingRule } from './access-rules.ts';
 import {
   aliasEpochRule,
   entityRule,
@@ -31,8 +32,7 @@ export const ownKinds: readonly DeclaredKind[] = [
     namespaceId: { partOf: systemKind.namespace },
     deletion: { partOf: systemKind.namespace },
     foreignNamespace: { partOf: systemKind.namespace },
-    // The entries of mounts are compared by id and not by path: see `GoingBack.differences`.
-    mount: { revocation: { compare: () => undefined } },
+    mount: { revocation: mountRule },
     ownMount: 'data',
     token: BY_PLUGIN,
     accessor: ofToken,

@@ -64,6 +64,8 @@ export interface PasswordRule extends Pick<KeyRule, 'material'> {
     path: readonly string[],
     value: Uint8Array,
   ): Described | Promise<Described>;
+  /** Whether an outside server knows this password at all; by default it does. */
+  isKnownOutside?(c: MountState, path: readonly string[]): boolean;
   /** The command that stores or sets a working password. */
   readonly repair: (mount: string, described: Described) => string;
   /**

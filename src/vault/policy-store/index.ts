@@ -10,4 +10,4 @@ export { policyScope } from './policy-scope.ts';
 export { type ProposedPolicy, proposedPolicy } from './proposed-policy.ts';
 export { ReleaseDifferences } from './release-differences.ts';
 export { markedPolicy, needsParsing, rulesOf } from './stored-rules.ts';
-export { DAY_MS, USES, usesOf, usesRecordedSince } from './stored-uses.ts';
+export { DAY_MS, usesOf, usesRecordedSince } from './stored-uses.ts';

@@ -10,12 +10,12 @@ import {
   systemKind,
 } from '../records/record-areas.ts';
 import type { RecordArea, StorageTransaction, StorageView } from '../storage/storage.ts';
-import { SYSTEM_MOUNT } from '../storage/system-record.ts';
+
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 import type { UsedRule } from './rule-uses.ts';
 
 export const DAY_MS = 86_400_000;
-export const USES = systemKind.ruleUses;
+
 /** The record that says since when uses have been recorded. Its path has two parts, unlike that of a policy. */
 const BEGAN = ['since', 'when'];
 
@@ -32,7 +32,7 @@ interface StoreDeps {
 const POLICIES_AT_ONCE = 64;
 
 function areaOf(namespace: Uuid): RecordArea {
-  return { namespace, mount: SYSTEM_MOUNT, kind: USES };
+  return systemArea(namespace, systemKind.ruleUses);
 }
 
 /** When each rule last allowed a request, as far as this is known. */

@@ -171,7 +171,8 @@ export class ExportedNamespace {
   async transitKey(at: string, name: string, key: Payload): Promise<Payload | string | undefined> {
     if (key['exportable'] !== true || key['allow_plaintext_backup'] !== true)
       return await this.protectedPart(at, `keys/${name}`);
-    return { backup: (await this.listed(`${at}/backup/${name}`))['backup'] };
+    const { backup, omission } = await this.listed(`${at}/backup/${name}`);
+    return typeof omission === 'string' ? omission : { backup };
   }
 
   /** Works through items of one kind and counts them. The failure of one is reported, and doesn't stop the others. */

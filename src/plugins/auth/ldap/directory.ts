@@ -91,6 +91,20 @@ export async function userOf(
   }
 }
 
+/** Tries `binddn` and `bindpass`. @throws StrongroomError `ldap.unavailable` */
+export async function acceptsOwnLogin(
+  config: LdapConfig,
+  signal: LookupContext['signal'],
+): Promise<boolean> {
+  try {
+    await (await connectDirectory(config, signal)).unbind();
+    return true;
+  } catch (error) {
+    if (isOwnRefused(error)) return false;
+    throw pluginError('ldap.unavailable', 'Cannot try the password: no trusted directory responds');
+  }
+}
+
 /** Whether the directory has refused the vault's own account. */
 function isOwnRefused(error: unknown): boolean {
   return error instanceof Error && resultCodeOf(error.cause) === resultCodes.invalidCredentials;

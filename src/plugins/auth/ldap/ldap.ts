@@ -5,10 +5,17 @@ import {
   authResponse,
   changedFields,
   changeOf,
+  decodePair,
+  decodeRecord,
   defineOperation,
+  describedAs,
   eachAlone,
   grantRule,
   IMPORTED_LOGIN,
+  type InRestore,
+  isSameSecret,
+  type Label,
+  latestRule,
   type MessageOf,
   type MessageSpec,
   NamedRecords,
@@ -94,7 +101,7 @@ export function ldap(isLenient = false, allowAddresses = new Networks([])): Plug
     records: {
       config: {
         number: kinds.config,
-        inRestore: { revocation: grantRule(['login configuration', 'config']) },
+        inRestore: configInRestore(rules),
         exportedTo: 'all',
       },
       user: {
@@ -108,6 +115,30 @@ export function ldap(isLenient = false, allowAddresses = new Networks([])): Plug
         inRestore: { revocation: grantRule(['group', 'groups/{name}']) },
         exportedTo: 'all',
         policiesOf,
+      },
+    },
+  };
+}
+
+/** The directory engine rotates `bindpass` if it uses the same account. */
+function configInRestore(rules: DirectoryRules): InRestore {
+  const label: Label = ['bind password', 'config'];
+  return {
+    revocation: grantRule(['login configuration', 'config']),
+    mirror: {
+      compare(pair) {
+        const { source, target } = decodePair<LdapConfig>(pair);
+        const isChanged = source && target && !isSameSecret(source.bindpass, target.bindpass);
+        return isChanged ? latestRule(label).compare(pair) : undefined;
+      },
+      password: {
+        material: (_, value) => [decodeRecord<LdapConfig>(value).bindpass].filter(Boolean),
+        describe: () => describedAs(label, []),
+        repair: (mount) => `strongroom write ${mount}/config bindpass=-`,
+        async works({ mount, signal, transact }) {
+          const config = await transact((storage) => configForLogin({ storage, mount }, rules));
+          return await (await directoryParts()).acceptsOwnLogin(config, signal);
+        },
       },
     },
   };
@@ -154,7 +185,7 @@ function login(rules: DirectoryRules): Operation {
 
 /** @throws StrongroomError `auth.wrong-credentials` before anything is sent to a directory. */
 function configForLogin(
-  { storage, mount }: ProofContext,
+  { storage, mount }: Pick<ProofContext, 'storage' | 'mount'>,
   { isLenient, outside }: DirectoryRules,
 ): LdapConfig {
   const config = configOf(storage, mount);

@@ -64,7 +64,7 @@ export function databaseEngine({
         ...jobs,
         connection: { mirror: connectionRule },
         role: 'data',
-        staticRole: { mirror: staticRoleRule },
+        staticRole: { mirror: staticRoleRule(databases) },
         accountOwner: { partOf: kinds.staticRole },
         order: { partOf: kinds.staticRole },
         login: forLeases,

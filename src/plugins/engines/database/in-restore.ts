@@ -4,13 +4,17 @@ import {
   describeChange,
   describedAs,
   type Label,
+  type MountState,
+  mountsOf,
+  namespaceOf,
   type RecordAddress,
   type RestoreRule,
   recordIn,
 } from '../../../vault/index.ts';
 import type { AccountUse } from '../../account-rotation/index.ts';
 import { type Connection, connections, retireConnection } from './connections.ts';
-import { kinds } from './records.ts';
+import { type Databases } from './databases.ts';
+import { kinds, roots } from './records.ts';
 import { owners, type StaticRole, staticRoles } from './static-role-records.ts';
 
 const CONNECTION: Label = ['database connection', 'config/{name}'];
@@ -36,27 +40,43 @@ export const connectionRule: RestoreRule = {
 };
 
 /** A deleted role comes back, unless another one has taken over its account: they would lock each other out. */
-export const staticRoleRule: RestoreRule = {
-  compare(pair) {
+export const staticRoleRule = (databases: Databases): RestoreRule => ({
+  async compare(pair) {
     const { source, target } = decodePair<StaticRole>(pair);
     if (source !== undefined || target === undefined || !pair.isSourceLater) return undefined;
-    if (!ownerRecords(target).some(({ path }) => owners.read(pair.source, ...path)))
-      return undefined;
-    return copyChange(pair, ['static role', 'static-roles/{name}'], (_, path) => [
-      ...[kinds.account, kinds.trial, kinds.order].map((kind) => ({ kind, path })),
-      ...ownerRecords(target),
-    ]);
+    for await (const { at, name } of toSameServer(
+      databases,
+      pair.source,
+      connections.read(pair.target, target.dbName),
+    ))
+      if (ownerRecords({ ...target, dbName: name }).some(({ path }) => owners.read(at, ...path)))
+        return copyChange(pair, ['static role', 'static-roles/{name}'], (_, path) => [
+          ...[kinds.account, kinds.trial, kinds.order].map((kind) => ({ kind, path })),
+          ...ownerRecords(target),
+        ]);
+    return undefined;
   },
-};
+});
 
-export const rootUse: AccountUse = {
+export const rootUse = (databases: Databases): AccountUse => ({
+  async successor({ source, target, path: [id] }, username) {
+    for await (const [, deleted] of connections.all(target)) {
+      if (deleted.id !== id) continue;
+      for await (const { at, connection } of toSameServer(databases, source, deleted)) {
+        const root = roots.read(at, connection.id);
+        // Whoever can write to this mount must not gain the password of another one.
+        if (root?.login.username === username && at.mount.path === source.mount.path) return root;
+      }
+    }
+    return undefined;
+  },
   async describe(c, id) {
     let name = recordIn<{ readonly name: string }>(c, kinds.retired, [id])?.name ?? id;
     for await (const [one, connection] of connections.all(c)) if (connection.id === id) name = one;
     return describedAs(['root password of the connection', 'config/{name}'], [name]);
   },
   repair: (mount, { policyPath }) => `strongroom write ${mount}/${policyPath} password=-`,
-};
+});
 
 export const staticUse: AccountUse = {
   describe: (_, name) =>
@@ -74,6 +94,17 @@ export const staticUse: AccountUse = {
     return role === undefined ? [] : [...own, ...ownerRecords(role)];
   },
 };
+
+/** The connections of a namespace that lead to the same server as another one. */
+async function* toSameServer(databases: Databases, c: MountState, other: Connection | undefined) {
+  if (other === undefined) return;
+  for await (const mount of mountsOf(c.storage, namespaceOf(c), 'database')) {
+    const at = { storage: c.storage, mount };
+    for await (const [name, connection] of connections.all(at))
+      if (connection.id === other.id || databases.isSameServer(connection, other))
+        yield { at, name, connection };
+  }
+}
 
 function ownerRecords({ dbName, username, otherUsername }: StaticRole): RecordAddress[] {
   return [username, otherUsername]

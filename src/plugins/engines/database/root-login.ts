@@ -43,7 +43,7 @@ export function databaseRootRotation(
   }
 
   return rootRotation({
-    use: rootUse,
+    use: rootUse(databases),
     engine: 'database',
     summary:
       "Rotates the vault's own (root) password for a database, so that only the vault knows it",

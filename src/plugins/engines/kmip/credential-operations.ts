@@ -24,6 +24,7 @@ import {
   type Ca,
   type Credential,
   credentials,
+  endings,
   find,
   kinds,
   missing,
@@ -138,8 +139,10 @@ export function credentialOperations(): readonly Operation[] {
           if ((certificate === '') === (named === ''))
             throw invalidRequest('Invalid request: set either "serial_number" or "certificate"');
           const path = [scope, role, named || serialOf(certificatesIn(certificate)[0])];
-          if (find(credentials, c, ...path) !== undefined) credentials.delete(c, ...path);
-          else if (certificate === '' || !(await revokeImported(c, certificate, scope, role)))
+          if (find(credentials, c, ...path) !== undefined) {
+            credentials.delete(c, ...path);
+            endings.write(c, path, { atMs: c.nowMs });
+          } else if (certificate === '' || !(await revokeImported(c, certificate, scope, role)))
             missing('credential', 'the role has no such certificate, or it is already revoked');
           return {};
         },

@@ -1,4 +1,5 @@
 /** Carries CAs, clients and objects into another state. Clients know an object by its scope and id, so both stay. */
+
 import {
   copyChange,
   decodePair,
@@ -16,6 +17,8 @@ import {
   CONFIG,
   cas,
   configs,
+  credentials,
+  endings,
   kinds,
   type Role,
   type StoredObject,
@@ -89,7 +92,8 @@ export const roleInRestore: InRestore = {
 export const credentialInRestore: InRestore = {
   mirror: {
     compare(pair) {
-      if (pair.target.value !== undefined || !pair.isSourceLater) return undefined;
+      if (pair.target.value !== undefined || !pair.isSourceLater || hasEnded(pair))
+        return undefined;
       return {
         ...describeChange(credentialLabel(pair), [], 'issued'),
         async carry(c) {
@@ -118,6 +122,12 @@ export const credentialInRestore: InRestore = {
     },
   },
 };
+
+function hasEnded({ source, target, path }: RecordPair): boolean {
+  const issuedAtMs = credentials.read(source, ...path)?.createdAtMs ?? 0;
+  const endedAtMs = (depth: number) => endings.read(target, ...path.slice(0, depth))?.atMs ?? -1;
+  return endedAtMs(3) >= 0 || Math.max(endedAtMs(1), endedAtMs(2)) >= issuedAtMs;
+}
 
 function credentialLabel({ path }: RecordPair): Label {
   return [`KMIP certificate ${path.join('/')}`, `scope/${path[0]}/role/${path[1]}`];

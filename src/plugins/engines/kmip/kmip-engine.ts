@@ -41,13 +41,14 @@ export function kmipEngine(prepareUse = alwaysPrepared): Plugin {
         scope: { partOf: kinds.object },
         role: roleInRestore,
         credential: credentialInRestore,
+        ended: { partOf: kinds.credential, isBrought: true },
         revocation: {
           revocation: latestRule(["revocation of an imported CA's certificate", 'ca']),
         },
         object: objectInRestore,
         index: { partOf: kinds.object },
       },
-      { archive: ['config', 'ca', 'listener', 'scope', 'role', 'object', 'index'] },
+      { all: ['ended'], archive: ['config', 'ca', 'listener', 'scope', 'role', 'object', 'index'] },
     ),
     errors: {
       'kmip.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },

@@ -13,6 +13,7 @@ export const kinds = {
   revocation: 7,
   object: 8,
   index: 9,
+  ended: 10,
 } as const;
 
 export const CONFIG = 'config';
@@ -94,7 +95,7 @@ export interface StoredObject {
   readonly attributes: string;
   /** Absent once the object is destroyed. */
   readonly content?: string | undefined;
-  /** The last event that a restore must not undo without a warning. */
+  /** The last event, which 0.2.1 reports if it restores a snapshot. */
   readonly event?:
     | { readonly kind: 'created' | 'revoked' | 'destroyed'; readonly atMs: number }
     | undefined;
@@ -107,6 +108,8 @@ export const scopes = new MountRecords<Scope>(kinds.scope);
 export const roles = new MountRecords<Role>(kinds.role);
 export const credentials = new MountRecords<Credential>(kinds.credential);
 export const revocations = new MountRecords<Revocation>(kinds.revocation);
+/** When a credential, or all of a role or scope, were last revoked. It keeps another state from carrying them back. */
+export const endings = new MountRecords<Revocation>(kinds.ended);
 export const objects = new MountRecords<StoredObject>(kinds.object);
 
 /** An object's name in paths. It is its id, unless an imported id is unfit for paths or looks like such a hash. */

@@ -15,6 +15,7 @@ import { configDefaults } from './config-operations.ts';
 import {
   CONFIG,
   configs,
+  endings,
   find,
   kinds,
   type Role,
@@ -165,6 +166,7 @@ export function roleOperations(): readonly Operation[] {
         handle(c, { scope, role }) {
           if (find(roles, c, scope, role) === undefined) return {};
           roles.delete(c, scope, role);
+          endings.write(c, [scope, role], { atMs: c.nowMs });
           c.storage.deleteBelow(c.mount.area(kinds.credential), [scope, role]);
           return {};
         },

@@ -19,6 +19,7 @@ import {
 } from '../common-fields.ts';
 import type { PrepareUse } from '../first-use.ts';
 import {
+  endings,
   find,
   kinds,
   missing,
@@ -109,6 +110,7 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
                   'Cannot delete the scope: it contains managed objects. Set "force" to destroy them',
                 );
           scopes.delete(c, scope);
+          endings.write(c, [scope], { atMs: c.nowMs });
           for (const kind of [kinds.role, kinds.credential, kinds.object, kinds.index])
             c.storage.deleteBelow(c.mount.area(kind), [scope]);
           return {};

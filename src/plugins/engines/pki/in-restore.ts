@@ -2,6 +2,7 @@
 import {
   type CarryContext,
   type Change,
+  copyChange,
   decodePair,
   decodeRecord,
   describeChange,
@@ -140,6 +141,16 @@ export const crlInRestore: InRestore = {
         carry: (c) =>
           continueCrlAfter({ ...c, nowMs: pair.nowMs }, pair.path[0] ?? '', source.lastNumber),
       };
+    },
+  },
+};
+
+export const authorizationInRestore: InRestore = {
+  revocation: {
+    compare(pair) {
+      const { source, target } = decodePair<{ readonly status: string }>(pair);
+      const isDeactivated = source?.status === 'deactivated' && target !== undefined;
+      return isDeactivated ? copyChange(pair, ['ACME authorization', 'config/acme']) : undefined;
     },
   },
 };

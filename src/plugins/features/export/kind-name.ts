@@ -1,10 +1,10 @@
 import { identityKind } from '../../../vault/identity/index.ts';
 import { type Plugin, systemKind, type VaultCore } from '../../../vault/index.ts';
-import { USES } from '../../../vault/policy-store/index.ts';
+
 import { mountedKind } from '../../../vault/records/index.ts';
 import { DELIVERIES } from '../drift/stored-deliveries.ts';
 import { DUE_WORK } from '../indexing/due-records.ts';
-import { INVENTORY } from '../inventory/stored-endings.ts';
+
 import { syncKinds } from '../secret-sync/sync-records.ts';
 
 const everywhere = { ...mountedKind, deliveries: DELIVERIES };
@@ -13,8 +13,7 @@ const own = {
   identityTokenRole: identityKind.tokenRole,
   ...systemKind,
   ...syncKinds,
-  inventory: INVENTORY,
-  ruleUses: USES,
+
   dueWork: DUE_WORK,
 };
 

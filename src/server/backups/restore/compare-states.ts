@@ -2,6 +2,8 @@ import { hasCode } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { Store } from '../../../store/index.ts';
 import type { CarryTarget, Difference, RestoreReport } from '../../../vault/index.ts';
+import { DEVICES_RECORD, mergedDevices } from '../../audit/audit-devices.ts';
+import { readerOf } from '../snapshots/staged-state.ts';
 import { hasKey, recordsOf } from './stored-records.ts';
 import { tokenRanges } from './token-fence.ts';
 
@@ -37,6 +39,27 @@ export async function tryToCarry(
     if (isInterruption(error)) throw error;
     log.warn({ mount: difference.mount, error: String(error) }, 'Cannot carry a change forward');
     return false;
+  }
+}
+
+/** Reports the audit devices that a snapshot lacks. They are no records of the vault, so the comparison misses them. */
+export function compareAuditDevices(
+  report: RestoreReport,
+  { replaced, staged }: Readonly<Record<'replaced' | 'staged', Pick<Store, 'view'>>>,
+  carriedTo: Map<string, Uint8Array> | undefined,
+): void {
+  const { added, record } = mergedDevices(
+    readerOf(replaced)(DEVICES_RECORD),
+    readerOf(staged)(DEVICES_RECORD),
+  );
+  if (added.length > 0) carriedTo?.set(DEVICES_RECORD, record);
+  const advice = carriedTo ? '' : ' (after a restore without --carry-forward, enable it again)';
+  for (const name of added) {
+    const what = `audit device ${name}, enabled${advice}`;
+    report.add(
+      { meaning: 'revocation', namespace: '', mount: '', path: 'sys/audit', what },
+      carriedTo !== undefined,
+    );
   }
 }
 

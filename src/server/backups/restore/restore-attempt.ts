@@ -8,6 +8,7 @@
  * Nothing is erased before step 3. So a repeat, on any leader, finds either the whole present state or its whole copy,
  * and carries the same. No request or job ever sees a state in which a carried revocation is undone.
  */
+
 import { StrongroomError } from '../../../lib/index.ts';
 import { runTask } from '../../../lib/jobs/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
@@ -15,7 +16,7 @@ import { type Difference, REHEARSAL_RECORD, RestoreReport } from '../../../vault
 import { systemWrites } from '../../cluster/records/system-records.ts';
 import { copiedRecords, supersededStates } from '../replaced/keep-state.ts';
 import { digestsOf, type ReplacedState, type SourceState } from '../replaced/replaced-states.ts';
-import { isInterruption, reportTokens, tryToCarry } from './compare-states.ts';
+import { compareAuditDevices, isInterruption, reportTokens, tryToCarry } from './compare-states.ts';
 import { extendedLineage, LINEAGE_RECORD, lineageOf } from './lineage.ts';
 import { beginRestore, planRestore, type RestorePlan, refusalOf } from './plan-restore.ts';
 import type { Put } from './restore-batches.ts';
@@ -196,6 +197,12 @@ export class RestoreAttempt {
     }
     try {
       yield* this.#differences(replaced, restored);
+      const stores = { replaced: replaced.store, staged: this.#source.store };
+      compareAuditDevices(
+        this.#report,
+        stores,
+        this.#plan.carriesForward ? restored.last : undefined,
+      );
       await this.#reportTokens();
     } catch (error) {
       if (isInterruption(error)) throw error;

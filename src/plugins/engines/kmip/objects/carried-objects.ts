@@ -118,5 +118,5 @@ async function save(
   { path: [scope = ''], nowMs }: RecordPair,
   object: ManagedObject,
 ) {
-  await saveObject({ ...c, nowMs, random: new SystemRandom() } as never, scope, object);
+  await saveObject({ ...c, nowMs, random: new SystemRandom() }, scope, object, { isCarried: true });
 }

@@ -1,10 +1,13 @@
 /** Reads and writes the objects of one scope. The index changes in the same transaction as its object. */
+
 import { createHash } from 'node:crypto';
 import { hex } from '../../../../lib/index.ts';
 import {
+  DAMAGED,
   decodeRecord,
   MountRecords,
   type ReadContext,
+  unlessProvedDamaged,
   type WriteContext,
 } from '../../../../vault/index.ts';
 import { limits } from '../protocol/limits.ts';
@@ -22,6 +25,8 @@ export interface Call {
   readonly minorVersion: number;
   readonly payload: readonly Item[];
 }
+
+type Saving = Pick<WriteContext, 'storage' | 'mount' | 'nowMs' | 'random'>;
 
 /** An entry of the index, at scope, `indexKey` and id. It has the type, because clients add that to most searches. */
 export interface IndexEntry {
@@ -75,7 +80,11 @@ export function idInSortKey(key: string): string {
   return key.slice(key.indexOf(' ') + 1);
 }
 
-export function findObject(c: ReadContext, scope: string, id: string): ManagedObject | undefined {
+export function findObject(
+  c: Pick<ReadContext, 'storage' | 'mount' | 'nowMs'>,
+  scope: string,
+  id: string,
+): ManagedObject | undefined {
   const stored = find(objects, c, scope, id);
   return stored && ManagedObject.open(stored, c.nowMs);
 }
@@ -97,10 +106,10 @@ export function requireCertainAbsence({ inOutage }: ReadContext): void {
 }
 
 export async function saveObject(
-  c: WriteContext,
+  c: Saving,
   scope: string,
   object: ManagedObject,
-  { isImport = false } = {},
+  { isImport = false, isCarried = false } = {},
 ): Promise<void> {
   // This read makes the transaction conflict with a deletion of the scope.
   const { uniqueNames } = requireScope(c, scope);
@@ -109,9 +118,12 @@ export async function saveObject(
   requireWithinLimits(object);
   const { content, attributes } = object;
   const id = objectName(object.id);
-  const before = indexKeys(findObject(c, scope, id));
+  const before = indexKeys(
+    isCarried && isDamaged(c, scope, id) ? undefined : findObject(c, scope, id),
+  );
   const after = indexKeys(object);
-  if (uniqueNames === true && content !== undefined)
+  // A name that is used twice can be changed, but a refused key would be lost.
+  if (uniqueNames === true && !isCarried && content !== undefined)
     await requireFreeNames(c, scope, object, before);
   for (const key of before) if (!after.has(key)) index.delete(c, scope, key, id);
   const entry = {
@@ -138,7 +150,7 @@ const DEFAULT_NAME =
  * duplicates can still be renamed or destroyed. Reading the index makes two concurrent claims conflict.
  */
 async function requireFreeNames(
-  c: WriteContext,
+  c: Saving,
   scope: string,
   object: ManagedObject,
   keysBefore: ReadonlySet<string>,
@@ -159,6 +171,10 @@ function requireWithinLimits({ attributes }: ManagedObject): void {
       'InvalidField',
       `An object can have ${attributesMax} attributes, with ${allAttributesBytesMax} bytes in all`,
     );
+}
+
+function isDamaged(c: Saving, scope: string, id: string): boolean {
+  return unlessProvedDamaged(() => objects.read(c, scope, id)) === DAMAGED;
 }
 
 function encodeAttributes(attributes: readonly Attribute[]): Buffer {

@@ -3,7 +3,7 @@ import type { RecordKind, StorageTransaction } from '../../../../vault/index.ts'
 import { kinds } from '../secret.ts';
 import { goBack, promote, watchCanary } from './canary.ts';
 import { dataNow } from './changing-secret.ts';
-import { compareRotated } from './in-restore.ts';
+import { rotatedInRestore } from './in-restore.ts';
 import type { RotationDeps, SecretRotationContext } from './rotation-context.ts';
 import { plannedAfter } from './rotation-fields.ts';
 import {
@@ -23,7 +23,7 @@ const PAUSE = { minMs: 10_000, maxMs: 3_600_000 };
 export function rotationStateRecords(deps: RotationDeps): RecordKind {
   return {
     number: kinds.rotationState,
-    inRestore: { mirror: { compare: compareRotated } },
+    inRestore: rotatedInRestore(deps),
     // Many secrets are rotated at the same time, so that a slow hook doesn't hold up the others.
     atOnce: { all: 32, inFolder: 32 },
     ended: (c, path) => rotateWhenDue(deps, c, path.join('/')),

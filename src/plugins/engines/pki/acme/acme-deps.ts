@@ -1,6 +1,7 @@
 import { type Clock, systemClock } from '../../../../lib/index.ts';
 import type { Operation, Plugin } from '../../../../vault/index.ts';
 import { decodeRecord, spendableRule } from '../../../../vault/index.ts';
+import { authorizationInRestore } from '../in-restore.ts';
 import { deleteRecord, readRecord } from '../mount-records.ts';
 import { kinds } from '../records.ts';
 import { storedKey } from './account-key.ts';
@@ -78,7 +79,7 @@ export function acmeParts({
           });
         },
       },
-      acmeAuthorization: { number: kinds.acmeAuthorization, inRestore: 'data' },
+      acmeAuthorization: { number: kinds.acmeAuthorization, inRestore: authorizationInRestore },
       acmeValidation: {
         number: kinds.acmeValidation,
         inRestore: 'data',

@@ -10,6 +10,13 @@ import { isRsa, pairTypeOf } from './key-type.ts';
 /** Marks numbers that JSON.stringify would write as strings. */
 const LONG = 'number:';
 
+/** Says which usable versions a backup would lack, because its format has one version for each number. */
+export function omissionOf({ key, versions }: WholeKey): string | undefined {
+  const last = (key.minAvailable || 1) + versions.findLastIndex(({ twins }) => twins !== undefined);
+  if (last < key.minDecryption || !versions.some(({ twins }) => twins)) return undefined;
+  return `its version ${last} exists twice since a restore or undelete, and only one can be copied: rotate the key, rewrap its ciphertexts, and raise min_decryption_version to ${last + 1}`;
+}
+
 export function backupText(name: string, { key, versions }: WholeKey): string {
   const { latest, minDecryption, minEncryption = 0, minAvailable = 0 } = key;
   const first = Math.max(1, minAvailable);

@@ -8,8 +8,9 @@ import {
   type StorageTransaction,
   type StorageView,
 } from '../../../../vault/index.ts';
+import { warningsField } from '../../common-fields.ts';
 import type { PrepareUse } from '../../first-use.ts';
-import { backupText } from '../keys/backup.ts';
+import { backupText, omissionOf } from '../keys/backup.ts';
 import { invalid, refused, unknownKey } from '../keys/faults.ts';
 import {
   type InMount,
@@ -44,7 +45,16 @@ export const backupOperations = (prepare: PrepareUse): readonly Operation[] => [
     capability: 'read',
     engine: ENGINE,
     request: keyFields,
-    response: { revision, backup },
+    response: {
+      revision,
+      backup,
+      omission: {
+        type: 'string',
+        httpUnset: 'left-out',
+        about: 'Why the backup is incomplete, if it is',
+      },
+      warnings: warningsField,
+    },
     run: {
       kind: 'procedure',
       async handle(c, { name }) {
@@ -62,7 +72,14 @@ export const backupOperations = (prepare: PrepareUse): readonly Operation[] => [
             throw refused('back up', 'it was changed concurrently, retry');
           keys.write({ storage, mount }, name, whole);
         });
-        return { backup: backupText(name, { key: whole, versions }) };
+        const omission = omissionOf({ key, versions });
+        return {
+          backup: backupText(name, { key: whole, versions }),
+          ...(omission && {
+            omission,
+            warnings: [`The backup is incomplete, because ${omission}`],
+          }),
+        };
       },
     },
   }),

@@ -1,0 +1,160 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { hasDirectory, startDirectory } from '../../harness/directory.ts';
+import { hasPostgres, type Postgres, startPostgres } from '../../harness/servers/postgres.ts';
+import { rewindableVault } from './two-states.ts';
+
+describe.runIf(hasPostgres)('with PostgreSQL', () => {
+  let db: Postgres;
+  let count = 0;
+  beforeAll(async () => {
+    db = await startPostgres();
+  });
+  afterAll(async () => await db?.[Symbol.asyncDispose]());
+
+  const exists = async ({ username }: { readonly username: string }) =>
+    (await db.query('SELECT 1 FROM pg_roles WHERE rolname = $1', [username])).length > 0;
+
+  async function databaseVault() {
+    const v = await rewindableVault('database');
+    const admin = `admin${++count}`;
+    const account = { db_name: 'app', username: `reports${count}`, rotation_period: '24h' };
+    await db.query(
+      `CREATE ROLE ${admin} SUPERUSER LOGIN PASSWORD 'first'; CREATE ROLE ${account.username} LOGIN`,
+    );
+    const connect = (name: string, fields: object = {}) =>
+      v.write(`database/config/${name}`, {
+        plugin_name: 'postgresql-database-plugin',
+        connection_url: `postgresql://{{username}}:{{password}}@127.0.0.1:${db.port}/postgres?sslmode=disable`,
+        allowed_roles: ['*'],
+        username: admin,
+        password: 'first',
+        ...fields,
+      });
+    await v.save();
+    await connect('app');
+    await v.write('database/static-roles/reports', account);
+    const creation_statements = [`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`];
+    await v.write('database/roles/app', { db_name: 'app', creation_statements, default_ttl: '1h' });
+    return { ...v, admin, account, connect, login: () => v.ask('GET database/creds/app') };
+  }
+
+  test('passwords work again, and leases end when they should', async () => {
+    await using v = await databaseVault();
+    const renewed = await v.login();
+    const revoked = await v.login();
+    await v.save();
+    await v.write('sys/leases/renew', { lease_id: renewed.lease_id, increment: '5h' });
+    await v.write('sys/leases/revoke', { lease_id: revoked.lease_id });
+    const issued = await v.login();
+    const { client_token } = await v.write('auth/token/create');
+    const orphaned = await v.ask('GET database/creds/app', undefined, {
+      'x-vault-token': client_token,
+    });
+    await v.write('database/rotate-role/reports');
+    await v.write('database/rotate-root/app');
+    await v.restore();
+    expect(await v.refused()).toEqual(['database/config/app', 'database/static-roles/reports']);
+    expect(await v.carry()).toHaveLength(6);
+    expect(await v.refused()).toEqual([]);
+    await db.queryAs(await v.ask('GET database/static-creds/reports'), 'SELECT 1');
+    await v.until(async () => !(await exists(orphaned)));
+    expect((await v.send('POST sys/leases/renew', { lease_id: revoked.lease_id })).status).toBe(
+      400,
+    );
+    expect(await exists(issued)).toBe(true);
+    v.fixture.clock.advance(3_600_000);
+    await v.until(async () => !(await exists(issued)));
+    expect(await exists(renewed)).toBe(true);
+  });
+
+  test('a lease and a static role bring their connection', async () => {
+    await using v = await databaseVault();
+    const login = await v.login();
+    await v.write('database/rotate-root/app');
+    await v.restore();
+    await v.carry();
+    await v.write('sys/leases/revoke', { lease_id: login.lease_id });
+    expect(await exists(login)).toBe(false);
+    await v.write('database/rotate-role/reports');
+  });
+
+  test.each(['repaired', 'outdated'])(
+    'the server decides if a password was written after the restore: %s',
+    async (password) => {
+      await using v = await databaseVault();
+      await v.save();
+      await v.write('database/rotate-root/app');
+      await v.restore();
+      if (password === 'repaired') await db.query(`ALTER ROLE ${v.admin} PASSWORD 'repaired'`);
+      await v.connect('app', { password, verify_connection: false });
+      await v.carry();
+      await v.until(async () => (await v.refused()).length === 0);
+      await v.login();
+      expect(await v.differences()).toEqual([]);
+    },
+  );
+
+  test.each(['app', 'other'])(
+    'a connection and a role that were created again as "%s" lock nobody out',
+    async (name) => {
+      await using v = await databaseVault();
+      await v.save();
+      await v.ask('DELETE database/static-roles/reports');
+      await v.ask('DELETE database/config/app');
+      await v.connect(name);
+      await v.write('database/static-roles/renamed', { ...v.account, db_name: name });
+      await v.write(`database/rotate-root/${name}`);
+      await v.restore();
+      await v.carry();
+      expect(await v.refused()).toEqual([]);
+      expect((await v.ask('LIST database/static-roles')).keys).toEqual(['renamed']);
+      await v.login();
+    },
+  );
+});
+
+test.runIf(hasDirectory)("a directory's passwords and check-outs are carried forward", async () => {
+  await using ldap = await startDirectory();
+  await using v = await rewindableVault('ldap', 'auth/ldap');
+  for (const cn of ['vault', 'reports', 'shared'])
+    await ldap.admin.add(`cn=${cn},${ldap.base}`, {
+      objectClass: 'inetOrgPerson',
+      cn,
+      sn: cn,
+      userPassword: 'first',
+    });
+  const config = {
+    url: ldap.secureUrl,
+    certificate: ldap.ca,
+    binddn: ldap.manager,
+    bindpass: 'first',
+    userdn: ldap.base,
+  };
+  await v.write('ldap/config', config);
+  await v.write('auth/ldap/config', config);
+  await v.save();
+  await v.write('ldap/static-role/reports', { username: 'reports', rotation_period: '24h' });
+  await v.write('ldap/library/team', { service_account_names: ['shared'] });
+  await v.write('ldap/library/team/check-out');
+  await v.write('ldap/rotate-root');
+  await v.restore();
+  expect(await v.refused()).toEqual(['auth/ldap/config', 'ldap/config']);
+  await v.carry();
+  expect(await v.refused()).toEqual([]);
+  expect((await v.ask('GET ldap/library/team/status')).shared.available).toBe(false);
+  await v.write('ldap/library/team/check-in');
+  await v.write('ldap/rotate-role/reports');
+});
+
+test('the rotated field of a secret is carried forward, and the others go back', async () => {
+  await using v = await rewindableVault('kv-v2');
+  await v.write('kv-v2/data/db', { data: { host: 'right', password: 'first' } });
+  await v.write('kv-v2/rotation/db', { fields: ['password'] });
+  await v.save();
+  await v.write('kv-v2/rotate/db');
+  const { password } = (await v.ask('GET kv-v2/data/db')).data;
+  await v.write('kv-v2/data/db', { data: { host: 'wrong' } });
+  await v.restore();
+  expect(await v.carry()).toEqual(['mirror: rotated secret db, changed']);
+  expect((await v.ask('GET kv-v2/data/db')).data).toEqual({ host: 'right', password });
+});

@@ -1,0 +1,157 @@
+import { assert, expect } from 'vitest';
+import { quietLogger } from '../../../src/lib/telemetry/index.ts';
+import { plugins } from '../../../src/server/plugins.ts';
+import type { CarryTarget, CompareOptions, Difference, Holding } from '../../../src/vault/index.ts';
+import { storageOf } from '../../../src/vault/storage/storage-of.ts';
+import type { SoundView } from '../../../src/vault/storage/storage-view.ts';
+import { TransactionRunner } from '../../../src/vault/storage/transaction-runner.ts';
+import { startHttpVault } from '../../api/http/http-vault.ts';
+import type { Json } from '../../harness/everything/vault-api.ts';
+import type { VaultFixture } from '../../harness/vault.ts';
+
+const EVERYTHING = { start: Uint8Array.of(0), end: Uint8Array.of(0xff) };
+const { signal } = new AbortController();
+
+/** Sets a vault back to saved records, and compares it with the state that this has replaced. */
+export function twoStates(v: VaultFixture) {
+  const storage = storageOf(v.backend);
+  const runner = new TransactionRunner(storage, (tx) => v.backend.commit(tx, signal));
+  const { goingBack } = v.vault;
+  const transact: CarryTarget['transact'] = async (run) => {
+    const outcome = await runner.run(run, { signal });
+    assert(outcome.kind === 'done');
+    return outcome.result;
+  };
+  const records = async () => {
+    using view = v.store.view();
+    return await view.range({ ...EVERYTHING, limit: 10_000, deadlines: true });
+  };
+  let saved: Awaited<ReturnType<typeof records>> = [];
+  let replaced: SoundView | undefined;
+  let restoredAt = 0;
+  let isStarted = false;
+
+  async function compare(
+    options: Partial<CompareOptions>,
+    each: (difference: Difference) => unknown,
+  ) {
+    assert(replaced !== undefined);
+    using view = storage.view();
+    const all = {
+      nowMs: v.clock.nowMs,
+      allowsFormat6: true,
+      sourceKnows: (revision: number) => revision <= restoredAt,
+      ...options,
+    };
+    const lines: string[] = [];
+    for await (const difference of goingBack.differences(replaced, view, all)) {
+      await each(difference);
+      const { meaning, what, renamedTo, isAutomatic } = difference;
+      if (!isAutomatic)
+        lines.push(`${meaning}: ${what}${renamedTo === undefined ? '' : ` as ${renamedTo}`}`);
+    }
+    return lines.sort();
+  }
+
+  async function holdings() {
+    using view = storage.view();
+    const found: Holding[] = [];
+    for await (const holding of goingBack.holdings(view)) found.push(holding);
+    return found;
+  }
+
+  return {
+    compare,
+    holdings,
+    records,
+    async save() {
+      saved = await records();
+    },
+    async restore() {
+      replaced?.[Symbol.dispose]();
+      replaced = storage.view();
+      const puts = saved.map(({ key, value, expiresAtMs }) => ({
+        kind: 'put' as const,
+        key,
+        value,
+        ...(expiresAtMs && { expiresAtMs }),
+      }));
+      await v.backend.commit(
+        { reads: [], rangeReads: [], writes: [{ kind: 'delete-range', ...EVERYTHING }, ...puts] },
+        signal,
+      );
+      restoredAt = v.store.revision;
+    },
+    differences: (options: Partial<CompareOptions> = {}) => compare(options, () => {}),
+    /** Carries each difference twice, and requires that the second time writes nothing. */
+    carry: (options: Partial<CompareOptions> = {}) =>
+      compare(options, async ({ carry, what }) => {
+        await carry?.({ transact });
+        await carry?.({
+          async transact(run) {
+            using again = storage.transaction();
+            const result = await run(again);
+            expect([what, again.toTransaction().writes]).toEqual([what, []]);
+            return result;
+          },
+        });
+      }),
+    /** The paths of the stored passwords that their servers refuse. */
+    async refused() {
+      const paths: string[] = [];
+      for (const { works, mount, path } of await holdings()) {
+        const c = {
+          mount,
+          namespace: mount.area(0).namespace,
+          nowMs: v.clock.nowMs,
+          signal,
+          log: quietLogger,
+          transact,
+        };
+        if ((await works?.(c)) === false) paths.push(path);
+      }
+      return paths.sort();
+    },
+    /** Lets background jobs run until something is true. */
+    async until(isSo: () => Promise<boolean>) {
+      if (!isStarted) v.vault.start();
+      isStarted = true;
+      const step = () => {
+        v.clock.advance(1000);
+        return isSo();
+      };
+      await expect.poll(step).toBe(true);
+    },
+    [Symbol.dispose]: () => replaced?.[Symbol.dispose](),
+  };
+}
+
+export type Rewindable = Awaited<ReturnType<typeof rewindableVault>>;
+
+/** A vault with every plug-in. @param mounts types, each of which is mounted under its name. */
+export async function rewindableVault(...mounts: readonly string[]) {
+  const http = await startHttpVault(plugins().filter(({ type }) => type !== 'kv'));
+  http.vault.clock.nowMs = Date.now();
+  const states = twoStates(http.vault);
+  const send: typeof http.ask = (line, ...rest) => http.ask(line.replace(' ', ' /v1/'), ...rest);
+  const ask = async (...request: Parameters<typeof send>): Promise<Json> => {
+    const { status, text, json } = await send(...request);
+    if (status >= 300) throw new Error(`${request[0]}: ${status} ${text}`);
+    return json?.auth ?? { lease_id: json?.lease_id, ...json?.data };
+  };
+  for (const path of mounts)
+    await ask(`POST sys/${path.startsWith('auth/') ? '' : 'mounts/'}${path}`, {
+      type: path.split('/').at(-1),
+    });
+  return {
+    ...states,
+    fixture: http.vault,
+    send,
+    ask,
+    write: (path: string, body: object = {}) => ask(`POST ${path}`, body),
+    async [Symbol.asyncDispose]() {
+      states[Symbol.dispose]();
+      await http[Symbol.asyncDispose]();
+    },
+  };
+}
