@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
+import { systemKey } from '../../../../src/barrier/index.ts';
 import { type Item, item, structure } from '../../../../src/plugins/engines/kmip/protocol/ttlv.ts';
+import { NEW_KEY_RECORD } from '../../../../src/vault/index.ts';
 import { inRole, servedVault } from './served-vault.ts';
 import {
   attribute,
@@ -132,4 +134,18 @@ it('Export refuses the keys that Get refuses, and an invalid import stores nothi
   for (const step of [...faults.map((fault) => importOf('1', 1, fault)), importOf('', 1)])
     expect((await client.call(...step)).outcome).toMatch(/^(InvalidField|FeatureNotSupported)$/);
   expect((await client.call('locate')).ids).toHaveLength(2);
+});
+
+it('replacing a key makes a backup due, and the replaced one can be undeleted beside it', async () => {
+  const { v, client } = await servedVault();
+  await v.call('kmip.putRole', { ...inRole, replaceExisting: true });
+  await client.call(...importOf('a/b', 1));
+  const before = v.store.revision;
+  await client.call(...importOf('a/b', 2, REPLACE));
+  using view = v.store.view();
+  expect(view.get(systemKey(NEW_KEY_RECORD))?.revision).toBeGreaterThan(before);
+  await v.call('deleted.undelete', { item: 'kmip/scope/db', as: 'previous' });
+  const ids = (await client.call('locate')).ids.toSorted();
+  const keys = await client.batch(ids.map((id) => ['get', uid(id)]));
+  expect(keys.all('KeyMaterial')).toEqual([Buffer.alloc(32, 2), Buffer.alloc(32, 1)]);
 });
