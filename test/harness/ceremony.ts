@@ -124,8 +124,8 @@ export class CeremonyGround implements AsyncDisposable {
     const node = new NodeProcess(folder, configWith(founded ?? slots));
     await node.start();
     const ca = readFileSync(join(node.dataDir, 'tls', 'ca.pem'), 'utf8');
-    const open = (token: string | undefined) =>
-      connect({ addresses: [node.ready.apiAddress], ca, token });
+    const open = (token: string | undefined, newCaPem = '') =>
+      connect({ addresses: [node.ready.apiAddress], ca: ca + newCaPem, token });
     let own: string | undefined;
     if (founded !== undefined) {
       await using client = await open(undefined);
@@ -141,17 +141,21 @@ export class CeremonyGround implements AsyncDisposable {
       ...asReached(hsm),
       name: `${ENGINE_HSM}${hsm.name}`,
     }));
-    const ground = clusterEnvironment({ slots: reached, hsms }, (token) => open(token ?? own), {
-      async putPin(slot, pin) {
-        const file = slots.tokens.find(({ name }) => name === slot)?.pinFile;
-        if (file === undefined) return undefined;
-        rmSync(file);
-        writeFileSync(file, pin.reveal(), { mode: 0o400 });
-        return file;
+    const ground = clusterEnvironment(
+      { slots: reached, hsms },
+      (token, pem) => open(token ?? own, pem),
+      {
+        async putPin(slot, pin) {
+          const file = slots.tokens.find(({ name }) => name === slot)?.pinFile;
+          if (file === undefined) return undefined;
+          rmSync(file);
+          writeFileSync(file, pin.reveal(), { mode: 0o400 });
+          return file;
+        },
+        officerPin: async () => SecretBytes.take(utf8Bytes(SO_PIN)),
+        tryBackup: () => Promise.reject(new Error('Backups are tried by the command line')),
       },
-      officerPin: async () => SecretBytes.take(utf8Bytes(SO_PIN)),
-      tryBackup: () => Promise.reject(new Error('Backups are tried by the command line')),
-    });
+    );
     return new CeremonyGround(folder, node, ground, (tokens) =>
       node.configure(configWith({ tokens, shares: [] })),
     );

@@ -144,7 +144,7 @@ export function holdsEveryKind(makeToken: () => Promise<TokenAddress>, remarks =
   });
 
   it('ends a compromise in a ceremony that continues the chain', async () => {
-    expect(await hold('end-compromise')).toEqual(accepted);
+    expect(await hold('end-compromise')).toMatchObject({ faults: [], live: [] });
     const { call } = cluster.ground;
     expect(await call('seal.getCompromise', {})).toMatchObject({ finished: true, dropped: [] });
     expect(await checkLive(transcripts, call)).toMatchObject({ faults: [], chainChecked: true });

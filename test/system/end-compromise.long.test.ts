@@ -26,7 +26,7 @@ import { foundGuarded, SLOWLY } from '../server/keys/dual-control/guarded-cluste
 type Keys = Awaited<ReturnType<typeof openedSnapshot>>;
 
 const REPLICA = 4;
-const poll = <T>(read: () => Promise<T>) => expect.poll(read, { ...SLOWLY, timeout: 45_000 });
+const poll = <T>(read: () => Promise<T>) => expect.poll(read, SLOWLY);
 const outcomeOf = (request: Promise<unknown>) =>
   request.then(
     () => 'accepted',
@@ -36,10 +36,12 @@ const slotsIn = (folder: string) => [
   { name: 'dev', kind: 'dev' as const, path: join(folder, 'dev.key') },
 ];
 
+const caFileOf = (cluster: TestCluster) => join(cluster.node(1).dataDir, 'tls', 'ca.pem');
+
 function toolsOf(cluster: TestCluster) {
-  const ca = () => readFileSync(cluster.caFile, 'utf8');
+  const ca = () => readFileSync(caFileOf(cluster), 'utf8');
   const firstCa = ca();
-  const operator = async (line: string, caFile = cluster.caFile) => {
+  const operator = async (line: string, caFile = caFileOf(cluster)) => {
     const run = inProcess({
       STRONGROOM_ADDR: cluster.addresses.slice(0, 3).join(','),
       STRONGROOM_CACERT: caFile,
@@ -170,7 +172,7 @@ test('no key of an old backup is accepted or decrypts a value, also at a replica
   const newToken = await batchToken();
   const expectEnded = async (name: string) => {
     await operator('kv put secret/db password=second');
-    expect(await status()).not.toContain('secret/data/db');
+    expect(await status()).toMatch(/Still to replace(?!.*secret\/data\/db)/s);
     await poll(() => everywhere(newToken)).toEqual(['accepted']);
     expect(await everywhere(oldToken)).toEqual(['auth.permission-denied']);
     for (const to of [1, 3, REPLICA])
@@ -192,7 +194,7 @@ test('no key of an old backup is accepted or decrypts a value, also at a replica
   await poll(() => everywhere(newToken)).toEqual(['auth.permission-denied']);
   // The command finishes although its own file has only the CA that it replaces.
   const copy = join(cluster.folder, 'copy.pem');
-  writeFileSync(copy, readFileSync(cluster.caFile));
+  writeFileSync(copy, readFileSync(caFileOf(cluster)));
   expect(await operator('operator end-compromise --yes --again', copy)).toContain('Finished');
 });
 

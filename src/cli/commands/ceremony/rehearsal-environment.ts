@@ -41,7 +41,8 @@ export async function rehearsalEnvironment(
     const own = isFounded ? await node.initialise() : undefined;
     // A node needs a new slot in its configuration before the cluster adds it.
     if (added.length > 0) await node.start([...before, ...added]);
-    const open = (token: string | undefined) => node.connect(token ?? own);
+    const open = (token: string | undefined, newCaPem?: string) =>
+      node.connect(token ?? own, newCaPem);
     const duties = {
       ...nodeActions(io, node.configFile, open),
       officerPin: async (slot: string) =>

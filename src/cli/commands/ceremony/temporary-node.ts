@@ -61,10 +61,10 @@ export class TemporaryNode implements AsyncDisposable {
     await startNodeProcess(this.#node, nodeProgram(process.argv[1] ?? ''), this.#io.signal);
   }
 
-  connect(token: string | undefined): Promise<ApiClient> {
+  connect(token: string | undefined, newCaPem = ''): Promise<ApiClient> {
     return this.#io.connect({
       addresses: [this.#config?.api.listen ?? ''],
-      caPem: readFileSync(join(this.#node.dataDir, 'tls', 'ca.pem'), 'utf8'),
+      caPem: readFileSync(join(this.#node.dataDir, 'tls', 'ca.pem'), 'utf8') + newCaPem,
       token,
       insecurePlaintext: false,
       namespace: '',

@@ -72,6 +72,8 @@ export const compromiseCommands: CommandTable = {
 
 async function endCompromise(cli: Cli): Promise<number> {
   const { io, options } = cli;
+  // A policy is recorded only up to the first change.
+  if (options.flag('show-policy')) await cli.call('compromise.list', {}, {});
   let status = await cli.call('seal.getCompromise', {}, {});
   const isRecent = !status.finished || Date.now() - status.startedAtMs < SAME_COMPROMISE_MS;
   if (status.epoch > 0 && isRecent && !options.flag('again'))

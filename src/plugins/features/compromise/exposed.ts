@@ -17,6 +17,7 @@ import {
 
 /** Records that are read from one view. A view that stays open would hold up a scrub. */
 const PAGE = 200;
+const TOKEN_KIND = systemKind.token;
 
 export type ExposedKind =
   | 'tokens'
@@ -137,7 +138,7 @@ function* otherReaders(core: VaultCore, at: StateMount, declared: RecordKind): I
     what: `${kind} that were issued before`,
     material: [idOf(at, number, ...names)],
   });
-  if (isSystem(at) && number === systemKind.token)
+  if (isSystem(at) && number === TOKEN_KIND)
     yield (_, path, value) => {
       const { revoked, expiresAtMs } = decodeRecord<TokenRecord>(value);
       const hasEnded = revoked !== undefined || (expiresAtMs !== 0 && expiresAtMs <= nowMs);
