@@ -1,8 +1,9 @@
 /** Carries deleted keys into another state, where they wait too. Each item is one difference, found by its head record. */
+
 import { hex } from '../../lib/index.ts';
 import type { GoingBack } from '../going-back/going-back.ts';
 import type { KeyRule, RecordPair } from '../plugin/in-restore.ts';
-import { fingerprintsOf } from '../plugin/restore-rules.ts';
+import { fingerprintsOf, firstName } from '../plugin/restore-rules.ts';
 import { addDeletedItem, readItem, waitingItem } from '../records/deleted-item.ts';
 import { decodeRecord } from '../records/record-areas.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
@@ -54,10 +55,17 @@ async function isInTarget(
       String(kind),
     ])) {
       const path = saved.path.slice(2);
-      const stored = unlessDamaged(() => target.storage.get(target.mount.area(kind), path));
-      const present = stored && stored !== DAMAGED ? fingerprintsOf(rule, path, stored) : [];
-      const isPresent = fingerprintsOf(rule, path, saved.value).every((one) =>
-        present.includes(one),
+      const wanted = fingerprintsOf(rule, path, saved.value);
+      const storedAs = (name: string) =>
+        unlessDamaged(() => target.storage.get(target.mount.area(kind), path.with(-1, name)));
+      const isKey = (name: string) => {
+        const stored = storedAs(name);
+        const present = stored && stored !== DAMAGED ? fingerprintsOf(rule, path, stored) : [];
+        return wanted.every((one) => present.includes(one));
+      };
+      // A key that was carried before may have taken its name.
+      const isPresent = isKey(
+        firstName(path.at(-1) ?? '', (name) => isKey(name) || !storedAs(name)),
       );
       if (!isPresent || ++count > COMPARED_MAX) return false;
     }

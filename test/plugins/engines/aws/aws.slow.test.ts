@@ -8,6 +8,7 @@ import { awsEngine } from '../../../../src/plugins/engines/index.ts';
 import { type HttpVault, startHttpVault } from '../../../api/http/http-vault.ts';
 import { type FaultyFront, startFaultyFront } from '../../../harness/servers/faulty-front.ts';
 import { hasMoto, MOTO_ACCOUNT, type Moto, startMoto } from '../../../harness/servers/moto.ts';
+import { twoStates } from '../../../vault/going-back/two-states.ts';
 
 /** The rights that `docs/guides/engines/cloud-credentials.md` names, and that for sessions, which AWS itself does not require. */
 const RIGHTS = [
@@ -414,6 +415,16 @@ describe.runIf(hasMoto())('credentials for AWS', () => {
       return keys.length === 1 && keys[0] !== data.access_key;
     });
     expect((await read('creds/deploy')).data).toHaveProperty('secret_key');
+  });
+
+  it('the rotated root credential is carried forward after a restore', async () => {
+    using states = twoStates(http.vault);
+    await states.save();
+    await post('config/rotate-root');
+    await states.restore();
+    expect(await states.refused()).toContain('aws/config/root');
+    expect(await states.carry()).toContain('mirror: root credential, changed');
+    expect(await states.refused()).not.toContain('aws/config/root');
   });
 
   it('never appear in the audit log, and the secret key of the vault in no answer', async () => {

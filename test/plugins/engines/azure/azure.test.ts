@@ -8,6 +8,7 @@ import {
   SHOP,
   startMicrosoftGraph,
 } from '../../../harness/servers/microsoft-graph.ts';
+import { twoStates } from '../../../vault/going-back/two-states.ts';
 
 let graph: MicrosoftGraph;
 let front: FaultyFront;
@@ -176,6 +177,16 @@ it('the secret of the vault itself is replaced, and the old one ends when the ne
 });
 
 /** What the vault has created for leases, and not removed. */
+it('the rotated root credential is carried forward after a restore', async () => {
+  using states = twoStates(http.vault);
+  await states.save();
+  await post('rotate-root');
+  await states.restore();
+  expect(await states.refused()).toContain('azure/config');
+  expect(await states.carry()).toContain('mirror: root credential, changed');
+  expect(await states.refused()).not.toContain('azure/config');
+});
+
 const made = () => ({
   applications: [...graph.applications.values()].filter(({ uniqueName }) => uniqueName !== ''),
   principals: [...graph.principals],

@@ -5,6 +5,7 @@ import { googleEngine } from '../../../../src/plugins/engines/index.ts';
 import { type HttpVault, startHttpVault } from '../../../api/http/http-vault.ts';
 import { type FaultyFront, startFaultyFront } from '../../../harness/servers/faulty-front.ts';
 import { type GoogleIam, startGoogleIam } from '../../../harness/servers/google-iam.ts';
+import { twoStates } from '../../../vault/going-back/two-states.ts';
 
 let google: GoogleIam;
 let front: FaultyFront;
@@ -138,6 +139,16 @@ it('the key of the vault itself is replaced, and the old one ends when the new o
   );
   const { text } = await http.ask('GET /v1/gcp/config');
   expect(text).not.toContain('PRIVATE');
+});
+
+it('the rotated root credential is carried forward after a restore', async () => {
+  using states = twoStates(http.vault);
+  await states.save();
+  await post('config/rotate-root');
+  await states.restore();
+  expect(await states.refused()).toContain('gcp/config');
+  expect(await states.carry()).toContain('mirror: root credential, changed');
+  expect(await states.refused()).not.toContain('gcp/config');
 });
 
 const TOPIC = '//pubsub.googleapis.com/projects/shop/topics/orders';

@@ -214,7 +214,11 @@ function stricterSettings(pair: RecordPair): Change | undefined {
   const target = keyIn(pair.target, name);
   if (source === undefined || target === undefined) return undefined;
   const { record } = target;
-  const isSameKey = mayJoin(source, target) && agreeOn(source, target) !== false;
+  // The oldest version tells, because the newest may have been carried into another key of the same name.
+  const first = Math.max(source.record.minAvailable ?? 1, record.minAvailable ?? 1);
+  const isMerged =
+    isContinued(source, target, first) || (pair.allowsFormat6 && canBeTwins(source, target, first));
+  const isSameKey = isMerged && agreeOn(source, target, first) !== false;
   const minDecryption = raisedMinimum(source, target);
   const { minEncryption = 0, isDeleted, mayDelete } = isSameKey ? source.record : record;
   const changes: (readonly [string, Partial<KeyRecord>])[] = [];
