@@ -15,7 +15,7 @@ test('a restore with --carry-forward retains an audit device, a deleted user and
   await client.call('audit.enable', {
     name: 'siem',
     type: 'file',
-    options: { file_path: 'discard' },
+    path: 'discard',
   });
   await ok('delete auth/userpass/users/ana');
   await ok('operator consistency set --outage 0');
