@@ -1,4 +1,3 @@
-import type { HandlerResponseOf } from '../../../lib/wire/index.ts';
 import { DAMAGED, unlessDamaged } from '../../../vault/index.ts';
 import { policies } from '../../../vault/policy-store/index.ts';
 import { selectedNamespace } from './originals.ts';
@@ -22,12 +21,12 @@ export async function* restorePolicy(job: RestoreJob): Steps {
   if (present?.text === policy) return yield [{ result: 'same', path, detail: '' }];
   const send = (operation: string, fields = {}) =>
     job.context.delegate({ operation, payload: { name, ...fields }, asCallerIn: target });
-  const current: HandlerResponseOf<'policy.get'> = present?.casRequired
+  const current: { readonly version?: number } = present?.casRequired
     ? await send('policy.get')
     : {};
   const fields = { policy, cas: current.version };
   guard.requireRequest('policy.put', { name, ...fields }, { exists: found !== undefined });
-  const { warnings = [] }: HandlerResponseOf<'policy.put'> = write
+  const { warnings = [] }: { readonly warnings?: readonly string[] } = write
     ? await send('policy.put', fields)
     : {};
   yield [
