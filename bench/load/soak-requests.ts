@@ -90,7 +90,10 @@ export class SoakRequests implements Disposable {
       token: '',
     });
     await this.#send('GET', 'secret/data/db', undefined, { namespace, token: auth.client_token });
-    if (number >= TENANTS) await this.#send('DELETE', `sys/namespaces/tenant-${number - TENANTS}`);
+    if (number < TENANTS) return;
+    const oldest = `sys/namespaces/tenant-${number - TENANTS}`;
+    await this.#send('DELETE', oldest);
+    await this.#send('POST', 'sys/deleted/purge', { items: [oldest] });
   }
 
   /** @returns the body of a login. */

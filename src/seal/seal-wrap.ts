@@ -300,7 +300,7 @@ export class SealWrap implements Disposable {
     const advice =
       others.length === 0
         ? 'first add or repair a slot in another HSM'
-        : 'repair its HSM, or if that is lost for good, first disable these mounts ("strongroom operator damaged list" names them)';
+        : 'repair its HSM, or if that is lost for good, first disable and purge these mounts ("strongroom operator damaged list" names them)';
     throw new StrongroomError(
       'seal.last-slot',
       `Cannot remove slot "${name}": no other HSM can decrypt the seal-wrapped mounts, and neither can key shares; ${advice}`,

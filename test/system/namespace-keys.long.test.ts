@@ -47,6 +47,7 @@ test('tenants outlast rotations, a killed leader, a lost disk and a restore, on 
   for (const name of ['kept', 'deleted']) await addTenant(client, name);
   await expectEverywhere(cluster, client, { present: ['early', 'kept', 'deleted'], absent: [] });
   await client.call('namespace.delete', { path: 'deleted' });
+  await client.call('deleted.purge', { items: ['deleted'] });
   await client.call('seal.rotateKeyring', {});
   await client.call('seal.rotateRoot', { compromise: true });
   await addTenant(client, 'late');

@@ -213,6 +213,7 @@ test.skipIf(!softHsmInstalled)(
     expect(await codeOf(client.call('seal.removeSlot', { name: 'old' }))).toBe('seal.last-slot');
 
     await client.call('namespace.unmount', { path: 'bank' });
+    await client.call('deleted.purge', { items: ['bank'] });
     await client.call('seal.removeSlot', { name: 'old' });
     await mount('second');
     for (let round = 0; round < 2; round++) await client.call('seal.rotateKeyring', {});
@@ -231,6 +232,7 @@ test.skipIf(!softHsmInstalled)(
       shares: shares.slice(0, 2),
     });
     await client.call('namespace.unmount', { path: 'bank' });
+    await client.call('deleted.purge', { items: ['bank'] });
     await mount('third');
   },
 );

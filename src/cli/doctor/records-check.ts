@@ -8,7 +8,7 @@ const OF_DAMAGED = `restore it from a backup, write it again, or delete it (docs
 const OF_UNREADABLE =
   'try another token. If none works, restore the snapshot into a new cluster (docs/guides/problems/damaged-records.md)';
 const OF_WRAPPED =
-  'repair its HSM. If that is lost for good, add a new one and disable the mount (docs/guides/operations/hsm-failures.md)';
+  'repair its HSM. If that is lost for good, add a new one and disable and purge the mount (docs/guides/operations/hsm-failures.md)';
 
 export const recordsCheck: Check = {
   id: 'records',

@@ -43,11 +43,12 @@ export async function* mountsOf(
 export async function* mountsWithDeleted(
   storage: StorageView,
   namespace: Uuid,
-  type: string,
+  type?: string,
 ): AsyncIterable<MountRef & { readonly isDeleted?: true }> {
   yield* mountsOf(storage, namespace, type);
   for await (const { path, mount } of waitingItems(storage, namespace, 'mount'))
-    if (mount.type === type) yield { ...mountRef(namespace, path, mount), isDeleted: true };
+    if (type === undefined || mount.type === type)
+      yield { ...mountRef(namespace, path, mount), isDeleted: true };
 }
 
 export async function mountOfId(

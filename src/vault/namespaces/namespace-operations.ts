@@ -367,7 +367,10 @@ async function mark(
   above: LeftTo,
 ): Promise<string | undefined> {
   const found = await requireEmpty(storage, full);
-  await unlessKeyless(found, () => issued.requireNone(storage, fromHex(found.uuid)));
+  const hasKey = await unlessKeyless(found, async () => {
+    await issued.requireNone(storage, fromHex(found.uuid));
+    return true;
+  });
   await unlessKeyless(
     found,
     async () => await issued.namespaceEnds?.(storage, fromHex(found.uuid), above),
@@ -375,8 +378,11 @@ async function mark(
   // The next tenant with this name must not be redirected to where parts of this one have moved.
   for await (const { path } of storage.walk(forwardings, full)) storage.delete(forwardings, path);
   const { deletedItems } = issued;
-  const waits = found.deleting !== true && deletedItems.waitingMs(storage) > 0;
-  if (waits && (await unlessKeyless(found, async () => retire(storage, full, found)))) {
+  if (hasKey && found.deleting !== true && deletedItems.waitingMs(storage) > 0) {
+    eraseCredentials(storage, fromHex(found.uuid));
+    storage.declare(`namespace-key:${found.uuid}`);
+    storage.delete(records, full);
+    storage.delete(ids, [found.uuid]);
     const isConsented = deletedItems.isDualControlOn;
     const deletion = { id: found.uuid, path: above.name, hasKeys: true, isConsented };
     deletedItems.add(storage, above.namespace, {
@@ -389,17 +395,4 @@ async function mark(
   storage.put(records, full, encodeRecord({ ...found, deleting: true }));
   scheduleErasure(storage, found.uuid, full.join('/'));
   return found.uuid;
-}
-
-/** Frees a namespace's path and ends its tokens. Its key and its other records stay. */
-function retire(
-  storage: StorageTransaction,
-  full: readonly string[],
-  { uuid }: NamespaceRecord,
-): true {
-  eraseCredentials(storage, fromHex(uuid));
-  storage.declare(`namespace-key:${uuid}`);
-  storage.delete(records, full);
-  storage.delete(ids, [uuid]);
-  return true;
 }

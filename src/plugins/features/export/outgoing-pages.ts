@@ -7,6 +7,7 @@ import {
   encodeRecord,
   type MountRef,
   mountsOf,
+  mountsWithDeleted,
   type NamespaceRef,
   pluginError,
   ROOT_NAMESPACE,
@@ -71,7 +72,7 @@ export async function* outgoingPages(
   const barrier = deps.core.records.barrier().aside();
   const view = deps.core.backend.store.view();
   using storage = openStorageView({ view, barrier });
-  const sent = await sentNamespaces(storage, scope);
+  const sent = await sentNamespaces(storage, outgoing);
   const copy = move === undefined ? new Copy(deps, report) : undefined;
   const carry =
     copy?.carry ?? carryMoved(deps, new Set(sent.map(({ ref }) => hex(ref.uuid))), report);
@@ -117,13 +118,16 @@ export async function* outgoingPages(
   yield { kind: 'end', receipt, managedKeys: [...managedKeys], ...(await needs.all(storage)) };
 }
 
-async function sentNamespaces(storage: StorageView, { namespace, mount }: ExportScope) {
+async function sentNamespaces(storage: StorageView, { scope, move }: Outgoing) {
+  const { namespace, mount } = scope;
+  // Deleted mounts move too, so they need the same rights and checks.
+  const mountsIn = move === undefined ? mountsOf : mountsWithDeleted;
   const byId = (mounts: readonly MountRef[]) => new Map(mounts.map((one) => [hex(one.uuid), one]));
   if (mount !== undefined) return [{ ref: namespace, mounts: byId([mount]) }];
   const sent: SentNamespace[] = [];
   for (const ref of await namespacesOf(storage, namespace)) {
     const mounts: MountRef[] = [];
-    for await (const one of mountsOf(storage, ref.uuid)) mounts.push(one);
+    for await (const one of mountsIn(storage, ref.uuid)) mounts.push(one);
     sent.push({ ref, mounts: byId(mounts) });
   }
   return sent;
