@@ -115,6 +115,8 @@ describe('export to-cluster', { timeout: 240_000 }, () => {
     const { pageAt, deliver } = await beginMove('undone');
     for (const number of [0, 1, 2]) await deliver((await pageAt(number)).page);
     await there.api.ask('DELETE sys/namespaces/undone');
+    expect((await here.run(command('undone --move'))).err).toContain('purge that first');
+    await there.api.ask('POST sys/deleted/purge', { items: ['undone'] });
     expect(await here.run(command('undone --move'))).toMatchObject({ status: 0 });
     expect(await there.api.in('undone').read('kv/key')).toEqual({ value: 'canary' });
   });

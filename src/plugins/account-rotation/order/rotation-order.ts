@@ -1,5 +1,5 @@
-import { StrongroomError } from '../../../lib/index.ts';
-import type { StorageTransaction, StorageView } from '../../../vault/index.ts';
+import { hex, StrongroomError } from '../../../lib/index.ts';
+import { type StorageTransaction, type StorageView, waitingItem } from '../../../vault/index.ts';
 import type { RotationOf } from '../password-rotator.ts';
 import type { RotatingAccount } from '../rotating-account.ts';
 import { keyOf, type OrderNeighbours, readNeighbours, writeNeighbours } from './order-records.ts';
@@ -38,6 +38,12 @@ export class RotationOrder {
 
   /** Reads a rotation's state; undefined if the rotation doesn't exist. */
   stateOf(storage: StorageView, { mount, name }: RotationRef): OrderedRotation | undefined {
+    if (waitingItem(storage, mount.area(0).namespace, 'mount', hex(mount.uuid))) return undefined;
+    return this.#stored(storage, { mount, name });
+  }
+
+  /** Like `stateOf`, but also in a deleted mount, which may return. */
+  #stored(storage: StorageView, { mount, name }: RotationRef): OrderedRotation | undefined {
     return this.engineOf(mount.type)?.stateOf({ storage, mount }, name);
   }
 
@@ -97,7 +103,7 @@ export class RotationOrder {
   passOn(storage: StorageTransaction, of: RotationRef, nowMs: number): void {
     for (const { mount, name } of this.#neighbours(storage, of).followers) {
       const engine = this.engineOf(mount.type);
-      const found = engine?.stateOf({ storage, mount }, name);
+      const found = this.stateOf(storage, { mount, name });
       if (engine === undefined || found === undefined || found.account.next !== undefined) continue;
       const dueAtMs = found.isPlanned ? found.account.dueAtMs : nowMs;
       if (dueAtMs > 0 && dueAtMs <= nowMs)
@@ -187,7 +193,7 @@ export class RotationOrder {
     // Followers in removed mounts are dropped, because removing a mount leaves their links behind.
     const others = followers.filter(
       (follower) =>
-        keyOf(follower) !== (gone && keyOf(gone)) && this.stateOf(storage, follower) !== undefined,
+        keyOf(follower) !== (gone && keyOf(gone)) && this.#stored(storage, follower) !== undefined,
     );
     if (added !== undefined && others.length >= FOLLOWERS_MAX)
       throw orderRefused(`more than ${FOLLOWERS_MAX} rotations would directly follow the same one`);

@@ -19,6 +19,7 @@ import {
   type StorageTransaction,
   type StorageView,
   systemKind,
+  waitingItem,
 } from '../../../vault/index.ts';
 import { requireFreePath } from '../../../vault/mounts/index.ts';
 import {
@@ -224,8 +225,17 @@ async function begin(
   await c.transact(async (storage) => {
     if (isSameSecret(arrival.progress(storage)?.secret ?? '', secret)) return;
     const uuids = plan.namespaces.map(({ record }) => record.uuid);
+    const earlier = arrival.staged(storage)?.namespaces.map(({ record }) => record.uuid) ?? [];
     arrival.discard(storage, uuids);
     await requireUnused(storage, staged);
+    // A namespace that is neither served nor staged has a key only while it waits for its purge.
+    const isWaiting = plan.mount
+      ? waitingItem(storage, namespace.uuid, 'mount', plan.mount.uuid)
+      : uuids.some(
+          (id) => !earlier.includes(id) && core.records.barrier().hasNamespace(fromHex(id)),
+        );
+    if (isWaiting)
+      throw refused('a deleted item here has its id; purge that first ("strongroom deleted list")');
     arrival.put(storage, 'staged', staged);
     arrival.put(storage, 'progress', { secret, nextPage: 1, move: plan.move?.id ?? '' });
   });

@@ -1,7 +1,13 @@
 import { fromHex, hex } from '../../../lib/index.ts';
 import type { ApprovalRequest } from '../../../vault/core-operations/index.ts';
 import { type EntityRecord, identityArea, identityKind } from '../../../vault/identity/index.ts';
-import { decodeRecord, type NamespaceRef, type Plugin, systemKind } from '../../../vault/index.ts';
+import {
+  decodeRecord,
+  mountsWithDeleted,
+  type NamespaceRef,
+  type Plugin,
+  systemKind,
+} from '../../../vault/index.ts';
 import { CUBBYHOLE } from '../../../vault/leases/index.ts';
 import { namespacesWithin } from '../../../vault/namespaces/index.ts';
 import {
@@ -146,10 +152,8 @@ async function madeIn(
   ids: ReadonlySet<string>,
 ): Promise<readonly PersonalRecord[]> {
   const found: PersonalRecord[] = [];
-  for await (const mounted of storage.walk(systemArea(namespace, systemKind.mount), [])) {
-    const record = decodeRecord<MountRecord>(mounted.value);
-    const mount = mountRef(namespace, mounted.path.join('/'), record);
-    const { records = {} } = plugins.find(({ type }) => type === record.type) ?? {};
+  for await (const mount of mountsWithDeleted(storage, namespace)) {
+    const { records = {} } = plugins.find(({ type }) => type === mount.type) ?? {};
     for (const kind of Object.values(records)) {
       if (kind.endsWithMaker !== true) continue;
       const area = mount.area(kind.number);
