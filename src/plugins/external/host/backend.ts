@@ -16,6 +16,7 @@ import {
   ROOT_NAMESPACE,
   systemKind,
   type VaultCore,
+  waitingItem,
 } from '../../../vault/index.ts';
 import { isAmongPaths, type MountRecord, systemArea } from '../../../vault/records/index.ts';
 import type { PluginId } from '../catalogue.ts';
@@ -90,6 +91,10 @@ export class MountJob implements Job<Backend> {
   isMounted(): boolean {
     try {
       using storage = this.#core.storage.view();
+      if (this.#core.namespaces.byUuid(this.namespace) === undefined) return false;
+      const id = hex(this.mount.uuid);
+      if (waitingItem(storage, this.namespace, 'mount', id) !== undefined)
+        return storage.has(systemArea(this.namespace, systemKind.leftMount), [id]);
       return storage.has(this.mount.area(kinds.tick), TICK_PATH);
     } catch {
       // Its namespace was deleted.
