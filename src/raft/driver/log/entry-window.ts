@@ -153,6 +153,8 @@ export class EntryWindow {
 
   /** Adds the terms of older entries, which must join without a gap. Where both overlap, this window wins. */
   extendBack(older: EntryWindow): void {
+    // A split may have repeated all that is left of the older segments.
+    if (older.#baseIndex >= this.#baseIndex) return;
     const terms = older.#terms.filter(({ from }) => from <= this.#baseIndex);
     const own = this.#terms.filter((run) => run.term !== terms.at(-1)?.term);
     this.#terms = [...terms, ...own];

@@ -152,9 +152,12 @@ async function readSegments(
     if (segment !== missing) return { segment, offset: 0, what: `segment ${missing} is missing` };
     const bytes = asBuffer(await disk.read(segmentName(segment)));
     const end = await replay.segment(bytes, segment, rest);
+    const mayBeTorn = rest === undefined && at === numbers.length - 1;
+    // The next write goes to the segment before an empty one, and a torn write counts as damage unless that is the last.
+    if (mayBeTorn && bytes.length === 0) await cutTorn(disk, segment, 0);
     if (end.kind === 'clean') continue;
     const { offset } = end;
-    if (end.kind === 'torn' && rest === undefined && at === numbers.length - 1) {
+    if (end.kind === 'torn' && mayBeTorn) {
       await cutTorn(disk, segment, offset);
       return undefined;
     }

@@ -38,7 +38,12 @@ export async function segmentBegins(
  * @returns `undefined` for an empty directory, or if the oldest segment cannot be read.
  */
 export async function logBegins(disk: Disk, file = ''): Promise<LogIndex | undefined> {
-  const oldest = (await listSegments(disk)).find((number) => segmentName(number) >= file);
+  const [oldest, ...later] = (await listSegments(disk)).filter((one) => segmentName(one) >= file);
   const begins = oldest === undefined ? undefined : await segmentBegins(disk, oldest);
-  return begins && ((begins.base.index + 1) as LogIndex);
+  if (begins === undefined) return undefined;
+  let base: number = begins.base.index;
+  // A split repeats entries, so it may begin before the oldest segment that is left.
+  for (const segment of later)
+    base = Math.min(base, (await segmentBegins(disk, segment))?.base.index ?? base);
+  return (base + 1) as LogIndex;
 }

@@ -6,6 +6,7 @@ import { SeededRandom, utf8Bytes } from '../../../../src/lib/index.ts';
 import type { Disk } from '../../../../src/raft/driver/disk.ts';
 import { holdsPromises, NO_HIGH_WATER } from '../../../../src/raft/driver/log/high-water.ts';
 import { type LogChange, RaftLog } from '../../../../src/raft/driver/log/raft-log.ts';
+import { logBegins, segmentName } from '../../../../src/raft/driver/log/segment-begins.ts';
 import type { Entry, LogIndex, NodeId, SnapshotMeta, Term } from '../../../../src/raft/index.ts';
 
 const identity = { clusterId: '0f'.repeat(16), groupId: 1, node: 3 as NodeId };
@@ -563,3 +564,35 @@ async function smallLog(): Promise<SimulatedDisk> {
   disk.killProcess();
   return disk;
 }
+
+describe('an interrupted scrub', () => {
+  const appliedAt = (index: number) => ({
+    applied: { index: index as LogIndex, term: 1 as Term, membership: nobody },
+  });
+
+  it('leaves no empty segment that would make a later torn write count as damage', async () => {
+    const disk = new SimulatedDisk().attach();
+    await write((await openLog(disk)).log, [entry(1, 1)], hard(1));
+    await disk.openAppend(segmentName(2));
+    const { log } = await openLog(disk);
+    await write(log, [entry(2, 1)]);
+    await disk.truncate(segmentName(1), log.diskBytes - 1);
+    const again = await openLog(disk);
+    expect(again.damage).toBeUndefined();
+    expect(textsOf(again.log)).toEqual(['entry 1 of 1']);
+  });
+
+  it('loses no unapplied entry if only the first of the repeated segments was removed', async () => {
+    const disk = new SimulatedDisk().attach();
+    const { log } = await openLog(disk, { segmentBytesMax: 1 });
+    await write(log, [entry(1, 1), entry(2, 1), entry(3, 1)], hard(1));
+    await write(log, [entry(4, 1)]);
+    log.evict(1 as LogIndex);
+    await log.write([log.split()]);
+    await disk.remove(segmentName(1));
+    expect(await logBegins(disk)).toBe(2);
+    const again = (await openLog(disk, appliedAt(2))).log;
+    expect(await again.readOlder(noRest, persisted)).toBeUndefined();
+    expect(textsOf(again)).toEqual(['entry 2 of 1', 'entry 3 of 1', 'entry 4 of 1']);
+  });
+});
