@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Cancellation, type Clock, sleep } from '../lib/index.ts';
+import { type Cancellation, type Clock, hasCode, sleep } from '../lib/index.ts';
 import { keyText } from './disk/layer.ts';
 import type { LiveState } from './live-state.ts';
 
@@ -14,11 +14,17 @@ export async function scrubState(
 ): Promise<void> {
   await rangeDeletes.settled();
   await tables.flushAll();
-  await disk.scrub(async () => {
-    await sleep(clock, REST_MS, signal);
-    signal.throwIfAborted();
-    tables.checkHealthy();
-  });
+  try {
+    await disk.scrub(async () => {
+      await sleep(clock, REST_MS, signal);
+      signal.throwIfAborted();
+      tables.checkHealthy();
+    });
+  } catch (error) {
+    // A flush stops the node at once if LevelDB can no longer write.
+    if (hasCode(error, 'store.disk-failed')) await tables.flushAll();
+    throw error;
+  }
 }
 
 /** See `Store.expireReceipts`. @param current returns the state, which a snapshot may replace meanwhile. */

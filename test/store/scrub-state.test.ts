@@ -1,6 +1,7 @@
 import { buffer } from 'node:stream/consumers';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { CancelSource, hex, SeededRandom, systemClock, utf8Bytes } from '../../src/lib/index.ts';
+import { LevelDb } from '../../src/store/disk/level.ts';
 import { LevelDisk } from '../../src/store/disk/level-disk.ts';
 import type { Store } from '../../src/store/index.ts';
 import { filesWithBytes } from '../harness/search-files.ts';
@@ -108,4 +109,25 @@ test('a snapshot for restores has no history and no omitted record, and matches 
   expect(await copy.contentAt(copy.revision, signal)).toEqual(
     await store.contentAt(store.revision, signal, undefined, omits),
   );
+});
+
+test('a scrub is not confirmed while a write-ahead file still holds a destroyed value', async () => {
+  await using folder = await tempDirectory();
+  await using store = await open(folder.path, { clock });
+  commit(store, { writes: [put('key', 'DESTROYED')] });
+  await persist(store);
+  commit(store, { writes: [remove('key')] });
+  // LevelDB reports no error of a compaction.
+  using _failing = vi.spyOn(LevelDb.prototype, 'compactRange').mockResolvedValue();
+  await expect(store.scrub(signal)).rejects.toThrow(/has not replaced \d+\.log/);
+});
+
+test('nothing counts as durable after a write of the scrub has failed', async () => {
+  await using folder = await tempDirectory();
+  await using store = await open(folder.path, { clock });
+  commit(store, { writes: [put('key', 'value')] });
+  const full = new Error('IO error: 000005.log: No space left on device');
+  using _failing = vi.spyOn(LevelDb.prototype, 'put').mockRejectedValueOnce(full);
+  await expect(store.scrub(signal)).rejects.toMatchObject({ code: 'store.disk-failed' });
+  await expect(persist(store)).rejects.toMatchObject({ code: 'store.disk-failed' });
 });

@@ -113,8 +113,8 @@ export class LevelDisk {
   #unsorted = 0;
   #current: SharedSnapshot | undefined;
   readonly #held = new Set<SharedSnapshot>();
-  /** The end of the last write, whether it failed or not. */
-  #written: Promise<unknown> = Promise.resolve();
+  /** The end of the last write. After a failure it stays rejected, because LevelDB may lose what follows a partial write. */
+  #written: Promise<void> = Promise.resolve();
   #idle: (() => void) | undefined;
 
   private constructor(db: Db, batch: number, fileBatchesMax: number) {
@@ -243,17 +243,18 @@ export class LevelDisk {
     const touch = (key: Buffer) =>
       this.#inOrder(() => {
         const value = this.get(key);
-        return value === undefined
-          ? db.del(key, { sync: true })
-          : db.put(key, value, { sync: true });
+        const written =
+          value === undefined ? db.del(key, { sync: true }) : db.put(key, value, { sync: true });
+        return written.catch((error: unknown) => {
+          throw isLevelFailure(error) ? diskRefused('scrub the state', error) : error;
+        });
       });
     return scrubDisk({ db, watchReaders, touch, sortWrites: () => this.sortWrites() }, rest);
   }
 
   #inOrder(write: () => Promise<void>): Promise<void> {
-    const written = this.#written.then(write);
-    this.#written = written.catch(() => undefined);
-    return written;
+    this.#written = this.#written.then(write);
+    return this.#written;
   }
 
   /** Closes when the last snapshot is released. */

@@ -28,6 +28,7 @@ export async function scrubDisk(disk: ScrubbedDisk, rest: () => Promise<void>): 
     while (hasReaders()) await rest();
     await disk.sortWrites();
   };
+  const writeAhead = (await readdir(location)).filter((name) => name.endsWith('.log'));
   // A compaction preserves the values that an open snapshot can see.
   await outliveReaders();
   const old = await rewriteTables(disk.db, {
@@ -40,7 +41,8 @@ export async function scrubDisk(disk: ScrubbedDisk, rest: () => Promise<void>): 
   // An iterator preserves replaced files, and LevelDB deletes them only when it next sorts its writes.
   await outliveReaders();
   await syncFolder(location);
-  const left = (await readdir(location)).find((name) => old.has(Number.parseInt(name, 10)));
+  const isOld = (name: string) => writeAhead.includes(name) || old.has(Number.parseInt(name, 10));
+  const left = (await readdir(location)).find(isOld);
   if (left === undefined) return;
   throw new StrongroomError(
     'store.disk-failed',
