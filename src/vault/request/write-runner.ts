@@ -97,21 +97,19 @@ export class WriteRunner {
     const turn = latch === undefined ? undefined : this.#latches.acquire(latch);
     if (turn !== undefined) await turn;
     try {
+      const { requestAgeMs = 0 } = resolved.request;
+      const { store } = this.#deps.backend;
+      // Only for a retry can there be an earlier attempt that this node doesn't know yet.
+      if (requestAgeMs > 0 && store.recalling !== undefined) await store.recalling;
       requestId = scoped && this.#ids.of(scoped);
       // The receipt is looked up inside the latch, so that a retry waits for the first attempt, and before the handler,
       // whose check-and-set would fail the second time.
-      const previous = requestId && this.#deps.backend.store.receiptOf(requestId);
+      const previous = requestId && store.receiptOf(requestId);
       if (requestId !== undefined && previous !== undefined) {
         return this.#replayed(resolved, requestId, previous);
       }
-      if (requestId !== undefined) {
-        const { requestAgeMs = 0 } = resolved.request;
-        const { store } = this.#deps.backend;
-        // Only for a retry can there be an earlier attempt that this node doesn't know yet.
-        if (requestAgeMs > 0 && store.recalling !== undefined) await store.recalling;
-        if (store.mayHaveForgotten(requestId, requestAgeMs))
-          throw forgotten(resolved.operation.name);
-      }
+      if (requestId !== undefined && store.mayHaveForgotten(requestId, requestAgeMs))
+        throw forgotten(resolved.operation.name);
       const { run, name, addsData } = resolved.operation;
       if (addsData) this.#deps.backend.requireDiskSpace?.();
       if ('beforeCommit' in resolved) return await this.#login(resolved, requestId);

@@ -1,6 +1,6 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { sealedRange, systemKey } from '../../../src/barrier/index.ts';
-import { utf8Bytes } from '../../../src/lib/index.ts';
+import { equalBytes, utf8Bytes } from '../../../src/lib/index.ts';
 import {
   isForRetries,
   KEYRING_RECORD,
@@ -33,6 +33,20 @@ test('a retry is recognised although the upgrade was finished after its first at
   expect(await put(v, 1)).toEqual(first);
   expect(await put(v, 2)).toEqual(await put(v, 2));
   expect((await v.call('kv.getMetadata', secret)).currentVersion).toBe(2);
+});
+
+test('a retry from before the upgrade is refused if a restarted leader finds it only in its log', async () => {
+  await using v = await startVault();
+  allowFormat(v, 5);
+  const lookUp = vi.spyOn(v.store, 'receiptOf').mockReturnValue(undefined);
+  await put(v, 1);
+  const firstId = lookUp.mock.lastCall?.[0] ?? new Uint8Array();
+  allowFormat(v, 6);
+  vi.spyOn(v.store, 'recalling', 'get').mockImplementation(async () => {
+    vi.spyOn(v.store, 'mayHaveForgotten').mockImplementation((id) => equalBytes(id, firstId));
+  });
+  const retry = v.call('kv.put', { ...secret, data: json({}) }, { ...withId(1), requestAgeMs: 1 });
+  await expect(retry).rejects.toMatchObject({ code: 'raft.outcome-unknown' });
 });
 
 test('a retry after its response has expired is refused, and not applied again', async () => {
