@@ -37,7 +37,7 @@ interface SealedSnapshot {
 type SealNotes = Map<string, Uint8Array | undefined>;
 
 /** A staged state, with the cluster id that its seal is bound to. */
-interface ForeignState {
+export interface ForeignState {
   readonly store: Store;
   readonly clusterId: string;
   /** Whether its keyring is sealed under the root that this cluster has now. */

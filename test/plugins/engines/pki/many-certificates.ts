@@ -39,6 +39,7 @@ export async function startManyCertificates(): Promise<ManyCertificates> {
       crlDue: {
         ...crlDue,
         number: crlDue?.number ?? 0,
+        inRestore: 'data',
         async ended(c, path, value) {
           duty = c;
           await crlDue?.ended?.(c, path, value);

@@ -155,6 +155,7 @@ it('a revocation is on the list, however two concurrent builds interleave', asyn
       ...engine.records,
       crlDue: {
         number: kinds.crlDue,
+        inRestore: 'data',
         async ended(c, path, value) {
           [duty, crlId = ''] = [c, ...path];
           await crlDue?.ended?.(c, path, value);

@@ -10,8 +10,8 @@ import {
 } from '../../../../src/lib/index.ts';
 import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
 import type { Seal } from '../../../../src/seal/index.ts';
+import type { ForeignState } from '../../../../src/server/backups/snapshots/foreign-seal.ts';
 import { ForeignSeals } from '../../../../src/server/backups/snapshots/foreign-seal.ts';
-import type { ForeignState } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
 import type { KeyringKeeper } from '../../../../src/server/keys/keyring-keeper.ts';
 import type { Foundation } from '../../../../src/server/node/foundation.ts';
 import { KEYRING_RECORD } from '../../../../src/vault/index.ts';
