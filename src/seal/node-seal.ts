@@ -31,6 +31,7 @@ import type {
   SealState,
   SealStatus,
   SealWrapState,
+  SnapshotTrial,
   UnsealOutcome,
 } from './seal.ts';
 import { SealWrap } from './seal-wrap.ts';
@@ -43,7 +44,7 @@ import { SlotSet } from './slot-set.ts';
 import { shareSetOf } from './slots/shamir-slot.ts';
 import type { ExpectedKek } from './slots/slot-key.ts';
 import { objectionTo } from './slots/voter-trial.ts';
-import { type SnapshotTrial, trySnapshot } from './snapshot-trial.ts';
+import { trySnapshot } from './snapshot-trial.ts';
 import { describeSeal } from './status.ts';
 import { UnsealLoop } from './unseal-loop.ts';
 

@@ -42,7 +42,16 @@ import type { SlotConfig } from './slot-config.ts';
 import type { SlotHealth } from './slot-health.ts';
 import type { ExpectedKek } from './slots/slot-key.ts';
 import type { AskVoters } from './slots/voter-trial.ts';
-import type { SnapshotTrial } from './snapshot-trial.ts';
+
+/**
+ * How the present slots open a snapshot. "untried": the snapshot has the present key of a slot, but it is one of shares,
+ * or this node has no access to it. "previous-key": it opens with a key that its slot has replaced.
+ */
+export interface SnapshotTrial {
+  readonly result: 'opened' | 'untried' | 'previous-key' | 'closed';
+  /** Why the result is not "opened". */
+  readonly reason: string;
+}
 
 /** The opened keys of the seal-wrapped mounts in a snapshot. */
 export interface OpenedSealWrap extends Disposable {

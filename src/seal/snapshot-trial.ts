@@ -9,19 +9,11 @@ import {
   slotRecord,
 } from './records.ts';
 import { openSlot, readEnvelope, readLayout } from './root.ts';
+import type { SnapshotTrial } from './seal.ts';
 import { decodeSealWrap, SEAL_WRAP_RECORD } from './seal-wrap-record.ts';
 
-/**
- * How the present slots open a snapshot, the best first. "untried": the snapshot has the present key of a slot, but it
- * is one of shares, or this node has no access to it. "previous-key": it opens with a key that its slot has replaced.
- */
-const RESULTS = ['opened', 'untried', 'previous-key', 'closed'] as const;
-
-export interface SnapshotTrial {
-  readonly result: (typeof RESULTS)[number];
-  /** Why the result is not "opened". */
-  readonly reason: string;
-}
+/** The best result comes first. */
+const RESULTS: readonly SnapshotTrial['result'][] = ['opened', 'untried', 'previous-key', 'closed'];
 
 type Slot = SealLayout['slots'][number];
 
