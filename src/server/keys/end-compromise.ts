@@ -127,6 +127,8 @@ export class CompromiseEnd {
     const awaited = nodes.flatMap(({ member: { node, name, region }, progress, proven }) => {
       if (isDone.ca && authority?.leftBehind?.includes(node) !== true) return [];
       if (progress === 'unreachable') return [{ node, name, region, state: 'unreachable' }];
+      // Proofs are no longer checked, but this node needed one to get its certificate.
+      if (isDone.ca && progress === 'moved') return [];
       if (proven === undefined) return [{ node, name, region, state: 'old-keys' }];
       return progress === 'moved' ? [] : [{ node, name, region, state: 'old-certificate' }];
     });
