@@ -265,6 +265,10 @@ export class LevelStore implements Store {
       );
   }
 
+  watchViews(): () => boolean {
+    return this.#state.disk.watchReaders();
+  }
+
   digest(): { revision: Revision; digest: Uint8Array } {
     return { revision: this.revision, digest: this.#state.digests.latest() };
   }

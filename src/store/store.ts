@@ -91,6 +91,8 @@ export interface Store extends StateMachine, AsyncDisposable {
    * @throws StrongroomError `store.disk-full`, `store.disk-failed`, `store.conflict`
    */
   scrub(signal: Cancellation): Promise<void>;
+  /** Returns a function that reports whether a view or snapshot that is open now is still open. */
+  watchViews(): () => boolean;
   /**
    * @param omits makes a snapshot for restores, without these records and without the history. A node must never
    *   continue from it, because it would apply retries again.

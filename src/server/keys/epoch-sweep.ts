@@ -1,5 +1,5 @@
 import { systemKey } from '../../barrier/index.ts';
-import type { Cancellation, Clock } from '../../lib/index.ts';
+import { type Cancellation, type Clock, sleep } from '../../lib/index.ts';
 import type { Gauge, Metrics } from '../../lib/telemetry/index.ts';
 import { type Census, isUnused, KEYRING_RECORD, rewrapSweeper } from '../../vault/index.ts';
 import type { ClusterParts } from '../cluster/needs.ts';
@@ -11,6 +11,9 @@ const RECORDS_PER_SECOND = 5_000;
 const BYTES_PER_SECOND = 32 * 1024 * 1024;
 /** Records that cannot be decrypted are tried again after this time, because they may have been replaced meanwhile. */
 const DAMAGED_REST_MS = 600_000;
+/** The longest wait for open views, so that a stalled download of a snapshot cannot preserve a leaked epoch. */
+const VIEWS_WAIT_MS = 300_000;
+const VIEWS_POLL_MS = 50;
 const NOTHING: Census = new Map();
 
 type Parts = Pick<ClusterParts, 'participation' | 'store' | 'log'> & {
@@ -59,7 +62,24 @@ export class EpochSweep {
     else if (damaged > 0 && rewrapped === 0) {
       this.#restsUntilMs = clock.monotonicMs() + DAMAGED_REST_MS;
     }
-    await this.#keyring.dropEpochs(rested.filter((one) => isUnused(census, one)));
+    const unused = rested.filter((one) => isUnused(census, one));
+    if (unused.length === 0) return;
+    await this.#outliveViews(signal);
+    await this.#keyring.dropEpochs(unused);
+  }
+
+  /**
+   * A transaction that began before the rewrap still reads values of the old epoch. Without that key, it would take
+   * them for damaged, and might delete them, because a rewrap causes no conflict.
+   */
+  async #outliveViews(signal: Cancellation): Promise<void> {
+    const { store, clock } = this.#parts;
+    const isAnyOpen = store.watchViews();
+    const deadlineMs = clock.monotonicMs() + VIEWS_WAIT_MS;
+    while (isAnyOpen() && clock.monotonicMs() < deadlineMs) {
+      await sleep(clock, VIEWS_POLL_MS, signal);
+      signal.throwIfAborted();
+    }
   }
 
   #sweeper(barrier: NonNullable<ReturnType<KeyringKeeper['barrier']>>) {

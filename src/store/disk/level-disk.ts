@@ -230,15 +230,18 @@ export class LevelDisk {
     this.#unsorted = 0;
   }
 
+  /** See `Store.watchViews`. */
+  watchReaders(): () => boolean {
+    this.#current?.drop();
+    this.#current = undefined;
+    const open = [...this.#held];
+    return () => open.some((snapshot) => this.#held.has(snapshot));
+  }
+
   /** See `scrubDisk`. */
   scrub(rest: () => Promise<void>): Promise<void> {
     const db = this.#db;
-    const watchReaders = () => {
-      this.#current?.drop();
-      this.#current = undefined;
-      const open = [...this.#held];
-      return () => open.some((snapshot) => this.#held.has(snapshot));
-    };
+    const watchReaders = () => this.watchReaders();
     // The journal need not count this write, because nothing changes if it is lost.
     const touch = (key: Buffer) =>
       this.#inOrder(() => {

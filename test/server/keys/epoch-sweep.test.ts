@@ -1,5 +1,5 @@
-import { afterEach, beforeEach, expect, it } from 'vitest';
-import { loadSodium } from '../../../src/barrier/index.ts';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { loadSodium, systemKey } from '../../../src/barrier/index.ts';
 import { SecretBytes, SystemRandom, utf8Bytes, utf8Text } from '../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import type { LogIndex, NodeId, Term } from '../../../src/raft/index.ts';
@@ -153,6 +153,27 @@ it('an epoch stays as long as any record uses it, even one that cannot be decryp
   expect(keyring.census.get(1)).toMatchObject({ records: 1 });
   expect(utf8Text(keyring.barrier()?.openValue(place, value) ?? new Uint8Array())).toBe('kept');
 });
+
+it.each(['is closed', 'has stalled'])(
+  'an epoch stays readable until a view from before the rewrap %s',
+  async (end) => {
+    const sealed = keyring.barrier()?.sealValue(caKey.place, utf8Bytes('key'));
+    await records.write(new Map([[caKey.name, sealed]]), new Map(), signal);
+    using view = store.view();
+    await keyring.rotate();
+    await sweepAll();
+    clock.nowMs += 24 * HOUR_MS;
+    const timers = vi.spyOn(clock, 'after');
+    const dropping = sweepAll();
+    await expect.poll(() => timers.mock.calls.length).toBeGreaterThan(2);
+    const old = view.get(systemKey(caKey.name))?.value ?? new Uint8Array();
+    expect(keyring.barrier()?.readValue(caKey.place, old, utf8Text)).toBe('key');
+    if (end === 'is closed') view[Symbol.dispose]();
+    else clock.nowMs += HOUR_MS;
+    await dropping;
+    expect(keyring.epochs).toEqual([2]);
+  },
+);
 
 it('a CA key that does not open any more is noticed', async () => {
   const barrier = keyring.barrier();
