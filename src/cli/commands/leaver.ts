@@ -47,6 +47,7 @@ async function leaver(cli: Cli, name: string): Promise<number> {
     cli.io.out(
       `${renderKeyValues(heldIn(response))}\n${'tookMs' in response ? done(who, response) : previewHeading(who, response)}${namesakesNote(response)}\n`,
     );
+  cli.warn(response);
   const found = await findExposure(cli, [response.entityId, ...response.mergedIds], sinceMs);
   const exposure = isRotating ? await rotateExposed(cli, found) : found;
   cli.print({

@@ -8,7 +8,12 @@ export {
   requireUnlocked,
   rootNamespace,
 } from './namespace-registry.ts';
-export { namespaceIds, namespaceOfId, namespacesWithin } from './namespaces-within.ts';
+export {
+  deletedNamespacesIn,
+  namespaceIds,
+  namespaceOfId,
+  namespacesWithin,
+} from './namespaces-within.ts';
 export {
   fullPath,
   listNamespaces,

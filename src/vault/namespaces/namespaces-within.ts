@@ -1,4 +1,5 @@
 import { fromHex } from '../../lib/index.ts';
+import { waitingItems } from '../records/deleted-item.ts';
 import type { NamespaceRecord, NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import { namespaceSegments } from '../storage/paths.ts';
@@ -19,6 +20,18 @@ export async function* namespacesWithin(
   for await (const { path, value } of storage.walk(namespaceRecords, above)) {
     const found = refOf(path, decodeRecord<NamespaceRecord>(value));
     if (found !== undefined) yield found;
+  }
+}
+
+/** The deleted namespaces that may return into a namespace, and those inside them. Their paths may be those of others. */
+export async function* deletedNamespacesIn(
+  storage: StorageView,
+  outer: NamespaceRef,
+): AsyncIterable<NamespaceRef> {
+  for await (const { id, path } of waitingItems(storage, outer.uuid, 'namespace')) {
+    const deleted = { uuid: fromHex(id), path: [...namespaceSegments(outer.path), path].join('/') };
+    yield deleted;
+    yield* deletedNamespacesIn(storage, deleted);
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Uuid } from '../../../barrier/index.ts';
+import { equalBytes } from '../../../lib/index.ts';
 import {
   type EntityRecord,
   entityIdOfAlias,
@@ -6,8 +7,14 @@ import {
   readEntity,
   TOKEN_MOUNT,
 } from '../../../vault/identity/index.ts';
-import { decodeRecord, type NamespaceRef, pluginError, systemKind } from '../../../vault/index.ts';
-import { namespacesWithin } from '../../../vault/namespaces/index.ts';
+import {
+  decodeRecord,
+  type NamespaceRef,
+  pluginError,
+  systemKind,
+  waitingItems,
+} from '../../../vault/index.ts';
+import { deletedNamespacesIn, namespacesWithin } from '../../../vault/namespaces/index.ts';
 import { type MountRecord, systemArea } from '../../../vault/records/index.ts';
 import type { StorageView } from '../../../vault/storage/index.ts';
 
@@ -30,6 +37,8 @@ export async function findPerson(
     ...(named === undefined ? [] : [named]),
     ...(await loginsAs(storage, namespace, [name])),
   ];
+  if (ids.length === 0)
+    ids.push(...(await loginsAs(storage, namespace, [name], deletedAuthMounts)));
   const found = new Map<string, EntityRecord>();
   for (const id of ids) {
     const entity = readEntity(storage, namespace, id);
@@ -51,21 +60,35 @@ export async function findPerson(
 
 /**
  * Returns the namespaces inside this one where someone logs in with a name of this person. Each namespace has its own
- * people, so an administrator has to judge whether it is the same person.
+ * people, so an administrator has to judge whether it is the same person. Those whom an undelete would let in are warnings.
  */
 export async function namesakesWithin(
   storage: StorageView,
   outer: NamespaceRef,
-  { aliases }: EntityRecord,
-): Promise<readonly string[]> {
+  { id: own, aliases }: EntityRecord,
+): Promise<Record<'namesakes' | 'warnings', readonly string[]>> {
   const names = [...new Set(aliases.map(({ name }) => name))];
-  const found: string[] = [];
-  for await (const { uuid, path } of namespacesWithin(storage, outer)) {
-    if (path === outer.path || found.length === NAMESPACES_MAX) continue;
-    const ids = await loginsAs(storage, uuid, names);
-    if (ids.some((id) => readEntity(storage, uuid, id)?.disabled === false)) found.push(path);
+  const isIn = async ({ uuid }: NamespaceRef, mountsIn = authMounts) =>
+    (await loginsAs(storage, uuid, names, mountsIn)).some(
+      (id) =>
+        (id !== own || !equalBytes(uuid, outer.uuid)) &&
+        readEntity(storage, uuid, id)?.disabled === false,
+    );
+  const namesakes: string[] = [];
+  const waiting: string[] = [];
+  for await (const namespace of namespacesWithin(storage, outer)) {
+    const { path } = namespace;
+    if (namesakes.length === NAMESPACES_MAX) break;
+    if (path !== outer.path && (await isIn(namespace))) namesakes.push(path);
+    if (await isIn(namespace, deletedAuthMounts))
+      waiting.push(`a deleted auth method of the namespace "${path || 'root'}"`);
+    for await (const deleted of deletedNamespacesIn(storage, namespace))
+      if ((await isIn(deleted)) || (await isIn(deleted, deletedAuthMounts)))
+        waiting.push(`the deleted namespace "${deleted.path}"`);
   }
-  return found;
+  const warning = (place: string) =>
+    `Somebody has the same login name in ${place}. If you undelete it, offboard them there too`;
+  return { namesakes, warnings: waiting.slice(0, NAMESPACES_MAX).map(warning) };
 }
 
 /** Returns the ids of all entities that log in with one of these names, at any auth method. */
@@ -73,8 +96,9 @@ async function loginsAs(
   storage: StorageView,
   namespace: Uuid,
   names: readonly string[],
+  mountsIn = authMounts,
 ): Promise<readonly string[]> {
-  const mounts = await authMounts(storage, namespace);
+  const mounts = await mountsIn(storage, namespace);
   return names
     .flatMap((name) => mounts.map((mount) => entityIdOfAlias(storage, namespace, mount, name)))
     .filter((id) => id !== undefined);
@@ -87,5 +111,12 @@ async function authMounts(storage: StorageView, namespace: Uuid) {
     const { uuid, type } = decodeRecord<MountRecord>(value);
     found.push({ uuid, type });
   }
+  return found;
+}
+
+async function deletedAuthMounts(storage: StorageView, namespace: Uuid) {
+  const found = [];
+  for await (const { path, mount } of waitingItems(storage, namespace, 'mount'))
+    if (path.startsWith('auth/')) found.push({ uuid: mount.uuid, type: mount.type });
   return found;
 }

@@ -1,5 +1,6 @@
 import { type EntityRecord, foldedName, putEntity } from '../../../vault/identity/index.ts';
 import {
+  asDuty,
   CallerRights,
   type Capability,
   decodeRecord,
@@ -60,6 +61,10 @@ const found = {
     about:
       'Namespaces inside this one where the same name can still log in: repeat the request there if it is the same user',
   },
+  warnings: {
+    type: { list: 'string' },
+    about: 'Deleted items where the same name could log in after an undelete',
+  },
 } as const satisfies MessageSpec;
 
 interface LeaverDeps {
@@ -99,7 +104,7 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
             refuseForbidden(c, person, 'read');
             const held = await accessOf(c.storage, others, c.namespace, person);
             const namesakes = await namesakesWithin(c.storage, c.namespace, person);
-            return { ...describeAccess(person, held), namesakes, disabled: person.disabled };
+            return { ...describeAccess(person, held), ...namesakes, disabled: person.disabled };
           },
         },
       }),
@@ -137,7 +142,7 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
             deps.wake();
             const leasesLeft = await leftOf(deps.storage, held.leases, c.signal);
             const tookMs = Math.round(performance.now() - beganMs);
-            return { ...describeAccess(person, held), namesakes, shutOutMs, tookMs, leasesLeft };
+            return { ...describeAccess(person, held), ...namesakes, shutOutMs, tookMs, leasesLeft };
           },
         },
       }),
@@ -187,10 +192,16 @@ async function dropAll(c: ProcedureContext, held: PersonalAccess): Promise<void>
   await inParts(c, [...held.factors, ...held.requests], (storage, { area, path }) =>
     storage.delete(area, path),
   );
-  // The secret ids expire now, so their auth method revokes them.
-  await inParts(c, held.secretIds, (storage, { area, path }) => {
+  await inParts(c, held.secretIds, async (storage, { area, path, mount, kind, isWaiting }) => {
     const value = storage.get(area, path);
-    if (value !== undefined) storage.put(area, path, value, { expiresAtMs: 1 });
+    if (value === undefined) return;
+    // The secret id expires now, so its auth method revokes it.
+    if (!isWaiting) return storage.put(area, path, value, { expiresAtMs: 1 });
+    // That job would run only after an undelete, when the secret id already works again.
+    const transact = async <T>(run: (tx: StorageTransaction) => T | Promise<T>) =>
+      await run(storage);
+    const duty = { ...asDuty(c, mount), namespace: area.namespace, earliestMs: c.nowMs };
+    await kind.ended?.({ ...duty, transact, settle: transact }, path, value);
   });
 }
 
@@ -207,12 +218,12 @@ async function endLeases(c: ProcedureContext, leases: readonly PersonalRecord[])
 async function inParts<Item extends TokenLocation | PersonalRecord>(
   c: ProcedureContext,
   items: readonly Item[],
-  work: (storage: StorageTransaction, item: Item) => void,
+  work: (storage: StorageTransaction, item: Item) => void | Promise<void>,
 ): Promise<void> {
   for (let at = 0; at < items.length; at += AT_ONCE) {
     const some = items.slice(at, at + AT_ONCE);
-    await c.transact((storage) => {
-      for (const item of some) work(storage, item);
+    await c.transact(async (storage) => {
+      for (const item of some) await work(storage, item);
     });
   }
 }

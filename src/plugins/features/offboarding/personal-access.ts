@@ -3,13 +3,15 @@ import type { ApprovalRequest } from '../../../vault/core-operations/index.ts';
 import { type EntityRecord, identityArea, identityKind } from '../../../vault/identity/index.ts';
 import {
   decodeRecord,
+  type MountRef,
   mountsWithDeleted,
   type NamespaceRef,
   type Plugin,
+  type RecordKind,
   systemKind,
 } from '../../../vault/index.ts';
 import { CUBBYHOLE } from '../../../vault/leases/index.ts';
-import { namespacesWithin } from '../../../vault/namespaces/index.ts';
+import { deletedNamespacesIn, namespacesWithin } from '../../../vault/namespaces/index.ts';
 import {
   type LeaseRecord,
   type MountRecord,
@@ -32,6 +34,13 @@ export interface PersonalRecord {
   readonly path: readonly string[];
 }
 
+interface MadeCredential extends PersonalRecord {
+  readonly mount: MountRef;
+  readonly kind: RecordKind;
+  /** Its mount or namespace is deleted, and may return. */
+  readonly isWaiting: boolean;
+}
+
 /** Everything that a person holds, in their namespace and those below it. */
 export interface PersonalAccess {
   /** The person's tokens, and those from credentials that they created. */
@@ -43,7 +52,7 @@ export interface PersonalAccess {
   /** Their open requests that need approval. Approvals by the person don't count any more once they are disabled. */
   readonly requests: readonly PersonalRecord[];
   /** Credentials that the person created for programs, such as secret ids and ACME accounts. */
-  readonly secretIds: readonly PersonalRecord[];
+  readonly secretIds: readonly MadeCredential[];
   /** The keys of their second factors. */
   readonly factors: readonly PersonalRecord[];
 }
@@ -68,12 +77,13 @@ export async function accessOf(
 ): Promise<PersonalAccess> {
   const ids = new Set([id, ...mergedIds]);
   const tokens: TokenLocation[] = [];
-  const [requests, secretIds, leases]: [PersonalRecord[], PersonalRecord[], PersonalRecord[]] = [
+  const [requests, secretIds, leases]: [PersonalRecord[], MadeCredential[], PersonalRecord[]] = [
     [],
     [],
     [],
   ];
-  for await (const { uuid } of namespacesWithin(storage, namespace)) {
+  for await (const within of namespacesWithin(storage, namespace)) {
+    const { uuid } = within;
     for await (const { path, value } of storage.walk(systemArea(uuid, systemKind.token), [])) {
       const record = unlessDamaged(() => decodeRecord<TokenRecord>(value));
       if (record === DAMAGED || !isTokenOf(record, ids)) continue;
@@ -84,6 +94,9 @@ export async function accessOf(
       if (isRequestOf(decodeRecord<ApprovalRequest>(value), ids))
         requests.push({ area: requestArea, path });
     secretIds.push(...(await madeIn(storage, plugins, uuid, ids)));
+    for await (const deleted of deletedNamespacesIn(storage, within))
+      for (const made of await madeIn(storage, plugins, deleted.uuid, ids))
+        secretIds.push({ ...made, isWaiting: true });
     leases.push(...(await leasesOfBatchTokens(storage, uuid, ids)));
   }
   const allTokens = await withChildren(storage, tokens);
@@ -150,8 +163,8 @@ async function madeIn(
   plugins: readonly Plugin[],
   namespace: Uint8Array,
   ids: ReadonlySet<string>,
-): Promise<readonly PersonalRecord[]> {
-  const found: PersonalRecord[] = [];
+): Promise<readonly MadeCredential[]> {
+  const found: MadeCredential[] = [];
   for await (const mount of mountsWithDeleted(storage, namespace)) {
     const { records = {} } = plugins.find(({ type }) => type === mount.type) ?? {};
     for (const kind of Object.values(records)) {
@@ -159,7 +172,7 @@ async function madeIn(
       const area = mount.area(kind.number);
       for await (const { path, value } of storage.walk(area, []))
         if (ids.has(decodeRecord<{ readonly madeBy?: string }>(value).madeBy ?? ''))
-          found.push({ area, path });
+          found.push({ area, path, mount, kind, isWaiting: mount.isDeleted === true });
     }
   }
   return found;

@@ -169,3 +169,31 @@ it('a policy that forbids one name of a person forbids the others, too', async (
   expect(await v.codeOf('token.lookupSelf', {}, { token: anna })).toBe('ok');
   expect(await v.codeOf('leaver.end', { name: 'ben' }, { token })).toBe('ok');
 });
+
+it('no undelete brings back what offboarding has ended', async () => {
+  const team = { namespace: 'team' };
+  const job = { mount: 'approle', role: 'job' };
+  const namesake = { mount: 'userpass', user: 'anna', password: 'right' };
+  await v.call('namespace.create', { path: 'team' });
+  for (const type of ['userpass', 'approle'])
+    await v.call('namespace.enableAuth', { path: type, type }, team);
+  await v.call('approle.putRole', job, team);
+  await v.call('userpass.putUser', namesake, team);
+  await v.call('userpass.login', namesake, team);
+  const { token, program } = await work('anna');
+  const { secretId } = await v.call('approle.createSecretId', job, { ...team, token });
+  const { roleId } = await v.call('approle.getRoleId', job, team);
+  await v.call('namespace.delete', { path: 'team' });
+  for (const path of ['userpass', 'approle']) await v.call('namespace.disableAuth', { path });
+  expect(await v.call('leaver.end', { name: 'anna' })).toMatchObject({
+    secretIds: 2,
+    warnings: [expect.stringContaining('deleted namespace "team"')],
+  });
+  clearInterval(worker);
+  for (const item of ['team', 'auth/userpass', 'auth/approle'])
+    await v.call('deleted.undelete', { item });
+  const code = 'auth.wrong-credentials';
+  expect(await v.codeOf('approle.login', program)).toBe(code);
+  expect(await v.codeOf('approle.login', { ...program, roleId, secretId }, team)).toBe(code);
+  await expect(login('anna')).rejects.toMatchObject({ code });
+});
