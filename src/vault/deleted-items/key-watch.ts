@@ -15,7 +15,7 @@ import type { Plugin } from '../plugin/plugin.ts';
 import { type Deletion, waitingItem } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { type MountRef, mountRef } from '../records/mount-record.ts';
-import { encodeRecord } from '../records/record-areas.ts';
+import { encodeRecord, systemKind } from '../records/record-areas.ts';
 import type { CheckedTransaction, CommitCheck, Touched } from '../storage/commit-check.ts';
 import type { RecordArea, StorageTransaction } from '../storage/storage.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
@@ -50,7 +50,11 @@ export class KeyWatch implements CommitCheck {
   }
 
   interestIn({ mount, kind, owner }: RecordArea): ReturnType<CommitCheck['interestIn']> {
-    if (mount === SYSTEM_MOUNT) return this.#rulesOf('system').has(kind) ? 'check' : undefined;
+    if (mount === SYSTEM_MOUNT) {
+      // The earlier keys of a managed key's name are deleted with it.
+      if (kind === systemKind.managedKeyId) return 'note';
+      return this.#rulesOf('system').has(kind) ? 'check' : undefined;
+    }
     // The mount of an area that was built by hand is looked up at the commit.
     if (owner === undefined) return this.#anyKind.has(kind) ? 'check' : undefined;
     const rules = this.#rulesOf(owner.type);

@@ -20,6 +20,7 @@ import { requireRightToRename } from './undelete.ts';
 
 const KEYS_AT_ONCE = 8;
 const WARNINGS_MAX = 20;
+const NAME_TAKEN = 'another key has this name. Undelete it under another one (--as)';
 
 /**
  * Carries deleted keys back into their mount, by the rules of their kinds. If it stops halfway, the item still waits,
@@ -52,6 +53,7 @@ export async function undeleteKeys(
   const differences = () =>
     deps.goingBack().mountDifferences(saved, { storage: view, mount }, options);
   const response = await checkAll(new CallerRights(c), item, differences(), newName);
+  await refuseMerging(deps, saved, view, newName);
   await carryAll(c, item, differences());
   await requireAllBack(deps, saved);
   const drop = async (storage: StorageTransaction) => {
@@ -77,7 +79,7 @@ async function checkAll(
     const { renamedTo } = difference;
     rights.demand(difference.path, 'update');
     if (renamedTo !== undefined && renamedTo !== newName && item.count === 1)
-      throw refused('another key has this name. Undelete it under another one (--as)');
+      throw refused(NAME_TAKEN);
     const name = renamedTo ?? newName;
     const rename = (last: string) => (last === item.name ? (name ?? last) : last);
     const target = difference.path.replace(/[^/]*$/, rename);
@@ -89,6 +91,24 @@ async function checkAll(
       warnings.push(`${difference.path} is named ${renamedTo} now, because its name is taken`);
   }
   return { path, warnings };
+}
+
+/** A key that drops old material would take only the public part of the deleted one, whose signatures would then verify. */
+async function refuseMerging(
+  deps: DeletedDeps,
+  { storage: saved, mount }: MountState<SoundView>,
+  live: SoundView,
+  newName: string | undefined,
+): Promise<void> {
+  for (const [kind, rule] of keyRulesOf(deps.goingBack(), mount.type)) {
+    if (!rule.dropsOldMaterial) continue;
+    for await (const { path, value } of saved.walk(mount.area(kind), [])) {
+      const holder = live.get(mount.area(kind), newName === undefined ? path : [newName]) ?? value;
+      const present = fingerprintsOf(rule, path, holder);
+      if (fingerprintsOf(rule, path, value).some((one) => !present.includes(one)))
+        throw refused(NAME_TAKEN);
+    }
+  }
 }
 
 async function carryAll(

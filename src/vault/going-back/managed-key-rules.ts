@@ -2,9 +2,10 @@
 import {
   type KeyByIdRecord,
   type ManagedKeyRecord,
+  readKeyById,
   writeKeyById,
 } from '../managed-keys/key-record.ts';
-import type { InRestore } from '../plugin/in-restore.ts';
+import type { CarryContext, InRestore, RecordPair } from '../plugin/in-restore.ts';
 import {
   decodePair,
   describeChange,
@@ -12,15 +13,48 @@ import {
   namedKeyRule,
   namespaceOf,
 } from '../plugin/restore-rules.ts';
+import { systemKind } from '../records/record-areas.ts';
+import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
+
+const KEYS_MAX = 10_000;
 
 const label: Label = ['managed key', 'sys/managed-keys/pkcs11/{name}'];
 
+const byName = namedKeyRule<ManagedKeyRecord>(
+  label,
+  ({ id }) => id,
+  (c, name, record) => writeKeyById(c.storage, namespaceOf(c), name, record),
+);
+
+/** Engines may still use the keys that had the name before. @param name the name in the target. */
+async function carryEarlierKeys(
+  c: CarryContext,
+  { source, path: [oldName = ''] }: RecordPair,
+  name: string,
+): Promise<void> {
+  const area = source.mount.area(systemKind.managedKeyId);
+  for (const id of (await source.storage.list(area, [], { limit: KEYS_MAX })).names) {
+    const key = unlessDamaged(() => readKeyById(source.storage, area.namespace, id));
+    if (key !== DAMAGED && key?.names.includes(oldName))
+      writeKeyById(c.storage, namespaceOf(c), name, { ...key, id });
+  }
+}
+
 export const managedKeyByName: InRestore = {
-  key: namedKeyRule<ManagedKeyRecord>(
-    label,
-    ({ id }) => id,
-    (c, name, record) => writeKeyById(c.storage, namespaceOf(c), name, record),
-  ),
+  key: {
+    ...byName,
+    async compare(pair) {
+      const change = await byName.compare(pair);
+      if (change === undefined) return undefined;
+      return {
+        ...change,
+        async carry(c) {
+          await carryEarlierKeys(c, pair, change.renamedTo ?? pair.newName ?? pair.path.join('/'));
+          await change.carry?.(c);
+        },
+      };
+    },
+  },
   revocation: {
     compare(pair) {
       const { source, target } = decodePair<ManagedKeyRecord>(pair);

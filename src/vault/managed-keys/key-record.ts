@@ -76,7 +76,15 @@ export function writeKeyById(
   storage: StorageTransaction,
   namespace: Uuid,
   name: string,
-  { id, hsm, label, keyId, type, publicKey, uses }: ManagedKeyRecord,
+  {
+    id,
+    hsm,
+    label,
+    keyId,
+    type,
+    publicKey,
+    uses,
+  }: Omit<KeyByIdRecord, 'names'> & { readonly id: string },
 ): void {
   const { names = [] } = readKeyById(storage, namespace, id) ?? {};
   const record: KeyByIdRecord = {

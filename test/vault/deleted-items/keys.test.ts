@@ -197,3 +197,18 @@ it('a deleted key in a deleted engine of a deleted namespace is carried into ano
   for (const item of ['m', 'm/keys/k']) await target.call('deleted.undelete', { item }, team);
   expect((await materialOf(target)).sort()).toEqual(material.sort());
 });
+
+it('a key for identity tokens returns only under a free name, and a refusal writes nothing', async () => {
+  await using v = await startVault();
+  const item = 'identity/oidc/key/k';
+  const create = () => v.call('issuer.putKey', { name: 'k', algorithm: 'ES256' });
+  await create();
+  const before = await materialOf(v);
+  await v.call('issuer.deleteKey', { name: 'k' });
+  await create();
+  const written = v.proposals.length;
+  await expect(v.call('deleted.undelete', { item })).rejects.toThrow('--as');
+  expect(v.proposals).toHaveLength(written);
+  await v.call('deleted.undelete', { item, as: 'old' });
+  expect(await materialOf(v)).toEqual(expect.arrayContaining(before));
+});

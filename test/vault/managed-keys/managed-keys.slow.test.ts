@@ -110,6 +110,20 @@ describe.skipIf(!softHsmInstalled)('a managed key', () => {
     await expect(isSigned(id)).rejects.toMatchObject({ code: 'hsm.key-not-found' });
   });
 
+  it('is undeleted with the keys that had its name before', async () => {
+    const item = 'sys/managed-keys/pkcs11/slip';
+    await node.call('hsm.putKey', made('slip', { anyMount: true }));
+    const { id } = await node.call('hsm.getKey', { name: 'slip' });
+    await node.call(
+      'hsm.putKey',
+      made('slip', { keyLabel: 'newer', anyMount: true, allowReplaceKey: true }),
+    );
+    await node.call('deleted.purge', { items: [item] });
+    await node.call('hsm.deleteKey', { name: 'slip' });
+    await node.call('deleted.undelete', { item });
+    expect([await isSigned(id), await isSigned('slip')]).toEqual([true, true]);
+  });
+
   it('is found by its users after it was deleted and registered again, under any name', async () => {
     await node.call('hsm.putKey', made('first', { anyMount: true }));
     const { id } = await node.call('hsm.getKey', { name: 'first' });
