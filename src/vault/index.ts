@@ -52,6 +52,7 @@ export type { RecoveryControls } from './core-operations/recovery/recovery-opera
 export { COMPROMISE_RECORD, type Compromise } from './core-operations/seal/compromise-record.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
 export { createVault } from './create-vault.ts';
+export { savedView } from './deleted-items/saved-keys.ts';
 export { retainDeletedItems } from './deleted-items/waiting-time.ts';
 export {
   type CarryTarget,

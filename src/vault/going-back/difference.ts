@@ -17,6 +17,8 @@ export interface Difference {
   /** Such as "entity alice, disabled". It has no secrets. */
   readonly what: string;
   readonly renamedTo?: string | undefined;
+  /** For a key: its name in the source. Several keys may share a path. */
+  readonly keyName?: string;
   /** For a key: see `fingerprintsOf`. */
   readonly fingerprints: readonly string[];
   /** A whole restore sees to it even if nothing is carried forward. */

@@ -131,7 +131,12 @@ export class MountComparison {
     if (change === undefined) return undefined;
     return {
       ...this.#described(meaning, change),
-      fingerprints: meaning === 'key' && key && value ? fingerprintsOf(key, path, value) : [],
+      ...(meaning === 'key' &&
+        key &&
+        value && {
+          keyName: key.describe(this.#source, path, value).name,
+          fingerprints: fingerprintsOf(key, path, value),
+        }),
       carry: change.carry && ((into) => this.#carry(subject, into)),
     };
   }

@@ -1,4 +1,4 @@
-import { equalBytes } from '../../../lib/index.ts';
+import { equalBytes, hex } from '../../../lib/index.ts';
 import {
   type RecordKind,
   rulesOf,
@@ -16,7 +16,7 @@ import {
   refused,
   type Steps,
 } from './restore-job.ts';
-import { carryFromBackup } from './restore-keys.ts';
+import { carryFromBackup, carryFromOriginal } from './restore-keys.ts';
 import { restoreFolder } from './restore-secrets.ts';
 import { requireFullRights, requireNoGain } from './rights.ts';
 
@@ -31,6 +31,10 @@ export async function* mergeMount(job: RestoreJob, source: SourceMount, target: 
   if (!canMerge || source.mount.type !== target.mount.type)
     throw refused(`another mount is at "${path}" now; move or disable it, or use --as`);
   requireSameWrap(source.mount, target.mount);
+  if (!isOriginal && source.original?.isWaiting) {
+    const detail = `The deleted original may have newer keys and secrets. Before it is purged, run "strongroom deleted undelete ${hex(source.mount.uuid)} --as PATH"`;
+    yield [{ result: 'warning', path, detail }];
+  }
   if (engine !== undefined) {
     yield* restoreFolder(job, { engine, source, target, name: '', newName: '' });
     return;
@@ -41,6 +45,7 @@ export async function* mergeMount(job: RestoreJob, source: SourceMount, target: 
   if (!isOriginal) {
     // A CA must not come back without the certificates that it has revoked.
     yield* carryFromBackup(job, source, target, { meanings: ['revocation'] });
+    yield* carryFromOriginal(job, source, target);
     yield [
       {
         result: 'left',

@@ -1,9 +1,10 @@
-import { hasCode } from '../../../lib/index.ts';
+import { equalBytes, hasCode } from '../../../lib/index.ts';
 import {
   type Described,
   type Difference,
   type MountCompareOptions,
   rulesOf,
+  savedView,
 } from '../../../vault/index.ts';
 import { mountedKind } from '../../../vault/records/index.ts';
 import { checkName } from '../../../vault/storage/index.ts';
@@ -20,7 +21,7 @@ import {
   type Steps,
 } from './restore-job.ts';
 import { denied } from './rights.ts';
-import { undelete, waitingKeys } from './undelete.ts';
+import { takeItems, undeleteMissing, waitingKeys } from './undelete.ts';
 
 export async function* restoreKey(job: RestoreJob): Steps {
   const { source, target, ...names } = await selectedInMount(job);
@@ -32,17 +33,42 @@ export async function* restoreKey(job: RestoreJob): Steps {
     ? policyPath.slice(0, -name.length) + newName
     : policyPath;
   job.rights.demand(pathIn(target, newPath), 'update');
-  if (pathIn(origin, name) !== pathIn(target, newName)) {
+  const isOtherMount =
+    source.original !== undefined && !equalBytes(origin.mount.uuid, target.mount.uuid);
+  if (isOtherMount || pathIn(origin, name) !== pathIn(target, newName)) {
     await requireNoGain(job, { source, target }, { from: name, to: newName });
-    if (!job.selection.reviveRevoked) await refuseTightened(job, source, policyPath);
+    const undone = await laterRestriction(
+      job,
+      source,
+      { name: keyName, policyPath },
+      'served-or-deleted',
+    );
+    if (undone !== undefined)
+      throw refused(
+        `a copy would undo a restriction (${undone}); restore the key in its original mount and under its name, or add --revive-revoked`,
+      );
   }
   const options = {
     meanings: ['key'],
     keyName,
     newName: newName === name ? undefined : newName,
   } as const;
-  if ((yield* carryFromBackup(job, source, target, options)) === 0)
-    yield [{ result: 'same', path: pathIn(target, newPath), detail: '' }];
+  if ((yield* carryFromBackup(job, source, target, options)) > 0) return;
+  if (newName !== name && !(await hasKeyNamed(job, target, newName)))
+    throw refused('the mount already has this key, under another name');
+  yield [{ result: 'same', path: pathIn(target, newPath), detail: '' }];
+}
+
+async function hasKeyNamed(job: RestoreJob, { mount }: MountIn, name: string): Promise<boolean> {
+  using storage = job.deps.core.storage.view();
+  for (const kind of Object.values(job.pluginOf(mount).records ?? {})) {
+    const { key } = rulesOf(kind);
+    if (key === undefined) continue;
+    for await (const { path, value } of storage.walkPast(mount.area(kind.number), []))
+      if (value && lastSegment(key.describe({ storage, mount }, path, value).name) === name)
+        return true;
+  }
+  return false;
 }
 
 /** Adds what a served mount lacks, by the rules of its records. @returns the number of differences. */
@@ -52,20 +78,22 @@ export async function* carryFromBackup(
   target: MountIn,
   options: Partial<MountCompareOptions>,
 ): Steps<number> {
-  using view = job.deps.core.storage.view();
-  const from = { storage: job.source, mount: source.mount };
-  const to = { storage: view, mount: target.mount };
-  const waiting = job.selection.to === '' ? await waitingKeys(job, target) : undefined;
-  let count = 0;
-  for await (const difference of job.goingBack.mountDifferences(from, to, {
-    ...job.comparing,
-    sourceKnows: () => false,
-    // The vault's own kinds in a mount are leases and deleted keys.
-    only: (kind) => !Object.values<number>(mountedKind).includes(kind),
-    ...options,
-  })) {
+  async function* missing() {
+    using view = job.deps.core.storage.view();
+    const from = { storage: job.source, mount: source.mount };
+    const to = { storage: view, mount: target.mount };
+    yield* job.goingBack.mountDifferences(from, to, {
+      ...job.comparing,
+      sourceKnows: () => false,
+      only: isOfEngine,
+      ...options,
+    });
+  }
+  let count = job.selection.to === '' ? yield* undeleteMissing(job, target, missing()) : 0;
+  let checked: { readonly name: string; readonly undone: string | undefined } | undefined;
+  for await (const difference of missing()) {
     count++;
-    const { renamedTo } = difference;
+    const { renamedTo, keyName: name, what } = difference;
     // For a whole mount, the caller has all rights at both names.
     if (renamedTo !== undefined && options.keyName !== undefined)
       await requireNoGain(
@@ -73,11 +101,43 @@ export async function* carryFromBackup(
         { source, target },
         { from: lastSegment(options.keyName), to: lastSegment(renamedTo) },
       );
-    for (const item of waiting?.get(difference.path)?.splice(0) ?? [])
-      yield* undelete(job, target.namespace, item);
+    if (renamedTo !== undefined && name !== undefined) {
+      const policyPath = difference.path.slice(target.mount.path.length).replace(/^\//, '');
+      if (checked?.name !== name)
+        checked = {
+          name,
+          undone: await laterRestriction(job, source, { name, policyPath }, 'deleted'),
+        };
+      if (checked.undone !== undefined) {
+        const detail = `${what}: its name is taken, and a copy would undo a restriction (${checked.undone}); undelete it with --as, or add --revive-revoked`;
+        yield [{ result: 'skipped', path: pathIn(target, policyPath), detail }];
+        continue;
+      }
+    }
     yield [await carryOne(job, target, difference)];
   }
   return count;
+}
+
+/** Repeats in another mount what the original has revoked since the backup. */
+export async function* carryFromOriginal(
+  job: RestoreJob,
+  { original }: SourceMount,
+  target: MountIn,
+): Steps {
+  if (original === undefined || job.selection.reviveRevoked) return;
+  using storage = job.deps.core.storage.view();
+  for await (const difference of job.goingBack.mountDifferences(
+    { storage, mount: original.mount },
+    { storage, mount: target.mount },
+    { ...job.comparing, meanings: ['revocation'], sourceKnows: () => false, only: isOfEngine },
+  ))
+    yield [await carryOne(job, target, difference)];
+}
+
+/** The vault's own kinds in a mount are leases and deleted keys. */
+function isOfEngine(kind: number): boolean {
+  return !Object.values<number>(mountedKind).includes(kind);
 }
 
 async function carryOne(
@@ -147,27 +207,35 @@ async function requireNoGain(
     );
 }
 
-/** A copy would still do what the original has stopped doing, such as decrypting with a retired version. */
-async function refuseTightened(
+/** Finds what the original has stopped doing, and a copy would still do, such as decrypting with a retired version. */
+async function laterRestriction(
   job: RestoreJob,
   { mount, original }: SourceMount,
-  policyPath: string,
-): Promise<void> {
-  if (original === undefined) return;
-  using storage = job.deps.core.storage.view();
-  const only = (kind: number, path: readonly string[]) =>
-    storage.has(original.mount.area(kind), path);
-  const options = { ...job.comparing, meanings: ['revocation'], only } as const;
+  { name, policyPath }: Pick<Described, 'name' | 'policyPath'>,
+  where: 'deleted' | 'served-or-deleted',
+): Promise<string | undefined> {
+  if (original === undefined || job.selection.reviveRevoked) return undefined;
+  using view = job.deps.core.storage.view();
+  const keyPath = joined(mount.path, policyPath);
+  const items = takeItems(await waitingKeys(job, original), keyPath, name);
+  const deleted = items.map(({ id }) => savedView(view, original.namespace.uuid, id));
+  const rules = new Map(
+    job.goingBack.kindsOf(mount).map((kind) => [kind.number, rulesOf(kind).key]),
+  );
   const backup = { storage: job.source, mount };
-  for await (const { path, what } of job.goingBack.mountDifferences(
-    { storage, mount: original.mount },
-    backup,
-    options,
-  ))
-    if (path === joined(mount.path, policyPath))
-      throw refused(
-        `a copy would undo a restriction (${what}); restore the key in its place, or add --revive-revoked`,
+  for (const storage of where === 'deleted' ? deleted : [view, ...deleted]) {
+    const later = { storage, mount: original.mount };
+    const only = (kind: number, path: readonly string[]) => {
+      const value = storage.get(original.mount.area(kind), path);
+      return (
+        value !== undefined && (rules.get(kind)?.describe(later, path, value).name ?? name) === name
       );
+    };
+    const options = { ...job.comparing, meanings: ['revocation'], only } as const;
+    for await (const { path, what } of job.goingBack.mountDifferences(later, backup, options))
+      if (path === keyPath) return what;
+  }
+  return undefined;
 }
 
 function lastSegment(name: string): string {

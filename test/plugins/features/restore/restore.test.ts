@@ -293,3 +293,70 @@ test('every type of mount can be copied, and restored in its place', async () =>
     expect(await restore('mount', from, { to: `${from}-2` })).toEqual([`restored ${from}-2`]);
   }
 });
+
+test('a retired version stays retired if its key was deleted, and its mount moved', async () => {
+  const old = await withKey();
+  await v.call('transit.rotateKey', key);
+  await v.call('transit.configureKey', { ...key, minDecryptionVersion: 2 });
+  await v.call('transit.deleteKey', key);
+  await expect(restore('key', 'transit/cards', { to: 'transit/old' })).rejects.toThrow(
+    '--revive-revoked',
+  );
+  await v.call('namespace.unmount', { path: 'transit' });
+  await v.call('deleted.undelete', { item: 'transit', as: 'moved' });
+  await restore('key', 'transit/cards');
+  const moved = { ...key, mount: 'moved' };
+  expect(await v.call('transit.getKey', moved)).toMatchObject({ minDecryptionVersion: 2 });
+  await v.call('transit.deleteKey', moved);
+  await v.call('transit.createKey', { ...moved, type: 'ed25519' });
+  expect(await restore('mount', 'transit')).toContain('skipped moved/keys/cards');
+  expect(await decrypts(old, { ...moved, name: 'cards-restored' })).not.toBe('ok');
+});
+
+test.each([false, true])(
+  'an overwritten TOTP key comes back beside its successor (deleted: %s)',
+  async (isDeleted) => {
+    const at = { mount: 'totp', name: 'k' };
+    const generate = () =>
+      v.call('totp.putKey', { ...at, generate: true, issuer: 'i', accountName: 'a' });
+    await v.call('namespace.mount', { path: 'totp', type: 'totp' });
+    await generate();
+    backup = v.backups.take();
+    await generate();
+    v.clock.advance(1);
+    if (isDeleted) await v.call('totp.deleteKey', at);
+    const { items } = await restoreItem(v, backup, { kind: 'key', from: 'totp/k' });
+    expect(items.at(-1)?.detail).toContain('as k-restored');
+    expect((await v.call('totp.listKeys', { mount: 'totp' })).keys.toSorted()).toEqual([
+      'k',
+      'k-restored',
+    ]);
+  },
+);
+
+test('a purged SSH CA comes back, and no copy is reported that its engine cannot hold', async () => {
+  const ssh = { mount: 'ssh' };
+  await v.call('namespace.mount', { path: 'ssh', type: 'ssh' });
+  const { publicKey } = await v.call('ssh.putAuthority', { ...ssh, keyType: 'ed25519' });
+  backup = v.backups.take();
+  await v.call('ssh.deleteAuthority', ssh);
+  const path = (await v.call('deleted.list')).items[0]?.path ?? '';
+  await purge(path);
+  await restore('key', path);
+  expect(await v.call('ssh.getAuthority', ssh)).toMatchObject({ publicKey });
+  await expect(restore('key', path, { to: 'ssh/copy' })).rejects.toThrow('under another name');
+});
+
+test('a mount that was disabled and enabled again gets no version that the original has retired', async () => {
+  const old = await withKey();
+  await v.call('transit.rotateKey', key);
+  const newer = await encrypt();
+  backup = v.backups.take();
+  await v.call('transit.configureKey', { ...key, minDecryptionVersion: 2 });
+  await v.call('namespace.unmount', { path: 'transit' });
+  await v.call('namespace.mount', { path: 'transit', type: 'transit' });
+  await expect(restore('key', 'transit/cards')).rejects.toThrow('--revive-revoked');
+  await restore('mount', 'transit');
+  expect(await decrypts(old)).not.toBe('ok');
+  expect(await decrypts(newer)).toBe('ok');
+});
