@@ -407,6 +407,7 @@ const vaultFloors = [
   'tokens',
   'leases',
   'rate-limits',
+  'managed-keys',
   'background-jobs',
   'going-back',
   'deleted-items',

@@ -1,53 +1,15 @@
 import { dirname, resolve } from 'node:path';
-import * as z from 'zod';
-import {
-  type Cancellation,
-  KeyedMutex,
-  StrongroomError,
-  utf8Bytes,
-  utf8Text,
-} from '../../lib/index.ts';
+import { type Cancellation, KeyedMutex, StrongroomError, utf8Bytes } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { FileSink, Shipper } from '../../plugins/audit-sinks/index.ts';
 import { AUDIT_FILE_MODES, type AuditControls } from '../../vault/index.ts';
+import { DEVICES_RECORD, type Device, devicesIn } from '../cluster/records/stored-audit-devices.ts';
 import type { SystemRecords } from '../cluster/records/system-records.ts';
 
 type Devices = NonNullable<AuditControls['devices']>;
 
-export const DEVICES_RECORD = 'cluster/audit-devices';
 const DEVICES_MAX = 16;
 const WRITE_MS = 15_000;
-
-const devicesSchema = z.array(
-  z.object({
-    name: z.string(),
-    path: z.string(),
-    description: z.string(),
-    sync: z.boolean().default(false),
-    local: z.boolean().default(false),
-    mode: z.number().optional(),
-  }),
-);
-type Device = z.infer<typeof devicesSchema>[number];
-
-function devicesIn(record: Uint8Array | undefined): readonly Device[] {
-  return record === undefined ? [] : devicesSchema.parse(JSON.parse(utf8Text(record)));
-}
-
-/** The names of the devices that only the source's record has, and a record with the devices of both. */
-export function mergedDevices(source: Uint8Array | undefined, target: Uint8Array | undefined) {
-  const restored = devicesIn(target);
-  const added = devicesIn(source).filter(
-    (one) => !restored.some(({ name, path }) => name === one.name && path === one.path),
-  );
-  const others = restored.filter(
-    (one) => !added.some(({ name, path }) => name === one.name || path === one.path),
-  );
-  return {
-    added: added.map(({ name }) => name),
-    record: utf8Bytes(JSON.stringify([...others, ...added])),
-  };
-}
 
 export interface AuditDevicesDeps {
   /** The folders in which clients may create audit files. */

@@ -2,7 +2,7 @@ import { hasCode } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { Store } from '../../../store/index.ts';
 import type { CarryTarget, Difference, RestoreReport } from '../../../vault/index.ts';
-import { DEVICES_RECORD, mergedDevices } from '../../audit/audit-devices.ts';
+import { DEVICES_RECORD, mergedDevices } from '../../cluster/records/stored-audit-devices.ts';
 import { readerOf } from '../snapshots/staged-state.ts';
 import { hasKey, recordsOf } from './stored-records.ts';
 import { tokenRanges } from './token-fence.ts';
