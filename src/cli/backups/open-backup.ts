@@ -22,13 +22,13 @@ export async function openBackup(
   io: CliIo,
   cluster: LocalCluster,
   from: string,
-  sharesFrom: readonly string[],
+  { sharesFrom = [], rehearsal = false }: { readonly sharesFrom?: readonly string[]; readonly rehearsal?: boolean },
 ): Promise<void> {
   const shares: string[] = [];
   for (const file of sharesFrom) shares.push(await readSecretText(io, file, 'share'));
   await using client = await clientOf(cluster);
   const onWarning = (warning: string) => io.err(`Warning: ${safeForTerminal(warning)}\n`);
-  const options = { foreign: true, rehearsal: true, shares, onWarning, signal: io.signal };
+  const options = { foreign: true, rehearsal, shares, onWarning, signal: io.signal };
   await client.restoreSnapshot(snapshotAt(io, from), options);
   await makeRootToken(cluster);
 }

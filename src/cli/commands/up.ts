@@ -33,6 +33,7 @@ export const upCommands: CommandTable = {
       }),
       '--insecure-plaintext': 'no TLS for clients; for development only',
       '--restore <file>': 'start with the data of a snapshot, or of the last backup in a folder',
+      '--rehearsal': 'with --restore: run no jobs for expiry, rotation and sync',
       '--shares-from <@file...>': 'key shares from the time of the backup, one per file',
       '--with <server>': flag.text('also start a server for which the vault creates logins', {
         choices: ['postgres'],

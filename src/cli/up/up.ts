@@ -45,6 +45,7 @@ export interface UpFlags {
   readonly insecurePlaintext?: boolean;
   readonly tickMs?: number;
   readonly restore?: string;
+  readonly rehearsal?: boolean;
   readonly sharesFrom?: readonly string[];
   readonly with?: 'postgres';
 }
@@ -52,6 +53,8 @@ export interface UpFlags {
 /** Starts the cluster, or its missing nodes, and shows it until the command is stopped. */
 export async function up(io: CliIo, flags: UpFlags): Promise<void> {
   const notify = (text: string) => io.err(`${text}\n`);
+  if (flags.rehearsal === true && flags.restore === undefined)
+    throw usageError('--rehearsal needs --restore');
   const options = localOptions(flags, notify);
   if (flags.restore !== undefined && foundedCluster(options.data) !== undefined) {
     throw usageError(
@@ -143,7 +146,7 @@ async function equip(
   try {
     if (flags.restore !== undefined) {
       notify(`Restoring ${flags.restore}`);
-      await openBackup(io, cluster, flags.restore, flags.sharesFrom ?? []);
+      await openBackup(io, cluster, flags.restore, flags);
     }
     return await withPostgres(cluster, flags.with === 'postgres', notify);
   } catch (error) {
