@@ -144,3 +144,23 @@ test.runIf(softHsmInstalled)(
     expect(await consented(() => restore({ replacedState: id }))).toBeGreaterThan(0);
   },
 );
+
+test('carrying names a deleted user who was written again, and a rewrap is no such write', async () => {
+  await using cluster = await TestCluster.start({ voters: 1, config: { log: { level: 'info' } } });
+  const { client, run, ok, save, doctor } = await restoringOperator(cluster);
+  const put = (name: string) => ok(`write auth/userpass/users/${name} password=a-long-password`);
+  await ok('auth enable userpass');
+  for (const name of ['ana', 'bob']) await put(name);
+  const restore = await save();
+  for (const name of ['ana', 'bob']) await ok(`delete auth/userpass/users/${name}`);
+  const output = await ok(`${restore} --yes`);
+  await client.call('seal.rotateKeyring', {});
+  await expect.poll(() => cluster.node(1).log()).toMatch(/rewrapped\W+[1-9]/);
+  for (const name of ['ana', 'cyd']) await put(name);
+
+  expect(await ok('operator snapshot replaced')).toContain('ana, deleted');
+  const { out } = await run(advised(output, 'operator snapshot carry-forward'));
+  expect(out.match(/\w+(?=, deleted, but written again)/g)).toEqual(['ana']);
+  expect((await ok('list auth/userpass/users')).match(/ana|bob|cyd/g)).toEqual(['ana', 'cyd']);
+  expect(await doctor()).toEqual([]);
+});

@@ -46,7 +46,7 @@ export interface CompareOptions {
    * Whether the source descends from the target's state at this revision; by default it does. A record that the target
    * wrote at another revision is not overwritten, and its absence in the source is no revocation.
    */
-  readonly sourceKnows?: ((targetRevision: number) => boolean) | undefined;
+  readonly sourceKnows?: ((targetRevision: number, meaning: Meaning) => boolean) | undefined;
 }
 
 /** A record with key material, or with a password of an outside server. */

@@ -162,7 +162,7 @@ async function* undeleted(
   if (!namespace || !item || meanings?.includes('key') === false) return;
   if (item.type === 'namespace' && record !== undefined) return;
   const stamp = await target.stampOf(itemArea(namespace.uuid), itemPath(item));
-  if (sourceKnows?.(stamp?.revision ?? 0) === false) return;
+  if (sourceKnows?.(stamp?.revision ?? 0, 'key') === false) return;
   yield {
     meaning: 'key',
     namespace: namespace.path,
@@ -183,7 +183,7 @@ async function* disabledMethod(
   const area = systemArea(namespace.uuid, systemKind.mount);
   const path = mount.path.split('/');
   if (unlessDamaged(() => source.get(area, path)) === DAMAGED) return;
-  if (sourceKnows?.((await target.stampOf(area, path))?.revision ?? 0) === false) return;
+  if (sourceKnows?.((await target.stampOf(area, path))?.revision ?? 0, 'revocation') === false) return;
   const uuid = hex(mount.uuid);
   yield {
     meaning: 'revocation',

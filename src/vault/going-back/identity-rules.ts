@@ -27,6 +27,7 @@ import {
 import {
   type EntityRecord,
   type GroupRecord,
+  identityKind,
   isOfAlias,
   type MergedEntity,
 } from '../identity/identity-records.ts';
@@ -45,7 +46,7 @@ const ENTITY: Label = ['entity', 'identity/entity/name/{name}'];
 const GROUP: Label = ['group', 'identity/group/name/{name}'];
 
 export const entityRule: RestoreRule = {
-  compare(pair) {
+  async compare(pair) {
     const [id = ''] = pair.path;
     const { target } = decodePair<EntityRecord | MergedEntity>(pair);
     if (target !== undefined && 'mergedInto' in target) return undefined;
@@ -61,7 +62,7 @@ export const entityRule: RestoreRule = {
     if (target === undefined && (source.id !== id || !isRestricted(pair.source, source)))
       return undefined;
     const before = target ?? { ...source, policies: [], groups: [], aliases: [], mergedIds: [] };
-    const after = narrowedEntity(pair, source, before);
+    const after = pair.isSourceLater || target === undefined ? narrowedEntity(pair, source, before) : await narrowedRewritten(pair, source, target);
     if (isDeepStrictEqual(after, target)) return undefined;
     const event =
       after.disabled && !target?.disabled
@@ -115,13 +116,22 @@ function narrowed<Item>(
   ];
 }
 
+/** For an entity that was written after the states parted. Each membership has a record that shows its own age. */
+async function narrowedRewritten(pair: RecordPair, source: EntityRecord, target: EntityRecord): Promise<EntityRecord> {
+  const staying = new Set(source.groups.map(({ group }) => group));
+  for (const { group } of target.groups)
+    if (!(await pair.isSourceLaterAt({ kind: identityKind.member, path: [group, target.id] })))
+      staying.add(group);
+  const groups = target.groups.filter(({ group }) => staying.has(group));
+  return { ...target, groups, disabled: source.disabled || target.disabled };
+}
+
 function narrowedEntity(
   pair: RecordPair,
   source: EntityRecord,
   target: EntityRecord,
 ): EntityRecord {
   const disabled = source.disabled || target.disabled;
-  if (!pair.isSourceLater && pair.target.value !== undefined) return { ...target, disabled };
   const aliases = narrowed(
     source.aliases,
     target.aliases,

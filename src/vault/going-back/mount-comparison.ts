@@ -4,6 +4,7 @@ import {
   type Change,
   type Meaning,
   type MountState,
+  type RecordAddress,
   type RecordPair,
   rulesOf,
 } from '../plugin/in-restore.ts';
@@ -170,13 +171,18 @@ export class MountComparison {
     const isSame = value && present ? equalBytes(value, present) : value === present;
     if (isSame && newName === undefined) return undefined;
     // The revision is that of the compared view, because carrying other differences may have written the record.
-    const stamp = sourceKnows && present && (await this.#target.storage.stampOf(area, path));
+    const isSourceLaterAt = async (record: RecordAddress) => {
+      if (sourceKnows === undefined) return true;
+      const stamp = await this.#target.storage.stampOf(mount.area(record.kind), record.path);
+      return sourceKnows(stamp?.revision ?? 0, meaning);
+    };
     const pair: RecordPair = {
       kind: kind.number,
       path,
       source: { ...this.#source, value },
       target: { storage, mount, value: present },
-      isSourceLater: sourceKnows?.(stamp?.revision ?? 0) ?? true,
+      isSourceLater: present ? await isSourceLaterAt({ kind: kind.number, path }) : (sourceKnows?.(0, meaning) ?? true),
+      isSourceLaterAt,
       newName,
       allowsFormat6,
       nowMs,

@@ -116,6 +116,8 @@ export interface RecordPair extends RecordAddress {
   readonly target: MountState & { readonly value: Uint8Array | undefined };
   /** False if the target's record was written after the two states parted. */
   readonly isSourceLater: boolean;
+  /** The same for another record of the target's mount. */
+  isSourceLaterAt(record: RecordAddress): Promise<boolean>;
   /** The name that the operator has chosen for a key. */
   readonly newName: string | undefined;
   /** Whether records of data format 6 may be stored. */

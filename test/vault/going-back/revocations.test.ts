@@ -134,3 +134,12 @@ test('a lock, a used code and a shorter outage rule are carried forward', async 
   expect((await v.send('POST totp/code/bank', { code })).status).toBe(400);
   expect((await v.send('GET shop/sys/mounts')).status).toBe(503);
 });
+
+test('a removed member who joins another group after the restore stays only in that one', async () => {
+  await using v = await staffedVault();
+  await v.write(TEAM, { member_entity_ids: [] });
+  await v.restore();
+  const { id } = await v.write('identity/group/name/choir', { member_entity_ids: [v.entity] });
+  await v.carry();
+  expect((await v.ask(`GET identity/entity/id/${v.entity}`)).group_ids).toEqual([id]);
+});

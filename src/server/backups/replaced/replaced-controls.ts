@@ -2,6 +2,7 @@ import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
 import type { Transaction } from '../../../store/index.ts';
 import {
   type CallContext,
+  type Difference,
   isRehearsal,
   type ReplacedControls,
   RestoreReport,
@@ -13,6 +14,7 @@ import { batchesOf } from '../restore/restore-batches.ts';
 import type { KeyDeps, ReplacedStates } from './replaced-states.ts';
 
 const WRITE_MS = 30_000;
+const REWRITTEN = 'but written again after the restore, so check it by hand';
 
 interface Deps extends Pick<KeyDeps, 'store' | 'keyring'> {
   readonly replaced: ReplacedStates;
@@ -67,12 +69,17 @@ async function carryForward(
     transact: restores.transact(signal),
     addNamespaceKey: (uuid: Uint8Array) => keyring.namespaceKeys.create(uuid),
   };
-  let isWhole = true;
-  for await (const loss of replaced.losses(state, { goingBack, nowMs })) {
+  const failed = new Set<string>();
+  const idOf = ({ namespace, path }: Difference) => `${namespace} ${path}`;
+  for await (const loss of replaced.losses(state, { goingBack, nowMs }, 'carriable')) {
     const isCarried = await tryToCarry(loss, into, log);
     report.add(loss, isCarried);
-    isWhole &&= isCarried;
+    if (!isCarried) failed.add(idOf(loss));
   }
+  // These count as done once they are reported, because the later write may well be the operator's repair.
+  for await (const loss of replaced.losses(state, { goingBack, nowMs }, 'revocations'))
+    if (!failed.has(idOf(loss))) report.add({ ...loss, what: `${loss.what}, ${REWRITTEN}` });
+  const isWhole = failed.size === 0;
   for (const one of replaced.list())
     for await (const writes of batchesOf(replaced.copyOf(one).outdatedMarks()))
       await commit(deps, { reads: [], writes }, signal);

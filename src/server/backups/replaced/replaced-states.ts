@@ -165,10 +165,14 @@ export class ReplacedStates {
   /**
    * The differences that the restore caused, and that still exist. Later changes are none of its losses: a lease has
    * ended, or somebody has purged a key.
+   *
+   * @param scope `carriable` leaves out revocations whose records were written again, because carrying them would undo
+   * that write. The other scopes are only for reports.
    */
   async *losses(
     state: ReplacedState,
     { goingBack, nowMs }: { readonly goingBack: GoingBack; readonly nowMs: number },
+    scope: 'all' | 'carriable' | 'revocations' = 'all',
   ): AsyncGenerator<Difference> {
     if (state.losses === 'none') return;
     using source = await this.open(state);
@@ -178,11 +182,15 @@ export class ReplacedStates {
       { lineage: lineageOf(source.store), revision: state.revision },
       { lineage: lineageOf(target.store) },
     );
-    const sourceKnows = (revision: number) =>
+    const withRewritten = isMarked && scope !== 'carriable';
+    const sourceKnows = (revision: number, meaning: Difference['meaning']) =>
+      (withRewritten && meaning === 'revocation') ||
       (isMarked && revision <= state.restoredRevision) || isShared(revision);
+    const meanings = scope === 'revocations' ? (['revocation'] as const) : undefined;
     const copy = this.copyOf(state);
-    const options = { nowMs, allowsFormat6: true, sourceKnows };
+    const options = { nowMs, allowsFormat6: true, sourceKnows, meanings };
     for await (const one of goingBack.differences(source.view, target.view, options)) {
+      if (withRewritten && one.isAutomatic && one.meaning === 'revocation') continue;
       const isLost = isMarked
         ? digestsOf(state, one).some((digest) => copy.wasLost(digest))
         : !one.isAutomatic;
