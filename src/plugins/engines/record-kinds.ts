@@ -25,3 +25,6 @@ type Traits = InRestore | Omit<RecordKind, 'number'>;
 
 /** For the settings and notes that an engine needs to revoke its leases. */
 export const forLeases: InRestore = { partOf: mountedKind.lease, isBrought: true };
+
+/** For roles and settings. They go back in a restore, but a mount that is carried forward needs them. */
+export const mountSetup = { inRestore: 'data', comesWithMount: true } as const;

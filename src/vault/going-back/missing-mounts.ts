@@ -41,11 +41,13 @@ export class MissingMounts {
     const within = isDeleted ? namespace.path : this.#namespacePath(namespace.path);
     const path =
       isDeleted || record === undefined ? mount.path : this.#freePath(within, mount.path);
-    const create = async (into: CarryTarget) => {
+    const create = async (into: CarryTarget, fill: () => Promise<void>) => {
       if (this.#idAt(namespace.path) === hex(namespace.uuid))
         await this.#createNamespace(namespace.path, into);
       else if (!this.#existing.has(hex(namespace.uuid)))
         await into.addNamespaceKey?.(namespace.uuid);
+      // The records come before the entry, so that a repeat after an interruption still finds the mount missing.
+      await fill();
       await this.#addEntries(entries, into);
       if (record === undefined) return;
       if (isDeleted) return await addAsDeleted(into, entries, mount.path, record);

@@ -17,7 +17,7 @@ import type { SoundView } from '../storage/storage-view.ts';
 import { type CarryTarget, type CompareOptions, type Difference, pathIn } from './difference.ts';
 import { intactRecords } from './state-mounts.ts';
 
-export type DeclaredKind = Pick<RecordKind, 'number' | 'inRestore'>;
+export type DeclaredKind = Pick<RecordKind, 'number' | 'inRestore' | 'comesWithMount'>;
 
 export interface MountCompareOptions extends CompareOptions {
   /** Compares only the key with this name. */
@@ -28,7 +28,7 @@ export interface MountCompareOptions extends CompareOptions {
   /** The namespace's path, for the differences. */
   readonly namespace?: string;
   /** Set if the target lacks the mount. Runs before the first difference is carried. */
-  readonly createMount?: ((into: CarryTarget) => Promise<void>) | undefined;
+  readonly createMount?: ((into: CarryTarget, fill: () => Promise<void>) => Promise<void>) | undefined;
 }
 
 /** Keys come first, because the others may refer to them. */
@@ -192,9 +192,12 @@ export class MountComparison {
 
   /** Compares again in each transaction, so that a repeat changes nothing, and a concurrent write is seen. */
   async #carry(subject: Subject, into: CarryTarget): Promise<void> {
-    if (!this.#isCreated) await this.#options.createMount?.(into);
+    if (!this.#isCreated) await this.#options.createMount?.(into, () => this.#bring(into, (kind) => kind.comesWithMount === true));
     this.#isCreated = true;
-    if (subject.meaning === 'mirror' && !this.#hasBrought) await this.#bringParts(into);
+    if (subject.meaning === 'mirror' && !this.#hasBrought) {
+ await this.#bring(into, ({ inRestore }) => inRestore !== 'data' && 'isBrought' in inRestore);
+ this.#hasBrought = true;
+}
     const step = async (storage: StorageTransaction) => {
       const change = await this.#compare(subject, storage);
       if (change === undefined) return false;
@@ -209,14 +212,12 @@ export class MountComparison {
     while (await into.transact(step));
   }
 
-  async #bringParts(into: CarryTarget): Promise<void> {
+  async #bring(into: CarryTarget, isWanted: (kind: DeclaredKind) => boolean): Promise<void> {
     const { storage, mount } = this.#source;
-    for (const { number, inRestore } of this.#kinds) {
-      if (inRestore === 'data' || !('isBrought' in inRestore)) continue;
+    for (const { number } of this.#kinds.filter(isWanted)) {
       for await (const { path } of intactRecords(storage, mount.area(number)))
         await into.transact((tx) => this.#context(tx).copyIfAbsent(number, path));
     }
-    this.#hasBrought = true;
   }
 
   #context(storage: StorageTransaction): CarryContext {

@@ -57,6 +57,8 @@ export interface RecordKind {
   readonly number: number;
   /** What an undelete or a restore means for these records. */
   readonly inRestore: InRestore;
+  /** For data such as roles: a mount that a restore creates for its keys or passwords gets these records, too. */
+  readonly comesWithMount?: true;
   /**
    * Where `strongroom export` writes these records, or those from which they follow. It reports every other kind as left
    * behind.

@@ -206,3 +206,17 @@ test('the clients of a deleted KMIP scope are named', async () => {
   await states.carry();
   await v.call('kmip.generateCredential', inRole);
 });
+
+test('a new mount is carried with its roles, while those of an older mount go back', async () => {
+  await using v = await rewindableVault('pki');
+  await v.save();
+  await v.write('sys/mounts/newer', { type: 'pki' });
+  for (const mount of ['pki', 'newer']) {
+    await v.write(`${mount}/root/generate/internal`, { common_name: 'Bank', key_type: 'ec' });
+    await v.write(`${mount}/roles/web`, { allow_any_name: true, key_type: 'ec', ttl: '1h' });
+  }
+  await v.restore();
+  await v.carry();
+  expect((await v.send('POST newer/issue/web', { common_name: 'shop' })).status).toBe(200);
+  expect((await v.send('GET pki/roles/web')).status).toBe(404);
+});

@@ -3,7 +3,7 @@ import { outsideReach } from '../../../outbound/egress/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
-import { forLeases, recordKinds } from '../record-kinds.ts';
+import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { ownUserKey } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
 import { leaseOperations } from './config-lease.ts';
@@ -35,8 +35,8 @@ export function awsEngine({
       kinds,
       {
         rootKey: rootKeyRecords,
-        times: 'data',
-        role: 'data',
+        times: mountSetup,
+        role: mountSetup,
         staticRole: { partOf: kinds.staticKey, isBrought: true },
         root: forLeases,
         user: forLeases,

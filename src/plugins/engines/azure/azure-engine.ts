@@ -3,7 +3,7 @@ import type { Plugin } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { ownKey } from '../own-key.ts';
-import { forLeases, recordKinds } from '../record-kinds.ts';
+import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { type AzureDeps, AzureDirectory } from './azure-account.ts';
 import { configOperations, type KnownAzure, kinds, knownAzure, ownSecrets } from './config.ts';
 import { roleOperations } from './roles.ts';
@@ -25,7 +25,7 @@ export function azureEngine({
     about: 'Short-lived credentials for Azure.',
     records: recordKinds(kinds, {
       ownSecret: ownSecretRecords,
-      role: 'data',
+      role: mountSetup,
       config: forLeases,
       secret: forLeases,
     }),

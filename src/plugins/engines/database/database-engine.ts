@@ -4,7 +4,7 @@ import type { Plugin } from '../../../vault/index.ts';
 import { PasswordRotator, RotationOrder } from '../../account-rotation/index.ts';
 import { ExternalPlugins } from '../../external/index.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
-import { forLeases, recordKinds } from '../record-kinds.ts';
+import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { connections, describeConnection, retireConnection } from './connections.ts';
 import type { DatabaseKind } from './database-kind.ts';
 import { Databases } from './databases.ts';
@@ -63,7 +63,7 @@ export function databaseEngine({
         root: root.job,
         ...jobs,
         connection: { mirror: connectionRule },
-        role: 'data',
+        role: mountSetup,
         staticRole: { mirror: staticRoleRule(databases) },
         accountOwner: { partOf: kinds.staticRole },
         order: { partOf: kinds.staticRole },

@@ -4,7 +4,7 @@ import type { Plugin } from '../../../vault/index.ts';
 import { latestRule } from '../../../vault/index.ts';
 import { PasswordRotator, passwordImporter, RotationOrder } from '../../account-rotation/index.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
-import { forLeases, recordKinds } from '../record-kinds.ts';
+import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { deleteConfig, getConfig } from './config/other-operations.ts';
 import { putConfig } from './config/put-config.ts';
 import { directoryRootRotation } from './config/root-login.ts';
@@ -57,7 +57,7 @@ export function directoryEngine({
       {
         root: root.job,
         ...jobs,
-        role: 'data',
+        role: mountSetup,
         staticRole: { partOf: kinds.account },
         set: { partOf: kinds.account },
         order: { partOf: kinds.account },

@@ -2,7 +2,7 @@ import { Networks, systemClock } from '../../../lib/index.ts';
 import { outsideReach } from '../../../outbound/egress/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
-import { forLeases, recordKinds } from '../record-kinds.ts';
+import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { configOperations, kinds } from './config.ts';
 import { roleOperations } from './roles.ts';
 import { type GithubDeps, issueToken, tokenLease } from './tokens.ts';
@@ -17,7 +17,7 @@ export function githubEngine({
     kind: 'secrets',
     type: 'github',
     about: 'Short-lived tokens for repositories on GitHub.',
-    records: recordKinds(kinds, { role: 'data', config: forLeases, token: forLeases }),
+    records: recordKinds(kinds, { role: mountSetup, config: forLeases, token: forLeases }),
     errors: { 'github.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     leases: { token: tokenLease(deps) },
     operations: [...configOperations(), ...roleOperations(), issueToken(deps)],

@@ -4,7 +4,7 @@ import { latestRule } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { ownKey } from '../own-key.ts';
-import { forLeases, recordKinds } from '../record-kinds.ts';
+import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { accountOperations } from './accounts.ts';
 import { configOperations, type KnownGoogle, kinds, knownGoogle, ownKeys } from './config.ts';
 import { GoogleAccounts, type GoogleDeps } from './google-account.ts';
@@ -29,7 +29,7 @@ export function googleEngine({
     about: 'Short-lived credentials for Google Cloud.',
     records: recordKinds(kinds, {
       ownKey: ownKeyRecords,
-      impersonated: 'data',
+      impersonated: mountSetup,
       staticAccount: { mirror: latestRule(['static account', 'static-account/{name}']) },
       roleset: { mirror: latestRule(['roleset', 'roleset/{name}']) },
       config: forLeases,

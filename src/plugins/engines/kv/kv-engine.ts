@@ -130,7 +130,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     },
     inventory: { ...inventoriedSecrets, whyUnchanged: whyUnchanged(order, (path) => path) },
     records: {
-      config: { number: kinds.config, inRestore: 'data', exportedTo: 'all' },
+      config: { number: kinds.config, inRestore: 'data', comesWithMount: true, exportedTo: 'all' },
       metadata: {
         number: kinds.metadata,
         inRestore: 'data',

@@ -129,10 +129,10 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
       ...scepOperations(crlFiles),
     ],
     records: {
-      config: { number: kinds.config, inRestore: 'data', exportedTo: 'all' },
+      config: { number: kinds.config, inRestore: 'data', comesWithMount: true, exportedTo: 'all' },
       key: { number: kinds.key, inRestore: keyInRestore, exportedTo: 'all' },
       issuer: { number: kinds.issuer, inRestore: issuerInRestore, exportedTo: 'all' },
-      role: { number: kinds.role, inRestore: 'data', exportedTo: 'all' },
+      role: { number: kinds.role, inRestore: 'data', comesWithMount: true, exportedTo: 'all' },
       certificate: {
         number: kinds.certificate,
         inRestore: certificateInRestore,
@@ -152,7 +152,7 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
         exportedTo: 'all',
         ended: makeDueCrl,
       },
-      tidy: { number: kinds.tidy, inRestore: 'data', exportedTo: 'all', ended: tidyOn },
+      tidy: { number: kinds.tidy, inRestore: 'data', comesWithMount: true, exportedTo: 'all', ended: tidyOn },
       name: { number: kinds.name, inRestore: { partOf: kinds.issuer }, exportedTo: 'all' },
       latest: { number: kinds.latest, inRestore: { partOf: kinds.certificate }, exportedTo: 'all' },
       lostDevice: {

@@ -9,7 +9,7 @@ import {
 } from '../../../vault/index.ts';
 import { lifetimeFields, mountField, warningsField } from '../common-fields.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
-import { forLeases, recordKinds } from '../record-kinds.ts';
+import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { Brokers } from './brokers.ts';
 import { brokerRule } from './in-restore.ts';
 import { issueLogin, loginImporter, loginLease } from './logins.ts';
@@ -34,8 +34,8 @@ export function rabbitmqEngine({
       {
         root: root.job,
         broker: { mirror: brokerRule },
-        role: 'data',
-        times: 'data',
+        role: mountSetup,
+        times: mountSetup,
         login: forLeases,
       },
       { all: ['broker', 'root', 'role', 'times', 'login'] },

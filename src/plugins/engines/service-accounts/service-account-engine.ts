@@ -1,7 +1,7 @@
 import { Networks, SystemRandom } from '../../../lib/index.ts';
 import { outsideReach } from '../../../outbound/egress/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
-import { forLeases, recordKinds } from '../record-kinds.ts';
+import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { checkEnvironment } from './check.ts';
 import { configOperations } from './config.ts';
 import { kinds } from './records.ts';
@@ -20,7 +20,7 @@ export function serviceAccountEngine(allowAddresses = new Networks([])): Plugin 
     about: 'Short-lived tokens for Kubernetes clusters.',
     records: recordKinds(
       kinds,
-      { role: 'data', config: forLeases, made: forLeases },
+      { role: mountSetup, config: forLeases, made: forLeases },
       { all: ['config', 'role', 'made'] },
     ),
     errors: { 'serviceaccount.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },

@@ -1,6 +1,6 @@
 import type { ManagedKeys, Plugin } from '../../../vault/index.ts';
 import { spendableRule } from '../../../vault/index.ts';
-import { recordKinds } from '../record-kinds.ts';
+import { mountSetup, recordKinds } from '../record-kinds.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { issuerImporter } from './importers.ts';
 import { issuerInRestore } from './in-restore.ts';
@@ -24,7 +24,7 @@ export function sshEngine(managed: ManagedKeys): Plugin {
     records: recordKinds(
       kinds,
       {
-        role: 'data',
+        role: mountSetup,
         issuer: issuerInRestore,
         config: { partOf: kinds.issuer },
         password: { revocation: spendableRule(['one-time password', 'creds']) },

@@ -83,7 +83,7 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
         },
       },
       version: { number: VERSION, inRestore: versionInRestore, exportedTo: 'all' },
-      setting: { number: SETTING, inRestore: 'data', exportedTo: 'all' },
+      setting: { number: SETTING, inRestore: 'data', comesWithMount: true, exportedTo: 'all' },
     },
   };
 }
