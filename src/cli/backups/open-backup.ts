@@ -22,7 +22,10 @@ export async function openBackup(
   io: CliIo,
   cluster: LocalCluster,
   from: string,
-  { sharesFrom = [], rehearsal = false }: { readonly sharesFrom?: readonly string[]; readonly rehearsal?: boolean },
+  {
+    sharesFrom = [],
+    rehearsal = false,
+  }: { readonly sharesFrom?: readonly string[]; readonly rehearsal?: boolean },
 ): Promise<void> {
   const shares: string[] = [];
   for (const file of sharesFrom) shares.push(await readSecretText(io, file, 'share'));

@@ -21,6 +21,7 @@ import { type MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import { systemKind } from '../records/record-areas.ts';
+import { stricterQuotas, stricterTuning, tuningRule } from './limit-rules.ts';
 
 export const policyRule: RestoreRule = {
   compare(pair) {
@@ -91,15 +92,16 @@ const UNDELETED = 'its tokens revoked by a deletion';
 export const mountRule: RestoreRule = {
   compare(pair) {
     const { source, target } = decodePair<MountRecord>(pair);
-    if (pair.path[0] !== 'auth' || !pair.isSourceLater || !source || source.uuid !== target?.uuid)
+    if (!pair.isSourceLater || !source || source.uuid !== target?.uuid)
       return undefined;
     const { incarnation = target.incarnation } = source;
-    if (incarnation === target.incarnation) return undefined;
+    if (pair.path[0] !== 'auth' || incarnation === target.incarnation) return tuningRule.compare(pair);
+    const tuning = stricterTuning(pair, source, target);
     return {
       ...describeChange(['auth method', 'sys/auth/{name}'], pair.path.slice(1), UNDELETED),
       async carry(c) {
         leaveTokens(c.storage, namespaceOf(c), pair.path.join('/'), target);
-        await c.write(pair.kind, pair.path, { ...target, incarnation });
+        await c.write(pair.kind, pair.path, { ...target, incarnation, tuning });
       },
     };
   },
@@ -127,6 +129,7 @@ export const settingRule: RestoreRule = {
     const name = pair.path.join('/');
     if (!pair.isSourceLater) return undefined;
     if (name === 'consistency') return stricterConsistency(pair);
+    if (name === 'quotas') return stricterQuotas(pair);
     const label = RESTRICTING.get(name);
     return label && copyChange(pair, label);
   },

@@ -183,7 +183,8 @@ async function* disabledMethod(
   const area = systemArea(namespace.uuid, systemKind.mount);
   const path = mount.path.split('/');
   if (unlessDamaged(() => source.get(area, path)) === DAMAGED) return;
-  if (sourceKnows?.((await target.stampOf(area, path))?.revision ?? 0, 'revocation') === false) return;
+  if (sourceKnows?.((await target.stampOf(area, path))?.revision ?? 0, 'revocation') === false)
+    return;
   const uuid = hex(mount.uuid);
   yield {
     meaning: 'revocation',

@@ -62,7 +62,10 @@ export const entityRule: RestoreRule = {
     if (target === undefined && (source.id !== id || !isRestricted(pair.source, source)))
       return undefined;
     const before = target ?? { ...source, policies: [], groups: [], aliases: [], mergedIds: [] };
-    const after = pair.isSourceLater || target === undefined ? narrowedEntity(pair, source, before) : await narrowedRewritten(pair, source, target);
+    const after =
+      pair.isSourceLater || target === undefined
+        ? narrowedEntity(pair, source, before)
+        : await narrowedRewritten(pair, source, target);
     if (isDeepStrictEqual(after, target)) return undefined;
     const event =
       after.disabled && !target?.disabled
@@ -117,7 +120,11 @@ function narrowed<Item>(
 }
 
 /** For an entity that was written after the states parted. Each membership has a record that shows its own age. */
-async function narrowedRewritten(pair: RecordPair, source: EntityRecord, target: EntityRecord): Promise<EntityRecord> {
+async function narrowedRewritten(
+  pair: RecordPair,
+  source: EntityRecord,
+  target: EntityRecord,
+): Promise<EntityRecord> {
   const staying = new Set(source.groups.map(({ group }) => group));
   for (const { group } of target.groups)
     if (!(await pair.isSourceLaterAt({ kind: identityKind.member, path: [group, target.id] })))

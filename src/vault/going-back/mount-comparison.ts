@@ -28,7 +28,9 @@ export interface MountCompareOptions extends CompareOptions {
   /** The namespace's path, for the differences. */
   readonly namespace?: string;
   /** Set if the target lacks the mount. Runs before the first difference is carried. */
-  readonly createMount?: ((into: CarryTarget, fill: () => Promise<void>) => Promise<void>) | undefined;
+  readonly createMount?:
+    | ((into: CarryTarget, fill: () => Promise<void>) => Promise<void>)
+    | undefined;
 }
 
 /** Keys come first, because the others may refer to them. */
@@ -181,7 +183,9 @@ export class MountComparison {
       path,
       source: { ...this.#source, value },
       target: { storage, mount, value: present },
-      isSourceLater: present ? await isSourceLaterAt({ kind: kind.number, path }) : (sourceKnows?.(0, meaning) ?? true),
+      isSourceLater: present
+        ? await isSourceLaterAt({ kind: kind.number, path })
+        : (sourceKnows?.(0, meaning) ?? true),
       isSourceLaterAt,
       newName,
       allowsFormat6,
@@ -192,12 +196,15 @@ export class MountComparison {
 
   /** Compares again in each transaction, so that a repeat changes nothing, and a concurrent write is seen. */
   async #carry(subject: Subject, into: CarryTarget): Promise<void> {
-    if (!this.#isCreated) await this.#options.createMount?.(into, () => this.#bring(into, (kind) => kind.comesWithMount === true));
+    if (!this.#isCreated)
+      await this.#options.createMount?.(into, () =>
+        this.#bring(into, (kind) => kind.comesWithMount === true),
+      );
     this.#isCreated = true;
     if (subject.meaning === 'mirror' && !this.#hasBrought) {
- await this.#bring(into, ({ inRestore }) => inRestore !== 'data' && 'isBrought' in inRestore);
- this.#hasBrought = true;
-}
+      await this.#bring(into, ({ inRestore }) => inRestore !== 'data' && 'isBrought' in inRestore);
+      this.#hasBrought = true;
+    }
     const step = async (storage: StorageTransaction) => {
       const change = await this.#compare(subject, storage);
       if (change === undefined) return false;

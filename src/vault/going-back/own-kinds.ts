@@ -15,6 +15,7 @@ import {
   factorSecretRule,
   groupRule,
 } from './identity-rules.ts';
+import { tuningRule } from './limit-rules.ts';
 import { managedKeyById, managedKeyByName } from './managed-key-rules.ts';
 import type { DeclaredKind } from './mount-comparison.ts';
 
@@ -33,7 +34,7 @@ export const ownKinds: readonly DeclaredKind[] = [
     deletion: { partOf: systemKind.namespace },
     foreignNamespace: { partOf: systemKind.namespace },
     mount: { revocation: mountRule },
-    ownMount: 'data',
+    ownMount: { revocation: tuningRule },
     token: BY_PLUGIN,
     accessor: ofToken,
     child: ofToken,

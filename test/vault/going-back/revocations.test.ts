@@ -143,3 +143,21 @@ test('a removed member who joins another group after the restore stays only in t
   await v.carry();
   expect((await v.ask(`GET identity/entity/id/${v.entity}`)).group_ids).toEqual([id]);
 });
+
+test.each([
+  ['sys/mounts/kv/tune', 'max_lease_ttl'],
+  ['sys/auth/token/tune', 'default_lease_ttl'],
+  ['sys/quotas/rate-limit/all', 'rate'],
+  ['sys/quotas/lease-count/default', 'max_leases'],
+])('at %s, a raised %s goes back, and a lowered one is carried', async (path, field) => {
+  await using v = await rewindableVault('kv');
+  await v.write(path, { [field]: 2000 });
+  await v.save();
+  await v.write(path, { [field]: 3000 });
+  await v.restore();
+  expect(await v.differences()).toEqual([]);
+  await v.write(path, { [field]: 1000 });
+  await v.restore();
+  expect(await v.carry()).toHaveLength(1);
+  expect((await v.ask(`GET ${path}`))[field]).toBe(1000);
+});

@@ -152,7 +152,13 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
         exportedTo: 'all',
         ended: makeDueCrl,
       },
-      tidy: { number: kinds.tidy, inRestore: 'data', comesWithMount: true, exportedTo: 'all', ended: tidyOn },
+      tidy: {
+        number: kinds.tidy,
+        inRestore: 'data',
+        comesWithMount: true,
+        exportedTo: 'all',
+        ended: tidyOn,
+      },
       name: { number: kinds.name, inRestore: { partOf: kinds.issuer }, exportedTo: 'all' },
       latest: { number: kinds.latest, inRestore: { partOf: kinds.certificate }, exportedTo: 'all' },
       lostDevice: {

@@ -185,7 +185,8 @@ export class ReplacedStates {
     const withRewritten = isMarked && scope !== 'carriable';
     const sourceKnows = (revision: number, meaning: Difference['meaning']) =>
       (withRewritten && meaning === 'revocation') ||
-      (isMarked && revision <= state.restoredRevision) || isShared(revision);
+      (isMarked && revision <= state.restoredRevision) ||
+      isShared(revision);
     const meanings = scope === 'revocations' ? (['revocation'] as const) : undefined;
     const copy = this.copyOf(state);
     const options = { nowMs, allowsFormat6: true, sourceKnows, meanings };
