@@ -1,7 +1,8 @@
-// Measures the time and the peak memory of partial restores: of one secret, and of the mount that has all secrets.
+// Measures the time and the peak memory of partial restores: of a small mount, and of one secret of a large mount.
 //
 //   npm run bench -- partial-restore                      100,000 secrets
 //   npm run bench -- partial-restore --secrets 1000000
+//   npm run bench -- partial-restore --large              also restores the large mount
 //
 // The node has a memory limit of 256 MiB, so that its caches do not hide what the restore needs.
 import { spawn } from 'node:child_process';
@@ -10,11 +11,15 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { LocalCluster } from '../chaos/index.ts';
+import { fillStopped } from './load/fill-stopped.ts';
+import { fillIn } from './load/lease-records.ts';
 import { PeakMemory } from './measure.ts';
 
-const WRITES_IN_FLIGHT = 512;
+const SMALL_MOUNT_SECRETS = 100;
 
-const { values } = parseArgs({ options: { secrets: { type: 'string', default: '100000' } } });
+const { values } = parseArgs({
+  options: { secrets: { type: 'string', default: '100000' }, large: { type: 'boolean' } },
+});
 const secrets = Number(values.secrets);
 if (!Number.isInteger(secrets) || secrets < 1)
   throw new Error('--secrets is a whole number from 1');
@@ -23,31 +28,40 @@ await using cluster = await LocalCluster.start({
   voters: 1,
   config: { memoryBytesMax: 256 * 1024 * 1024 },
 });
+await fill();
 const client = await cluster.client();
-const data = Buffer.from(JSON.stringify({ password: 'x'.repeat(32) }));
-let next = 0;
-const writer = async () => {
-  for (let key = next++; key < secrets; key = next++)
-    await client.call(
-      'kv.put',
-      { mount: 'secret', path: `team-${key % 1_000}/${key}`, data },
-      { timeoutMs: 120_000 },
-    );
-};
-await Promise.all(Array.from({ length: WRITES_IN_FLIGHT }, writer));
 
 const file = join(cluster.folder, 'bench.snapshot');
 await measure('operator snapshot save', file);
 process.stdout.write(
   `${secrets} secrets, a snapshot of ${((await stat(file)).size / 1e6).toFixed(0)} MB\n`,
 );
-await client.call('kv.deleteMetadata', { mount: 'secret', path: 'team-0/0' });
-for (const item of ['secret secret/team-0/0', 'mount secret --as copy'])
+await restore('mount small --as small-copy', 'small-copy', SMALL_MOUNT_SECRETS - 1);
+await client.call('kv.deleteMetadata', { mount: 'secret', path: 'app/0' });
+await restore('secret secret/app/0', 'secret', 0);
+if (values.large) await restore('mount secret --as copy', 'copy', secrets - 1);
+
+/** The large mount is written directly into the stopped node's store, because a million requests take too long. */
+async function fill(): Promise<void> {
+  await using writer = await cluster.client();
+  const data = Buffer.from(JSON.stringify({ password: 'x'.repeat(32) }));
+  await writer.call('kv.put', { mount: 'secret', path: 'first', data });
+  await writer.call('namespace.mount', { path: 'small', type: 'kv' });
+  for (let key = 0; key < SMALL_MOUNT_SECRETS; key++)
+    await writer.call('kv.put', { mount: 'small', path: `app/${key}`, data });
+  const { clusterId } = await writer.call('cluster.status', {});
+  await cluster.node(1).stop();
+  await fillStopped(cluster, clusterId, (node) => fillIn(node, 'secrets', secrets, () => 0));
+  process.stderr.write(`Filled with ${secrets} secrets\n`);
+  await cluster.node(1).start();
+  await cluster.untilSettled();
+}
+
+/** Measures the restore of an item, and reads one of its secrets. */
+async function restore(item: string, mount: string, key: number): Promise<void> {
   await measure(`restore ${item}`, '--from', file, '--yes');
-await client.call('kv.get', {
-  mount: 'copy',
-  path: `team-${(secrets - 1) % 1_000}/${secrets - 1}`,
-});
+  await client.call('kv.get', { mount, path: `app/${key}` });
+}
 
 async function measure(command: string, ...more: readonly string[]): Promise<void> {
   const env = {

@@ -65,7 +65,7 @@ export async function fillIn(
         writeFirstVersion(
           { storage: tx, nowMs: Date.now(), mount },
           `app/${done}`,
-          random.bytes(SECRET_BYTES),
+          secretData(done),
         );
         continue;
       }
@@ -79,6 +79,11 @@ export async function fillIn(
     written.push(backend.commit(tx.toTransaction(random.bytes(32), random.bytes(RECEIPT_BYTES))));
   }
   await Promise.all(written);
+}
+
+/** A JSON object, because the engine stores nothing else, and a restore parses it. */
+function secretData(key: number): Uint8Array {
+  return Buffer.from(`${`{"password":"${key}`.padEnd(SECRET_BYTES - 2, 'x')}"}`);
 }
 
 function lifeUntil(expiresAtMs: number) {
