@@ -34,6 +34,7 @@ export const capabilities = {
   'membership.recover': 'go on without voters that are gone for good',
   'cluster.admin': 'call administrative operations of the API',
   'cluster.consistency': 'allow local reads and outages, and leave them allowed',
+  'cluster.mounts': 'enable, disable and undelete engines through the API',
   'cluster.seal': 'seal, unseal and rotate keys through the API',
   'cluster.snapshot': 'save snapshots through the API',
   'cluster.load': 'load the API beside the workloads',

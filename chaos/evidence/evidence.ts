@@ -74,6 +74,20 @@ export function finding(seen: boolean, ifSeen: string, otherwise: string): Findi
   return { seen, what: seen ? ifSeen : otherwise };
 }
 
+/** Evidence of something that holds while the fault lasts, and not afterwards. */
+export function condition(
+  holds: (scene: Scene) => Promise<boolean>,
+  ifSo: string,
+  otherwise: string,
+): FaultEvidence {
+  return {
+    watch: (scene) => ({
+      during: async () => finding(await holds(scene), ifSo, otherwise),
+      after: async () => finding(!(await holds(scene)), otherwise, ifSo),
+    }),
+  };
+}
+
 /** Calls a probe, and turns its failure into a finding. */
 export function look(probe: Probe): Promise<Finding> {
   return probe().catch((error: unknown) => ({ seen: false, what: errorMessage(error) }));

@@ -1,7 +1,7 @@
 /** Evidence of faults in what runs beside the nodes: backup storage, a database, an agent and plug-ins. */
 import { TROUBLED_MOUNT } from '../environments/fault-controls.ts';
 import type { ServiceSigns } from '../environments/instruments.ts';
-import { any, type FaultEvidence, finding, type Observed, type Scene } from './evidence.ts';
+import { any, condition, type FaultEvidence, finding, type Observed } from './evidence.ts';
 import { callAtLeader, instrument, logs, withClient } from './readings.ts';
 
 /** The proof of a backup runs at the lowest priority and competes with everything else on this machine. */
@@ -121,18 +121,4 @@ function ofService(
     `the ${service} ${ifSo}`,
     `the ${service} ${otherwise}`,
   );
-}
-
-/** Evidence of something that holds while the fault lasts, and not afterwards. */
-function condition(
-  holds: (scene: Scene) => Promise<boolean>,
-  ifSo: string,
-  otherwise: string,
-): FaultEvidence {
-  return {
-    watch: (scene) => ({
-      during: async () => finding(await holds(scene), ifSo, otherwise),
-      after: async () => finding(!(await holds(scene)), otherwise, ifSo),
-    }),
-  };
 }

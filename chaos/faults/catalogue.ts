@@ -25,6 +25,7 @@ import { partition } from './partition.ts';
 import { pluginFault, pluginMissing } from './plugins.ts';
 import { kill, pause, powerCut } from './processes.ts';
 import { switchRegion } from './regions.ts';
+import { removeMount } from './remove-mount.ts';
 import { rollingRestart, upgrade } from './rolling.ts';
 import { rotate, seal } from './seal.ts';
 
@@ -84,6 +85,7 @@ export const faults: readonly Fault[] = [
   agentDiskFull,
   leakedLogin,
   leaver,
+  removeMount,
 ];
 
 const byName = new Map(faults.map((fault) => [fault.name, fault]));

@@ -133,16 +133,18 @@ function evidenceSection({ faults }: RunRecord): Markup | undefined {
   if (faults.every(({ evidence }) => evidence === undefined)) return undefined;
   const cell = (one: Sighting | undefined) =>
     one && html`${mark(one.seen, ['seen', 'not seen'])} ${shortened(one.what, 500)}`;
+  const hasNotes = faults.some(({ notes }) => notes !== undefined);
   const rows = numberedFaults(faults)
     .slice(0, FAULTS_SHOWN_MAX)
-    .map(({ look, number, fault, evidence }) => [
+    .map(({ look, number, fault, evidence, notes = [] }) => [
       html`<span class="chip look-${look}">${number}</span>`,
       html`<code>${fault}</code>`,
       cell(evidence?.injection),
       cell(evidence?.heal),
+      ...(hasNotes ? [shortened(notes.join('; '), 500)] : []),
     ]);
   return html`<section id="evidence"><h2>Evidence of each fault</h2>
-${table(['', 'Fault', 'While it lasted', 'After its heal'], rows)}</section>`;
+${table(['', 'Fault', 'While it lasted', 'After its heal', ...(hasNotes ? ['Notes'] : [])], rows)}</section>`;
 }
 
 function busyNote(record: RunRecord): Markup | undefined {

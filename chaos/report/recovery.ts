@@ -16,6 +16,7 @@ const DURATIONS = new Set([
   'jitter',
   'pause',
   'stays',
+  'within',
 ]);
 /** Number of columns that every table of recoveries has. */
 const FIXED = 7;

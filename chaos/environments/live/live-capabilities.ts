@@ -9,18 +9,20 @@ const byApi: readonly Capability[] = [
   'membership.roles',
   'cluster.admin',
   'cluster.load',
+  'cluster.mounts',
   'cluster.seal',
   'cluster.snapshot',
 ];
 /** Capabilities that need only signals to processes on this machine. */
 const bySignal: readonly Capability[] = ['process.kill', 'process.pause', 'process.stop'];
-/** Faults that leave nothing to undo. Tokens expire, and a rotation may be interrupted at any point. */
+/** Faults that leave nothing to undo. Tokens expire, a rotation may stop at any point, and the mount is the run's own. */
 const onlyRequests: readonly string[] = [
   'transfer-leadership',
   'client-storm',
   'lease-storm',
   'snapshot-pressure',
   'rotate',
+  'remove-mount',
 ];
 
 /** All capabilities that a target could offer. */

@@ -44,6 +44,7 @@ export const processCapabilities: ReadonlySet<Capability> = new Set<Capability>(
   'backups.store',
   'cluster.admin',
   'cluster.consistency',
+  'cluster.mounts',
   'cluster.seal',
   'cluster.snapshot',
   'cluster.load',

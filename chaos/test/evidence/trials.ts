@@ -111,6 +111,7 @@ export const onProcesses: Readonly<Record<string, TrialGroup>> = {
       { fault: 'fill-log', with: { value: 1_000, pause: '50ms' } },
       { fault: 'snapshot-pressure', with: { pause: '500ms' } },
       { fault: 'rotate', with: { what: 'root' }, heal: 'retry' },
+      { fault: 'remove-mount' },
       { fault: 'seal' },
     ],
   },

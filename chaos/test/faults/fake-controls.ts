@@ -8,6 +8,8 @@ interface FakeRequest {
   readonly node?: number;
   readonly share?: string;
   readonly auto?: boolean;
+  readonly plaintext?: Uint8Array;
+  readonly ciphertext?: unknown;
 }
 
 /** Fake fault controls that only record their state. `left` lists everything that was not undone. */
@@ -150,7 +152,7 @@ export class FakeControls {
   /** Answers only with the fields that faults read. */
   async #answer(
     operation: string,
-    { node, share, auto }: FakeRequest,
+    { node, share, auto, plaintext, ciphertext }: FakeRequest,
     address: string,
   ): Promise<object> {
     switch (operation) {
@@ -190,6 +192,9 @@ export class FakeControls {
       case 'namespace.listMounts':
       case 'namespace.listAuth':
         return { mounts: [] };
+      case 'transit.encrypt':
+      case 'transit.decrypt':
+        return { ciphertext: plaintext, plaintext: ciphertext };
       case 'leak.findLogin':
         return { leases: ['a lease'] };
       case 'token.lookupSelf':

@@ -85,6 +85,7 @@ const cases: readonly Case[] = [
   ['database-cut-off', 'serves'],
   ['leaked-login', 'serves'],
   ['leaver', 'serves'],
+  ['remove-mount', 'serves'],
   ['agent-killed', 'serves'],
   ['agent-cut-off', 'serves'],
   ['agent-disk-full', 'serves'],

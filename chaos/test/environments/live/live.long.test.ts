@@ -132,6 +132,23 @@ describe('a game day on a running cluster', () => {
     await becomesAsBefore();
   });
 
+  test('times the way back of a removed mount, or reports that deletions are final', async () => {
+    const allowed = target('slip', 'local: data\nallow: [{ fault: remove-mount }]\n');
+    const undone = await run('removed-mount', allowed, 'slip', 'undone').ended();
+    expect(undone.out).toContain('Verdict: PASSED');
+    expect(readFileSync(file('undone/report.html'), 'utf8')).toMatch(
+      /<td[^>]*>the mount was undeleted and its ciphertext decrypted in \d/,
+    );
+
+    const { waitingTimeMs } = await client.call('deleted.getConfig', {});
+    await client.call('deleted.putConfig', { waitingTimeMs: 0 });
+    const final = await run('removed-mount', allowed, 'slip', 'final').ended();
+    await client.call('deleted.putConfig', { waitingTimeMs });
+    expect(final.out).toContain('Verdict: FAILED');
+    expect(final.out).toMatch(/Deletions are final.*deleted waiting-time --set 7d/);
+    await becomesAsBefore();
+  });
+
   test("has a target file written, and written again with the team's settings and a token for them", async () => {
     const login = {
       STRONGROOM_ADDR: cluster.nodes.map((node) => node.grpcAddress).join(),

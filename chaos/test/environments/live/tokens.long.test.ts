@@ -36,6 +36,7 @@ test('the policy that `chaos target` writes is enough for the workloads, and for
   const steps = [
     ...LOAD,
     { fault: 'transfer-leadership' },
+    { fault: 'remove-mount', for: '1s' },
     { fault: 'demote', for: '1s', on: 'follower' },
     { fault: 'rotate', for: '1s', with: { what: 'keyring' } },
     { fault: 'rotate', for: '1s', with: { what: 'root' } },
