@@ -86,6 +86,9 @@ const PACKAGES = {
     tool('python3-pip', `${PYTHON_LIB}/pip`),
     // Most programs that use Vault's API are written with it, or call curl.
     tool('python3-hvac', `${PYTHON_LIB}/hvac`),
+    // The example that reads backups without Strongroom decrypts with these.
+    tool('python3-nacl', `${PYTHON_LIB}/nacl`),
+    tool('python3-cryptography', `${PYTHON_LIB}/cryptography`),
     // Programs with a broker run in its sandbox, and these use the broker.
     tool('bubblewrap', '/usr/bin/bwrap'),
     tool('python3-requests', `${PYTHON_LIB}/requests`),
