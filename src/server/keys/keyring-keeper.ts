@@ -201,6 +201,12 @@ export class KeyringKeeper implements Disposable {
     return this.#sealRenewed(root, keyring, custodians);
   }
 
+  /** The keyring in use, sealed under the key of a replaced state. */
+  sealedForCopy(root: Root): Uint8Array {
+    using keyring = this.#lastOpened();
+    return this.#sealRenewed(root, keyring, keyring.custodians);
+  }
+
   /** Like `resealed`, but with a new epoch and authentication key. @returns records for the write of the root key. */
   resealedAfterLeak(root: Root, custodians = this.custodians()): ReadonlyMap<string, Uint8Array> {
     using leaked = this.#read().keyring;
@@ -265,11 +271,11 @@ export class KeyringKeeper implements Disposable {
       );
     }
     using saved = this.#openSnapshotKeyring(foreign);
-    using replaced = this.#read().keyring;
+    using replaced = this.#lastOpened();
     using keyring = restoredKeyring(saved, replaced, this.#keyRandom);
     using barrier = this.#barrierOver(keyring);
     // The custodians stay, like the seal, so that no snapshot turns dual control off.
-    const taken = new Map([[KEYRING_RECORD, this.#sealRenewed(own, keyring, this.custodians())]]);
+    const taken = new Map([[KEYRING_RECORD, this.#sealRenewed(own, keyring, replaced.custodians)]]);
     taken.set(...epochNote(keyring.epoch, this.#clock.wallMs()));
     for (const { name, place } of sealedRecords) {
       const record = this.#records.get(name);
@@ -381,6 +387,15 @@ export class KeyringKeeper implements Disposable {
       keyring: openKeyring(root.key, record.value, this.#context(root)),
       revision: record.revision,
     };
+  }
+
+  /** The stored keyring, or else the last one that opened, so that a restore can replace a damaged record. */
+  #lastOpened(): Keyring {
+    const root = this.#requireRoot();
+    const stored = this.#records.get(KEYRING_RECORD)?.value;
+    const blob = opensKeyring(this.#clusterId, root, stored) ? stored : this.#record;
+    if (blob === undefined) throw cannotRead();
+    return openKeyring(root.key, blob, this.#context(root));
   }
 
   #requireRoot(): Root {

@@ -66,6 +66,17 @@ export async function planCopy(
   };
 }
 
+/** Whether every voter has space for this much restored data. */
+export function hasSpace({ requireSpace }: KeepDeps, bytes: number): boolean {
+  try {
+    requireSpace?.(bytes);
+    return true;
+  } catch (error) {
+    rethrowUnless(error, ['store.disk-full']);
+    return false;
+  }
+}
+
 /** The writes that copy the present state. Call it behind the fence. */
 export async function* copiedRecords(
   { store, replaced, keyring }: KeepDeps,
@@ -74,7 +85,7 @@ export async function* copiedRecords(
   const copy = replaced.copyOf(state);
   const root = rootOf(state);
   using _key = root.key;
-  const value = keyring.resealed(root);
+  const value = keyring.sealedForCopy(root);
   yield copy.put({ key: systemKey(KEYRING_RECORD), value, revision: 1 as Revision });
   for await (const record of contentOf(store)) yield copy.put(record);
 }

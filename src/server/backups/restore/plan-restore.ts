@@ -6,7 +6,7 @@ import { bringsForeignRights, KEYRING_RECORD, permits } from '../../../vault/ind
 import { hasRecord, unchanged } from '../../cluster/records/system-records.ts';
 import { MARKED_FEATURES } from '../../cluster/upgrades/formats-in-use.ts';
 import { replacedList, sealedRecords } from '../../keys/sealed-records.ts';
-import { planCopy } from '../replaced/keep-state.ts';
+import { hasSpace, planCopy } from '../replaced/keep-state.ts';
 import type { ReplacedState } from '../replaced/replaced-states.ts';
 import { readerOf } from '../snapshots/staged-state.ts';
 import { markerOf, type RestoreDeps, type RestoreRequest } from './restore-request.ts';
@@ -33,6 +33,8 @@ export interface RestorePlan {
   /** False if an interrupted attempt may have erased a part of the present state. */
   readonly isIntact: boolean;
   readonly copy: ReplacedState | undefined;
+  /** Whether the copy that an interrupted attempt began no longer fits. */
+  readonly lacksSpace: boolean;
   /** Why the replaced state is not kept; empty if it is. */
   readonly whyNoCopy: string;
 }
@@ -63,6 +65,8 @@ export async function planRestore(
     revivesTokens: isForeign || request.reviveTokens,
     carriesForward,
     isIntact: !isRepeat || begun?.phase === 'copying',
+    lacksSpace:
+      isRepeat && begun?.phase === 'copying' && !hasSpace(deps, source.bytes + begun.bytes),
     ...(typeof copy === 'string'
       ? { copy: undefined, whyNoCopy: copy }
       : { copy: { ...copy, carriesForward }, whyNoCopy: copy.waitingMs > 0 ? '' : noWaiting }),
@@ -117,7 +121,7 @@ export async function beginRestore(
     const spendable = revivesTokens ? [] : await findSpendable();
     const replacement = new StateReplacement(deps, { ...fixed, spendable, taken, sources });
     // The custodians are asked last, so that they never consent to a restore that cannot work.
-    const permit = await request.permit?.(factsOf(source, request, plan));
+    const permit = await request.permit?.(factsOf(deps, source, request, plan));
     try {
       const along = { reads: conditions, writes: announcing(deps, plan) };
       await permits.run(permit, () => replacement.begin(along));
@@ -133,7 +137,12 @@ export async function beginRestore(
   }
 }
 
-function factsOf({ facts }: RestoreSource, request: RestoreRequest, plan: RestorePlan) {
+function factsOf(
+  deps: RestoreDeps,
+  { facts }: RestoreSource,
+  request: RestoreRequest,
+  plan: RestorePlan,
+) {
   const { foreign, reviveTokens, rehearsal = false } = request;
   return {
     ...facts,
@@ -141,6 +150,7 @@ function factsOf({ facts }: RestoreSource, request: RestoreRequest, plan: Restor
     reviveTokens,
     ...(plan.carriesForward && { carryForward: true }),
     ...(rehearsal && { rehearsal }),
+    ...(plan.whyNoCopy !== '' && deps.allowsFormat6() && { keepsNoState: true }),
   };
 }
 

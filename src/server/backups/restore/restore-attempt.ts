@@ -66,8 +66,7 @@ export class RestoreAttempt {
     for await (const _ of this.#compare(replaced, restored)) {
       if (this.#request.signal.aborted) throw this.#request.signal.reason;
     }
-    const refusal =
-      refusalOf(this.#deps, source, this.#request, this.#plan) ?? this.#refusalForKeys();
+    const refusal = refusalOf(this.#deps, source, this.#request, this.#plan) ?? this.#lateRefusal();
     if (refusal !== undefined) this.#warn(`The restore would be refused. ${refusal}`);
     this.#sendReport('');
     return this.#deps.store.revision;
@@ -118,9 +117,10 @@ export class RestoreAttempt {
     const { copy, isIntact } = this.#plan;
     using replaced = await this.#openReplaced();
     await replacement.fill(this.#marks(this.#compare(replaced, restored)));
-    const refusal = this.#refusalForKeys();
+    const refusal = this.#lateRefusal();
     if (refusal !== undefined) {
-      await replacement.abandon(all.saving(all.list().filter(({ phase }) => phase === 'kept')));
+      if (isIntact)
+        await replacement.abandon(all.saving(all.list().filter(({ phase }) => phase === 'kept')));
       throw new StrongroomError('cluster.change-refused', refusal);
     }
     if (copy?.phase === 'copying') await this.#copy(replacement, copy);
@@ -259,11 +259,18 @@ export class RestoreAttempt {
     await reportTokens(this.#report, { present, staged }, { nowMs, revives, survives });
   }
 
+  /** Why a restore that has begun cannot go on. The fence then opens again, unless something may be erased. */
+  #lateRefusal(): string | undefined {
+    if (!this.#plan.lacksSpace) return this.#refusalForKeys();
+    return 'A voter has no space left for the copy of the replaced state. That cancels the interrupted restore, which has changed nothing. Then restore again: without more space, no state is kept';
+  }
+
   /** The flag promises that no key is lost, so a key that cannot be carried has to stay in the replaced state. */
   #refusalForKeys(): string | undefined {
     const { carriesForward, isIntact, copy } = this.#plan;
-    if (!carriesForward || !isIntact || !this.#mayLoseKeys || copy?.waitingMs !== 0)
-      return undefined;
+    if (!carriesForward || !this.#mayLoseKeys || copy?.waitingMs !== 0) return undefined;
+    if (!isIntact)
+      return 'Cannot carry every key forward, so the restore stays interrupted and keeps its copy of them. Check that the HSMs work, and repeat it with the snapshot that it began with';
     return 'Cannot carry every key forward (see --dry-run), and this cluster keeps no replaced state. Nothing was changed. Finish the upgrade and set a waiting time for deleted items, or omit --carry-forward';
   }
 

@@ -37,6 +37,8 @@ export interface RestoreFacts
   readonly sha256?: string;
   readonly ofCluster: string;
   readonly takenAt: string;
+  /** Whether the restore cannot be taken back. Absent before data format 6, where none can. */
+  readonly keepsNoState?: boolean;
 }
 
 export interface RestoreRequest extends RestoreOptions {

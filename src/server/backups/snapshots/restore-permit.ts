@@ -26,15 +26,20 @@ export async function restorePermit(
   using key = keyring.barrier()?.deriveSecret('consented restore');
   if (key === undefined)
     throw new StrongroomError('seal.sealed', 'Cannot restore: this node is sealed');
-  const value = createHmac('sha256', key.reveal()).update(encodeRecord(facts)).digest();
+  // A repeat has no choice about the copy, so only the file and the flags must match.
+  const { keepsNoState = false, ...chosen } = facts;
+  const value = createHmac('sha256', key.reveal()).update(encodeRecord(chosen)).digest();
   const effects = ['restore'] as const;
   if (records.get(RESTORING_RECORD) === undefined) {
+    const replaces =
+      facts.sha256 === undefined
+        ? 'The state before an earlier restore replaces all secrets, policies and namespaces.'
+        : 'This snapshot replaces all secrets, policies and namespaces. Compare its SHA-256 with that of a backup that you trust.';
     return await ask({
       effects,
-      consequence:
-        facts.sha256 === undefined
-          ? 'The state before an earlier restore replaces all secrets, policies and namespaces.'
-          : 'This snapshot replaces all secrets, policies and namespaces. Compare its SHA-256 with that of a backup that you trust.',
+      consequence: keepsNoState
+        ? `${replaces} The replaced state is not kept, so this cannot be taken back.`
+        : replaces,
       facts: { ...facts },
       along: { reads: [], writes: [{ kind: 'put', key: systemKey(CONSENTED_RECORD), value }] },
     });

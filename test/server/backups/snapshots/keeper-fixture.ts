@@ -10,6 +10,7 @@ import type { LogIndex, NodeId, Term } from '../../../../src/raft/index.ts';
 import { createSeal } from '../../../../src/seal/index.ts';
 import { ReplacedStates } from '../../../../src/server/backups/replaced/replaced-states.ts';
 import { RestoreFence } from '../../../../src/server/backups/restore/restore-fence.ts';
+import type { RestoreDeps } from '../../../../src/server/backups/restore/restore-request.ts';
 import { ForeignSeals } from '../../../../src/server/backups/snapshots/foreign-seal.ts';
 import { SnapshotKeeper } from '../../../../src/server/backups/snapshots/snapshot-keeper.ts';
 import {
@@ -44,7 +45,10 @@ export const copyOfRoot = ({ key, id }: Root): Root => ({
 });
 
 /** An initialised store with the slot "old", and the keeper of its snapshots. */
-export async function startKeeper(reports: FormatDeps['reports'] = async () => new Map()) {
+export async function startKeeper(
+  reports: FormatDeps['reports'] = async () => new Map(),
+  overrides: Partial<RestoreDeps> = {},
+) {
   await loadSodium();
   const [clock, random, log, metrics] = [
     systemClock,
@@ -153,6 +157,7 @@ export async function startKeeper(reports: FormatDeps['reports'] = async () => n
     },
     clock,
     log,
+    ...overrides,
   });
   const asked = { foreign: false, shares: [], reviveTokens: true, token: 't', signal };
   return {

@@ -1,0 +1,83 @@
+import { expect, it, vi } from 'vitest';
+import { systemKey } from '../../../../src/barrier/index.ts';
+import { StrongroomError } from '../../../../src/lib/index.ts';
+import { ReplacedStates } from '../../../../src/server/backups/replaced/replaced-states.ts';
+import type { RestoreFacts } from '../../../../src/server/backups/restore/restore-request.ts';
+import { interruptedRestore } from '../../../../src/server/backups/restore/state-replacement.ts';
+import { restorePermit } from '../../../../src/server/backups/snapshots/restore-permit.ts';
+import { GoingBack, KEYRING_RECORD } from '../../../../src/vault/index.ts';
+import { CLUSTER_ID } from '../../../harness/seal.ts';
+import { startKeeper } from '../snapshots/keeper-fixture.ts';
+
+async function start(waitingMs: number) {
+  const goingBack = new GoingBack([]);
+  const disk = { freeBytes: Number.POSITIVE_INFINITY };
+  const node = await startKeeper(undefined, {
+    goingBack,
+    restores: {
+      waitingMs: () => waitingMs,
+      listStates: () => Promise.resolve(),
+      checkPasswords: () => Promise.resolve({ working: 0, next: 0 }),
+    },
+    requireSpace(bytes) {
+      if (bytes > disk.freeBytes) throw new StrongroomError('store.disk-full', 'Full');
+    },
+  });
+  const value = new Uint8Array(100);
+  await node.commit({ reads: [], writes: [{ kind: 'put', key: systemKey('content'), value }] });
+  const file = await node.save();
+  const states = new ReplacedStates({ ...node, clusterId: CLUSTER_ID });
+  const phases = () => states.list().map(({ phase }) => phase);
+  const interrupt = async (phase: string, carryForward: boolean) => {
+    const { commit } = node.raft;
+    node.raft.commit = (transaction) =>
+      phases()[0] === phase ? Promise.reject(new Error('interrupted')) : commit(transaction);
+    await expect(node.restore(file, { carryForward })).rejects.toThrow('interrupted');
+    node.raft.commit = commit;
+  };
+  const fillDisk = () => {
+    disk.freeBytes = Buffer.concat(file).length;
+  };
+  return { ...node, goingBack, file, phases, interrupt, fillDisk };
+}
+
+it('a repeat that may lose keys is refused, and keeps the temporary copy', async () => {
+  const { store, goingBack, file, phases, interrupt, restore } = await start(0);
+  await interrupt('copied', true);
+  vi.spyOn(goingBack, 'differences').mockImplementationOnce(() => {
+    throw new StrongroomError('seal.wrap-unavailable', 'The HSM is away');
+  });
+  await expect(restore(file)).rejects.toThrow('stays interrupted');
+  expect(phases()).toEqual(['copied']);
+  expect(interruptedRestore(store)).toBeDefined();
+  await restore(file);
+  expect(phases()).toEqual([]);
+});
+
+it('a repeat whose copy no longer fits opens the fence, and a plain restore then works', async () => {
+  const { store, file, phases, interrupt, fillDisk, restore } = await start(1000);
+  await interrupt('copying', false);
+  fillDisk();
+  await expect(restore(file)).rejects.toThrow('cancels');
+  expect(interruptedRestore(store)).toBeUndefined();
+  await restore(file);
+  expect(phases()).toEqual([]);
+});
+
+it('custodians are told when no replaced state will be kept', async () => {
+  const node = await start(1000);
+  const permit = (facts: RestoreFacts) =>
+    restorePermit(node, facts, ({ consequence }) => Promise.reject(new Error(consequence)));
+  await expect(node.restore(node.file, { permit })).rejects.toThrow(/you trust\.$/);
+  node.fillDisk();
+  await expect(node.restore(node.file, { permit })).rejects.toThrow('cannot be taken back');
+});
+
+it('a node that is still unsealed restores over a damaged keyring', async () => {
+  const { apply, records, anotherKeyring, file, restore } = await start(1000);
+  const value = Uint8Array.from(records.get(KEYRING_RECORD)?.value ?? []).fill(0, -16);
+  apply({ reads: [], writes: [{ kind: 'put', key: systemKey(KEYRING_RECORD), value }] });
+  expect(anotherKeyring().barrier()).toBeUndefined();
+  await restore(file);
+  expect(anotherKeyring().barrier()).toBeDefined();
+});
