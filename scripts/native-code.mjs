@@ -2,7 +2,7 @@
 // binding, and our `allocator.cc`. Set-up uses the machine's compiler, and a release uses one for old systems and other
 // processors.
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -91,11 +91,12 @@ function pkcs11Units() {
   return ['dl', 'common', 'main'].map((name) => ({ files: [`${PKCS11}/src/${name}.cpp`], flags }));
 }
 
-/** Writes the patched source into the folder. */
+/** Writes the patched sources into the folder, where the compiler looks first. */
 async function levelDbUnits(folder, arch) {
-  const patched = join(folder, 'db_impl.cc');
-  const patch = ['patch', '--force', '--fuzz=0', '--input=scripts/leveldb.patch'];
-  await run([...patch, `--output=${patched}`, `${LEVELDB}/db/db_impl.cc`]);
+  for (const name of ['db/db_impl.cc', 'db/version_set.cc'])
+    cpSync(join(project, LEVELDB, name), join(folder, name));
+  const patch = join(project, 'scripts/leveldb.patch');
+  await run(['patch', '--force', '--fuzz=0', '-p1', `--directory=${folder}`, `--input=${patch}`]);
   const flags = [
     ...'-DLEVELDB_PLATFORM_POSIX -DOS_LINUX -DSNAPPY -DHAVE_CONFIG_H'.split(' '),
     ...[LEVELDB, `${LEVELDB}/include`, `${SNAPPY}/linux`, `${SNAPPY}/snappy`].map(
@@ -115,7 +116,7 @@ async function levelDbUnits(folder, arch) {
   const below = (...folders) => names.filter((name) => folders.includes(dirname(name)));
   const snappy = ['snappy.cc', 'snappy-sinksource.cc', 'snappy-stubs-internal.cc'];
   return [
-    { files: ['db_impl.cc', ...below('db'), systemCalls], flags },
+    { files: ['db/db_impl.cc', ...below('db'), systemCalls], flags },
     { files: below('table', 'util', 'port'), flags },
     { files: [`${LEVEL}/binding.cc`], flags },
     { files: snappy, flags },

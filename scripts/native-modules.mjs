@@ -13,7 +13,7 @@ const tools = [
 /** The packages whose install scripts may run. */
 const ownScripts = ['@bufbuild/buf', '@swc/core', 'esbuild'];
 const WITHOUT = {
-  leveldb: 'nodes with many secrets are slower',
+  leveldb: 'nodes with many secrets are slower, and an overwritten value may come back',
   pkcs11: 'no HSM can be used',
   allocator: 'nodes return less memory to the system',
 };

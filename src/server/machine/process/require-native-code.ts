@@ -51,6 +51,6 @@ function requireLevelDb(log: Logger): void {
   if (fault === undefined) return;
   log.warn(
     { fault },
-    "LevelDB lacks Strongroom's patch, so a node with many secrets writes up to 12 times as much; install a release for this system",
+    "LevelDB lacks Strongroom's patch, so a node with many secrets writes up to 12 times as much, and an overwritten value may come back; install a release for this system",
   );
 }
