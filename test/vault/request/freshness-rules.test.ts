@@ -40,6 +40,7 @@ test('only these operations may run on older state', () => {
       "kmip.decrypt",
       "kmip.discoverVersions",
       "kmip.encrypt",
+      "kmip.export",
       "kmip.get",
       "kmip.getAttributeList",
       "kmip.getAttributes",
