@@ -5,7 +5,9 @@ import { readFlags, runScript, wrongFlag } from '../../scripts/run-script.ts';
 import { type Move, moves } from './moves.ts';
 import { plantedBugs } from './planted-bugs.ts';
 import { countOf, interruption, planted, print, searchFlags } from './search-command.ts';
-import { searchSeed } from './search-seed.ts';
+import { type SeedOptions, type SeedResult, searchSeed } from './search-seed.ts';
+import { searchSlips } from './slips/search-slips.ts';
+import { slipMoves } from './slips/slip-moves.ts';
 
 const usage = `Overlaps random actions of operators with faults, on real nodes under load, and checks the data.
 
@@ -13,7 +15,8 @@ const usage = `Overlaps random actions of operators with faults, on real nodes u
 
   --seed N         the first seed (1)
   --seeds N        how many seeds (10)
-  --rounds N       the rounds of each seed (8)
+  --rounds N       the rounds of each seed (8), or 0
+  --slips N        the deletions, restores and other moves that follow them (30), or 0
   --focus MOVES    put one of these moves into each round, such as recover,switch-region
   --keep-going     continue after a seed has failed
   --plant NAME     search a copy with this bug: ${[...plantedBugs.keys()].join(', ')}
@@ -29,26 +32,27 @@ async function main(words: readonly string[]): Promise<number> {
     ...searchFlags,
     seeds: { type: 'string', default: '10' },
     rounds: { type: 'string', default: '8' },
+    slips: { type: 'string', default: '30' },
     focus: { type: 'string' },
   });
   const first = countOf('seed', flags.seed);
   const end = first + countOf('seeds', flags.seeds);
-  const rounds = countOf('rounds', flags.rounds);
+  const rounds = flags.rounds === '0' ? 0 : countOf('rounds', flags.rounds);
+  const slips = flags.slips === '0' ? 0 : countOf('slips', flags.slips);
+  if (rounds + slips === 0) throw wrongFlag('--rounds and --slips cannot both be 0');
   const focus = flags.focus?.split(',').map(moveNamed) ?? [];
   const signal = interruption();
   using copy = planted(plantedBugs, flags.plant);
   const program = copy?.build() ?? flags.program;
   const startedAtMs = Date.now();
-  const counts = new Map(moves.map(({ name }) => [name, 0]));
+  const played = [...(rounds > 0 ? moves : []), ...(slips > 0 ? slipMoves : [])];
+  const counts = new Map(played.map(({ name }) => [name, 0]));
   let status = 0;
   for (let seed = first; seed < end && (status === 0 || flags['keep-going']); seed++) {
     const folder = join(flags.out, `operators-${seed}-${startedAtMs}`);
     const onStory = flags.verbose ? print : undefined;
-    const {
-      kind,
-      about,
-      completed = [],
-    } = await searchSeed({ seed, rounds, focus, program, folder, signal, onStory });
+    const options = { seed, rounds, focus, program, folder, signal, onStory };
+    const { kind, about, completed = [] } = await searchBoth(options, slips);
     if (signal.aborted) break;
     for (const name of completed) counts.set(name, (counts.get(name) ?? 0) + 1);
     print(`${Math.round((Date.now() - startedAtMs) / 1000)} s, seed ${seed}, ${kind}: ${about}`);
@@ -60,6 +64,19 @@ async function main(words: readonly string[]): Promise<number> {
     `Completed in the seeds that passed: ${[...counts].map((pair) => pair.join(' ')).join(', ')}`,
   );
   return signal.aborted ? 130 : status;
+}
+
+async function searchBoth(options: SeedOptions, slips: number): Promise<SeedResult> {
+  if (options.rounds === 0) return await searchSlips({ ...options, moves: slips });
+  const first = await searchSeed(options);
+  if (first.kind !== 'passed' || slips === 0) return first;
+  const { kind, about, completed } = await searchSlips({ ...options, moves: slips });
+  if (completed === undefined) return { kind, about };
+  return {
+    kind,
+    about: `${first.about}; ${about}`,
+    completed: completed.concat(first.completed ?? []),
+  };
 }
 
 function moveNamed(name: string): Move {

@@ -24,6 +24,14 @@ export function pick<T>(random: Random, from: readonly T[]): T {
   return from[random.below(from.length)] as T;
 }
 
+/** Each seed prefers other moves (swarm testing). */
+export function urnOf<Move extends { readonly weight: number }>(
+  some: readonly Move[],
+  random: Random,
+): readonly Move[] {
+  return some.flatMap((move) => Array<Move>(move.weight * pick(random, [1, 1, 3])).fill(move));
+}
+
 export function callOf(
   { signal }: SearchRun,
   client: VaultClient,

@@ -13,7 +13,15 @@ import { encodeJson } from '../workloads/actor.ts';
 import { type Move, moves } from './moves.ts';
 import { plainSecrets, recordKinds } from './record-kinds.ts';
 import { checkNode, Round, type RoundDeps, runChecker } from './round.ts';
-import { callOf, pick, repeat, type SearchRun, Violation, withClient } from './search-run.ts';
+import {
+  callOf,
+  pick,
+  repeat,
+  type SearchRun,
+  urnOf,
+  Violation,
+  withClient,
+} from './search-run.ts';
 import { trackRules } from './settings.ts';
 import { Snapshots } from './snapshots.ts';
 import { TrackedData } from './tracked-data.ts';
@@ -140,11 +148,6 @@ function shapeOf(seed: number, random: Random): ClusterShape {
     seal: pick(random, ['dev', 'pkcs11'] as const),
     betweenRegions: undefined,
   };
-}
-
-/** Each seed prefers other moves (swarm testing). */
-function urnOf(some: readonly Move[], random: Random): readonly Move[] {
-  return some.flatMap((move) => Array<Move>(move.weight * pick(random, [1, 1, 3])).fill(move));
 }
 
 function drawMoves(urn: readonly Move[], focus: readonly Move[], random: Random): readonly Move[] {

@@ -154,7 +154,7 @@ export function membersOf(shape: ClusterShape) {
   };
 }
 
-function planRemoval(healPlan: HealPlan, folder: string): void {
+export function planRemoval(healPlan: HealPlan, folder: string): void {
   healPlan.add({ id: 'folder', what: `remove ${folder}`, kind: 'remove-folder', folder });
   healPlan.add({
     id: 'processes',
