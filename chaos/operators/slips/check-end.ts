@@ -7,7 +7,7 @@ import { failureOf, type World } from './world.ts';
 /** One repair can uncover the next: a replaced state has a deleted namespace with a deleted mount with a deleted key. */
 const PASSES_MAX = 6;
 /** The leader retries failed revocations and rotations after growing pauses. */
-const SETTLE_MS = Number(process.env['SETTLE'] ?? 150_000);
+const SETTLE_MS = 90_000;
 const LOOK_MS = 500;
 
 /** Repairs as the product advises, and checks everything that clients hold. @throws Violation */
