@@ -54,6 +54,42 @@ test('taking a restore back returns the tokens and users that it ended, and none
   expect((await run(takeBack)).err).toContain('no replaced state');
 });
 
+test('a deleted user stays deleted if too old a snapshot is restored before the right one', async () => {
+  await using cluster = await TestCluster.start({ voters: 1 });
+  const { client, ok, save, doctor } = await restoringOperator(cluster);
+  const mount = 'userpass';
+  const exists = (user: string) => succeeds(client.call('userpass.getUser', { mount, user }));
+  await client.call('namespace.enableAuth', { path: mount, type: mount });
+  const tooOld = await save();
+  for (const user of ['alice', 'bob'])
+    await client.call('userpass.putUser', { mount, user, password: 'a-long-password' });
+  const right = await save();
+  await client.call('userpass.deleteUser', { mount, user: 'bob' });
+
+  await ok(`${tooOld} --carry-forward --yes`);
+  await ok(`${right} --carry-forward --yes`);
+  expect([await exists('alice'), await exists('bob')]).toEqual([true, false]);
+
+  await ok(`${tooOld} --yes`);
+  const output = await ok(`${right} --yes`);
+  expect(output).toContain('bob');
+  await ok(advised(output, 'operator snapshot carry-forward'));
+  expect([await exists('alice'), await exists('bob')]).toEqual([true, false]);
+  expect(await doctor()).toEqual([]);
+});
+
+test('a restore names the deleted namespace that it brings back, and leaves nothing to repair', async () => {
+  await using cluster = await TestCluster.start({ voters: 1 });
+  const { client, ok, save, doctor } = await restoringOperator(cluster);
+  await client.call('namespace.create', { path: 'team' });
+  const restore = await save();
+  await client.call('namespace.delete', { path: 'team' });
+  const output = await ok(`${restore} --carry-forward --yes`);
+  expect(output).toContain('namespace team, deleted');
+  expect(output).not.toContain('snapshot carry-forward');
+  expect(await doctor()).toEqual([]);
+});
+
 test('a restore undoes an unmount with all key versions, and the next backup is verified and restores', async () => {
   const to = temporaryFolder();
   await using cluster = await TestCluster.start({ voters: 1, config: { backups: { to } } });

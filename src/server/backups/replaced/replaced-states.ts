@@ -55,8 +55,11 @@ export interface ReplacedState {
   /** The state's last revision, and that of the restore. */
   readonly revision: number;
   readonly restoredRevision: number;
-  /** Whether the cluster may lack something of this state. With `marked`, only the differences marked in the copy count. */
-  readonly losses: 'none' | 'marked' | 'unknown';
+  /**
+   * Whether the cluster may lack something of this state. With `marked`, only the differences marked in the copy count,
+   * and with `revocations` only the revocations among them.
+   */
+  readonly losses: 'none' | 'marked' | 'revocations' | 'unknown';
 }
 
 /** A state to compare with, and to carry from. */
@@ -177,7 +180,7 @@ export class ReplacedStates {
     if (state.losses === 'none') return;
     using source = await this.open(state);
     using target = this.present();
-    const isMarked = state.losses === 'marked';
+    const isMarked = state.losses !== 'unknown';
     const isShared = sharedHistory(
       { lineage: lineageOf(source.store), revision: state.revision },
       { lineage: lineageOf(target.store) },
@@ -195,6 +198,7 @@ export class ReplacedStates {
       const isLost = isMarked
         ? digestsOf(state, one).some((digest) => copy.wasLost(digest))
         : !one.isAutomatic;
+      if (state.losses === 'revocations' && one.meaning !== 'revocation') continue;
       if (one.meaning === 'unreadable' ? one.awaitsHsm === true : isLost) yield one;
     }
   }

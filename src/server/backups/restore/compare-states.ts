@@ -26,6 +26,15 @@ export function isInterruption(error: unknown): boolean {
   );
 }
 
+/**
+ * Whether a replaced state can make up for a difference later. Damaged records were lost before the restore. A deleted
+ * namespace is only reported, because the restore may be meant to bring it back.
+ */
+export function isRecoverable({ meaning, awaitsHsm, carry }: Difference): boolean {
+  if (meaning === 'unreadable') return awaitsHsm === true;
+  return meaning !== 'revocation' || carry !== undefined;
+}
+
 /** Carries a difference. One that fails must not hold back the others. @returns whether it was carried. */
 export async function tryToCarry(
   difference: Difference,

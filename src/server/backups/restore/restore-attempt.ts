@@ -16,7 +16,14 @@ import { type Difference, REHEARSAL_RECORD, RestoreReport } from '../../../vault
 import { systemWrites } from '../../cluster/records/system-records.ts';
 import { copiedRecords, supersededStates } from '../replaced/keep-state.ts';
 import { digestsOf, type ReplacedState, type SourceState } from '../replaced/replaced-states.ts';
-import { compareAuditDevices, isInterruption, reportTokens, tryToCarry } from './compare-states.ts';
+import {
+  compareAuditDevices,
+  isInterruption,
+  isRecoverable,
+  reportTokens,
+  tryToCarry,
+} from './compare-states.ts';
+import { earlierRevocations } from './earlier-revocations.ts';
 import { extendedLineage, LINEAGE_RECORD, lineageOf } from './lineage.ts';
 import { beginRestore, planRestore, type RestorePlan, refusalOf } from './plan-restore.ts';
 import type { Put } from './restore-batches.ts';
@@ -29,6 +36,9 @@ const WRITE_MS = 60_000;
 const UNLISTED =
   'Cannot list the people who were disabled and the certificates that were revoked since the snapshot: they are valid again, so look for them in the audit log. Newer keys and passwords are not listed either';
 
+/** A difference that is not carried. `earlier` is the kept state that has it, unless the present one does. */
+type Loss = Difference & { readonly earlier?: ReplacedState };
+
 export class RestoreAttempt {
   readonly #deps: RestoreDeps;
   readonly #source: RestoreSource;
@@ -37,6 +47,8 @@ export class RestoreAttempt {
   readonly #report: RestoreReport;
   #losses: ReplacedState['losses'] = 'none';
   #mayLoseKeys = false;
+  /** The ids of earlier states whose revocations this restore undoes. */
+  readonly #undone = new Set<string>();
 
   private constructor(
     deps: RestoreDeps,
@@ -128,8 +140,16 @@ export class RestoreAttempt {
     const dropped = isKept ? await supersededStates(this.#deps) : [];
     const states = all
       .list()
-      .filter(({ id, waitingMs }) => waitingMs > 0 && !dropped.includes(id))
-      .filter(({ id }) => id !== this.#request.replacedState);
+      .filter(
+        ({ id, waitingMs }) => waitingMs > 0 && (this.#undone.has(id) || !dropped.includes(id)),
+      )
+      .filter(({ id }) => id !== this.#request.replacedState)
+      .map(
+        (one): ReplacedState =>
+          this.#undone.has(one.id) && one.losses === 'none'
+            ? { ...one, losses: 'revocations' }
+            : one,
+      );
     await restored
       .transact((storage) => restores.listStates(replaced?.view, storage, states))
       .catch(this.#warning('Cannot update the list of deleted items, because it is damaged'));
@@ -190,7 +210,7 @@ export class RestoreAttempt {
   async *#compare(
     replaced: SourceState | undefined,
     restored: RestoredState,
-  ): AsyncGenerator<Difference> {
+  ): AsyncGenerator<Loss> {
     if (replaced === undefined) {
       this.#warn(UNLISTED);
       return;
@@ -204,6 +224,7 @@ export class RestoreAttempt {
         this.#plan.carriesForward ? restored.last : undefined,
       );
       await this.#reportTokens();
+      yield* this.#earlierRevocations(restored);
     } catch (error) {
       if (isInterruption(error)) throw error;
       this.#warning(UNLISTED)(error);
@@ -230,8 +251,7 @@ export class RestoreAttempt {
       if (one.isAutomatic) continue;
       this.#report.add(one, isCarried);
       const { meaning, awaitsHsm = false } = one;
-      // Damaged records were lost before the restore.
-      if (isCarried || (meaning === 'unreadable' && !awaitsHsm)) continue;
+      if (isCarried || !isRecoverable(one)) continue;
       if (awaitsHsm) this.#losses = 'unknown';
       else if (this.#losses === 'none') this.#losses = 'marked';
       this.#mayLoseKeys ||= awaitsHsm || meaning === 'key';
@@ -239,9 +259,22 @@ export class RestoreAttempt {
     }
   }
 
-  async *#marks(losses: AsyncIterable<Difference>): AsyncGenerator<Put> {
-    const { copy: state } = this.#plan;
+  async *#earlierRevocations(restored: RestoredState): AsyncGenerator<Loss> {
+    const { carriesForward, revivesTokens } = this.#plan;
+    for await (const one of earlierRevocations(this.#deps, this.#source, restored)) {
+      const isWanted = one.isAutomatic ? !revivesTokens : carriesForward;
+      const isCarried = isWanted && (await tryToCarry(one, restored, this.#deps.log));
+      if (one.isAutomatic) continue;
+      this.#report.add(one, isCarried);
+      if (isCarried || !isRecoverable(one)) continue;
+      this.#undone.add(one.earlier.id);
+      yield one;
+    }
+  }
+
+  async *#marks(losses: AsyncIterable<Loss>): AsyncGenerator<Put> {
     for await (const loss of losses) {
+      const state = loss.earlier ?? this.#plan.copy;
       if (state === undefined) continue;
       const copy = this.#deps.replaced.copyOf(state);
       for (const digest of digestsOf(state, loss)) yield copy.markLost(digest);
