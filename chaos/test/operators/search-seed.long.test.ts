@@ -22,7 +22,7 @@ test.runIf(hasPostgres)(
     const { kind, about, completed } = await searchSlips({ seed: 1, moves: 20, folder, signal });
     expect(`${kind}: ${about}`).toMatch(/^passed/);
     expect(completed).toEqual(
-      expect.arrayContaining(['delete-key', 'restore-item', 'restore-plain', 'restore-carrying']),
+      expect.arrayContaining(['delete-key', 'restore-item', 'restore-plain', 'take-back']),
     );
   },
 );
