@@ -13,7 +13,7 @@ import {
   secretRegistration,
   uid,
 } from '../../plugins/engines/kmip/wire-client.ts';
-import { afterJobs, allow, DAY_MS, DENIED, pluginsOf, waitingPaths } from './helpers.ts';
+import { afterJobs, allow, DAY_MS, DENIED, pluginsOf, waitingPaths } from './deleted-fixture.ts';
 
 type Step = readonly [operation: string, fields?: object];
 

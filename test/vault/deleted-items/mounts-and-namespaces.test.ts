@@ -6,7 +6,7 @@ import { type Custodians, KEYRING_RECORD, ROOT_NAMESPACE } from '../../../src/va
 import { storageOf } from '../../../src/vault/storage/storage-of.ts';
 import { RESTORED_RECORD, systemKey } from '../../../src/vault/storage/system-record.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
-import { afterJobs, allow, DAY_MS, DENIED, pluginsOf, waitingPaths } from './helpers.ts';
+import { afterJobs, allow, DAY_MS, DENIED, pluginsOf, waitingPaths } from './deleted-fixture.ts';
 
 const signal = new AbortController().signal;
 const data = utf8Bytes('{}');

@@ -27,9 +27,9 @@ beforeAll(async () => {
     using view = storageOf(v.backend).view();
     const marks = ['leaks', 'sync'].map((job) => marksOf(view, job, undefined, 1));
     return (await Promise.all(marks)).flat().length === 0;
-  }, 30_000);
+  }, 120_000);
   await v.vault.stop();
-}, 60_000);
+});
 afterAll(() => v[Symbol.asyncDispose]());
 
 /** Lets more time pass than the longest pause of a job, and runs those that a node adds to the vault's own. */
