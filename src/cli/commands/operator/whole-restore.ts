@@ -90,7 +90,9 @@ export async function restore(
   const { report } = result;
   const document = { revision, ...result };
   if (report?.isDryRun === true) return cli.print({ document, table: () => renderDryRun(report) });
-  if (report !== undefined) io.err(renderAftermath(report));
+  // Scripts may take any text on stderr for a problem, so a restore that has found nothing stays silent for them.
+  if (report && (io.isTerminal || report.groups.length + report.statesToCarry.length > 0))
+    io.err(renderAftermath(report));
   cli.printDone(`Restored from ${name}`, document);
 }
 
