@@ -102,16 +102,8 @@ async function database(world: World, location: Location): Promise<Application> 
   };
 }
 
-/** Writes the role first, because roles are ordinary data, which no restore carries forward. */
-async function lease(
-  { call }: World,
-  { namespace, mount }: Location,
-  name: keyof typeof LEASES_MS,
-) {
-  const creationStatements = { items: [`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`] };
-  const role = { mount, name, dbName: 'shop', defaultTtlMs: LEASES_MS[name], creationStatements };
-  await call('database.putRole', role, { namespace });
-  return await call('database.login', { mount, name }, { namespace });
+function lease({ call }: World, { namespace, mount }: Location, name: keyof typeof LEASES_MS) {
+  return call('database.login', { mount, name }, { namespace });
 }
 
 async function connectDatabase(world: World, { namespace, mount }: Location): Promise<void> {
@@ -127,6 +119,11 @@ async function connectDatabase(world: World, { namespace, mount }: Location): Pr
     allowedRoles: { items: ['*'] },
   };
   await call('database.putConnection', { mount, name: 'shop', ...connection }, { namespace });
+  const creationStatements = { items: [`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`] };
+  for (const [name, defaultTtlMs] of Object.entries(LEASES_MS)) {
+    const role = { mount, name, dbName: 'shop', defaultTtlMs, creationStatements };
+    await call('database.putRole', role, { namespace });
+  }
   const account = { name: 'shop', username: `${mount}-shop`, rotationPeriodMs: 86_400_000 };
   await call('database.putStaticRole', { mount, dbName: 'shop', ...account }, { namespace });
 }
