@@ -98,7 +98,12 @@ function list(deps: DeletedDeps): Operation {
         sensitive: true,
         about: 'Only items with this path',
       },
-      from: { type: 'string', max: 128, about: 'The `next` of the previous response' },
+      from: {
+        type: 'string',
+        max: 128,
+        sensitive: true,
+        about: 'The `next` of the previous response',
+      },
       limit: pageFields.limit,
     },
     response: { revision, items, next: { type: 'string', about: 'Empty after the last page' } },

@@ -22,8 +22,12 @@ const item = message('CompromiseItem', {
     about:
       'slot, members, tokens, credentials, password, key, leases, settings, secret, unreadable or backups',
   },
-  path: { type: 'string', about: 'Its path from the root namespace, by which it is dismissed' },
-  what: { type: 'string', about: 'A description' },
+  path: {
+    type: 'string',
+    sensitive: true,
+    about: 'Its path from the root namespace, by which it is dismissed',
+  },
+  what: { type: 'string', sensitive: true, about: 'A description' },
   advice: { type: 'string', about: 'What to do' },
 });
 
@@ -90,7 +94,12 @@ function changeOperations(core: VaultCore, keeper: ListKeeper): readonly Operati
       pathTemplate: 'sys/compromise/dismiss',
       capability: 'update',
       request: {
-        path: { type: 'string', max: 512, about: "An item's path, or its beginning followed by *" },
+        path: {
+          type: 'string',
+          sensitive: true,
+          max: 512,
+          about: "An item's path, or its beginning followed by *",
+        },
         undo: { type: 'bool', about: 'Withdraws an earlier dismissal of exactly this path' },
       },
       response: { revision },

@@ -94,7 +94,7 @@ function fileOperations(sessions: Sessions): readonly Operation[] {
         revision,
         sha256: { type: 'string', about: 'After the last chunk: the digest of the file' },
         takenAtMs: { type: 'uint64', about: 'After the last chunk: when it was taken' },
-        warnings: { type: { list: 'string' }, about: 'Warnings about its origin' },
+        warnings: { type: { list: 'string' }, sensitive: true, about: 'Warnings about its origin' },
       },
       run: {
         kind: 'procedure',

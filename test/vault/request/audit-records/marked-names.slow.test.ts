@@ -19,6 +19,9 @@ const OTHER_THINGS = [
   /^namespace\.(?:create|get|delete|patch|lock|unlock|(?:un|re|get|tune)?mount(?:ed|tuning)?|\w+Auth\w*) /i,
   /^(?:namespace\.\w+|counter\.activity|provider\.describeLogin) response\.(?!rules)/,
   /^export\.\w+Move (?:request\.)?path$/,
+  /^restore\.release (?:request\.)?path$/,
+  // A mount, namespace or key.
+  /^deleted\.undelete response\.path$/,
   // The credentials and CAs of KMIP.
   /^kmip\.listEnding response\.certificates\.path$/,
   // The kind of an export's destination.
