@@ -336,9 +336,9 @@ describe.runIf(softHsmInstalled)('going back', () => {
   test('what 0.2.1 would ignore warns, and it obeys the largest policies', async () => {
     await using old = await nodeOf(V021);
     await using node = await nodeOf(CURRENT, old);
-    const grace = async () =>
+    const grace = async (at = node) =>
       JSON.stringify(
-        await node.must({
+        await at.must({
           call: 'consistency.set',
           request: { outageMs: 3_600_000, outageLeaseGraceMs: 3_600_000 },
         }),
@@ -349,8 +349,6 @@ describe.runIf(softHsmInstalled)('going back', () => {
     expect(await warned(node, 'sys/policies/acl/a', { policy: POLICIES.required })).toBe(
       '204 0.2.1',
     );
-    await node.must(command('operator finish-upgrade --yes'));
-    expect(await grace()).not.toContain('rollback');
 
     const line = (at: number) =>
       `path "secret/data/a-team/${at}" { capabilities = ["create"] }\n`.padStart(64);
@@ -368,5 +366,9 @@ describe.runIf(softHsmInstalled)('going back', () => {
     await using back = await nodeOf(V021, node);
     expect([await write(back, 16_382), await write(back, 16_384)]).toEqual(['200', '403']);
     await back.must(http('DELETE sys/policies/acl/large'));
+
+    await using again = await nodeOf(CURRENT, back);
+    await again.must(command('operator finish-upgrade --yes'));
+    expect(await grace(again)).not.toContain('rollback');
   });
 });
