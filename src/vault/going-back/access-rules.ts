@@ -92,10 +92,10 @@ const UNDELETED = 'its tokens revoked by a deletion';
 export const mountRule: RestoreRule = {
   compare(pair) {
     const { source, target } = decodePair<MountRecord>(pair);
-    if (!pair.isSourceLater || !source || source.uuid !== target?.uuid)
-      return undefined;
+    if (!pair.isSourceLater || !source || source.uuid !== target?.uuid) return undefined;
     const { incarnation = target.incarnation } = source;
-    if (pair.path[0] !== 'auth' || incarnation === target.incarnation) return tuningRule.compare(pair);
+    if (pair.path[0] !== 'auth' || incarnation === target.incarnation)
+      return tuningRule.compare(pair);
     const tuning = stricterTuning(pair, source, target);
     return {
       ...describeChange(['auth method', 'sys/auth/{name}'], pair.path.slice(1), UNDELETED),
