@@ -4,7 +4,7 @@ import type { SimulatedCluster } from './simulated-cluster.ts';
 
 const SCRUB_EVERY_MS = 500;
 
-/** Makes random nodes remove all applied entries from their logs, whoever still needs them. */
+/** Makes random nodes remove all applied entries from their logs, even if a follower still needs them. */
 export function keepScrubbingLogs(cluster: SimulatedCluster): void {
   cluster.every(
     () => SCRUB_EVERY_MS,

@@ -66,7 +66,7 @@ export class KeyWatch implements CommitCheck {
     let hasNewKey = false;
     for (const touched of byMount(c.touched)) {
       const mount = await ownerOf(c.after, touched);
-      // A mount that is being erased has waited already. One that is being staged may bring keys.
+      // The mount has no entry while it is erased or staged, so only new keys matter.
       if (mount === undefined) {
         hasNewKey ||= touched.some(
           ({ area, path, isFolder }) => !isFolder && c.after.has(area, path),

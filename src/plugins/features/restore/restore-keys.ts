@@ -175,7 +175,7 @@ async function carryOne(
   }
 }
 
-/** Finds a key by its name or its path in policies. One that the caller may not read counts as absent. */
+/** Finds a key by its name or its path in policies. A key that the caller may not read counts as absent. */
 async function* findKey(job: RestoreJob, source: SourceMount, wanted: string): Steps<Described> {
   const { mount } = source;
   for (const kind of Object.values(job.pluginOf(mount).records ?? {})) {
