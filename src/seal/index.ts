@@ -45,3 +45,4 @@ export {
 export type { DevSlotConfig, KmsSlotConfig, Pkcs11SlotConfig, SlotConfig } from './slot-config.ts';
 export { type SealFacts, type SlotFacts, sealFactsOf } from './slot-facts.ts';
 export { keyRecordsOfSeal } from './snapshot-trial.ts';
+export { NOT_CONFIGURED } from './status.ts';

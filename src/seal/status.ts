@@ -101,16 +101,17 @@ function describeSlot(
     const reason = messageOf(error);
     return { name, kind, health: 'tampered', kekFingerprint, kekGeneration, reason };
   }
-  if (slots.key(name) === undefined) {
-    const reason = 'this node does not know how to reach it: add it to seal.slots';
-    return { name, kind, health: 'unknown', kekFingerprint, kekGeneration, reason };
-  }
+  if (slots.key(name) === undefined)
+    return { name, kind, health: 'unknown', kekFingerprint, kekGeneration, reason: NOT_CONFIGURED };
   const { health } = finding;
   const config = options.slots.find((candidate) => candidate.name === name);
   const warning = warningFor(mechanism, config?.kind === 'pkcs11' ? config.mechanism : undefined);
   const reason = finding.reason || (sealWrap.isSpreadTo(layout, name) ? warning : NOT_SPREAD);
   return { name, kind, health, kekFingerprint, kekGeneration, reason };
 }
+
+/** Nodes of all releases report this text, and others recognise it. */
+export const NOT_CONFIGURED = 'this node does not know how to reach it: add it to seal.slots';
 
 const NOT_SPREAD =
   'its current key cannot decrypt the seal-wrapped mounts yet: keep its previous key, and the other slots, until this warning is gone';

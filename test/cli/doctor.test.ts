@@ -561,3 +561,30 @@ it.each([
     expect(results['backup-seal']).toBe(expected);
   },
 );
+
+it('finds nothing in an empty vault with unused built-in and standby rights', async () => {
+  await using v = await startVault();
+  const policy = `path "sys/*" { capabilities = ["read", "update", "sudo"] }
+    path "secret/metadata/*" { capabilities = ["list"] }`;
+  await v.call('policy.put', { name: 'administrator', policy: `# standby\r\n${policy}` });
+  await v.vault.ruleUses.store([], new AbortController().signal);
+  v.clock.advance(91 * DAY_MS);
+  const { token } = await v.call('token.create', { policies: ['administrator'] });
+  const names = [
+    'why.breadth',
+    'inventory.list',
+    'token.lookupSelf',
+    'namespace.listMounts',
+    'kv.list',
+  ];
+  const ask = (name: string) => (payload: Payload) => v.call(name, payload, { token });
+  const answers = Object.fromEntries(names.map((name) => [name, ask(name)]));
+  expect((await doctor(answers)).results).toMatchObject({
+    leaks: 'ok',
+    'unowned-secrets': 'ok',
+    'unused-rights': 'ok',
+  });
+
+  await v.call('policy.put', { name: 'administrator', policy });
+  expect((await doctor(answers)).troubles['unused-rights']).toMatch(/^"administrator" has [^;]*$/);
+});

@@ -1,9 +1,10 @@
-import { StrongroomError, shellWord } from '../../lib/index.ts';
+import { rethrowUnless, StrongroomError, shellWord } from '../../lib/index.ts';
 import type { messages, RequestOf } from '../../lib/wire/index.ts';
 import { safeForTerminal, textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
 import type { Check, Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
+import { mountsOf } from './renewals-check.ts';
 
 /** Maximum number of problems that a check lists by name. The others are only counted. */
 const NAMED_MAX = 5;
@@ -113,11 +114,11 @@ export const accessChecks: readonly Check[] = [
     why: 'Permissions that nobody needs only help an attacker',
     async look(facts) {
       const withUnused = (await holders(facts)).filter(({ grants }) =>
-        grants.some(({ unused }) => unused.length > 0),
+        grants.some(({ unused, isStandby }) => unused.length > 0 && !isStandby),
       );
       return few(withUnused, ({ name }) => ({
         found: `"${safeForTerminal(name)}" has permissions that nobody has used for 90 days`,
-        mend: `remove the rules that this command shows: strongroom policy breadth ${shellWord(name)} --unused`,
+        mend: `begin the policy with the line "# standby" if they are for rare occasions, or remove the rules that this command shows: strongroom policy breadth ${shellWord(name)} --unused`,
       }));
     },
   },
@@ -180,7 +181,21 @@ async function secretsSeen(facts: Facts): Promise<readonly messages.InventorySec
   // If a root token sees no secrets, there are none yet, because it can list everything.
   const { policies } = await facts.query('token.lookupSelf', {});
   if (policies.includes('root')) return seen;
+  if (await mayListAnEngine(facts)) return seen;
   throw unseen('There are no secrets, or none that this token may list');
+}
+
+async function mayListAnEngine(facts: Facts): Promise<boolean> {
+  const { mounts } = await mountsOf(facts);
+  for (const { path } of mounts.filter(({ type }) => type === 'kv')) {
+    try {
+      await facts.query('kv.list', { mount: path.replace(/\/$/, ''), limit: 1 });
+      return true;
+    } catch (error) {
+      rethrowUnless(error, ['auth.permission-denied']);
+    }
+  }
+  return false;
 }
 
 function unseen(why: string): StrongroomError {

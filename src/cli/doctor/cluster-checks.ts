@@ -93,7 +93,7 @@ export const clusterChecks: readonly Check[] = [
           },
         ];
       return slots
-        .filter(({ health }) => health !== 'ok')
+        .filter(({ health, isOfOtherRegion }) => health !== 'ok' && !isOfOtherRegion)
         .map(({ name, kind, health, reason }) => ({
           found: `Slot ${safeForTerminal(name)} is ${health}: ${safeForTerminal(reason)}`,
           mend: kind === 'shamir' ? mendOfShares(name, health) : BY_ITSELF,

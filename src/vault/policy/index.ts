@@ -1,6 +1,6 @@
 export { type AccessChange, accessChanges } from './access-changes.ts';
 export { Acl, allowsAnything } from './acl.ts';
-export { testPolicy } from './built-in.ts';
+export { isBuiltIn, testPolicy } from './built-in.ts';
 export { couldAllow, needsApproval } from './capabilities-at.ts';
 export { isDefaultPolicy } from './default-policies.ts';
 export { emptyTemplates } from './fill-templates.ts';

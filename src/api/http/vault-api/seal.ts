@@ -170,9 +170,9 @@ async function slotHealth(c: RouteCall): Promise<Reply> {
   // Slots are hidden from callers who may not read `sys/seal-status`.
   if (slots.length === 0) throw new HttpFault(403, 'permission denied');
   // A stale slot still unseals.
-  const backends = slots.map(({ name = '', health: state }) => ({
+  const backends = slots.map(({ name = '', health: state, isOfOtherRegion = false }) => ({
     name,
-    healthy: state === 'ok' || state === 'stale',
+    healthy: state === 'ok' || state === 'stale' || isOfOtherRegion,
   }));
   return { bare: { healthy: backends.every(({ healthy }) => healthy), backends } };
 }

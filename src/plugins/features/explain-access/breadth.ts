@@ -8,7 +8,7 @@ import {
   revision,
   systemKind,
 } from '../../../vault/index.ts';
-import { everyCapability } from '../../../vault/policy/index.ts';
+import { everyCapability, isBuiltIn } from '../../../vault/policy/index.ts';
 import {
   DAY_MS,
   needsParsing,
@@ -30,6 +30,8 @@ import {
 const UNUSED_DAYS = 90;
 /** Approximate maximum number of grants in one response, and maximum number for one holder. */
 const GRANTS_MAX = 2_000;
+/** The comment of a policy whose rights are kept for rare occasions, such as an administrator's. */
+const STANDBY = /^\s*(?:#|\/\/) *standby\s*$|"comment" *: *"standby"/im;
 
 const grant = message('BreadthGrant', {
   path: { type: 'string', sensitive: true, about: 'The path, as in policies' },
@@ -38,6 +40,10 @@ const grant = message('BreadthGrant', {
   unused: {
     type: { list: 'string' },
     about: 'For a policy: the capabilities that nobody has used in this time',
+  },
+  isStandby: {
+    type: 'bool',
+    about: 'For a policy: whether the rule is built in, or the policy has the comment "standby"',
   },
 });
 
@@ -134,6 +140,7 @@ function grantsOf({ acl }: RightsHolder): readonly GrantDescription[] {
       capabilities: everyCapability(grant),
       lastUsedAtMs: 0,
       unused: [],
+      isStandby: false,
     }))
     .sort((a, b) => (a.path < b.path ? -1 : 1));
 }
@@ -152,6 +159,7 @@ function usedRules(
   const isCounted = countedSince !== undefined && !needsParsing(record);
   const uses = new Map(Object.entries(usesOf(storage, namespace.uuid, policy)));
   const sinceByPolicy = new Map(Object.entries(record.since ?? {}));
+  const isStandby = STANDBY.test(record.text);
   return rulesOf(record, earlierReleases).map((rule) => {
     const { path } = rule;
     const capabilities = everyCapability(rule);
@@ -167,6 +175,7 @@ function usedRules(
             (capability) => capability !== 'deny' && (used[capability] ?? 0) <= before,
           )
         : [],
+      isStandby: isStandby || isBuiltIn(policy, rule),
     };
   });
 }

@@ -18,7 +18,7 @@ export const checkNodes: Action<'check-nodes'> = async (work) => {
         nodes.map(({ node, restartReady, closed, reason }) => [
           `Node ${node}`,
           canRestart({ restartReady, closed })
-            ? 'would unseal by itself after a restart, through every HSM'
+            ? 'would unseal by itself after a restart, through every HSM of its region'
             : `${reason} ${closed.map((slot) => `(${slot} does not work)`).join(' ')}`,
         ]),
       );
@@ -42,6 +42,7 @@ async function nodesOf({ environment, firstToken }: Work): Promise<readonly Node
     restartReady,
     closed: slots
       .filter(({ kind, health }) => isProtected(kind) && health !== 'ok')
+      .filter(({ isOfOtherRegion }) => !isOfOtherRegion)
       .map(({ name }) => name),
     reason,
   }));

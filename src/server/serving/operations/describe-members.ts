@@ -59,9 +59,10 @@ export function describeRegions(
     const serves = BEST_FIRST.find((level) => local.some((one) => one.serves === level));
     const best = local.filter((member) => member.serves === serves);
     const tokens = new Set(local.filter(({ kind }) => kind !== 'voter').flatMap(tokensOf));
-    const sharing = members.filter(
-      (one) => one.region !== name && tokensOf(one).some((id) => tokens.has(id)),
-    );
+    // A leader has to reach the tokens of all regions. So voters share one only if there is no second.
+    const sharing = members
+      .filter((one) => one.region !== name && tokensOf(one).some((id) => tokens.has(id)))
+      .filter((one) => one.kind !== 'voter' || new Set([...tokens, ...tokensOf(one)]).size === 1);
     return {
       name,
       serves: serves ?? 'nothing',

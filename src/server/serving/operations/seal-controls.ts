@@ -31,6 +31,7 @@ import { allowsAuthenticationKey } from '../../keys/upgrade-keyring.ts';
 import type { CaRotation, CaStatus } from '../../members/ca-rotation/ca-rotation.ts';
 import type { NodeHealth } from '../../monitoring/node-health.ts';
 import { type InitialiseDeps, initialise } from './initialise.ts';
+import { markRegional } from './regional-slots.ts';
 
 const LIFT_RECORD = 'cluster/lift';
 const WRITE_MS = 15_000;
@@ -296,6 +297,10 @@ function statusOf(deps: SealControlsDeps, reports: Reports) {
   const own = deps.seal.status();
   const { ageMs, inOutage } = deps.stateAge();
   const barrier = deps.keyring.barrier();
+  const nodes = [...reports].map(([node, report]) => {
+    const { name = '', region = '' } = deps.members.get(node) ?? {};
+    return { ...(report === undefined ? silent(node) : of(report)), name, region };
+  });
   return {
     initialized: own.initialized,
     sealed: own.sealed,
@@ -303,7 +308,7 @@ function statusOf(deps: SealControlsDeps, reports: Reports) {
     reason: own.reason,
     refusal: own.sealed ? '' : deps.health.refusal(),
     warnings: own.sealed ? [] : [...deps.health.warnings()],
-    slots: [...own.slots],
+    slots: markRegional(own.slots, deps.members.get(deps.node)?.region, nodes),
     sharesNeeded: own.sharesNeeded,
     sharesMade: own.sharesMade,
     shareSet: own.shareSet,
@@ -322,10 +327,7 @@ function statusOf(deps: SealControlsDeps, reports: Reports) {
     node: deps.node,
     ...(Number.isFinite(ageMs) ? { stateAgeMs: Math.round(ageMs) } : {}),
     outage: inOutage,
-    nodes: [...reports].map(([node, report]) => {
-      const { name = '', region = '' } = deps.members.get(node) ?? {};
-      return { ...(report === undefined ? silent(node) : of(report)), name, region };
-    }),
+    nodes: nodes.map((node) => ({ ...node, slots: markRegional(node.slots, node.region, nodes) })),
   };
 }
 

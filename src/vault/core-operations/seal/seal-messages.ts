@@ -12,6 +12,10 @@ const slot = message('SealSlotStatus', {
   kekFingerprint: { type: 'string', about: 'Fingerprint of its wrapping key' },
   kekGeneration: { type: 'uint32', about: 'Number of rotations of its wrapping key' },
   reason: { type: 'string', about: "Why it isn't ok, and what would help" },
+  isOfOtherRegion: {
+    type: 'bool',
+    about: "Whether the node's whole region does without it, and it works in another",
+  },
 });
 
 const tokenSerial = {
