@@ -7,6 +7,8 @@ import { Terminal } from './terminal.ts';
 
 /** Also the password of the administrators. */
 export const PASSPHRASE = 'correct horse battery';
+/** The security officer's PIN of every token. */
+export const SO_PIN = '31415926';
 /** Cheap passphrase hashes, because ceremonies unlock identities many times. */
 const COST = 8;
 const QUORUM = 2;
@@ -27,6 +29,7 @@ export class People {
   static async gather(folder: string, environment: Readonly<Record<string, string>>) {
     const people = new People(folder, environment);
     writeFileSync(join(folder, 'passphrase'), PASSPHRASE, { mode: 0o600 });
+    writeFileSync(join(folder, 'so.pin'), SO_PIN, { mode: 0o600 });
     for (const name of [...Object.values(OTHERS), ...people.custodians]) await people.add(name);
     return people;
   }
@@ -43,7 +46,12 @@ export class People {
     const seats = [...Object.entries(OTHERS), ...custodians.map((name) => ['custodian', name])];
     const people = seats
       .filter(([role = '']) => role in roles)
-      .map(([role, name]) => ({ role, identity: `${name}.json`, passphraseFile: 'passphrase' }));
+      .map(([role, name]) => ({
+        role,
+        identity: `${name}.json`,
+        passphraseFile: 'passphrase',
+        pinFile: 'so.pin',
+      }));
     const answers = { people, ...(excuse === '' ? {} : { excuse }) };
     writeFileSync(join(this.#folder, 'answers.json'), JSON.stringify(answers));
   }

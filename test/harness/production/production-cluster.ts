@@ -9,12 +9,11 @@ import type { NodeConfigInput } from '../../../src/server/config/index.ts';
 import { stepsOf } from '../manual/samples.ts';
 import { Company } from './company.ts';
 import { samplesIn } from './manual.ts';
-import { PASSPHRASE, People } from './people.ts';
+import { PASSPHRASE, People, SO_PIN } from './people.ts';
 import { type Outcome, outputOf, Terminal } from './terminal.ts';
 
 export const PAGE = 'operations/production.md';
 export const PIN = 'a-long-pin-271828';
-export const SO_PIN = '31415926';
 const NAMES = ['vault-1', 'vault-2', 'vault-3', 'vault-4'];
 
 /** A check of `doctor`, as `--format json` prints it. */
@@ -247,7 +246,7 @@ export class ProductionCluster implements AsyncDisposable {
   }
 }
 
-interface RunOptions {
+export interface RunOptions {
   /** The machine whose paths the command names. */
   readonly on?: string;
   /** Its standard input. */

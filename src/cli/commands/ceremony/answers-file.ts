@@ -2,7 +2,13 @@ import { execFile } from 'node:child_process';
 import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
-import { type Payload, plainLines, StrongroomError } from '../../../lib/index.ts';
+import {
+  type Payload,
+  plainLines,
+  SecretBytes,
+  StrongroomError,
+  utf8Bytes,
+} from '../../../lib/index.ts';
 import {
   answeringTable,
   type Player,
@@ -52,7 +58,16 @@ export function tableFromFile(
   });
   if (players.length === 0) throw unusable(file, 'it names no people');
   const excuse = typeof written.excuse === 'string' ? written.excuse : undefined;
-  return answeringTable(players, excuse, notify, signal);
+  const table = answeringTable(players, excuse, notify, signal);
+  return {
+    ...table,
+    async secret(by, what) {
+      const pinFile = written.people?.find(({ role }) => role === by)?.['pinFile'];
+      if (typeof pinFile !== 'string') return await table.secret(by, what);
+      const pin = readTextFile(resolve(environment.cwd, pinFile)).replace(/\r?\n$/, '');
+      return SecretBytes.take(utf8Bytes(pin));
+    },
+  };
 }
 
 function playerFrom(
