@@ -139,7 +139,7 @@ async function verify(cli: Cli, ...files: string[]): Promise<number> {
     '../../plugins/audit-sinks/index.ts'
   );
   const { nodesCompared, differences, ...heads } = await committedHeads(cli);
-  const verdict = await verifyAuditFiles(oldestFirst(files), {
+  const verdict = await verifyAuditFiles(await oldestFirst(files), {
     ...heads,
     firstRecord: cli.options.number('first-record') ?? 1,
     mayBeDeleted: cli.options.flag('deleted'),

@@ -1,3 +1,4 @@
+export { compressRotated } from './file/compress-rotated.ts';
 export { type FileSink, type FileSinkOptions, openFileSink } from './file/file-sink.ts';
 export { rotatedFiles } from './file/rotated-files.ts';
 export { type FoundRecord, searchAudit } from './search/search-audit.ts';

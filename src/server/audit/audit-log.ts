@@ -10,6 +10,8 @@ import { forgetTarget, openTarget, openTargets } from './audit-targets.ts';
 
 const DEVICES_LOOK_MS = 1_000;
 const ROTATION_LOOK_MS = 1_000;
+/** The pause after a failed compression, which may have run for a while before the disk was full. */
+const COMPRESSION_RETRY_MS = 60_000;
 
 /** Opens this node's audit log, and the targets to which its records are forwarded. */
 export async function openAuditLog(parts: Needs<'records'>, closers: Closers) {
@@ -32,6 +34,13 @@ export async function openAuditLog(parts: Needs<'records'>, closers: Closers) {
     });
     const job = { name: 'audit-rotation', everyMs: ROTATION_LOOK_MS, run: () => rotation.run() };
     closers.own('audit rotation', new BackgroundJob(parts, job));
+    if (config.audit.files.find(({ name }) => name === sink.name)?.compress !== true) continue;
+    const compression = new BackgroundJob(parts, {
+      name: 'audit-compression',
+      everyMs: COMPRESSION_RETRY_MS,
+      run: (signal) => rotation.compress(signal).then(() => ROTATION_LOOK_MS),
+    });
+    closers.own('audit compression', compression);
   }
   return { sinks, devices, targets };
 }

@@ -4,8 +4,14 @@
  */
 import { rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { type Cancellation, Semaphore } from '../../lib/index.ts';
 import type { Counter, Logger, Metrics } from '../../lib/telemetry/index.ts';
-import { type FileSink, rotatedFiles, type Shipper } from '../../plugins/audit-sinks/index.ts';
+import {
+  compressRotated,
+  type FileSink,
+  rotatedFiles,
+  type Shipper,
+} from '../../plugins/audit-sinks/index.ts';
 import { type Space, spaceAt } from '../machine/data-directory/space.ts';
 
 /** A file is rotated at this share of its volume, or at the maximum. The other limits are multiples of that size. */
@@ -33,6 +39,8 @@ export class AuditRotation {
   #obstacle: string | undefined;
   /** The sequence number in the last deletion record, so that a retry does not write it again. */
   #recorded = 0;
+  /** Held while files are deleted, or replaced by compressed ones. */
+  readonly #naming = new Semaphore(1);
 
   constructor(options: AuditRotationOptions) {
     this.#options = options;
@@ -52,9 +60,8 @@ export class AuditRotation {
     // Some network file systems report no size.
     if (fileBytes === 0) return;
     try {
-      const obstacle = await this.#free(
-        FREE_FILES * fileBytes - freeBytes,
-        RETAINED_FILES * fileBytes,
+      const obstacle = await this.#naming.use(undefined, () =>
+        this.#free(FREE_FILES * fileBytes - freeBytes, RETAINED_FILES * fileBytes),
       );
       if (obstacle !== undefined && obstacle !== this.#obstacle)
         log.error(
@@ -65,6 +72,11 @@ export class AuditRotation {
     } finally {
       if (sink.fileBytes >= fileBytes) await sink.rotate();
     }
+  }
+
+  /** Compresses what is due. It may run beside `run`, which must not wait for it. */
+  compress(signal: Cancellation): Promise<void> {
+    return compressRotated(this.#options.sink.target, this.#naming, signal);
   }
 
   /** Deletes the oldest files. Returns the reason if it cannot, and an operator can help. */

@@ -65,8 +65,8 @@ export async function findRecords(
       // The request that has computed a hash contains it, too.
       (hashes.length === 0 || operation !== '' || record['operation'] !== 'audit.hash') &&
       isAbout(record) &&
-      (who === undefined || isOf(record, who)) &&
-      (only !== 'secrets' || readsAnother(record, seen)),
+      (who === undefined || isOf(record, who)),
+    addsToFound: (record) => only !== 'secrets' || readsAnother(record, seen),
     isOver: () => performance.now() - startedMs > SEARCH_MS_MAX,
   });
   const described = records.map((record) => {

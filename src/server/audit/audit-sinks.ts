@@ -1,5 +1,5 @@
 import { dirname, join, sep } from 'node:path';
-import type { Clock } from '../../lib/index.ts';
+import { type Clock, StrongroomError } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import { type FileSink, openFileSink } from '../../plugins/audit-sinks/index.ts';
 import type { SystemRecords } from '../cluster/records/system-records.ts';
@@ -27,6 +27,13 @@ export async function openSinks(deps: SinkDeps, closers: Closers): Promise<FileS
     config.audit.files.length > 0
       ? config.audit.files
       : [{ name: 'file', path: join(config.dataDir, 'audit.log'), sync: false }];
+  for (const { name, path, compress } of config.audit.files) {
+    if (compress === true && !isRotated(config, { name, target: path }))
+      throw new StrongroomError(
+        'config.invalid',
+        `Cannot compress the audit file "${name}": the node only compresses what it rotates. Set rotate: true, or remove compress`,
+      );
+  }
   const sinks: FileSink[] = [];
   for (const file of files) {
     const sink = await openSink(deps, file);

@@ -250,6 +250,7 @@ export const nodeConfigSchema = z
               path,
               sync: z.boolean().default(false),
               rotate: z.boolean().optional(),
+              compress: z.boolean().optional(),
             }),
           )
           .max(LIST_ITEMS_MAX)

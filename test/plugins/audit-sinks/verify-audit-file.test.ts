@@ -254,11 +254,14 @@ test('files are read in the order of their records, and a wrong one is reported 
   writeLines(oldest, lines.slice(0, 8));
   writeLines(older, lines.slice(8, 15));
   writeLines(newest, lines.slice(15));
-  expect(oldestFirst(names)).toEqual([oldest, older, newest]);
-  expect(await verifyAuditFiles(oldestFirst(names))).toMatchObject({ isIntact: true, records: 20 });
+  expect(await oldestFirst(names)).toEqual([oldest, older, newest]);
+  expect(await verifyAuditFiles(await oldestFirst(names))).toMatchObject({
+    isIntact: true,
+    records: 20,
+  });
   // The file was rotated a moment ago.
   writeFileSync(newest, '');
-  expect(oldestFirst(names)).toEqual([oldest, older, newest]);
+  expect(await oldestFirst(names)).toEqual([oldest, older, newest]);
   const { problems } = await verifyAuditFiles([older, oldest]);
   const [only = '', ...others] = describeProblems(problems);
   expect(others).toEqual([]);

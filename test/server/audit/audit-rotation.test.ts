@@ -9,7 +9,7 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { deferred, SecretBytes } from '../../../src/lib/index.ts';
+import { CancelSource, deferred, SecretBytes } from '../../../src/lib/index.ts';
 import { type Logger, quietLogger, quietMetrics } from '../../../src/lib/telemetry/index.ts';
 import { chainFiles } from '../../../src/plugins/audit-sinks/file/chain-files.ts';
 import {
@@ -44,7 +44,7 @@ async function volume(more: Partial<FileSinkOptions> = {}) {
   const freeBytes = () => VOLUME_BYTES - self.otherBytes - usedBytes();
   const spaceOf = async () => ({ sizeBytes: VOLUME_BYTES, freeBytes: freeBytes() });
   const rotation = new AuditRotation({ sink, targets, log, metrics: quietMetrics, spaceOf });
-  const files = () => chainFiles(path).map((file) => file.path);
+  const files = async () => (await chainFiles(path)).map((file) => file.path);
   let written = 0;
   const record = () => {
     const time = new Date(START_MS + ++written * 3_600_000).toISOString();
@@ -67,7 +67,8 @@ async function volume(more: Partial<FileSinkOptions> = {}) {
         await rotation.run();
       }
     },
-    verify: (mayBeDeleted = false) => verifyAuditFiles(files(), { firstRecord: 1, mayBeDeleted }),
+    verify: async (mayBeDeleted = false) =>
+      verifyAuditFiles(await files(), { firstRecord: 1, mayBeDeleted }),
     async [Symbol.asyncDispose]() {
       await sink.close();
       folder[Symbol.dispose]();
@@ -101,6 +102,21 @@ test('a log of three times the volume leaves a quarter free, and uses the rest',
   expect(disk.log.warn.mock.lastCall?.[1]).toContain('Deleted the oldest audit file');
 });
 
+test('compressed files count with their own size, so the volume holds more, and the oldest are deleted', async () => {
+  await using disk = await volume();
+  disk.otherBytes = 0.65 * VOLUME_BYTES;
+  for (let round = 0; round < 120; round++) {
+    await disk.write();
+    await Promise.all([disk.rotation.run(), disk.rotation.compress(new CancelSource())]);
+  }
+  const verdict = await disk.verify(true);
+  expect(verdict.isIntact).toBe(true);
+  expect(verdict.firstSequence).toBeGreaterThan(1);
+  // A tenth of the volume holds ten plain files.
+  expect(verdict.records).toBeGreaterThan(60 * ROUND);
+  expect(disk.freeBytes()).toBeGreaterThan(0.23 * VOLUME_BYTES);
+});
+
 test('verification tells the files that the node deleted from those that somebody else did', async () => {
   await using disk = await volume();
   await disk.rounds(80);
@@ -109,7 +125,7 @@ test('verification tells the files that the node deleted from those that somebod
     expect.stringMatching(/missing: the log says that the node deleted .* --deleted/),
   ]);
 
-  rmSync(disk.files()[0] ?? '');
+  rmSync((await disk.files())[0] ?? '');
   const imitation = '"x":{"type":"sink","time":"","event":"records-deleted","until":9999,"y":1}';
   await disk.sink.append({ type: 'request', members: [imitation] });
   expect(describeProblems((await disk.verify(true)).problems)).toEqual([
@@ -154,7 +170,7 @@ test('a disk that is too full for the record of a deletion is freed, and then ta
   const troubled = new TroubledDisk();
   await using disk = await volume({ openFile: troubled.open });
   await disk.rounds(20);
-  const [oldest = ''] = disk.files();
+  const [oldest = ''] = await disk.files();
   Object.defineProperty(troubled, 'isFull', { get: () => existsSync(oldest) });
   disk.otherBytes = 0.75 * VOLUME_BYTES - disk.usedBytes() + 1;
   await disk.rotation.run();
@@ -167,7 +183,7 @@ test('if the new file cannot be created, the old one keeps its name and its chai
   await using disk = await volume({ openFile });
   openFile.mockRejectedValueOnce(new Error('EMFILE'));
   await expect(disk.rounds(1)).rejects.toThrow('EMFILE');
-  expect(disk.files()).toEqual([disk.path]);
+  expect(await disk.files()).toEqual([disk.path]);
   await disk.rounds(1);
   expect(await disk.verify()).toMatchObject({ isIntact: true, records: 2 * ROUND });
 });
@@ -189,7 +205,7 @@ test.each(['is empty', 'is missing'])(
     await disk.sink.close();
     if (state === 'is missing') rmSync(disk.path);
     // The last head that the cluster committed is some seconds old.
-    const startAfter = JSON.parse(linesOf(disk.files()[1] ?? '')[3] ?? '');
+    const startAfter = JSON.parse(linesOf((await disk.files())[1] ?? '')[3] ?? '');
     const sink = await openFileSink({ ...sinkOptions(disk.path), startAfter });
     await sink.append({ type: 'request', members: ['"n":1'] });
     await sink.close();
@@ -201,7 +217,7 @@ test('a line that a power cut tore at the end of a rotated file is removed, and 
   await using disk = await volume();
   await disk.rounds(1);
   await disk.sink.close();
-  appendFileSync(disk.files()[0] ?? '', '{"sequence":11,"prev');
+  appendFileSync((await disk.files())[0] ?? '', '{"sequence":11,"prev');
   await (await openFileSink(sinkOptions(disk.path))).close();
   expect(linesOf(disk.path)).toEqual([expect.stringContaining('torn-end-removed')]);
   expect(await disk.verify()).toMatchObject({ isIntact: true });
@@ -228,7 +244,9 @@ test('a file that grew without rotation is not deleted with the newest records i
   for (let round = 0; round < 88; round++) await disk.write();
   await disk.rounds(2);
   expect(await disk.verify()).toMatchObject({ isIntact: true });
-  const obstacle = expect.stringContaining(`${disk.files()[0]} also has the newest records`);
+  const obstacle = expect.stringContaining(
+    `${(await disk.files())[0]} also has the newest records`,
+  );
   expect(disk.log.error.mock.calls).toEqual([[{ sink: 'main', obstacle }, expect.anything()]]);
 });
 
@@ -239,7 +257,7 @@ test('deleted files after one that logrotate has left are accepted by verificati
   await disk.sink.reopen();
   await disk.rounds(80);
   expect(await disk.verify(true)).toMatchObject({ isIntact: true, firstSequence: 1 });
-  const start = chainFiles(disk.path)[1]?.start ?? 0;
+  const start = (await chainFiles(disk.path))[1]?.start ?? 0;
   const missingBeforeMs = START_MS + start * 3_600_000;
   for (const before of [0, start])
     expect(await searchAudit(disk.path, { ...everything, before })).toMatchObject({

@@ -16,6 +16,7 @@ import {
   EMPTY_CHAIN,
   LINE_BYTES_MAX,
 } from '../verify/chained-line.ts';
+import { openAuditFile } from './audit-file.ts';
 import { type ChainFile, type OpenFile, openChainFile, type TornEnd } from './chain-file.ts';
 import { inodeOf } from './chain-files.ts';
 import { LineBuffer } from './line-buffer.ts';
@@ -112,6 +113,9 @@ async function endOfRotated({
 }: FileSinkOptions): Promise<Partial<Pick<ChainFile, 'last' | 'torn'>>> {
   const newest = (await rotatedFiles(path)).at(-1);
   if (newest === undefined || newest.last <= startAfter.sequence) return {};
+  // The newest file is only a compressed one if somebody has removed its successor. The sink must not repair it.
+  await using file = await openAuditFile(newest.path);
+  if (file?.isCompressed !== false) return {};
   const { handle, last, torn } = await openChainFile({ path: newest.path, isSynced: false });
   await handle.close();
   return { last: (last?.sequence ?? 0) > startAfter.sequence ? last : undefined, torn };

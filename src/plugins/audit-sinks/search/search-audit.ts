@@ -1,16 +1,16 @@
 import type { Payload } from '../../../lib/index.ts';
+import type { Lines } from '../file/audit-file.ts';
 import { type ChainFile, chainFiles, openListed } from '../file/chain-files.ts';
-import { offsetAfter, sequenceAt } from '../file/record-offset.ts';
-import { LINE_BYTES_MAX } from '../verify/chained-line.ts';
+import { sequenceAt } from '../file/record-offset.ts';
 
 const NEWLINE = 0x0a;
-/** The size of one read. It fits the longest line, and takes at most a few milliseconds to parse. */
-const CHUNK_BYTES = LINE_BYTES_MAX + 1;
 /** Records are stored in the order in which they were written, so their times may be out of order by this much. */
 const DISORDER_MS = 60_000;
 /** A search is interrupted once it has found this much, so that its response fits into a message. */
 const FOUND_CHARACTERS_MAX = 1536 * 1024;
 const FOUND_VALUES_MAX = 8;
+/** Of a part that can only be read forwards, this many chunks with matches are retained, the newest ones. */
+const CHUNKS_MAX = 8;
 
 /** A record of an audit file, parsed. */
 export type FoundRecord = Payload & {
@@ -26,8 +26,9 @@ export interface AuditQuery {
   readonly limit: number;
   /** Only lines with one of these texts are parsed. If empty, all lines are. */
   readonly texts: readonly string[];
-  /** Called for the newest record first. */
   matches(record: FoundRecord): boolean;
+  /** Whether a matching record adds to those found so far. It is called for the newest record first. */
+  addsToFound?(record: FoundRecord): boolean;
   /** Whether to interrupt the search, which can be continued later. */
   isOver(): boolean;
 }
@@ -50,31 +51,65 @@ export async function searchAudit(path: string, query: AuditQuery): Promise<Audi
   /** The oldest file that was searched so far, also by earlier calls. */
   let newer: ChainFile | undefined;
   const noteGap = async () => {
-    const beginMs = newer === undefined || newer.start === 1 ? 0 : await beginOf(path, newer);
-    if (beginMs > query.fromMs) missingBeforeMs ||= beginMs;
+    if (newer === undefined || before === 1 || missingBeforeMs > 0) return;
+    const beginMs = await timeOf(path, newer, before);
+    if (beginMs > query.fromMs) missingBeforeMs = beginMs;
   };
   const found = (next: number) => ({ records, before: next, missingBeforeMs });
-  for (const file of chainFiles(path).toReversed()) {
-    if (before !== 0 && file.start >= before) newer = file;
-    if (newer === file) continue;
-    for await (const lines of chunksFromEnd(path, file, before)) {
-      if (before === newer?.start && lastSequence(lines) < before - 1) await noteGap();
-      newer = file;
-      for (const record of foundIn(lines, query).map(shortened)) {
-        records.push(record);
-        characters += JSON.stringify(record).length;
+  for (const listed of (await chainFiles(path)).toReversed()) {
+    if (before !== 0 && listed.start >= before) newer = listed;
+    if (newer === listed) continue;
+    await using file = await openListed(path, listed);
+    for await (const lines of file?.partsBefore(before) ?? []) {
+      const part = await searchPart(lines, query);
+      if (part.last === undefined) continue;
+      if (part.last < before - 1) await noteGap();
+      newer = listed;
+      for (const record of part.records) {
+        if (query.addsToFound?.(record) === false) continue;
+        const short = shortened(record);
+        records.push(short);
+        characters += JSON.stringify(short).length;
         if (records.length === query.limit || characters > FOUND_CHARACTERS_MAX)
           return found(record.sequence);
       }
-      const oldest = parsed(lines, 0);
-      if (oldest === undefined) continue;
-      if (Date.parse(oldest.time) < query.fromMs - DISORDER_MS) return found(0);
-      before = oldest.sequence;
-      if (query.isOver()) return found(before);
+      if (part.oldest === undefined) continue;
+      if (Date.parse(part.oldest.time) < query.fromMs - DISORDER_MS) return found(0);
+      before = part.oldest.sequence;
+      if (!part.isWhole || query.isOver()) return found(before);
     }
   }
   await noteGap();
   return found(0);
+}
+
+interface PartFinds {
+  /** The matching records from `oldest` on, newest first. */
+  readonly records: readonly FoundRecord[];
+  readonly oldest: FoundRecord | undefined;
+  /** False if older records of the part match as well. */
+  readonly isWhole: boolean;
+  /** The sequence number of the part's last record; undefined if it has no lines. */
+  readonly last: number | undefined;
+}
+
+/** Searches a part in one pass. It is a single chunk, or a whole file that another program has compressed. */
+async function searchPart(part: Lines, query: AuditQuery): Promise<PartFinds> {
+  const chunks: FoundRecord[][] = [];
+  let oldest: FoundRecord | undefined;
+  let isWhole = true;
+  let last: number | undefined;
+  for await (const lines of part) {
+    oldest ??= parsed(lines, 0);
+    last = sequenceAt(lines, lines.lastIndexOf(NEWLINE, -2) + 1) ?? Number.POSITIVE_INFINITY;
+    const matching = foundIn(lines, query);
+    if (matching.length > 0) chunks.unshift(matching);
+    if (chunks.length <= CHUNKS_MAX) continue;
+    chunks.pop();
+    oldest = chunks.at(-1)?.at(-1);
+    isWhole = false;
+  }
+  return { records: chunks.flat(), oldest, isWhole, last };
 }
 
 /** Leaves out long lists of hashes, which would fill a page before it has the requested number of records. */
@@ -88,41 +123,12 @@ function shortened(record: FoundRecord): FoundRecord {
   return short;
 }
 
-/** The time of a file's first record. */
-async function beginOf(path: string, file: ChainFile): Promise<number> {
-  for await (const line of chunksFromEnd(path, file, file.start + 1))
-    return Date.parse(parsed(line, 0)?.time ?? '') || 0;
+/** The time of a file's first record from `sequence` on. */
+async function timeOf(path: string, listed: ChainFile, sequence: number): Promise<number> {
+  await using file = await openListed(path, listed);
+  for await (const lines of file?.linesAfter(sequence - 1) ?? [])
+    return Date.parse((lines && parsed(lines, 0))?.time ?? '') || 0;
   return 0;
-}
-
-function lastSequence(lines: Buffer): number {
-  return sequenceAt(lines, lines.lastIndexOf(NEWLINE, -2) + 1) ?? Number.POSITIVE_INFINITY;
-}
-
-/** The whole lines of a file that precede the record `before`, or all if that is 0. The last ones come first. */
-async function* chunksFromEnd(
-  path: string,
-  listed: ChainFile,
-  before: number,
-): AsyncIterable<Buffer> {
-  const file = await openListed(path, listed);
-  if (file === undefined) return;
-  try {
-    const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
-    const { size } = await file.stat();
-    let end = before === 0 ? size : await offsetAfter(file, size, before - 1);
-    while (end > 0) {
-      const start = Math.max(0, end - CHUNK_BYTES);
-      const { bytesRead } = await file.read(buffer, 0, end - start, start);
-      // The chunk may begin within a line, which then belongs to the previous chunk.
-      const first = start === 0 ? 0 : buffer.indexOf(NEWLINE) + 1;
-      if (bytesRead === 0 || (first === 0 && start > 0)) return;
-      yield buffer.subarray(first, bytesRead);
-      end = start + first;
-    }
-  } finally {
-    await file.close();
-  }
 }
 
 /** The matching records among these lines, newest first. */

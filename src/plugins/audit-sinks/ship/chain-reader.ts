@@ -1,11 +1,8 @@
-import type { FileHandle } from 'node:fs/promises';
+import type { AuditFile } from '../file/audit-file.ts';
 import { type ChainFile, chainFiles, inodeOf, openListed } from '../file/chain-files.ts';
-import { offsetAfter, sequenceAt } from '../file/record-offset.ts';
-import { LINE_BYTES_MAX } from '../verify/chained-line.ts';
+import { sequenceAt } from '../file/record-offset.ts';
 
 const NEWLINE = 0x0a;
-/** The size of one read. It fits the longest line including its newline. */
-const READ_BYTES = LINE_BYTES_MAX + 1;
 
 /** Consecutive whole lines. */
 export interface ReadLines {
@@ -16,19 +13,19 @@ export interface ReadLines {
   readonly last: number;
 }
 
-interface OpenFile {
-  readonly handle: FileHandle;
+interface Position {
+  readonly file: AuditFile;
   readonly start: number;
-  readonly inode: bigint;
-  offset: number;
+  readonly lines: ReturnType<AuditFile['linesAfter']>;
 }
 
-/** Reads the records of a chain after a certain one, including those in files that log rotation moved aside. */
+/** Reads the records of a chain after a certain one, including those in files that were rotated or compressed. */
 export class ChainReader {
   readonly #path: string;
-  readonly #buffer = Buffer.allocUnsafe(READ_BYTES);
   #after: number;
-  #file: OpenFile | undefined;
+  #position: Position | undefined;
+  /** The last listing, which saves another one for each file of a backlog. */
+  #files: readonly ChainFile[] = [];
 
   constructor(path: string, after: number) {
     this.#path = path;
@@ -37,20 +34,24 @@ export class ChainReader {
 
   /** The next lines; undefined if there are none at the moment. */
   async next(): Promise<ReadLines | undefined> {
-    this.#file ??= await this.#openAfter(this.#after);
-    if (this.#file === undefined) return undefined;
-    const lines = await this.#read(this.#file);
-    if (lines !== undefined) return lines;
-    if ((await inodeOf(this.#path)) === this.#file.inode) return undefined;
-    const { start } = this.#file;
-    const following = chainFiles(this.#path).find((file) => file.start > start);
+    if (this.#position === undefined) {
+      const files = await this.#list();
+      await this.#open(files.findLast(({ start }) => start <= this.#after + 1) ?? files[0]);
+    }
+    const position = this.#position;
+    const lines = await this.#read();
+    if (position === undefined || lines !== undefined) return lines;
+    if ((await inodeOf(this.#path)) === position.file.inode) return undefined;
+    const following =
+      this.#files.find(({ start }) => start > position.start && start === this.#after + 1) ??
+      (await this.#list()).find(({ start }) => start > position.start);
     if (following === undefined) return undefined;
     // The sink finishes a file before it writes to the next one, so this file is complete now.
-    const rest = await this.#read(this.#file);
+    const rest = await this.#read();
     if (rest !== undefined) return rest;
     await this.close();
-    this.#file = await openFile(this.#path, following, this.#after);
-    return this.#file === undefined ? undefined : await this.#read(this.#file);
+    await this.#open(following);
+    return await this.#read();
   }
 
   /** Continues after this record. */
@@ -60,45 +61,29 @@ export class ChainReader {
   }
 
   async close(): Promise<void> {
-    const file = this.#file;
-    this.#file = undefined;
-    await file?.handle.close();
+    await using _file = this.#position?.file;
+    const lines = this.#position?.lines;
+    this.#position = undefined;
+    await lines?.return();
   }
 
-  async #openAfter(after: number): Promise<OpenFile | undefined> {
-    const files = chainFiles(this.#path);
-    const file = files.findLast(({ start }) => start <= after + 1) ?? files[0];
-    return file === undefined ? undefined : await openFile(this.#path, file, after);
+  async #list(): Promise<readonly ChainFile[]> {
+    this.#files = await chainFiles(this.#path);
+    return this.#files;
   }
 
-  async #read(file: OpenFile): Promise<ReadLines | undefined> {
-    const { bytesRead } = await file.handle.read(this.#buffer, 0, READ_BYTES, file.offset);
-    const end = this.#buffer.lastIndexOf(NEWLINE, bytesRead - 1) + 1;
-    if (bytesRead === 0 || end === 0) return undefined;
-    const bytes = this.#buffer.subarray(0, end);
-    const lastLine = bytes.lastIndexOf(NEWLINE, end - 2) + 1;
+  async #open(listed: ChainFile | undefined): Promise<void> {
+    if (listed === undefined) return;
+    const file = await openListed(this.#path, listed);
+    this.#position = file && { file, start: listed.start, lines: file.linesAfter(this.#after) };
+  }
+
+  async #read(): Promise<ReadLines | undefined> {
+    const bytes = (await this.#position?.lines.next())?.value;
+    if (bytes === undefined) return undefined;
     const first = sequenceAt(bytes, 0) ?? this.#after + 1;
-    const last = sequenceAt(bytes, lastLine) ?? first;
-    file.offset += end;
+    const last = sequenceAt(bytes, bytes.lastIndexOf(NEWLINE, -2) + 1) ?? first;
     this.#after = last;
     return { bytes, first, last };
-  }
-}
-
-async function openFile(
-  path: string,
-  file: ChainFile,
-  after: number,
-): Promise<OpenFile | undefined> {
-  const { start } = file;
-  const handle = await openListed(path, file);
-  if (handle === undefined) return undefined;
-  try {
-    const { ino, size } = await handle.stat({ bigint: true });
-    const offset = after < start ? 0 : await offsetAfter(handle, Number(size), after);
-    return { handle, start, inode: ino, offset };
-  } catch (error) {
-    await handle.close();
-    throw error;
   }
 }

@@ -43,6 +43,8 @@ export type AuditProblem =
     }
   /** The last line has no newline: a write was interrupted, or the file was cut within a line. */
   | { readonly kind: 'torn-end'; readonly file: string; readonly line: number }
+  /** A compressed file cannot be decompressed to its end. */
+  | { readonly kind: 'damaged-gzip'; readonly file: string }
   /** The files end before a record that the cluster has committed. */
   | { readonly kind: 'cut'; readonly sequence: number; readonly last: number }
   /** The chain is consistent, but does not match a committed head, so it was rewritten. */
@@ -98,6 +100,8 @@ export function describeProblem(problem: AuditProblem): string {
       return `${at(problem)} (record ${problem.sequence}) does not follow from the one before: one of them was replaced`;
     case 'torn-end':
       return `${at(problem)} is incomplete: the write was interrupted, or the file was truncated`;
+    case 'damaged-gzip':
+      return `${problem.file} cannot be decompressed to its end: it was changed or truncated`;
     case 'cut':
       return `The log ends at record ${problem.last}, but the cluster knows of record ${problem.sequence}: it was truncated`;
     case 'head-differs':

@@ -1,5 +1,5 @@
-import { createReadStream } from 'node:fs';
 import { equalBytes, StrongroomError } from '../../../lib/index.ts';
+import { isDamage, openAuditFile } from '../file/audit-file.ts';
 import type { AuditProblem } from './audit-problem.ts';
 import {
   type ChainHead,
@@ -69,9 +69,11 @@ async function readFileInto(
 ): Promise<void> {
   let rest: Uint8Array = new Uint8Array(0);
   let line = 0;
-  const stream = createReadStream(path, signal === undefined ? {} : { signal });
   try {
-    for await (const chunk of stream as AsyncIterable<Buffer>) {
+    await using file = await openAuditFile(path);
+    if (file === undefined) throw new Error('It does not exist');
+    for await (const chunk of file.bytes()) {
+      signal?.throwIfAborted();
       let from = 0;
       for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, from)) {
         line += 1;
@@ -85,6 +87,7 @@ async function readFileInto(
     }
   } catch (error) {
     if (signal?.aborted === true) throw error;
+    if (isDamage(error)) return check.damaged(path);
     throw new StrongroomError('audit.unreadable', `Cannot read the audit file ${path}`, {
       cause: error,
     });
@@ -161,6 +164,10 @@ class ChainCheck {
 
   torn(file: string, line: number): void {
     this.#addProblem({ kind: 'torn-end', file, line });
+  }
+
+  damaged(file: string): void {
+    this.#addProblem({ kind: 'damaged-gzip', file });
   }
 
   verdict(): AuditVerdict {
