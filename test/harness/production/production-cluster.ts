@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { buildShim, NodeProcess, NodeShim } from '../../../chaos/index.ts';
 import { eventually } from '../../../src/cli/local-cluster/index.ts';
@@ -14,6 +15,8 @@ import { type Outcome, outputOf, Terminal } from './terminal.ts';
 
 export const PAGE = 'operations/production.md';
 export const PIN = 'a-long-pin-271828';
+const LOOK_MS = 2_000;
+const LOOKS_MAX = 50;
 const NAMES = ['vault-1', 'vault-2', 'vault-3', 'vault-4'];
 
 /** A check of `doctor`, as `--format json` prints it. */
@@ -221,23 +224,26 @@ export class ProductionCluster implements AsyncDisposable {
   }
 
   /**
-   * Waits until `doctor` finds nothing, not even advice. The periodic work of the nodes gets five minutes for that, which
-   * pass at once.
+   * Waits until `doctor` finds nothing, not even advice. Five minutes pass in two steps, so that periodic work comes
+   * sooner. They are far apart, because a step makes a running backup start over.
    */
   async untilClean(): Promise<void> {
-    const endMs = this.passedMs + 300_000;
-    await eventually(async () => {
-      const found = await this.findings();
-      if (found.length === 0) return true;
-      if (this.passedMs < endMs) await this.pass(30_000);
-      throw new Error(
-        JSON.stringify(
-          found.map(({ id, troubles }) => ({ id, troubles })),
-          null,
-          1,
-        ),
-      );
-    }, 'doctor finds nothing');
+    for (let look = 0; ; look++) {
+      const found = await this.findings().catch((error: unknown) => [
+        { id: String(error), troubles: [] },
+      ]);
+      if (found.length === 0) return;
+      if (look === LOOKS_MAX)
+        throw new Error(
+          JSON.stringify(
+            found.map(({ id, troubles }) => ({ id, troubles })),
+            null,
+            1,
+          ),
+        );
+      if (look === 1 || look === 8) await this.pass(150_000);
+      await pause(LOOK_MS);
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
