@@ -117,7 +117,7 @@ export type {
 } from './plugin/contexts.ts';
 export type { DeclaredKey, DeclaredKeys, KeyScope, UnseenKeys } from './plugin/declared-keys.ts';
 export { defineOperation, type Operation } from './plugin/define-operation.ts';
-export type { Delivering } from './plugin/delivering.ts';
+export { type Delivering, deliveriesAt, forgetDeliveries } from './plugin/delivering.ts';
 export { type DroppingContext, mayDropDamaged } from './plugin/drop-damaged.ts';
 export type { DutyContext } from './plugin/duty-context.ts';
 export { asDuty, type EndedContext } from './plugin/duty-context.ts';

@@ -1,8 +1,10 @@
-import type { Payload } from '../../lib/index.ts';
+import { hex, type Payload } from '../../lib/index.ts';
 import type { Caller } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
-import type { StorageView } from '../storage/storage.ts';
+import { systemArea, systemKind } from '../records/record-areas.ts';
+import { pathSegments } from '../storage/paths.ts';
+import type { RecordArea, StorageTransaction, StorageView } from '../storage/storage.ts';
 
 /** One version of a value that an engine gives to programs. */
 export interface DeliveredVersion {
@@ -10,6 +12,8 @@ export interface DeliveredVersion {
   readonly path: string;
   /** The newest version has the highest number. */
   readonly version: number;
+  /** Distinguishes it from the version with the same number of a value that was erased. */
+  readonly createdAtMs?: number | undefined;
 }
 
 /** Defines which versions an engine returns to programs, so that people can see which program has which one. */
@@ -26,6 +30,18 @@ export interface Delivering<Request = Payload, Answer = Payload> {
     mount: MountRef,
     path: string,
   ): { readonly version: number; readonly sinceMs: number } | undefined;
+}
+
+/** Where the programs that have received a value are stored. */
+export function deliveriesAt(mount: MountRef, path: string): [RecordArea, readonly string[]] {
+  const { namespace } = mount.area(systemKind.deliveries);
+  const area = systemArea(namespace, systemKind.deliveries);
+  return [area, [hex(mount.uuid), ...pathSegments(path, 'path')]];
+}
+
+/** Call it when a value is erased. Otherwise its readers would stay for ever, and count for the next value at its path. */
+export function forgetDeliveries(storage: StorageTransaction, mount: MountRef, path: string): void {
+  storage.delete(...deliveriesAt(mount, path));
 }
 
 /** The program that received a version. */

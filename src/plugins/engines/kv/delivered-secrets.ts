@@ -12,7 +12,7 @@ export const deliveredSecrets: Delivering<
   operation: 'kv.get',
   delivered({ path, version }, { data, version: returned }) {
     if (version !== 0 || data === undefined || returned?.version === undefined) return undefined;
-    return { path, version: returned.version };
+    return { path, version: returned.version, createdAtMs: returned.createdAtMs };
   },
   current(storage, mount, path) {
     const record = new Secret(storage, mount, path).record();

@@ -60,7 +60,8 @@ export class Deliveries implements DeliveryListener {
     this.delivering = delivering;
     this.#byEngine = byEngine(delivering);
     this.#byOperation = new Map(delivering.map((engine) => [engine.operation, engine]));
-    this.#storage = storageOf(backend);
+    // Each delivery is stored once, so its names must not displace those that requests use.
+    this.#storage = storageOf(backend).aside();
     this.#runner = new TransactionRunner(this.#storage, (tx, signal) => backend.commit(tx, signal));
     this.#clock = clock;
   }

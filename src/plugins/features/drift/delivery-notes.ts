@@ -1,5 +1,5 @@
 import type { Uuid } from '../../../barrier/index.ts';
-import { hex, memoryBudget, RecentCache } from '../../../lib/index.ts';
+import { hex, RecentCache } from '../../../lib/index.ts';
 import { knownName } from '../../../vault/index.ts';
 import type { DeliveredVersion, Recipient } from '../../../vault/plugin/index.ts';
 
@@ -32,6 +32,7 @@ export function isUse({ version, consumer }: Delivery): boolean {
 
 /** Maximum number of reported deliveries to remember. One that is dropped may be reported again. */
 const REPORTED_MAX = 131_072;
+const REPORTED_BYTES = 300;
 /** Limit for unreported deliveries. Further ones are dropped, and recorded at the program's next read. */
 const WAITING_MAX = 65_536;
 /** How often to report that a program still reads the same version. */
@@ -43,21 +44,23 @@ const AGAIN_MS = 6 * 3_600_000;
  */
 export class DeliveryNotes {
   readonly #ids = new WeakMap<Uuid, string>();
-  readonly #reported = new RecentCache<string, Pick<Delivery, 'version' | 'atMs'>>({
-    sizeMax: memoryBudget.scaled(REPORTED_MAX),
+  readonly #reported = new RecentCache<string, Omit<DeliveredVersion, 'path'> & { atMs: number }>({
+    sizeMax: REPORTED_MAX,
+    budget: { part: 'other', entryBytes: REPORTED_BYTES },
   });
   readonly #waiting = new Map<string, Delivery>();
 
-  note({ path, version }: DeliveredVersion, recipient: Recipient): void {
+  note({ path, version, createdAtMs }: DeliveredVersion, recipient: Recipient): void {
     const { caller, namespace, mount, nowMs } = recipient;
     const mountId = this.#idOf(mount.uuid);
     const holder = knownName(caller);
     const { consumer = holder } = recipient;
     const key = `${mountId}${path}\n${consumer}\n${holder}`;
     const last = this.#reported.get(key);
-    if (last?.version === version && nowMs - last.atMs < AGAIN_MS) return;
+    const isSame = last?.version === version && last.createdAtMs === createdAtMs;
+    if (isSame && nowMs - last.atMs < AGAIN_MS) return;
     if (!this.#waiting.has(key) && this.#waiting.size >= WAITING_MAX) return;
-    this.#reported.set(key, { version, atMs: nowMs });
+    this.#reported.set(key, { version, createdAtMs, atMs: nowMs });
     this.#waiting.set(key, {
       namespace: this.#idOf(namespace.uuid),
       mountId,

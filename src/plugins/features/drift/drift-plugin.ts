@@ -3,6 +3,7 @@ import {
   CallerRights,
   type Delivering,
   defineOperation,
+  deliveriesAt,
   encodeRecord,
   mountAt,
   type Operation,
@@ -16,14 +17,7 @@ import { syncDrift } from '../secret-sync/sync-drift.ts';
 import { locationOf as placeOfCopies } from '../secret-sync/sync-records.ts';
 import * as messages from './drift-messages.ts';
 import { type Drift, driftOf, laggingIn } from './lagging.ts';
-import {
-  areaOf,
-  byEngine,
-  hasOthers,
-  holdingsOf,
-  recordPathOf,
-  usersOf,
-} from './stored-deliveries.ts';
+import { byEngine, hasOthers, holdingsOf, usersOf } from './stored-deliveries.ts';
 
 const PATH = 'sys/drift/{path}';
 /** Maximum number of secrets in one response, because each may have many readers. */
@@ -118,9 +112,8 @@ export function driftPlugin(deliveries: DeliveryListener | undefined): Plugin {
                 'drift.not-found',
                 `No consumer "${consumer}" is recorded for this secret`,
               );
-            const location = recordPathOf(at.mount, at.path);
             const users = usersOf(c.storage, at.mount, at.path, c.nowMs);
-            c.storage.put(areaOf(at.mount), location, encodeRecord({ holdings, users }));
+            c.storage.put(...deliveriesAt(at.mount, at.path), encodeRecord({ holdings, users }));
             return {};
           },
         },

@@ -1,8 +1,9 @@
 import type { Uuid } from '../../../barrier/index.ts';
-import { type Cancellation, fromHex, hasCode, hex } from '../../../lib/index.ts';
+import { type Cancellation, fromHex, hasCode } from '../../../lib/index.ts';
 import {
   type Delivering,
   decodeRecord,
+  deliveriesAt,
   encodeRecord,
   type MountRef,
   pathSegments,
@@ -62,10 +63,6 @@ function deliveriesIn(namespace: Uuid): RecordArea {
   return { namespace, mount: SYSTEM_MOUNT, kind: DELIVERIES };
 }
 
-export function recordPathOf({ uuid }: Pick<MountRef, 'uuid'>, path: string): readonly string[] {
-  return [hex(uuid), ...pathSegments(path, 'path')];
-}
-
 /** Maximum number of secrets in one transaction. */
 export const SECRETS_AT_ONCE = 64;
 /** How long deliveries are stored before requests get a turn. */
@@ -90,7 +87,7 @@ export function holdingsOf(
   path: string,
   nowMs: number,
 ): readonly Holding[] {
-  const bytes = storage.get(areaOf(mount), recordPathOf(mount, path));
+  const bytes = storage.get(...deliveriesAt(mount, path));
   return bytes === undefined ? [] : livingIn(bytes, nowMs);
 }
 
@@ -101,7 +98,7 @@ export function hasOthers(
   path: string,
   nowMs: number,
 ): boolean {
-  const bytes = storage.get(areaOf(mount), recordPathOf(mount, path));
+  const bytes = storage.get(...deliveriesAt(mount, path));
   const { othersAtMs = 0 } = bytes === undefined ? {} : decodeRecord<Deliveries>(bytes);
   return othersAtMs > nowMs - FORGOTTEN_MS;
 }
@@ -132,7 +129,7 @@ export function lastReaderOf(
   mount: MountRef,
   path: string,
 ): Holding | undefined {
-  const bytes = storage.get(areaOf(mount), recordPathOf(mount, path));
+  const bytes = storage.get(...deliveriesAt(mount, path));
   if (bytes === undefined) return undefined;
   const { holdings } = decodeRecord<Deliveries>(bytes);
   return holdings.reduce<Holding | undefined>(
@@ -148,7 +145,7 @@ export function usersOf(
   path: string,
   nowMs: number,
 ): readonly SecretUser[] {
-  const bytes = storage.get(areaOf(mount), recordPathOf(mount, path));
+  const bytes = storage.get(...deliveriesAt(mount, path));
   return bytes === undefined ? [] : living(decodeRecord<Deliveries>(bytes).users ?? [], nowMs);
 }
 
@@ -203,9 +200,9 @@ function storeOne(
   deliveries: readonly Delivery[],
   nowMs: number,
 ): void {
-  const [area, recordPath] = [areaOf(mount), recordPathOf(mount, path)];
+  const [area, recordPath] = deliveriesAt(mount, path);
   if (engine?.current(storage, mount, path) === undefined) {
-    storage.delete(area, recordPath);
+    if (storage.has(area, recordPath)) storage.delete(area, recordPath);
     return;
   }
   const bytes = storage.get(area, recordPath);

@@ -125,6 +125,18 @@ describe('the drift of a secret', () => {
     await v.call('namespace.unmount', { path: 'secret' });
     expect(await v.codeOf('drift.get', { path: 'secret/app/db' })).toBe('drift.not-found');
   });
+
+  it('begins again for a new secret at the path of an erased one', async () => {
+    await read('billing');
+    await read('shop');
+    await tell();
+    await v.call('kv.deleteMetadata', { mount: 'secret', path: 'app/db' });
+    v.clock.advance(1_000);
+    await put('app/db', 2);
+    expect((await drift()).holdings).toEqual([]);
+    await read('shop');
+    expect((await drift()).holdings).toMatchObject([{ consumer: 'shop', version: 1 }]);
+  });
 });
 
 describe('a reported delivery', () => {

@@ -8,6 +8,7 @@
  */
 import { utf8Bytes } from '../../../../lib/index.ts';
 import {
+  forgetDeliveries,
   MountRecords,
   pathSegments,
   type RecordKind,
@@ -94,12 +95,13 @@ export function usesChanged(before: VersionContent | undefined, after: VersionCo
 }
 
 /**
- * Deletes a secret's record together with its permissions, because a new secret at its path may have another owner.
+ * Deletes a secret's record together with its permissions and readers, because a new secret at its path may have another owner.
  * @returns warnings about the secrets that linked to it.
  */
 export function deleteRecord(c: RefreshContext, path: string): readonly string[] {
   const permissions = permissionsOf(c, path);
   c.storage.delete(c.mount.area(kinds.metadata), pathSegments(path, 'path'));
+  forgetDeliveries(c.storage, c.mount, path);
   if (permissions.length === 0) return [];
   writePermissions(c, path, []);
   return brokenWarnings(refreshLinking(c, path, undefined, permissions));
