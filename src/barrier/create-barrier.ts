@@ -167,6 +167,10 @@ class KeyringBarrier implements Barrier {
     return this.#sealedLocations.keyOnce(location);
   }
 
+  forgetLocation(location: Location): void {
+    this.#sealedLocations.forget(location);
+  }
+
   rangeBelow(folder: Location): { readonly start: Uint8Array; readonly end: Uint8Array } {
     const key = this.#locationKey(folder);
     return {

@@ -104,6 +104,12 @@ export class LocationCache implements BudgetedCache {
     return folder.below?.get(name)?.key ?? this.#sealer.nameOnce(location, folder.key, name);
   }
 
+  forget(location: Location): void {
+    this.#young.remove(this.#young.root(location), location.path);
+    this.#old.remove(this.#old.root(location), location.path);
+    this.#latest = undefined;
+  }
+
   clear(): void {
     this.#young = new Generation();
     this.#old = new Generation();
@@ -193,6 +199,21 @@ class Generation {
     this.names++;
     this.bytes += key.length;
     return added;
+  }
+
+  /**
+   * Removes a name with nothing below it, and the folders that become empty. Their bytes still count, because other keys
+   * may hold the same block of memory. @returns whether `folder` has lost a name
+   */
+  remove(folder: SealedName | undefined, path: readonly string[], at = 0): boolean {
+    const name = path[at] ?? '';
+    const found = folder?.below?.get(name);
+    if (found === undefined) return false;
+    if (at < path.length - 1 && !this.remove(found, path, at + 1)) return false;
+    if ((found.below?.size ?? 0) > 0) return false;
+    folder?.below?.delete(name);
+    this.names--;
+    return true;
   }
 
   #mountOf(location: Location): Mount | undefined {

@@ -38,6 +38,8 @@ export class ValueCache implements BudgetedCache {
   readonly #slabs: (Buffer | undefined)[] = [];
   /** How many bytes of each block are used. */
   readonly #ends: number[] = [];
+  /** How many bytes of each block, and of all, belong to deleted keys. */
+  #deleted = { byBlock: [] as number[], bytes: 0 };
   /** The running number of the current block. Positions are counted from it, so they never repeat. */
   #turn = 0;
   /** The running number of the oldest block that has values. */
@@ -78,6 +80,7 @@ export class ValueCache implements BudgetedCache {
     if (!this.#holdsAny) return;
     this.#table = new KeyTable(this.#tableBytesMax);
     this.#slabs.length = 0;
+    this.#deleted = { byBlock: [], bytes: 0 };
     this.#oldest = this.#turn;
     this.#used = 0;
     this.#holdsAny = false;
@@ -109,12 +112,13 @@ export class ValueCache implements BudgetedCache {
     if (!this.#table.find(this.#hash)) return;
     const { first: position } = this.#table;
     const { slab, at } = this.#at(position);
-    if ((bytes?.length ?? 0) > slab.readInt32LE(at + 16)) {
-      this.#append(revision, bytes);
-      return;
+    const capacity = slab.readInt32LE(at + 16);
+    if (bytes === undefined) this.#delete(position, capacity);
+    else if (bytes.length > capacity) this.#append(revision, bytes);
+    else {
+      writeValue(slab, at, bytes);
+      this.#table.set(this.#hash, position, revision);
     }
-    writeValue(slab, at, bytes);
-    this.#table.set(this.#hash, position, revision);
   }
 
   /** Caches a value that a view of `revision` has read. The key must not have been written since. */
@@ -122,6 +126,20 @@ export class ValueCache implements BudgetedCache {
     if (this.#slabsMax === 0) return;
     this.#hash.takeText(text);
     this.#append(revision, bytes);
+  }
+
+  /**
+   * Forgets the last hashed key. The cache shrinks while half of it is deleted, because records that are read once
+   * before their removal, such as expired tokens, would otherwise fill it to its limit.
+   */
+  #delete(position: number, capacity: number): void {
+    this.#table.delete(this.#hash);
+    const deleted = this.#deleted;
+    const index = this.#indexOf(position);
+    deleted.byBlock[index] = (deleted.byBlock[index] ?? 0) + HEADER_BYTES + capacity;
+    deleted.bytes += HEADER_BYTES + capacity;
+    const olderBlocks = this.#turn - this.#oldest;
+    if (olderBlocks > 0 && 2 * deleted.bytes > (olderBlocks + 1) * this.#slabBytes) this.shrink();
   }
 
   /** Appends the value of the last hashed key after all others. */
@@ -161,6 +179,8 @@ export class ValueCache implements BudgetedCache {
     const index = this.#oldest % this.#slabsMax;
     const first = this.#oldest++ * this.#slabBytes;
     this.#isFull = true;
+    this.#deleted.bytes -= this.#deleted.byBlock[index] ?? 0;
+    this.#deleted.byBlock[index] = 0;
     const { slab } = this.#at(first);
     const last = this.#ends[index] ?? 0;
     for (let at = 0; at < last; at += HEADER_BYTES + slab.readInt32LE(at + 16)) {
@@ -186,8 +206,12 @@ export class ValueCache implements BudgetedCache {
     return bytes;
   }
 
+  #indexOf(position: number): number {
+    return Math.floor(position / this.#slabBytes) % this.#slabsMax;
+  }
+
   #at(position: number): { readonly slab: Buffer; readonly at: number } {
-    const number = Math.floor(position / this.#slabBytes) % this.#slabsMax;
+    const number = this.#indexOf(position);
     this.#slabs[number] ??= Buffer.allocUnsafeSlow(this.#slabBytes);
     return { slab: this.#slabs[number], at: position % this.#slabBytes };
   }

@@ -110,7 +110,8 @@ export class RecordCache implements BudgetedCache, Disposable {
       'Only records whose changes are reported may be cached',
       {},
     );
-    const key = barrier.sealLocation(location);
+    // The barrier need not cache the name, because the record is cached here.
+    const key = barrier.sealLocationOnce(location);
     using view = this.#store.view();
     const stored = view.get(key);
     if (stored === undefined && kind.rememberAbsent !== true) return undefined;

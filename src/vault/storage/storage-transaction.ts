@@ -112,7 +112,7 @@ class SealedTransaction implements OpenTransaction {
   }
 
   has(area: RecordArea, path: readonly string[]): boolean {
-    return this.#read(this.#barrier.sealLocation(locationIn(area, path))) !== undefined;
+    return this.#read(this.#keyOf(locationIn(area, path))) !== undefined;
   }
 
   revisionOf(area: RecordArea, path: readonly string[]): number {
@@ -213,7 +213,9 @@ class SealedTransaction implements OpenTransaction {
 
   delete(area: RecordArea, path: readonly string[]): void {
     this.#touch(area, path, false);
-    this.#pending.add({ kind: 'delete', key: this.#keyOf(locationIn(area, path)) });
+    const location = locationIn(area, path);
+    this.#pending.add({ kind: 'delete', key: this.#keyOf(location) });
+    this.#barrier.forgetLocation(location);
   }
 
   deleteBelow(area: RecordArea, folder: readonly string[]): void {
@@ -281,7 +283,7 @@ class SealedTransaction implements OpenTransaction {
     return key;
   }
 
-  /** The store key for a write. It isn't cached unless the location was read, because it is hardly needed again. */
+  /** The store key for a write or a check. It isn't cached unless the record was read, because it is hardly needed again. */
   #keyOf(location: Location): Uint8Array {
     return this.#known(location)?.key ?? this.#barrier.sealLocationOnce(location);
   }

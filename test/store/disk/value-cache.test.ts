@@ -71,4 +71,18 @@ describe('the cache of values', () => {
     expect(missed).toBeLessThan(10);
     expect(cache.get(name(0))).toBeUndefined();
   });
+
+  test('does not grow with values that are read once and deleted, but keeps them while most exist', () => {
+    const cache = new ValueCache(256 * MIB);
+    const value = new Uint8Array(700);
+    for (let key = 0; key < 50_000; key++) {
+      cache.cacheRead(name(key), 1, value);
+      cache.write(name(key), 2, undefined);
+    }
+    expect(cache.bytes).toBeLessThan(4 * MIB);
+    for (let key = 0; key < 20_000; key++) cache.cacheRead(name(key), 3, value);
+    for (let key = 0; key < 5_000; key++) cache.write(name(key), 4, undefined);
+    const kept = Array.from({ length: 15_000 }, (_, at) => cache.get(name(5_000 + at)));
+    expect(kept.filter((found) => found !== undefined).length).toBeGreaterThan(14_000);
+  });
 });
