@@ -18,7 +18,7 @@ const about = {
   guard: 'requests, memory and a command beside the last release',
   functions: 'the first secret of a function, from the start of its process',
   growth: 'a put with a thousand and a million secrets stored',
-  hashicorp: 'requests and fail-over beside three voters of HashiCorp Vault',
+  hashicorp: 'requests, short-lived jobs and fail-over beside three voters of HashiCorp Vault',
   hsm: 'signatures with a key in an HSM',
   http: 'the HTTP API beside a bare JSON echo',
   idle: 'a node without requests',

@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import { jsonValue } from './calls.ts';
 import type { LoadPlan } from './measured-load.ts';
 
@@ -27,6 +28,17 @@ export function requestsOf(
   return (key) => `POST ${path(key)}${rest}`;
 }
 
+/** One request for a path below "/v1/". */
+export function requestText(
+  method: string,
+  path: string,
+  headers: HttpPlan['headers'],
+  body?: string,
+): string {
+  const head = `${method} /v1/${path}${headOf({ headers })}`;
+  return body === undefined ? `${head}${HEAD_END}` : withBody(head, body);
+}
+
 function headOf({ headers }: Pick<HttpPlan, 'headers'>): string {
   const lines = Object.entries(headers).map(([name, value]) => `\r\n${name}: ${value}`);
   return ` HTTP/1.1\r\nhost: bench${lines.join('')}`;
@@ -44,4 +56,22 @@ export function statusOfWhole(heard: string): string | undefined {
   if (end < 0) return undefined;
   const [, length = '0'] = /\r\ncontent-length: (\d+)/i.exec(heard.slice(0, end)) ?? [];
   return heard.length < end + HEAD_END.length + Number(length) ? undefined : heard.slice(9, 12);
+}
+
+/** Sends a request on a socket that reads latin1. @returns the whole response. @throws Error unless it succeeds */
+export function exchange(socket: Socket, request: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let received = '';
+    const onClose = () => reject(new Error('The server has closed a connection'));
+    const onData = (text: string) => {
+      received += text;
+      const status = statusOfWhole(received);
+      if (status === undefined) return;
+      socket.off('data', onData).off('close', onClose);
+      if (status.startsWith('2')) resolve(received);
+      else reject(new Error(`A request has failed with status ${status}`));
+    };
+    socket.on('data', onData).on('close', onClose);
+    socket.write(request, 'latin1', (error) => error && reject(error));
+  });
 }

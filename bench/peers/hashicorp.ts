@@ -37,7 +37,8 @@ export async function startHashicorp(multiplier: string): Promise<HttpCluster & 
     retry(() => send<Body>(access, urlOf(port), path, body));
   const launch = (port: number) => {
     const config = writeConfig(folder.file(`${port}`), port, files, multiplier);
-    const options = { cwd: folder.file(`${port}`), stdio: 'ignore' } as const;
+    // Linux divides busy cores between sessions, and each of our nodes has its own, too.
+    const options = { cwd: folder.file(`${port}`), stdio: 'ignore', detached: true } as const;
     children.set(port, network.spawn(vaultProgram(), ['server', `-config=${config}`], options));
   };
   const dispose = async () => {
@@ -97,6 +98,17 @@ export async function send<Body>(
   const response = await http.send(body ? { method: 'POST', path, body } : { method: 'GET', path });
   if (response.status >= 300) throw new Error(`${url} answered ${path} with ${response.status}`);
   return response.body as Body;
+}
+
+export function stateOf(cluster: HttpCluster, url: string) {
+  return send<{ is_self?: boolean; raft_applied_index: number }>(cluster, url, 'sys/leader');
+}
+
+export function leaderOf(cluster: HttpCluster) {
+  return retry(async () => {
+    for (const node of cluster.nodes()) if ((await stateOf(cluster, node.url)).is_self) return node;
+    throw new Error('The cluster has no leader');
+  });
 }
 
 export async function retry<Result>(attempt: () => Promise<Result>): Promise<Result> {

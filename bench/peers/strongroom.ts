@@ -45,6 +45,8 @@ export interface StrongroomCluster extends AsyncDisposable {
 export async function startStrongroom(options: {
   readonly basePort: number;
   readonly replicas: number;
+  /** By default, three. */
+  readonly voters?: number;
   /** Folder with the `cli/main.js` of another build. */
   readonly dist?: string;
   /** Node's executable; by default, that of this process. */
@@ -77,6 +79,7 @@ export async function startStrongroom(options: {
         '--base-port',
         String(options.basePort),
         ...(isSecure ? [] : ['--insecure-plaintext']),
+        ...(options.voters === undefined ? [] : ['--voters', String(options.voters)]),
         ...replicas,
       ],
       { maxBuffer: 16 << 20 },
