@@ -38,7 +38,7 @@ export const OWN_KEYS = {
   "nodes' TLS keys": { replacedIn: 'ca' },
   'key-encryption keys': {
     byOperator:
-      'if others can use its HSM or key service, lock them out, run "operator rotate kek", and end the compromise again',
+      'if others can use its HSM or key service, lock them out, give the slot a new key (in a ceremony, if you hold them), and end the compromise again',
   },
   'signing keys of identity tokens': {
     byOperator:

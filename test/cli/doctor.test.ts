@@ -35,6 +35,8 @@ const sound: Answers = {
   'seal.status': { slots: [slot], caKey: 'ok', nodes: [{ node: 1, restartReady: true }] },
   'seal.getDualControl': { enabled: true },
   'damage.find': {},
+  'recovery.begin': {},
+  'token.lookupSelf': { policies: ['root'] },
   'audit.list': log,
   'cluster.backups': backups,
   'cluster.listJoinTokens': {},
@@ -427,7 +429,7 @@ it('suggests a separate command for each problem, and none of them for the other
 it('quotes the names of secrets in the commands that it suggests', async () => {
   const leaks = [{ path: 'secret/$(reboot) x', foundAtMs: 1 }];
   const { out } = await run(['doctor'], { ...sound, 'leak.list': { leaks } });
-  expect(out).toContain("fix: strongroom leaked 'secret/$(reboot) x'\n");
+  expect(out).toContain(": strongroom leaked 'secret/$(reboot) x'. ");
 });
 
 it('runs only the checks that apply to a namespace when it is called in one', async () => {

@@ -1,8 +1,9 @@
-import { rethrowUnless, StrongroomError, shellWord } from '../../lib/index.ts';
+import { ANY_CODE, rethrowUnless, StrongroomError } from '../../lib/index.ts';
 import type { messages, RequestOf } from '../../lib/wire/index.ts';
+import type { Cli } from '../cli.ts';
 import { safeForTerminal, textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
-import type { Check, Trouble } from './check.ts';
+import { AS_WRITER, type Check, type Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 import { mountsOf } from './renewals-check.ts';
 
@@ -10,6 +11,8 @@ import { mountsOf } from './renewals-check.ts';
 const NAMED_MAX = 5;
 const PAGES_MAX = 100;
 const OLD_MS = 90 * 86_400_000;
+const OTHER_ADMINISTRATOR =
+  'first create another administrator (docs/guides/operations/production.md#let-administrators-log-in) and log in as them';
 
 /** Checks of permissions, and of secrets and tokens that nobody looks after. */
 export const accessChecks: readonly Check[] = [
@@ -24,9 +27,11 @@ export const accessChecks: readonly Check[] = [
       const tokens = (await holders(facts)).filter(
         ({ kind, isRoot }) => kind === 'token' && isRoot,
       );
+      if (tokens.length === 0) return [];
+      const first = (await mayBeRoot(facts)) ? `${OTHER_ADMINISTRATOR}, then: ` : '';
       return few(tokens, ({ id, name }) => ({
         found: `"${safeForTerminal(name)}" is a root token`,
-        mend: `first create another administrator (docs/guides/problems/doctor.md shows how) and log in as them, then: strongroom token revoke --accessor ${textOf(id)}`,
+        mend: first + facts.cli.commandLine('token', 'revoke', '--accessor', textOf(id)),
       }));
     },
   },
@@ -59,7 +64,7 @@ export const accessChecks: readonly Check[] = [
       );
       return few(broad, ({ name }) => ({
         found: `"${safeForTerminal(name)}" allows every path`,
-        mend: `allow only the paths that are needed: strongroom policy write ${shellWord(name)} FILE`,
+        mend: `allow only the paths that are needed: ${facts.cli.commandLine('policy', 'write', name, 'FILE')}`,
       }));
     },
   },
@@ -73,9 +78,9 @@ export const accessChecks: readonly Check[] = [
     async look(facts) {
       const { leaks } = await facts.query('leak.list', { open: true });
       if (leaks.length === 0) await secretsSeen(facts);
-      return few(leaks, ({ path, foundAtMs }) => ({
+      return few(leaks, ({ path, version, foundAtMs }) => ({
         found: `${safeForTerminal(path)} is still in use; the leak was found at ${timeText(foundAtMs)}`,
-        mend: `strongroom leaked ${shellWord(path)}`,
+        mend: mendOfLeak(facts.cli, path, version),
       }));
     },
   },
@@ -89,7 +94,14 @@ export const accessChecks: readonly Check[] = [
     look: (facts) =>
       secrets(facts, { unowned: true }, (path) => ({
         found: `${safeForTerminal(path)} has no owner`,
-        mend: `strongroom kv metadata patch ${shellWord(path)} --custom-metadata owner=NAME`,
+        mend: facts.cli.commandLine(
+          'kv',
+          'metadata',
+          'patch',
+          path,
+          '--custom-metadata',
+          'owner=NAME',
+        ),
       })),
   },
   {
@@ -102,7 +114,7 @@ export const accessChecks: readonly Check[] = [
     look: (facts) =>
       secrets(facts, { olderThanMs: OLD_MS }, (path) => ({
         found: `${safeForTerminal(path)} has not changed for 90 days`,
-        mend: `change it where it is used, then: strongroom kv patch ${shellWord(path)} FIELD=-`,
+        mend: `change it where it is used, then ${AS_WRITER}: ${facts.cli.commandLine('kv', 'patch', path, 'FIELD=-')}`,
       })),
   },
   {
@@ -118,11 +130,28 @@ export const accessChecks: readonly Check[] = [
       );
       return few(withUnused, ({ name }) => ({
         found: `"${safeForTerminal(name)}" has permissions that nobody has used for 90 days`,
-        mend: `begin the policy with the line "# standby" if they are for rare occasions, or remove the rules that this command shows: strongroom policy breadth ${shellWord(name)} --unused`,
+        mend: `begin the policy with the line "# standby" if they are for rare occasions, or remove the rules that this command shows: ${facts.cli.commandLine('policy', 'breadth', name, '--unused')}, then: ${facts.cli.commandLine('policy', 'write', name, 'FILE')}`,
       }));
     },
   },
 ];
+
+async function mayBeRoot(facts: Facts): Promise<boolean> {
+  try {
+    return (await facts.query('token.lookupSelf', {})).policies.includes('root');
+  } catch (error) {
+    rethrowUnless(error, ANY_CODE);
+    return true;
+  }
+}
+
+/** @param version is 0 unless a KV 2 secret has leaked. */
+function mendOfLeak(cli: Cli, path: string, version: number): string {
+  const leaked = cli.commandLine('leaked', path);
+  return version > 0
+    ? `change it where it is used, then ${AS_WRITER}: ${leaked} FIELD=-. If it has a rotation, leave out the field`
+    : `${AS_WRITER}: ${leaked}. If you have revoked it yourself: ${cli.commandLine('write', `sys/leaks/found/${path}`, 'ended=true')}`;
+}
 
 function isBroad({ path, capabilities }: messages.BreadthGrant): boolean {
   const isAll = ['*', '+/*', '/*'].includes(path);

@@ -23,7 +23,7 @@ export const alertCheck: Check = {
     return [
       {
         found: `${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`,
-        mend: 'load the *.rules.yaml files of deploy/prometheus',
+        mend: 'add the *.rules.yaml files of deploy/prometheus to its rule_files, and reload it',
       },
     ];
   },

@@ -1,4 +1,3 @@
-import { shellWord } from '../../lib/index.ts';
 import type { Check, Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 
@@ -25,7 +24,7 @@ export const azureRolesCheck: Check = {
         const at = `auth/${mount}/role/${name}`;
         troubles.push({
           found: `${at} is bound only to names`,
-          mend: `strongroom write ${shellWord(at)} bound_subscription_ids=ID`,
+          mend: facts.cli.commandLine('write', at, 'bound_subscription_ids=ID'),
         });
       }
     }

@@ -4,10 +4,16 @@ import type { Facts } from './facts.ts';
 export const days = [0, 1, 30, 90] as const;
 export type Day = (typeof days)[number];
 
+/** Begins advice that needs rights in an engine, which administrators lack. */
+export const AS_WRITER = 'with a token that may change it';
+
 export interface Trouble {
   /** The problem, as a sentence without a full stop. */
   readonly found: string;
-  /** A command or an instruction that solves the problem. */
+  /**
+   * The steps that solve the problem. A command in them ends at a comma or full stop, and has its placeholders in
+   * capitals. `test/system/doctor-advice` runs each.
+   */
   readonly mend: string;
   /** Whether this finding alone is only a suggestion. */
   readonly isAdvice?: boolean;

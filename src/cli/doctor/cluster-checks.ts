@@ -4,6 +4,8 @@ import { safeForTerminal, textOf } from '../output/table.ts';
 import { durationText } from '../output/times.ts';
 import type { Check } from './check.ts';
 import type { Facts, OfNode } from './facts.ts';
+import { addVoter, repairNode } from './member-advice.ts';
+import { addHsm, BY_ITSELF, newShares, repairSlot } from './seal-advice.ts';
 
 const DAY_MS = 86_400_000;
 const VOTERS_MIN = 3;
@@ -20,13 +22,9 @@ const BEHIND_MAX = 10_000;
 /** A new cluster makes fewer changes than this by itself, so more mean that users have stored something. */
 const CHANGES_OF_START = 100;
 
-const ADD_HSM =
-  'add a pkcs11 slot to the configuration of each node (SIGHUP reloads it), then: strongroom operator slot add NAME --kind pkcs11';
 /** The advice for the `dev` profile, which a Vault configuration gets by default if it only listens on this machine. */
 const STRICT =
   'remove "profile" from its configuration, or in one for Vault, set disable_unauthed_rekey_endpoints = true in the listener';
-const BY_ITSELF =
-  'fix the cause above; the nodes recover automatically. Check with: strongroom status';
 
 /** Checks of the nodes. */
 export const clusterChecks: readonly Check[] = [
@@ -78,26 +76,33 @@ export const clusterChecks: readonly Check[] = [
     why: 'Without a working HSM, people have to unseal nodes, and a copy of a disk with enough key shares reveals everything',
     async look(facts) {
       const { slots } = await sealOf(facts);
-      if (slots.some(({ kind }) => kind === 'dev'))
+      const dev = slots.find(({ kind }) => kind === 'dev');
+      if (dev !== undefined)
         return [
           {
             found: 'The root key is stored next to the data, as on a developer machine',
-            mend: `${ADD_HSM}, and then: strongroom operator slot remove ${shellWord(slots.find(({ kind }) => kind === 'dev')?.name ?? '')}`,
+            mend: `${await addHsm(facts)}, and then: strongroom operator slot remove ${shellWord(dev.name)}`,
           },
         ];
       if (slots.every(({ kind }) => kind === 'shamir'))
         return [
           {
             found: 'Only key shares can unseal the vault',
-            mend: ADD_HSM,
+            mend: await addHsm(facts),
           },
         ];
-      return slots
-        .filter(({ health, isOfOtherRegion }) => health !== 'ok' && !isOfOtherRegion)
-        .map(({ name, kind, health, reason }) => ({
+      const ill = slots.filter(
+        ({ health, isOfOtherRegion }) => health !== 'ok' && !isOfOtherRegion,
+      );
+      return await Promise.all(
+        ill.map(async ({ name, kind, health, reason }) => ({
           found: `Slot ${safeForTerminal(name)} is ${health}: ${safeForTerminal(reason)}`,
-          mend: kind === 'shamir' ? mendOfShares(name, health) : BY_ITSELF,
-        }));
+          mend:
+            kind === 'shamir'
+              ? mendOfShares(await newShares(facts, name), health)
+              : await repairSlot(facts, { name, health }),
+        })),
+      );
     },
   },
   {
@@ -110,12 +115,13 @@ export const clusterChecks: readonly Check[] = [
     problem: 'A node is not ready to unseal itself after a restart',
     why: 'After a power cut, such a node may stay sealed until people unseal it',
     async look(facts) {
-      const { nodes } = await sealOf(facts);
+      const { nodes, slots } = await sealOf(facts);
+      const mend = slots.every(({ kind }) => kind === 'shamir') ? await addHsm(facts) : BY_ITSELF;
       return nodes
         .filter(({ restartReady, state }) => restartReady !== true && state !== 'unreachable')
         .map(({ node, reason }) => ({
           found: `Node ${node}: ${safeForTerminal(reason) || 'auto-unseal has not been verified yet'}`,
-          mend: BY_ITSELF,
+          mend,
         }));
     },
   },
@@ -136,18 +142,15 @@ export const clusterChecks: readonly Check[] = [
           : [
               {
                 found: `There ${voters.length === 1 ? 'is one voter' : `are ${voters.length} voters`}`,
-                mend: 'strongroom operator members join-token, until there are three',
+                mend: addVoter(members),
               },
             ];
       const ill = members.filter(({ healthy }) => healthy !== true);
       return [
         ...few,
-        ...ill.map(({ name, role, reason }) => ({
-          found: `Node ${safeForTerminal(name)} is unhealthy: ${safeForTerminal(reason) || 'no reason given'}`,
-          mend:
-            role === 'unreachable'
-              ? `start it. If its machine is lost: strongroom operator members remove ${shellWord(name)}, and add another`
-              : BY_ITSELF,
+        ...ill.map((member) => ({
+          found: `Node ${safeForTerminal(member.name)} is unhealthy: ${safeForTerminal(member.reason) || 'no reason given'}`,
+          mend: repairNode(member),
         })),
       ];
     },
@@ -194,7 +197,7 @@ export const clusterChecks: readonly Check[] = [
         return [
           {
             found: `The certificate of node ${safeForTerminal(name)} expires in ${durationText(Math.max(0, leftMs))}`,
-            mend: 'look for "A background job failed" in its log',
+            mend: 'fix the cause of "A background job failed" in its log; it then renews by itself',
           },
         ];
       });
@@ -234,7 +237,7 @@ export const clusterChecks: readonly Check[] = [
       const clocks = hosts.map(([name, host]) => ({ name, ...aheadMs(host) }));
       return clockFindings(clocks).map((found) => ({
         found,
-        mend: 'chronyc tracking, on each machine',
+        mend: 'repair the time service of the machine that is wrong, and restart no node before. Check on each: chronyc tracking',
       }));
     },
   },
@@ -283,9 +286,12 @@ export const clusterChecks: readonly Check[] = [
       const ill = nodes.flatMap(([node, sinks]) =>
         sinks
           .filter(({ healthy, behind }) => healthy !== true || Number(behind) > BEHIND_MAX)
-          .map(({ name, behind }) => ({
+          .map(({ name, kind, target, behind }) => ({
             found: `${safeForTerminal(name)} is unhealthy or lagging on node ${safeForTerminal(node)}: ${textOf(behind) || '0'} records are waiting`,
-            mend: 'start the log server, or free some space there; the node then sends the waiting records',
+            mend:
+              kind === 'file'
+                ? `free some space for ${safeForTerminal(target)}, or make it writable, and send the node a SIGHUP`
+                : 'start the log server, or free some space there; the node then sends the waiting records',
           })),
       );
       if (alone.length === 0) return ill;
@@ -341,7 +347,7 @@ export const clusterChecks: readonly Check[] = [
         ...only,
         {
           found: reason === '' ? found : `${found}: ${reason}`,
-          mend: 'fix the cause; the next backup starts automatically. Check with: strongroom status',
+          mend: 'fix the cause, then: strongroom operator backup',
         },
       ];
     },
@@ -414,8 +420,8 @@ function aheadMs(host: OfNode<'cluster.host'>): { readonly least: number; readon
 }
 
 /** No node can repair a shamir slot, because only its holders have the key. */
-function mendOfShares(slot: string, health: string): string {
-  const renew = `create new shares: strongroom operator rotate kek ${shellWord(slot)} --key-shares N --key-threshold M`;
+function mendOfShares(command: string, health: string): string {
+  const renew = `create new shares: ${command}`;
   return health === 'stale'
     ? `its shares still work, through an earlier root key. Only their holders can end that: ${renew}`
     : renew;

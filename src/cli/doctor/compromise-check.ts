@@ -1,3 +1,4 @@
+import { shellWord } from '../../lib/index.ts';
 import type { Check, Trouble } from './check.ts';
 
 const NAMED_MAX = 10;
@@ -28,7 +29,10 @@ export const compromiseCheck: Check = {
     ];
     return [
       ...named.map(
-        ({ path, what, advice }): Trouble => ({ found: `${path}: ${what}`, mend: advice }),
+        ({ path, what, advice }): Trouble => ({
+          found: `${path}: ${what}`,
+          mend: advice.replace(/\bPATH\b/, () => shellWord(path)),
+        }),
       ),
       ...others.map((found) => ({ found, mend: STATUS })),
     ];

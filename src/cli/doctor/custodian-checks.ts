@@ -1,6 +1,7 @@
-import { hasCode, shellWord } from '../../lib/index.ts';
+import { hasCode } from '../../lib/index.ts';
 import type { Check } from './check.ts';
 import type { Facts } from './facts.ts';
+import { newShares } from './seal-advice.ts';
 
 /** Finds slots that one person opens. */
 export const sharesCheck: Check = {
@@ -16,10 +17,12 @@ export const sharesCheck: Check = {
     (await facts.query('seal.status', {})).hasShares && (await isSupported(facts)),
   async look(facts) {
     const { singleShareSlots } = await facts.query('seal.getDualControl', {});
-    return singleShareSlots.map((slot) => ({
-      found: `Slot ${slot} has a threshold of 1`,
-      mend: `remove it, or: strongroom operator rotate kek ${shellWord(slot)} --key-shares 5 --key-threshold 3`,
-    }));
+    return await Promise.all(
+      singleShareSlots.map(async (slot) => ({
+        found: `Slot ${slot} has a threshold of 1`,
+        mend: `remove it, or: ${await newShares(facts, slot)}`,
+      })),
+    );
   },
 };
 
@@ -39,10 +42,14 @@ export const dualControlCheck: Check = {
   },
   async look(facts) {
     if ((await facts.query('seal.getDualControl', {})).enabled) return [];
+    const { hasShares } = await facts.query('seal.status', {});
+    const shares = hasShares
+      ? ''
+      : 'give key shares to custodians: strongroom operator slot add shares --kind shamir --holder ROSTER --key-threshold COUNT, then: ';
     return [
       {
         found: 'A token is enough to change the seal',
-        mend: 'give key shares to custodians, then: strongroom operator dual-control enable',
+        mend: `${shares}strongroom operator dual-control enable, with the consent of the custodians`,
       },
     ];
   },

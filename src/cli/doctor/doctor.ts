@@ -15,6 +15,7 @@ import { deletionChecks } from './deletion-checks.ts';
 import { earlierMeaningsCheck } from './earlier-meanings-check.ts';
 import { Facts } from './facts.ts';
 import { kmipCheck, kmipPortsCheck } from './kmip-check.ts';
+import { repairNode } from './member-advice.ts';
 import { pluginCheck } from './plugin-check.ts';
 import { recordsCheck } from './records-check.ts';
 import { regionChecks } from './region-checks.ts';
@@ -22,7 +23,7 @@ import { renewalsCheck } from './renewals-check.ts';
 import { restoreChecks } from './restore-checks.ts';
 import { upgradeCheck } from './upgrade-check.ts';
 
-const checks: readonly Check[] = [
+export const checks: readonly Check[] = [
   ...clusterChecks,
   backupSealCheck,
   ...regionChecks,
@@ -57,6 +58,9 @@ const MARKS = {
   unknown: 'UNKNOWN',
   skipped: 'skipped',
 };
+
+const RECONNECT =
+  'start the voters, or repair the network to them. To see who reaches whom: strongroom operator regions';
 
 /** Runs the checks of `doctor`. Returns exit status 3 if there is a problem, or if a check could not run. */
 export async function doctor(cli: Cli): Promise<number> {
@@ -107,24 +111,22 @@ async function resultOf(check: Check, facts: Facts): Promise<Result> {
 
 async function unreachableNodes(facts: Facts): Promise<readonly Trouble[]> {
   const { members } = await facts.query('cluster.status', {});
-  return members.flatMap(({ name, role, outage }) => {
-    if (outage)
-      return [
-        { found: `Node ${name} is cut off or catching up`, mend: 'strongroom operator regions' },
-      ];
+  return members.flatMap((member) => {
+    const { name, role, outage } = member;
+    if (outage) return [{ found: `Node ${name} is cut off or catching up`, mend: RECONNECT }];
     return role === 'unreachable'
-      ? [{ found: `Node ${name} is unreachable`, mend: 'start it, or remove it' }]
+      ? [{ found: `Node ${name} is unreachable`, mend: repairNode(member) }]
       : [];
   });
 }
 
 function mendOf(error: StrongroomError): string {
   if (hasCode(error, 'auth.permission-denied'))
-    return 'use a token with the required permissions: strongroom doctor --show-policy';
+    return 'use a token that also has this policy: strongroom doctor --show-policy | strongroom policy write doctor -';
   if (hasCode(error, 'client.unreachable'))
     return 'run it from a machine that can reach every node';
   if (hasCode(error, 'barrier.tampered')) return 'repair the damaged records first';
-  if (hasCode(error, 'replication.unreachable')) return 'strongroom operator regions';
+  if (hasCode(error, 'replication.unreachable')) return RECONNECT;
   // A usage error can only concern the address of Prometheus, because no other value comes from the arguments.
   return hasCode(error, 'cli.usage')
     ? 'check the --prometheus URL, such as http://prometheus:9090'

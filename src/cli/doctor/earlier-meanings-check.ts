@@ -63,5 +63,5 @@ function confirmation({ release, isJson, isMixed, casRequired }: Affected, polic
     ? '. This also changes its rules from other releases, so first move those to another policy'
     : '';
   // The confirmation sends the version that it has shown as `cas`.
-  return `add ${edit}, and run "${write} FILE --confirm"${caution}`;
+  return `add ${edit}, then: ${write} FILE --confirm${caution}`;
 }

@@ -78,7 +78,15 @@ export class Facts {
    * Returns the response of every node, by the node's name. Unreachable and stale nodes are left out, so the
    * check has to be marked `isOfEachNode`, or hold without them.
    */
-  async ofEachNode<Name extends string>(
+  ofEachNode<Name extends string>(
+    operation: Name & KnownName<Name>,
+  ): Promise<ReadonlyMap<string, OfNode<Name>>> {
+    const answer = this.#responses.get(operation) ?? this.#requestOfEach<Name>(operation);
+    this.#responses.set(operation, answer);
+    return answer as Promise<ReadonlyMap<string, OfNode<Name>>>;
+  }
+
+  async #requestOfEach<Name extends string>(
     operation: Name & KnownName<Name>,
   ): Promise<ReadonlyMap<string, OfNode<Name>>> {
     const { members } = await this.query('cluster.status', {});

@@ -1,7 +1,11 @@
+import { shellWord } from '../../lib/index.ts';
+import type { Cli } from '../cli.ts';
 import { timeText } from '../output/times.ts';
-import type { Check, Trouble } from './check.ts';
+import { AS_WRITER, type Check, type Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 import { mountsOf } from './renewals-check.ts';
+
+const CREDENTIAL = /^(.+)\/scope\/([^/]+)\/role\/([^/]+)\/credential\/(\d+)$/;
 
 export const kmipCheck: Check = {
   id: 'kmip-expiry',
@@ -20,18 +24,9 @@ export const kmipCheck: Check = {
         mount: mount.replace(/\/$/, ''),
       });
       for (const { path, name, endsAtMs } of certificates) {
-        const [, folder, serial] = /^(.+\/credential)\/(\d+)$/.exec(path) ?? [];
-        const revoke = facts.cli.commandLine(
-          'write',
-          `${folder}/revoke`,
-          `serial_number=${serial}`,
-        );
         troubles.push({
           found: `${name} (${path}) is valid until ${timeText(endsAtMs)}`,
-          mend:
-            serial === undefined
-              ? 'move its clients to a new CA: docs/guides/engines/kmip.md#replace-the-ca'
-              : `repeat strongroom kmip connect with --renew, restart the client, and then: ${revoke}`,
+          mend: renewal(facts.cli, path),
         });
       }
     }
@@ -56,15 +51,36 @@ export const kmipPortsCheck: Check = {
       .filter(({ fault }) => fault)
       .map(({ node, address, namespace, mount, state, fault }) => ({
         found: `Port ${address} of node ${node} cannot serve "${mount}"${namespace && ` in namespace "${namespace}"`}: ${fault}`,
-        mend:
-          state === 'unused'
-            ? 'set it up with strongroom kmip connect, or remove kmip from the configuration'
-            : "undelete the mount or move it back, or correct kmip in the node's configuration and restart it",
+        mend: mendOfPort({ namespace, mount, state }),
         isAdvice: state === 'unused',
       }));
     return troubles.length > 0 || ports.every(({ state }) => state) ? troubles : 'skipped';
   },
 };
+
+/** @param path that of a client's certificate, or of a CA. */
+function renewal(cli: Cli, path: string): string {
+  const [, mount = '', scope = '', role = '', serial] = CREDENTIAL.exec(path) ?? [];
+  const move = 'move its clients to a new CA (docs/guides/engines/kmip.md#replace-the-ca)';
+  // The default CA cannot be deleted, and is only reported while it has clients.
+  if (path.endsWith('/ca')) return `${move}, and revoke their previous certificates`;
+  if (serial === undefined) return `${move}, then ${AS_WRITER}: ${cli.commandLine('delete', path)}`;
+  const flags = ['--mount', mount, '--role', role, '--out', 'FOLDER', '--renew'];
+  const renew = cli.commandLine('kmip', 'connect', 'CLIENT', scope, ...flags);
+  const revoke = cli.commandLine(
+    'write',
+    path.replace(/\d+$/, 'revoke'),
+    `serial_number=${serial}`,
+  );
+  return `${AS_WRITER}: ${renew}, restart the client with the new files, and then: ${revoke}`;
+}
+
+function mendOfPort({ namespace, mount, state }: Record<'namespace' | 'mount' | 'state', string>) {
+  const command = `strongroom${namespace && ` --namespace ${shellWord(namespace)}`}`;
+  return state === 'unused'
+    ? `remove kmip from the configuration, or set it up with a token that may change that mount: ${command} kmip connect CLIENT SCOPE --mount ${shellWord(mount)}`
+    : `correct kmip in the node's configuration and restart it, or move the mount back. If it was deleted: ${command} deleted undelete ${shellWord(mount)}`;
+}
 
 async function portsOf(facts: Facts) {
   const nodes = [...(await facts.ofEachNode('cluster.configuration'))];

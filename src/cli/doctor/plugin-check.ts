@@ -23,7 +23,7 @@ export const pluginCheck: Check = {
       if (sandbox === 'missing')
         found.push({
           found: `Node ${node} cannot run bubblewrap`,
-          mend: 'install bubblewrap and allow user namespaces, or set plugins.sandbox to "off"',
+          mend: 'install bubblewrap and allow user namespaces, or set plugins.sandbox to "off". Then restart the node',
         });
       for (const { plugin, usedBy, why } of troubles)
         found.push(
@@ -34,7 +34,7 @@ export const pluginCheck: Check = {
               }
             : {
                 found: `${plugin} failed for ${usedBy} on node ${node}: ${why}`,
-                mend: 'it is restarted by itself; set plugins.log to see its output',
+                mend: 'it is restarted by itself, and reported for 10 minutes. If it keeps failing, set plugins.log to see its output, and register a working version',
               },
         );
     }

@@ -4,7 +4,8 @@ import type { Check, Trouble } from './check.ts';
 
 const NAMED_MAX = 20;
 const LIST = 'strongroom operator damaged list';
-const OF_DAMAGED = `restore it from a backup, write it again, or delete it (docs/guides/problems/damaged-records.md). For its id: ${LIST}`;
+const OF_DAMAGED =
+  'restore it from a backup, or write it again (docs/guides/problems/damaged-records.md). If it is lost for good';
 const OF_UNREADABLE =
   'try another token. If none works, restore the snapshot into a new cluster (docs/guides/problems/damaged-records.md)';
 const OF_WRAPPED =
@@ -30,7 +31,10 @@ export const recordsCheck: Check = {
         else
           troubles.push({
             found: titleOf(record),
-            mend: record.state === 'damaged' ? OF_DAMAGED : OF_WRAPPED,
+            mend:
+              record.state === 'damaged'
+                ? `${OF_DAMAGED}: strongroom operator damaged delete ${record.id} --yes`
+                : OF_WRAPPED,
           });
       }
     } catch (error) {

@@ -1,5 +1,7 @@
+import { shellWord } from '../../lib/index.ts';
 import type { Check } from './check.ts';
 import type { Facts } from './facts.ts';
+import { addNode } from './member-advice.ts';
 
 async function outageRules(facts: Facts) {
   const { regions } = await facts.query('cluster.status', {});
@@ -72,10 +74,14 @@ export const regionChecks: readonly Check[] = [
     applies: async (facts) => (await facts.query('consistency.get', {})).warnings.length > 0,
     async look(facts) {
       const { warnings } = await facts.query('consistency.get', {});
-      return warnings.map((found) => ({
-        found,
-        mend: 'change what it names, or the rule: strongroom operator consistency set',
-      }));
+      return warnings.map((found) => {
+        const [, mount] = /^Mount (.+?): /.exec(found) ?? [];
+        const flag = mount === undefined ? '' : ` --mount ${shellWord(mount)}`;
+        return {
+          found,
+          mend: `change what it names, or the rule: strongroom operator consistency set${flag} FLAGS`,
+        };
+      });
     },
   },
   {
@@ -95,7 +101,7 @@ export const regionChecks: readonly Check[] = [
         })
         .map((name) => ({
           found: `Region ${name} has only voters, and no majority of them`,
-          mend: 'add a read replica there, or finish an interrupted "strongroom operator switch-region"',
+          mend: `finish an interrupted switch-region, or add a read replica: ${addNode({ kind: 'replica', region: name })}`,
         }));
     },
   },

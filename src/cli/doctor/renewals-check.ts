@@ -1,5 +1,5 @@
-import { hasCode, shellWord } from '../../lib/index.ts';
-import type { Check, Trouble } from './check.ts';
+import { hasCode } from '../../lib/index.ts';
+import { AS_WRITER, type Check, type Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 
 const PAGE_CERTS = 1000;
@@ -37,7 +37,7 @@ export const renewalsCheck: Check = {
               : `valid until ${new Date(expiresAtMs).toISOString()}`;
           troubles.push({
             found: `${at} (${end}): ${fault}`,
-            mend: `correct that, and retry: strongroom write ${shellWord(`${at}/renew`)}`,
+            mend: `correct that, and retry ${AS_WRITER}: ${facts.cli.commandLine('write', `${at}/renew`)}`,
           });
         }
         after = more ? items.at(-1)?.name : undefined;

@@ -37,7 +37,7 @@ export const restoreChecks: readonly Check[] = [
       Promise.resolve([
         {
           found: 'Its background jobs rest',
-          mend: 'to serve from it, restore again without --rehearsal',
+          mend: 'to serve from it, restore again without --rehearsal: strongroom operator snapshot restore FILE --foreign --yes',
         },
       ]),
   },

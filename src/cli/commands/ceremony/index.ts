@@ -51,7 +51,10 @@ export const ceremonyCommands: CommandTable = {
   'ceremony script': {
     about: 'print a script to read, adapt and keep; without a kind, list them',
     args: { '[kind]': 'such as found-cluster' },
-    flags: { '--dual-control': 'let found-cluster turn dual control on' },
+    flags: {
+      '--dual-control': 'let found-cluster turn dual control on',
+      '--slot <name>': 'put this slot into a script that is about one slot',
+    },
     run: async (cli, kind) => (await loadPapers()).script(cli, kind),
   },
   'ceremony verify': {

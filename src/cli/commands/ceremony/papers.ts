@@ -59,9 +59,11 @@ export async function script(cli: Cli, kind: string | undefined): Promise<void> 
     cli.print({ document: [...kindNames], table: () => `${kindNames.join('\n')}\n` });
     return;
   }
-  const text = shippedScript(kind);
-  if (text === undefined)
+  const shipped = shippedScript(kind);
+  if (shipped === undefined)
     throw usageError(`Unknown script "${kind}": choose one of ${kindNames.join(', ')}`);
+  const slot = cli.options.text('slot');
+  const text = slot === undefined ? shipped : withSlot(shipped, slot);
   if (!cli.options.flag('dual-control')) {
     cli.io.out(text);
     return;
@@ -72,6 +74,13 @@ export async function script(cli: Cli, kind: string | undefined): Promise<void> 
       "dualControl: true # Changes of keys and members need the custodians' consent.\nroles:",
     ),
   );
+}
+
+function withSlot(text: string, slot: string): string {
+  const slots = /(?<=^ +(?:slot|to): )\S+/gm;
+  if (new Set(text.match(slots)).size !== 1)
+    throw usageError('--slot is only for scripts that are about one slot: edit this one instead');
+  return text.replace(slots, () => JSON.stringify(slot));
 }
 
 export async function page(cli: Cli, file: string): Promise<void> {

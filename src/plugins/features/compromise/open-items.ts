@@ -15,20 +15,22 @@ const NAMED_MAX = 200;
 
 type ItemKind = ExposedKind | 'slot' | 'members' | 'backups';
 
-/** What the operator does about each kind, the most urgent first. */
+const DISMISS = 'strongroom operator compromise dismiss PATH';
+
+/** What the operator does about each kind, the most urgent first. `doctor` puts the item's path for PATH. */
 const ADVICE: Readonly<Record<ItemKind, string>> = {
-  slot: `${OWN_KEYS['key-encryption keys'].byOperator}; otherwise dismiss it`,
-  members: 'remove nodes that you do not know ("operator members list"), then dismiss it',
-  tokens: 'run "operator compromise revoke-tokens", then replace your own token',
+  slot: `${OWN_KEYS['key-encryption keys'].byOperator}. Otherwise: ${DISMISS}`,
+  members: `remove nodes that you do not know ("operator members list"), then: ${DISMISS}`,
+  tokens:
+    'strongroom operator compromise revoke-tokens --yes, then revoke your own token and log in again',
   credentials: 'issue new ones, and destroy these',
   password: 'rotate it',
   key: 'rotate or replace it, and stop trusting its old versions',
   leases: 'revoke them',
-  settings:
-    'replace the credentials in them, look for changes that you did not make, then dismiss it',
-  secret: 'change it where it is used, and store the new value',
+  settings: `replace the credentials in them, look for changes that you did not make, then: ${DISMISS}`,
+  secret: 'change it where it is used, and store the new value: strongroom kv patch SECRET FIELD=-',
   unreadable: 'see "operator damaged list"',
-  backups: 'run "operator scrub", take a backup, delete older ones when you can, then dismiss it',
+  backups: `strongroom operator scrub && strongroom operator backup, delete older backups when you can, then: ${DISMISS}`,
 };
 
 interface Item {

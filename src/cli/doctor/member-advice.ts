@@ -1,0 +1,29 @@
+/** Advice that adds, removes or repairs nodes. */
+import { shellWord } from '../../lib/index.ts';
+import type { messages } from '../../lib/wire/index.ts';
+import { BY_ITSELF } from './seal-advice.ts';
+
+type Member = messages.ClusterMember;
+
+/** The token has a name, so that custodians see which machine they admit. */
+export function addNode({ kind, region }: Pick<Member, 'kind' | 'region'>): string {
+  const role = kind === 'replica' ? ' --kind replica' : '';
+  return `strongroom operator members join-token --name NAME${role} --node-region ${shellWord(region)} --ttl 1h --out FILE, and start the new node with that token`;
+}
+
+export function addVoter(members: readonly Member[]): string {
+  const region = members.find(({ kind }) => kind === 'voter')?.region ?? '';
+  const learner = members.find((one) => one.kind === 'learner' && one.region === region);
+  return learner?.healthy === true
+    ? `strongroom operator members promote ${shellWord(learner.name)}`
+    : `until there are three: ${addNode({ kind: 'voter', region })}`;
+}
+
+export function repairNode(member: Member): string {
+  const { name, role, sealState, apiAddress } = member;
+  if (role === 'unreachable')
+    return `start it. If its machine is lost: strongroom operator members remove ${shellWord(name)}, then: ${addNode(member)}`;
+  return sealState === 'sealed'
+    ? `if it needs shares, enough custodians run: strongroom operator unseal --address ${shellWord(apiAddress)}. After a seal by hand: strongroom operator unseal --auto`
+    : BY_ITSELF;
+}

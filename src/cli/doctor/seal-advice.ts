@@ -1,0 +1,65 @@
+/** Advice that changes slots. Once a cluster has held a ceremony, a single command would break the chain of transcripts. */
+import { ANY_CODE, rethrowUnless, shellWord } from '../../lib/index.ts';
+import type { messages } from '../../lib/wire/index.ts';
+import type { Facts } from './facts.ts';
+
+export const BY_ITSELF =
+  'fix the cause above; the nodes recover automatically. Check with: strongroom status';
+
+export async function addHsm(facts: Facts): Promise<string> {
+  const add = (await hasCeremonies(facts))
+    ? ceremony('add-hsm', 'NAME')
+    : 'strongroom operator slot add NAME --kind pkcs11';
+  return `add a pkcs11 slot to the configuration of each node (SIGHUP reloads it), then: ${add}`;
+}
+
+async function removeSlot(facts: Facts, slot: string): Promise<string> {
+  return (await hasCeremonies(facts))
+    ? ceremony('retire-hsm', slot)
+    : `strongroom operator slot remove ${shellWord(slot)}`;
+}
+
+export async function newShares(facts: Facts, slot: string): Promise<string> {
+  if (await hasCeremonies(facts)) return ceremony('replace-custodian', slot);
+  const { enabled } = await facts.query('seal.getDualControl', {}).catch(unknown);
+  const holders =
+    enabled === true ? '--holder ROSTER --key-threshold COUNT' : '--key-shares 5 --key-threshold 3';
+  return `strongroom operator rotate kek ${shellWord(slot)} ${holders}`;
+}
+
+/** The advice for an unhealthy slot of an HSM or key service. */
+export async function repairSlot(
+  facts: Facts,
+  { name, health }: Pick<messages.SealSlotStatus, 'name' | 'health'>,
+): Promise<string> {
+  switch (health) {
+    case 'pin-rejected':
+      return 'write the right PIN into its PIN file; the nodes recover automatically (docs/guides/operations/hsm-failures.md#a-wrong-pin-was-rolled-out)';
+    case 'unreachable':
+      return `repair the connection; the nodes recover automatically. If the device is lost for good: ${await removeSlot(facts, name)}`;
+    case 'tampered':
+      // A ceremony gives no new key to an HSM that lacks the slot's present one, because it may have been exchanged.
+      return (await hasCeremonies(facts))
+        ? `find out who changed it, and replace the slot. First ${await addHsm(facts)}. Then: ${await removeSlot(facts, name)}`
+        : `find out who changed it, then: strongroom operator rotate kek ${shellWord(name)}`;
+    default:
+      return BY_ITSELF;
+  }
+}
+
+function ceremony(kind: string, slot: string): string {
+  const file = `${kind}.yaml`;
+  return `strongroom ceremony script ${kind} --slot ${shellWord(slot)} > ${file}, adapt it, and hold the ceremony: strongroom ceremony rehearse ${file} && strongroom ceremony run ${file} -c CONFIG`;
+}
+
+async function hasCeremonies(facts: Facts): Promise<boolean> {
+  const { CEREMONIES_RECORD } = await import('../../seal/index.ts');
+  const { records } = await facts.query('recovery.begin', {}).catch(unknown);
+  return records?.some(({ name }) => name === CEREMONIES_RECORD) === true;
+}
+
+/** A finding stands even if a fact that only its advice needs is unknown. */
+function unknown(error: unknown): { readonly enabled?: undefined; readonly records?: undefined } {
+  rethrowUnless(error, ANY_CODE);
+  return {};
+}
