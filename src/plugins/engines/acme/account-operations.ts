@@ -127,7 +127,7 @@ async function configure(
     !pemBlocks(config.caCert).some(({ label }) => label === 'CERTIFICATE')
   )
     throw invalidRequest('ca_cert must be a certificate in PEM');
-  if ((id === '') !== (key === '') || !/^[\w+/=-]*$/.test(key))
+  if ((id === '') !== (key === '') || !/^(?:[\w+/-]{2}[\w+/=-]*)?$/.test(key))
     throw invalidRequest('eab_kid and eab_hmac_key must be set together, the key in base64url');
   await deps.prepareUse('acme', c.signal);
   const { openAccount } = await import('./authority.ts');

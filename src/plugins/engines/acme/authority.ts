@@ -1,12 +1,6 @@
 /** A client for an ACME server (RFC 8555). Its requests go through `sendOutside`, so proxies and limits on addresses apply. */
-import {
-  createHash,
-  createHmac,
-  createPrivateKey,
-  createPublicKey,
-  type KeyObject,
-  sign,
-} from 'node:crypto';
+import { createHash, createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
+import type { JWSHeaderParameters, KeyInput } from 'jose';
 import * as z from 'zod';
 import { newKeyPair } from '../../../formats/key-pairs/index.ts';
 import {
@@ -74,7 +68,6 @@ interface Binding {
 }
 
 const base64url = (bytes: Uint8Array | string) => Buffer.from(bytes).toString('base64url');
-const encoded = (value: object) => base64url(JSON.stringify(value));
 const digestOf = (text: string) => createHash('sha256').update(text).digest('base64url');
 
 /**
@@ -134,9 +127,11 @@ export class Authority {
       termsOfServiceAgreed: termsAgreed,
       externalAccountBinding:
         binding &&
-        jws({ alg: 'HS256', kid: binding.id, url }, this.#jwk, (text) =>
-          createHmac('sha256', Buffer.from(binding.key, 'base64')).update(text).digest(),
-        ),
+        (await jws(
+          { alg: 'HS256', kid: binding.id, url },
+          this.#jwk,
+          Buffer.from(binding.key, 'base64'),
+        )),
     });
     return parsed(what, address, response.headers.location);
   }
@@ -227,9 +222,8 @@ export class Authority {
     const sender = kid === '' ? { jwk: this.#jwk } : { kid };
     for (let tries = 1; ; tries++) {
       if (this.#nonce === '') await this.#send(what, (await this.#directory(what)).newNonce);
-      const message = jws({ alg: 'ES256', nonce: this.#nonce, url, ...sender }, payload, (text) =>
-        sign('sha256', Buffer.from(text), { key: this.#key, dsaEncoding: 'ieee-p1363' }),
-      );
+      const header = { alg: 'ES256', nonce: this.#nonce, url, ...sender };
+      const message = await jws(header, payload, this.#key);
       try {
         return await this.#send(what, url, { method: 'POST', body: JSON.stringify(message) });
       } catch (error) {
@@ -295,12 +289,10 @@ function printable(text: string): string {
   return text.slice(0, DETAIL_LENGTH_MAX).replace(/[^ -~]/g, ' ');
 }
 
-function jws(header: object, content: object | undefined, signed: (text: string) => Uint8Array) {
-  const message = {
-    protected: encoded(header),
-    payload: content === undefined ? '' : encoded(content),
-  };
-  return { ...message, signature: base64url(signed(`${message.protected}.${message.payload}`)) };
+async function jws(header: JWSHeaderParameters, content: object | undefined, key: KeyInput) {
+  const { FlattenedSign } = await import('jose');
+  const payload = Buffer.from(content === undefined ? '' : JSON.stringify(content));
+  return await new FlattenedSign(payload).setProtectedHeader(header).sign(key);
 }
 
 function jsonIn({ bytes }: HttpResponse) {

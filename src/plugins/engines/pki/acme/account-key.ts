@@ -1,6 +1,8 @@
-import { constants, createPublicKey, type KeyObject, verify } from 'node:crypto';
+import { createPublicKey, type KeyObject } from 'node:crypto';
+import { keyPairTypeOf } from '../../../../formats/key-pairs/index.ts';
 import { sha256 } from '../../../../lib/index.ts';
 import { AcmeProblem, type ProblemKind } from './problem.ts';
+import { isSignedWith, type SignedMessage } from './signed-message.ts';
 
 type Jwk = Readonly<Record<string, unknown>>;
 
@@ -12,28 +14,15 @@ export interface AccountKey {
   readonly key: KeyObject;
 }
 
-/** The key type and signature scheme of each algorithm (RFC 7518 3.1, RFC 8037 3.1). */
-const algorithms: Readonly<
-  Record<string, { readonly kind: string; readonly hash?: string; readonly isPss?: true }>
-> = {
-  ES256: { kind: 'P-256', hash: 'sha256' },
-  ES384: { kind: 'P-384', hash: 'sha384' },
-  ES512: { kind: 'P-521', hash: 'sha512' },
-  EdDSA: { kind: 'Ed25519' },
-  RS256: { kind: 'RSA', hash: 'sha256' },
-  RS384: { kind: 'RSA', hash: 'sha384' },
-  RS512: { kind: 'RSA', hash: 'sha512' },
-  PS256: { kind: 'RSA', hash: 'sha256', isPss: true },
-  PS384: { kind: 'RSA', hash: 'sha384', isPss: true },
-  PS512: { kind: 'RSA', hash: 'sha512', isPss: true },
-};
+/** The accepted signature algorithms (RFC 7518 3.1, RFC 8037 3.1). */
+const algorithms = 'ES256 ES384 ES512 EdDSA RS256 RS384 RS512 PS256 PS384 PS512'.split(' ');
 
 /** The required members of a JWK for each key type, in alphabetical order as RFC 7638 3.2 requires. */
-const members: Readonly<Record<string, readonly string[]>> = {
-  EC: ['crv', 'kty', 'x', 'y'],
-  OKP: ['crv', 'kty', 'x'],
-  RSA: ['e', 'kty', 'n'],
-};
+const members = new Map<unknown, readonly string[]>([
+  ['EC', ['crv', 'kty', 'x', 'y']],
+  ['OKP', ['crv', 'kty', 'x']],
+  ['RSA', ['e', 'kty', 'n']],
+]);
 /** The allowed sizes of RSA account keys. They limit what checking the signature of an unauthenticated client costs. */
 const RSA_BITS = { min: 2048, max: 4096 };
 const EXPONENT_CHARACTERS_MAX = 6;
@@ -41,7 +30,7 @@ const EXPONENT_CHARACTERS_MAX = 6;
 /** Parses and validates the JWK of an ACME client. @throws AcmeProblem `badPublicKey` */
 export function readAccountKey(input: unknown): AccountKey {
   const jwk = (typeof input === 'object' && input !== null ? input : {}) as Jwk;
-  const names = members[String(jwk['kty'])];
+  const names = members.get(jwk['kty']);
   if (names === undefined) throw refused('The key is neither EC, OKP nor RSA');
   const own = Object.fromEntries(names.map((name) => [name, jwk[name]]));
   const values = Object.values(own);
@@ -54,7 +43,7 @@ export function readAccountKey(input: unknown): AccountKey {
     throw refused('The exponent of the key is too large');
   const text = JSON.stringify(own);
   const key = keyOf(text);
-  if (!Object.values(algorithms).some(({ kind }) => kind === kindOf(key)))
+  if (kty !== 'RSA' && keyPairTypeOf(key) === undefined)
     throw refused('Keys may be RSA, of the curves P-256, P-384 and P-521, or Ed25519');
   const bits = key.asymmetricKeyDetails?.modulusLength ?? RSA_BITS.min;
   if (bits < RSA_BITS.min || bits > RSA_BITS.max)
@@ -77,36 +66,19 @@ function keyOf(jwk: string): KeyObject {
   }
 }
 
-function kindOf({ asymmetricKeyType, asymmetricKeyDetails }: KeyObject): string | undefined {
-  if (asymmetricKeyType === 'rsa') return 'RSA';
-  if (asymmetricKeyType === 'ed25519') return 'Ed25519';
-  return { prime256v1: 'P-256', secp384r1: 'P-384', secp521r1: 'P-521' }[
-    asymmetricKeyDetails?.namedCurve ?? ''
-  ];
-}
-
 /** Verifies the signature of an ACME message. @throws AcmeProblem if the signature does not match the key. */
-export function requireSignature(
+export async function requireSignature(
   { key }: Pick<AccountKey, 'key'>,
-  signed: { readonly algorithm: string; readonly text: string; readonly signature: Uint8Array },
-): void {
-  const algorithm = algorithms[signed.algorithm];
-  if (algorithm === undefined)
+  message: SignedMessage,
+): Promise<void> {
+  if (!algorithms.includes(message.algorithm))
     throw new AcmeProblem(
       'badSignatureAlgorithm',
       'Messages are not signed by this algorithm here',
-      {
-        members: { algorithms: Object.keys(algorithms) },
-      },
+      { members: { algorithms } },
     );
-  const { kind, hash, isPss } = algorithm;
-  const form = isPss
-    ? { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST }
-    : { dsaEncoding: 'ieee-p1363' as const };
-  const isSigned =
-    kind === kindOf(key) &&
-    verify(hash, Buffer.from(signed.text), { key, ...form }, signed.signature);
-  if (!isSigned) throw refused('The signature does not fit the key', 'unauthorized');
+  if (!(await isSignedWith(key, message)))
+    throw refused('The signature does not fit the key', 'unauthorized');
 }
 
 const refused = (why: string, kind: ProblemKind = 'badPublicKey') => new AcmeProblem(kind, why);

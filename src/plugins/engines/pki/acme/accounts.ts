@@ -35,12 +35,15 @@ export async function newAccount(r: AcmeRequest): Promise<AcmeReply> {
   const contacts = contactsIn(fields['contact']) ?? [];
   const id = newUuid(r.random);
   let isCounted = false;
-  return await r.transact((at) => {
+  return await r.transact(async (at) => {
     const known = accountFor(at, directory, key);
     if (known !== undefined) return accountReply(directory, known);
     if (fields['onlyReturnExisting'] === true)
       throw new AcmeProblem('accountDoesNotExist', 'No account has this key');
-    const binding = useBinding(at, directory, { binding: fields['externalAccountBinding'], key });
+    const binding = await useBinding(at, directory, {
+      binding: fields['externalAccountBinding'],
+      key,
+    });
     if (!isCounted) {
       r.allowances.take(`account ${r.place} ${r.address}`, fromOneAddress, nowMs);
       r.allowances.take(`account ${r.place}`, fromAll, nowMs);
@@ -125,7 +128,7 @@ export async function changeKey(r: AcmeRequest): Promise<AcmeReply> {
   const own = accountOf(sender);
   const inner = signedMessageOf(sender.fields);
   const key = readAccountKey(inner.jwk);
-  requireSignature(key, inner);
+  await requireSignature(key, inner);
   const { account, oldKey } = fieldsIn(inner) ?? {};
   const isMeant =
     inner.url === r.url &&

@@ -28,15 +28,15 @@ export interface Sender {
  * @param url the URL of the request.
  * @throws AcmeProblem
  */
-export function senderOf(
+export async function senderOf(
   at: ReadIn,
   message: SignedMessage,
   to: { readonly directory: Directory; readonly url: string; readonly nowMs: number },
-): Sender {
+): Promise<Sender> {
   const { directory, url, nowMs } = to;
   const account = message.kid === undefined ? undefined : accountAt(at, directory, message.kid);
   const key = account === undefined ? readAccountKey(message.jwk) : storedKey(account.record.jwk);
-  requireSignature(key, message);
+  await requireSignature(key, message);
   if (message.url !== url)
     throw new AcmeProblem('unauthorized', `The message is for another URL than ${url}`);
   const madeAtMs = madeAt(directory.nonceKey, message.nonce, nowMs);

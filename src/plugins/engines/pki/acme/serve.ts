@@ -77,14 +77,18 @@ export async function handleRead(
   below: string,
   answer: (request: AcmeReadRequest) => AcmeReply | Promise<AcmeReply>,
 ): Promise<Answer> {
-  return await replyOrProblem(c, (at) => {
+  return await replyOrProblem(c, async (at) => {
     const directory = openDirectory(c, request);
     at.directory = directory;
     const url = directory.base + below;
-    const sender = senderOf(c, readSignedMessage(request.jws), { directory, url, nowMs: c.nowMs });
+    const sender = await senderOf(c, readSignedMessage(request.jws), {
+      directory,
+      url,
+      nowMs: c.nowMs,
+    });
     if (sender.fields !== undefined)
       throw new AcmeProblem('malformed', 'Nothing can be changed here: send an empty payload');
-    return answer({ ...request, directory, sender, url, nowMs: c.nowMs, at: c });
+    return await answer({ ...request, directory, sender, url, nowMs: c.nowMs, at: c });
   });
 }
 
@@ -109,14 +113,14 @@ export async function handleRequest(
   const { mount, nowMs, random } = c;
   return await replyOrProblem(c, async (at) => {
     const message = readSignedMessage(input.jws);
-    const { result } = await c.transact((storage) => {
+    const { result } = await c.transact(async (storage) => {
       const directory = openDirectory({ storage, mount }, input);
       at.directory = directory;
       const url = directory.base + below;
       return {
         directory,
         url,
-        sender: senderOf({ storage, mount }, message, { directory, url, nowMs }),
+        sender: await senderOf({ storage, mount }, message, { directory, url, nowMs }),
       };
     });
     const { directory, url, sender } = result;

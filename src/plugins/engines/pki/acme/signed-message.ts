@@ -1,3 +1,5 @@
+import type { KeyObject } from 'node:crypto';
+import type { FlattenedJWSInput } from 'jose';
 import { isPayload, utf8Text } from '../../../../lib/index.ts';
 import { malformed } from './problem.ts';
 
@@ -11,9 +13,8 @@ export interface SignedMessage {
   readonly kid: string | undefined;
   readonly jwk: unknown;
   readonly payload: Uint8Array;
-  /** The text that the signature covers. */
-  readonly text: string;
-  readonly signature: Uint8Array;
+  /** The encoded parts, as they were sent. */
+  readonly parts: FlattenedJWSInput;
 }
 
 type Members = Readonly<Record<string, unknown>>;
@@ -29,9 +30,9 @@ export function signedMessageOf(sent: unknown): SignedMessage {
   if ('header' in jws || 'signatures' in jws)
     throw malformed('The message has a header that is not signed, or several signatures');
   const parts = {
-    protected: jws['protected'],
-    payload: jws['payload'],
-    signature: jws['signature'],
+    protected: base64urlIn(jws['protected']),
+    payload: base64urlIn(jws['payload']),
+    signature: base64urlIn(jws['signature']),
   };
   const head = membersOf(jsonIn(bytesOf(parts.protected), 'The header'), 'The header');
   const { alg, nonce = '', url, kid, jwk } = head;
@@ -43,16 +44,19 @@ export function signedMessageOf(sent: unknown): SignedMessage {
   if ((kid === undefined) === (jwk === undefined))
     throw malformed('The header needs either "jwk" or "kid"');
   if (kid !== undefined && typeof kid !== 'string') throw malformed('"kid" is not a text');
-  return {
-    algorithm: alg,
-    nonce,
-    url,
-    kid,
-    jwk,
-    payload: bytesOf(parts.payload),
-    text: `${parts.protected as string}.${parts.payload as string}`,
-    signature: bytesOf(parts.signature),
-  };
+  return { algorithm: alg, nonce, url, kid, jwk, payload: bytesOf(parts.payload), parts };
+}
+
+/** Verifies a message with a public key or a shared secret. The algorithm has to fit the key. */
+export async function isSignedWith(
+  key: KeyObject | Uint8Array,
+  { parts }: SignedMessage,
+): Promise<boolean> {
+  const { flattenedVerify } = await import('jose');
+  return await flattenedVerify(parts, key).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** The fields of a payload; undefined for an empty one, which only reads (RFC 8555 6.3). */
@@ -62,16 +66,16 @@ export function fieldsIn({ payload }: SignedMessage): Members | undefined {
     : membersOf(jsonIn(payload, 'The payload'), 'The payload');
 }
 
-/**
- * Decodes base64url. Only the canonical encoding is accepted, because others would make the same message look
- * different.
- */
-export function bytesOf(text: unknown): Uint8Array {
+/** Decodes base64url. @throws AcmeProblem `malformed` */
+export const bytesOf = (text: unknown): Uint8Array =>
+  new Uint8Array(Buffer.from(base64urlIn(text), 'base64url'));
+
+/** Only the canonical encoding is accepted, because others would make the same message look different. */
+function base64urlIn(text: unknown): string {
   if (typeof text !== 'string') throw malformed('The message lacks a part');
-  const bytes = Buffer.from(text, 'base64url');
-  if (bytes.toString('base64url') !== text)
+  if (Buffer.from(text, 'base64url').toString('base64url') !== text)
     throw malformed('A part of the message is no base64url');
-  return new Uint8Array(bytes);
+  return text;
 }
 
 function jsonIn(bytes: Uint8Array, what: string): unknown {

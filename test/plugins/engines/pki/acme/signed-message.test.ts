@@ -1,4 +1,4 @@
-import { constants, createSign, generateKeyPairSync, sign } from 'node:crypto';
+import { constants, generateKeyPairSync, sign } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -12,14 +12,14 @@ import { jwkOf, newAccountKey, signedWith, thumbprintOf } from './acme-client.ts
 const key = newAccountKey();
 const head = { nonce: 'n', url: 'https://a.example/x', jwk: jwkOf(key) };
 const bytesOf = (value: unknown) => Buffer.from(JSON.stringify(value));
-const check = (bytes: Uint8Array) => {
+const check = async (bytes: Uint8Array) => {
   const message = readSignedMessage(bytes);
-  requireSignature(readAccountKey(message.jwk), message);
+  await requireSignature(readAccountKey(message.jwk), message);
   return message;
 };
-const kindOf = (run: () => unknown): string => {
+const kindOf = async (run: () => unknown): Promise<string> => {
   try {
-    run();
+    await run();
     return 'none';
   } catch (error) {
     if (error instanceof AcmeProblem) return error.document.type.replace(/^.*:/, '');
@@ -28,10 +28,10 @@ const kindOf = (run: () => unknown): string => {
 };
 
 describe('a signed message', () => {
-  it('is read as it was written, whatever its payload', () => {
-    fc.assert(
-      fc.property(fc.jsonValue(), (payload) => {
-        const message = check(bytesOf(signedWith(key, head, payload)));
+  it('is read as it was written, whatever its payload', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.jsonValue(), async (payload) => {
+        const message = await check(bytesOf(signedWith(key, head, payload)));
         expect(JSON.parse(Buffer.from(message.payload).toString())).toEqual(
           JSON.parse(JSON.stringify(payload)),
         );
@@ -40,23 +40,30 @@ describe('a signed message', () => {
     );
   });
 
-  it('is refused if any character is changed', () => {
+  it('is refused if any character is changed', async () => {
     const whole = signedWith(key, head, { a: 1 });
     const names = ['protected', 'payload', 'signature'] as const;
-    fc.assert(
-      fc.property(fc.constantFrom(...names), fc.nat(), fc.nat(63), (name, place, letter) => {
-        const text = whole[name] ?? '';
-        const at = place % text.length;
-        const other = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'[letter];
-        const changed = text.slice(0, at) + other + text.slice(at + 1);
-        fc.pre(changed !== text);
-        expect(kindOf(() => check(bytesOf({ ...whole, [name]: changed })))).not.toBe('none');
-      }),
+    await fc.assert(
+      fc.asyncProperty(
+        fc.constantFrom(...names),
+        fc.nat(),
+        fc.nat(63),
+        async (name, place, letter) => {
+          const text = whole[name] ?? '';
+          const at = place % text.length;
+          const other = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'[letter];
+          const changed = text.slice(0, at) + other + text.slice(at + 1);
+          fc.pre(changed !== text);
+          expect(await kindOf(() => check(bytesOf({ ...whole, [name]: changed })))).not.toBe(
+            'none',
+          );
+        },
+      ),
       { seed: 2, numRuns: 300 },
     );
   });
 
-  it('causes no internal error, whatever bytes arrive', () => {
+  it('causes no internal error, whatever bytes arrive', async () => {
     const odd = fc.oneof(
       fc.uint8Array({ maxLength: 300 }),
       fc.jsonValue().map(bytesOf),
@@ -67,9 +74,9 @@ describe('a signed message', () => {
           return bytesOf({ protected: part(given), payload: part(payload), signature });
         }),
     );
-    fc.assert(
-      fc.property(odd, (bytes) => {
-        expect(kindOf(() => check(new Uint8Array(bytes)))).not.toBe('none');
+    await fc.assert(
+      fc.asyncProperty(odd, async (bytes) => {
+        expect(await kindOf(() => check(new Uint8Array(bytes)))).not.toBe('none');
       }),
       { seed: 3, numRuns: 500 },
     );
@@ -80,9 +87,9 @@ describe('a signed message', () => {
     ['several signatures', { signatures: [] }, {}],
     ['an extension that must be understood', {}, { crit: ['b64'], b64: false }],
     ['both a key and an account', {}, { kid: 'https://a.example/account/1' }],
-  ])('is refused with %s', (_, beside, inHead) => {
+  ])('is refused with %s', async (_, beside, inHead) => {
     const message = { ...signedWith(key, { ...head, ...inHead }, {}), ...beside };
-    expect(kindOf(() => check(bytesOf(message)))).toBe('malformed');
+    expect(await kindOf(() => check(bytesOf(message)))).toBe('malformed');
   });
 });
 
@@ -95,24 +102,26 @@ describe('the key of an account', () => {
     expect(readAccountKey(jwkOf(key)).thumbprint).toBe(thumbprintOf(key));
   });
 
-  it('signs only with its own algorithms', () => {
+  it('signs only with its own algorithms', async () => {
     const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey;
-    const read = readAccountKey(jwkOf(rsa));
-    const text = 'a.b';
-    const rs256 = createSign('sha256').update(text).sign(rsa);
-    const padding = constants.RSA_PKCS1_PSS_PADDING;
-    const ps384 = sign('sha384', Buffer.from(text), { key: rsa, padding, saltLength: 48 });
-    const by = (algorithm: string, signature: Uint8Array) =>
-      kindOf(() => requireSignature(read, { algorithm, text, signature }));
-    expect([by('RS256', rs256), by('PS384', ps384)]).toEqual(['none', 'none']);
-    expect([by('PS256', rs256), by('ES256', rs256)]).toEqual(['unauthorized', 'unauthorized']);
-    expect([by('none', rs256), by('HS256', rs256)]).toEqual([
-      'badSignatureAlgorithm',
-      'badSignatureAlgorithm',
-    ]);
+    const ed25519 = generateKeyPairSync('ed25519').privateKey;
+    const by = (alg: string, hash: string | null, signer = rsa, form = {}) => {
+      const part = bytesOf({ ...head, alg, jwk: jwkOf(signer) }).toString('base64url');
+      const signed = sign(hash, Buffer.from(`${part}.`), { key: signer, ...form });
+      const message = { protected: part, payload: '', signature: signed.toString('base64url') };
+      return kindOf(() => check(bytesOf(message)));
+    };
+    const pss = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: 48 };
+    expect(await by('RS256', 'sha256')).toBe('none');
+    expect(await by('PS384', 'sha384', rsa, pss)).toBe('none');
+    expect(await by('EdDSA', null, ed25519)).toBe('none');
+    expect(await by('ES384', 'sha384', key, { dsaEncoding: 'ieee-p1363' })).toBe('unauthorized');
+    for (const alg of ['PS256', 'ES256']) expect(await by(alg, 'sha256')).toBe('unauthorized');
+    for (const alg of ['none', 'HS256', 'constructor'])
+      expect(await by(alg, 'sha256')).toBe('badSignatureAlgorithm');
   });
 
-  it('is refused if it is short, private, of another kind, or expensive to check', () => {
+  it('is refused if it is short, private, of another kind, or expensive to check', async () => {
     const short = generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey;
     const other = generateKeyPairSync('ec', { namedCurve: 'secp256k1' }).privateKey;
     const rsa = jwkOf(generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey);
@@ -122,8 +131,10 @@ describe('the key of an account', () => {
       { ...rsa, e: rsa['n'] },
       { kty: 'oct', k: 'AAAA' },
       key.export({ format: 'jwk' }),
+      { kty: 'constructor' },
+      { kty: { toString: 1 } },
       null,
     ])
-      expect(kindOf(() => readAccountKey(jwk))).toBe('badPublicKey');
+      expect(await kindOf(() => readAccountKey(jwk))).toBe('badPublicKey');
   });
 });
