@@ -55,7 +55,7 @@ export {
 } from './consistency.ts';
 export { faultOfConsumer } from './consumer-name.ts';
 export { type Deferred, deferred } from './deferred.ts';
-export { type DerValue, derInside, derValues } from './der.ts';
+export { type DerValue, derInside, derValueAt, derValues } from './der.ts';
 export { durationMs } from './duration.ts';
 export { errorMessage } from './errors/error-message.ts';
 export { type ErrorCode, errorTable, RESTORING_REFUSAL } from './errors/error-table.ts';

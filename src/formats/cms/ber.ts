@@ -1,3 +1,4 @@
+import { derValueAt } from '../../lib/index.ts';
 import { der, tags } from '../x509/index.ts';
 
 /** The deepest nesting that the BER parser accepts. The messages of all known programs are flatter. */
@@ -35,10 +36,9 @@ function convert(bytes: Uint8Array, at: number, depth: number): Converted {
     const { parts, end } = partsUntilEnd(bytes, at + 2, depth);
     return { der: joined(tag, parts), end, isSame: false };
   }
-  const { from, end } = contentAt(bytes, at);
-  const whole = bytes.subarray(at, end);
+  const { whole, content } = derValueAt(bytes, at);
+  const end = at + whole.length;
   if (!isConstructed) return { der: whole, end, isSame: true };
-  const content = bytes.subarray(from, end);
   const parts: Uint8Array[] = [];
   let isSame = tag !== PIECES;
   for (let next = 0; next < content.length; ) {
@@ -65,27 +65,7 @@ function partsUntilEnd(bytes: Uint8Array, from: number, depth: number) {
 const PIECES = tags.octetString | CONSTRUCTED;
 
 function joined(tag: number, parts: readonly Uint8Array[]): Uint8Array {
-  return tag === PIECES ? der(tags.octetString, ...parts.map(contentOf)) : der(tag, ...parts);
-}
-
-/** Returns the content of an encoded value, without its tag and length. */
-export function contentOf(bytes: Uint8Array): Uint8Array {
-  const { from, end } = contentAt(bytes, 0);
-  return bytes.subarray(from, end);
-}
-
-/** Returns the offsets at which a value's content begins and ends. @throws RangeError if it is longer than `bytes`. */
-export function contentAt(
-  bytes: Uint8Array,
-  at: number,
-): { readonly from: number; readonly end: number } {
-  const first = bytes[at + 1] ?? UNKNOWN_LENGTH;
-  const sizeBytes = first < UNKNOWN_LENGTH ? 0 : first - UNKNOWN_LENGTH;
-  const from = at + 2 + sizeBytes;
-  if (first === UNKNOWN_LENGTH || sizeBytes > 4 || from > bytes.length)
-    throw new RangeError('This is not BER');
-  let length = sizeBytes === 0 ? first : 0;
-  for (const byte of bytes.subarray(at + 2, from)) length = length * 256 + byte;
-  if (from + length > bytes.length) throw new RangeError('This is not BER');
-  return { from, end: from + length };
+  // The parts are not passed as arguments, because a message can have more of them than fit on the stack.
+  if (tag !== PIECES) return der(tag, Buffer.concat(parts));
+  return der(tags.octetString, Buffer.concat(parts.map((part) => derValueAt(part, 0).content)));
 }

@@ -6,7 +6,7 @@ import {
   publicEncrypt,
   randomBytes,
 } from 'node:crypto';
-import { type DerValue, derValues } from '../../lib/index.ts';
+import { type DerValue, derValueAt, derValues } from '../../lib/index.ts';
 import { decryptSecretKey } from '../key-pairs/index.ts';
 import {
   implicit,
@@ -20,7 +20,7 @@ import {
   tags,
 } from '../x509/index.ts';
 import { type CipherName, cipherNames, ciphers, contentTypes, RSA } from './algorithms.ts';
-import { contentAt, derOfBer } from './ber.ts';
+import { derOfBer } from './ber.ts';
 import { algorithmIn, certificateId, contentInfo, isNamed, partsOfContent } from './structures.ts';
 
 const RECIPIENTS_MAX = 8;
@@ -103,8 +103,7 @@ export function decryptMessage(message: EncryptedMessage, key: RecipientKey): Ui
 }
 
 /** Returns the DER value at the beginning of decrypted bytes, without the padding after it. @throws RangeError */
-export const firstValue = (decrypted: Uint8Array): Uint8Array =>
-  decrypted.subarray(0, contentAt(decrypted, 0).end);
+export const firstValue = (decrypted: Uint8Array): Uint8Array => derValueAt(decrypted, 0).whole;
 
 /**
  * Encrypts a message for the holder of an RSA key.

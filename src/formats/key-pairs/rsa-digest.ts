@@ -48,6 +48,8 @@ export function verifyRsaDigest(
   signature: Uint8Array,
   { hash, padding, saltBytes }: SignatureForm,
 ): boolean {
+  // OpenSSL's raw operation also takes a signature without its leading zeros (RFC 8017 8.2.2).
+  if (signature.length !== bitsOf(key) / 8) return false;
   const isPss = padding === 'pss';
   const opened = openedBy(key, signature, isPss ? constants.RSA_NO_PADDING : PKCS1);
   if (opened === undefined) return false;

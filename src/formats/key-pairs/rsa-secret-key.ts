@@ -1,17 +1,11 @@
-import {
-  constants,
-  createPrivateKey,
-  type KeyObject,
-  privateDecrypt,
-  randomBytes,
-} from 'node:crypto';
+import { constants, createPrivateKey, hkdfSync, type KeyObject, privateDecrypt } from 'node:crypto';
 
 /** The fewest bytes of PKCS #1 v1.5 padding (RFC 8017 7.2.1). */
 const PADDING_MIN = 8;
 
 /**
  * Decrypts a symmetric key that was encrypted with PKCS #1 v1.5, as older protocols require. For an invalid ciphertext, it
- * returns a random key in the same time. Otherwise, somebody could decrypt the messages of others by sending many changed
+ * returns a substitute in the same time. Otherwise, somebody could decrypt the messages of others by sending many changed
  * copies and watching which of them fail differently (Bleichenbacher, RFC 3218 2.3).
  *
  * Node has no such function in all of its supported releases, so the padding is checked here. This blocks the
@@ -25,15 +19,19 @@ export function decryptSecretKey(
   keyBytes: number,
 ): Uint8Array {
   const key = createPrivateKey({ key: Buffer.from(pkcs8), format: 'der', type: 'pkcs8' });
-  const secret = randomBytes(keyBytes);
+  // A repeated ciphertext gets the same substitute, as it would get the same real key, so repetition reveals nothing.
+  const substitute = (seed: Uint8Array) =>
+    Buffer.from(hkdfSync('sha256', pkcs8, seed, `strongroom/rsa-substitute/${keyBytes}`, keyBytes));
   let block: Buffer;
   try {
     block = privateDecrypt({ key, padding: constants.RSA_NO_PADDING }, ciphertext);
   } catch {
     // This only fails for a ciphertext that is longer or larger than the key's modulus. Its sender knows that, so
     // returning early reveals nothing.
-    return secret;
+    return substitute(ciphertext);
   }
+  // The block is the seed, because a ciphertext can be written with or without leading zeros.
+  const secret = substitute(block);
   const keyAt = block.length - keyBytes;
   if (keyAt < PADDING_MIN + 3) return secret;
   // A valid block is 0, 2, padding without a zero, 0, and the key. Every byte is checked without any branch, so that

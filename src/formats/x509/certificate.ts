@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { derInside, fromHex } from '../../lib/index.ts';
 import type { PrivateKey } from '../key-pairs/index.ts';
-import { der, explicit, integer, sequence, tags, time } from './der-writer.ts';
+import { der, explicit, integer, objectId, sequence, tags, time } from './der-writer.ts';
+import { EXTENSION_REQUEST } from './object-ids.ts';
 import { algorithmOf, type SignatureChoice, signed } from './signature.ts';
 
 // Certificates are encoded by our own code, because an X.509 library takes 1.5 ms to create one, twenty times as long
@@ -63,10 +64,7 @@ export function signRequest(
   const attributes =
     request.extensions.length === 0
       ? []
-      : [sequence(EXTENSION_REQUEST, der(tags.set, sequence(...request.extensions)))];
+      : [sequence(objectId(EXTENSION_REQUEST), der(tags.set, sequence(...request.extensions)))];
   const content = sequence(integer(0), request.subject, key.publicKey, explicit(0, ...attributes));
   return signed(content, key, algorithmOf(key.type, signature));
 }
-
-/** The encoded object id of the attribute extensionRequest, 1.2.840.113549.1.9.14. */
-const EXTENSION_REQUEST = Buffer.from('06092a864886f70d01090e', 'hex');

@@ -14,6 +14,9 @@ export const nameParts = {
   userId: '0.9.2342.19200300.100.1.1',
 } as const;
 
+/** The attribute in which a signing request lists its extensions (RFC 2985 5.4.2). */
+export const EXTENSION_REQUEST = '1.2.840.113549.1.9.14';
+
 export const extensionIds = {
   subjectKeyId: '2.5.29.14',
   keyUsage: '2.5.29.15',

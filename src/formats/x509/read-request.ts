@@ -2,9 +2,10 @@ import type { KeyObject } from 'node:crypto';
 import { derInside, derValues, invalidRequest } from '../../lib/index.ts';
 import { type AltNames, noAltNames, readAltNames } from './alt-names.ts';
 import { type NameParts, readName } from './distinguished-name.ts';
-import { dottedId, extensionIds } from './object-ids.ts';
+import { dottedId, EXTENSION_REQUEST, extensionIds } from './object-ids.ts';
 import { pemBlocks } from './pem.ts';
 import { type Extensions, readExtensions, readPublicKey } from './read-certificate.ts';
+import { requireRequestShape } from './request-shape.ts';
 import { isSignedBy } from './signature.ts';
 
 /** A request for a certificate (RFC 2986), whose sender holds the private key. */
@@ -33,6 +34,7 @@ export function readRequest(der: Uint8Array): ReadRequest {
   let isSigned: boolean;
   try {
     request = parseRequest(der);
+    requireRequestShape(der);
     // SHA-1 is accepted, as printers and routers still use it, because a request's signature only shows that the sender
     // has the key.
     isSigned = isSignedBy(der, request.key, { isSha1Allowed: true });
@@ -45,8 +47,6 @@ export function readRequest(der: Uint8Array): ReadRequest {
     throw invalidRequest('the signature of the certificate request does not match its key');
   return request;
 }
-
-const EXTENSION_REQUEST = '1.2.840.113549.1.9.14';
 
 /** Parses a request without checking its signature. @throws RangeError */
 export function parseRequest(der: Uint8Array): ReadRequest {

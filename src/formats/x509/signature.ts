@@ -1,5 +1,5 @@
 import { constants, type KeyObject, verify } from 'node:crypto';
-import { type DerValue, derInside, derValues } from '../../lib/index.ts';
+import { type DerValue, derInside, derValues, hex } from '../../lib/index.ts';
 import {
   type HashName,
   isMlDsa,
@@ -9,7 +9,7 @@ import {
   type PrivateKey,
   type SignatureForm,
 } from '../key-pairs/index.ts';
-import { bitString, explicit, integer, NULL, objectId, sequence } from './der-writer.ts';
+import { bitString, explicit, integer, NULL, objectId, sequence, tags } from './der-writer.ts';
 import { dottedId } from './object-ids.ts';
 
 /** How an authority signs, if its key allows a choice. */
@@ -37,18 +37,36 @@ const digests: Readonly<Record<Hash, string>> = {
   sha384: '2.16.840.1.101.3.4.2.2',
   sha512: '2.16.840.1.101.3.4.2.3',
 };
-/** Signature algorithms that are only recognized, never used, because collisions of their digests can be computed. */
-const weak: ReadonlyMap<string, 'md5' | 'sha1'> = new Map([
-  ['1.2.840.113549.1.1.4', 'md5'],
-  ['1.2.840.113549.1.1.5', 'sha1'],
-  ['1.3.14.3.2.29', 'sha1'], // RSA, by an older identifier
-  ['1.2.840.10045.4.1', 'sha1'],
-  ['1.2.840.10040.4.3', 'sha1'], // DSA
-]);
 const SHA1 = '1.3.14.3.2.26';
 const ED25519 = '1.3.101.112';
 const PSS = '1.2.840.113549.1.1.10';
 const MGF1 = '1.2.840.113549.1.1.8';
+
+/** The type of key and the digest of a signature. The digest is null if the algorithm has its own. */
+type Scheme = readonly [keyType: string, hash: HashName | 'md5' | null];
+
+const NIST = '2.16.840.1.101.3.4.3';
+const hashes: readonly Hash[] = ['sha256', 'sha384', 'sha512'];
+
+/** The algorithms that are recognised, except PSS, by object identifier. Other authorities use more than we do. */
+const schemes = new Map<string, Scheme>([
+  ...hashes.map((hash) => [rsa[hash], ['rsa', hash]] as const),
+  ...hashes.map((hash) => [ecdsa[hash], ['ec', hash]] as const),
+  ...mlDsaTypes.map((type) => [mlDsaId(type), [type, null]] as const),
+  ...(['sha3-224', 'sha3-256', 'sha3-384', 'sha3-512'] as const).flatMap((hash, at) => [
+    [`${NIST}.${9 + at}`, ['ec', hash]] as const,
+    [`${NIST}.${13 + at}`, ['rsa', hash]] as const,
+  ]),
+  [ED25519, ['ed25519', null]],
+  ['1.3.101.113', ['ed448', null]],
+  ['1.2.840.113549.1.1.14', ['rsa', 'sha224']],
+  ['1.2.840.10045.4.3.1', ['ec', 'sha224']],
+  ['1.2.840.113549.1.1.4', ['rsa', 'md5']],
+  ['1.2.840.113549.1.1.5', ['rsa', 'sha1']],
+  ['1.3.14.3.2.29', ['rsa', 'sha1']],
+  ['1.2.840.10045.4.1', ['ec', 'sha1']],
+  ['1.2.840.10040.4.3', ['dsa', 'sha1']],
+]);
 
 /** The digest size for each elliptic curve. It always matches the key's size, whatever the settings say. */
 const digestBitsOf: Readonly<Partial<Record<PrivateKey['type'], number>>> = {
@@ -109,9 +127,9 @@ export async function signed(
 }
 
 /**
- * Whether the holder of `key` has signed a certificate, request or revocation list.
+ * Whether the holder of `key` has signed a certificate, request, revocation list or OCSP response.
  * @param options.isSha1Allowed for data that is still signed with SHA-1, such as the lists of old authorities.
- * @throws RangeError for another structure.
+ * @throws RangeError for another structure, or an unsupported algorithm.
  */
 export function isSignedBy(
   whole: Uint8Array,
@@ -119,25 +137,25 @@ export function isSignedBy(
   { isSha1Allowed = false }: { readonly isSha1Allowed?: boolean } = {},
 ): boolean {
   const { content, algorithm, signature } = signedParts(whole);
-  const { hash, isPss, mlDsa } = readAlgorithm(algorithm);
+  const { scheme: [keyType, hash] = [], pss } = readAlgorithm(algorithm);
   if (hash === undefined || hash === 'md5' || (hash === 'sha1' && !isSha1Allowed))
     throw new RangeError('Its signature algorithm is not supported');
   // Node takes the algorithm from the key, so the one that the signature names is compared here.
-  if (mlDsa !== mlDsaTypeOf(key)) return false;
-  const padding = isPss
-    ? { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_AUTO }
-    : {};
+  const ownType = mlDsaTypeOf(key) ?? key.asymmetricKeyType;
+  if (ownType !== keyType && (ownType !== 'rsa-pss' || pss === undefined)) return false;
+  // The first byte of a bit string is its number of unused bits.
+  if (signature.tag !== tags.bitString || signature.content[0] !== 0) return false;
   try {
-    return verify(hash, content.whole, { key, ...padding }, signature.content.subarray(1));
+    return verify(hash, content.whole, { key, ...pss }, signature.content.subarray(1));
   } catch {
-    // Node throws if the key's type doesn't match the signature, which then counts as invalid.
+    // Node throws if the parameters don't fit the key.
     return false;
   }
 }
 
 /** Whether an attacker could create another text with the same signature. @throws RangeError for another structure. */
 export function isSignedWeakly(whole: Uint8Array): boolean {
-  const { hash } = readAlgorithm(signedParts(whole).algorithm);
+  const hash = readAlgorithm(signedParts(whole).algorithm).scheme?.[1];
   return hash === 'md5' || hash === 'sha1';
 }
 
@@ -148,28 +166,33 @@ function signedParts(whole: Uint8Array) {
   return { content, algorithm, signature };
 }
 
-/** Parses a signature algorithm's identifier. `hash` is null if it is built in, and undefined if it is unknown. */
+/** Parses a signature algorithm's identifier. `scheme` is undefined if it is unknown. */
 function readAlgorithm({ content }: DerValue): {
-  readonly hash: Hash | 'md5' | 'sha1' | null | undefined;
-  readonly isPss: boolean;
-  readonly mlDsa?: string;
+  readonly scheme: Scheme | undefined;
+  readonly pss?: { readonly padding: number; readonly saltLength: number };
 } {
   const [id, parameters] = derValues(content);
-  const name = dottedId(id?.content ?? new Uint8Array());
-  if (name === PSS) return { hash: pssHash(parameters), isPss: true };
-  if (name === ED25519) return { hash: null, isPss: false };
-  const mlDsa = mlDsaTypes.find((type) => mlDsaId(type) === name);
-  if (mlDsa !== undefined) return { hash: null, isPss: false, mlDsa };
-  const hash = hashes.find((candidate) => ecdsa[candidate] === name || rsa[candidate] === name);
-  return { hash: hash ?? weak.get(name), isPss: false };
+  const name = idOf(id);
+  if (name !== PSS) return { scheme: schemes.get(name) };
+  // The defaults are SHA-1 and a salt of 20 bytes (RFC 4055 3.1).
+  const fields = derValues(parameters?.content ?? new Uint8Array());
+  const [digest, mask, salt] = [0xa0, 0xa1, 0xa2].map(
+    (tag) => fields.find((field) => field.tag === tag)?.content,
+  );
+  const hash = hashNamed(digest);
+  // Node masks with the signature's digest. A weak digest is reported whatever the mask is.
+  const isSupported = hash === 'sha1' || hash === hashNamed(mask && derInside(mask)[1]?.whole);
+  const saltLength = salt === undefined ? 20 : Number.parseInt(hex(salt.subarray(2)), 16);
+  return {
+    scheme: hash !== undefined && isSupported ? ['rsa', hash] : undefined,
+    pss: { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength },
+  };
 }
 
-const hashes: readonly Hash[] = ['sha256', 'sha384', 'sha512'];
-
-/** Returns the digest of a PSS signature, which is SHA-1 unless the parameters state another (RFC 4055 3.1). */
-function pssHash(parameters: DerValue | undefined): Hash | 'sha1' | undefined {
-  const [digest] = derValues(parameters?.content ?? new Uint8Array());
-  if (digest?.tag !== 0xa0) return 'sha1';
-  const name = dottedId(derInside(digest.content)[0]?.content ?? new Uint8Array());
+function hashNamed(algorithm: Uint8Array | undefined): Hash | 'sha1' | undefined {
+  const name = algorithm === undefined ? SHA1 : idOf(derInside(algorithm)[0]);
   return name === SHA1 ? 'sha1' : hashes.find((hash) => digests[hash] === name);
 }
+
+const idOf = (id: DerValue | undefined): string =>
+  id?.tag === tags.objectId ? dottedId(id.content) : '';

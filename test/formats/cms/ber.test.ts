@@ -73,6 +73,12 @@ describe('a message in BER', () => {
       expect(isRefused(() => readSignedMessage(randomBytes(length)))).toBe(true);
   });
 
+  it('may have more pieces than a call can have arguments', () => {
+    const pieces = Buffer.alloc(400_000, der(0x04));
+    const message = Buffer.concat([Buffer.of(0x24, 0x80), pieces, END]);
+    expect(derOfBer(message)).toEqual(der(0x04));
+  });
+
   it('is refused if its values are nested too deeply', () => {
     expect(() => derOfBer(Buffer.from('3080'.repeat(1000), 'hex'))).toThrow(/too deeply/);
   });

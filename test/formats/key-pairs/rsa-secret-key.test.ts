@@ -51,10 +51,23 @@ describe('an encrypted symmetric key', () => {
     ['the ciphertext is too short', () => Buffer.alloc(10)],
     ['the ciphertext is too long', () => Buffer.alloc(300, 1)],
     ['there is no ciphertext', () => Buffer.alloc(0)],
-  ])('becomes a random one if %s', (_, ciphertext) => {
+  ])('becomes a substitute that is the same each time if %s', (_, ciphertext) => {
     const sent = ciphertext();
     const first = decryptSecretKey(pkcs8, sent, KEY_BYTES);
     expect(first).toHaveLength(KEY_BYTES);
-    expect(decryptSecretKey(pkcs8, sent, KEY_BYTES)).not.toEqual(first);
+    expect(first).not.toEqual(key);
+    expect(decryptSecretKey(pkcs8, sent, KEY_BYTES)).toEqual(first);
+  });
+
+  it('has a substitute that depends on the ciphertext, the private key and the length', async () => {
+    const sent = Buffer.of(1, 2, 3);
+    const substitutes = [
+      decryptSecretKey(pkcs8, sent, KEY_BYTES),
+      decryptSecretKey(pkcs8, sent.subarray(1), KEY_BYTES),
+      decryptSecretKey(pkcs8, sent, 16),
+      decryptSecretKey(await newKeyPair('rsa-2048'), sent, KEY_BYTES),
+    ];
+    expect(new Set(substitutes.map((one) => one.subarray(0, 16).join())).size).toBe(4);
+    expect(decryptSecretKey(pkcs8, Buffer.of(0, ...sent), KEY_BYTES)).toEqual(substitutes[0]);
   });
 });

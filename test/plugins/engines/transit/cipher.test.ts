@@ -1,3 +1,5 @@
+import { hkdfSync } from 'node:crypto';
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Random, SeededRandom } from '../../../../src/lib/index.ts';
 import {
@@ -91,6 +93,18 @@ it('keys are derived as RFC 5869 A.3 says, by contexts of any length', () => {
     '8da4e775a563c18f715f802a063c5a31b8a11f5c5ee1879ec3454e5f3c738d2d9d201395faa4b61a96c8',
   );
   expect(derivedKey(Buffer.alloc(32), Buffer.alloc(5000), 64)).toHaveLength(64);
+});
+
+it("a derived key is the one of OpenSSL's HKDF, for every context that it takes", () => {
+  const key = fc.uint8Array({ minLength: 16, maxLength: 64 });
+  const context = fc.uint8Array({ maxLength: 1024, size: 'max' });
+  fc.assert(
+    fc.property(key, context, fc.integer({ min: 1, max: 200 }), (secret, info, length) =>
+      derivedKey(secret, info, length).equals(
+        Buffer.from(hkdfSync('sha256', secret, '', info, length)),
+      ),
+    ),
+  );
 });
 
 it('a convergent key never uses one nonce for two messages with different associated data', () => {
