@@ -25,6 +25,10 @@ export interface Certificate {
   readonly authoritiesBelowMax: number | undefined;
   /** Names in all forms that the name constraints of a CA can restrict. */
   readonly names: readonly CertificateName[];
+  /** Common names that look like a host or a URI. Name constraints restrict them in a client's certificate only. */
+  readonly impliedNames: readonly CertificateName[];
+  /** Whether subject and issuer are the same, as when a CA certifies its own next key. */
+  readonly isSelfIssued: boolean;
   /** Whether its name constraints allow it to sign certificates with these names. */
   readonly mayVouchFor: (names: readonly CertificateName[]) => boolean;
   /** Whether the signature is weak enough to be forged. This does not matter for a trusted certificate. */
@@ -42,7 +46,8 @@ export interface Certificate {
 export interface Revocations {
   readonly thisUpdateMs: number;
   readonly nextUpdateMs: number | undefined;
-  isSignedBy(authority: Certificate): Promise<boolean>;
+  /** Undefined if the list names this CA, but its signature algorithm is not supported. */
+  isSignedBy(authority: Certificate): Promise<boolean | undefined>;
   has(certificate: Certificate): boolean;
 }
 

@@ -1,4 +1,3 @@
-import { equalBytes } from '../../../lib/index.ts';
 import type { Certificate } from './certificate.ts';
 
 const CHAIN_MAX = 8;
@@ -21,26 +20,38 @@ export function chainTo(
     certificate.notBeforeMs <= nowMs &&
     nowMs < certificate.notAfterMs;
   const chain = [client];
-  const left = new Set(others);
-  while (chain.length <= CHAIN_MAX) {
-    const last = chain.at(-1);
-    if (last === undefined || !isGood(last)) return undefined;
-    const isTrusted = trusted.some((certificate) => equalBytes(certificate.der, last.der));
-    if (isTrusted && chain.length > 1) return chain;
+  for (let last = client; chain.length <= CHAIN_MAX; ) {
     // Weak signatures are only checked here, because that of a trusted CA does not matter (RFC 5280 6.1.1).
-    if (last.isSignedWeakly) return undefined;
-    const signs = (certificate: Certificate) =>
-      isGood(certificate) &&
-      hasSigned(certificate, last, chain.length - 1) &&
-      chain.every(({ names }) => certificate.mayVouchFor(names));
-    const root = trusted.find(signs);
+    if (!isGood(last) || last.isSignedWeakly) return undefined;
+    const below = constrained(chain).length;
+    const signs = (signer: Certificate) => isGood(signer) && hasSigned(signer, last, below);
+    const root = trusted.find((signer) => signs(signer) && obeysConstraints([...chain, signer]));
     if (root !== undefined) return [...chain, root];
-    const next = [...left].find(signs);
+    const next = others.find((signer) => !chain.includes(signer) && signs(signer));
     if (next === undefined) return undefined;
-    left.delete(next);
     chain.push(next);
+    last = next;
   }
   return undefined;
+}
+
+/** The CAs of a chain that count for the path length and name constraints of the next one (RFC 5280 6.1.3, 6.1.4). */
+function constrained(chain: readonly Certificate[]): readonly Certificate[] {
+  return chain.slice(1).filter(({ isSelfIssued }) => !isSelfIssued);
+}
+
+/**
+ * Checks the name constraints of a chain. The cost is the number of names times the number of constraints, so call it
+ * only once a trusted CA has signed the chain.
+ */
+function obeysConstraints(chain: readonly Certificate[]): boolean {
+  const ofClient = chain
+    .slice(0, 1)
+    .flatMap(({ names, impliedNames }) => [...names, ...impliedNames]);
+  return chain.every((signer, at) => {
+    const ofAuthorities = constrained(chain.slice(0, at)).flatMap(({ names }) => names);
+    return at === 0 || signer.mayVouchFor([...ofClient, ...ofAuthorities]);
+  });
 }
 
 /** @param below number of CAs between `signer` and the client. */

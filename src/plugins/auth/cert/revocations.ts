@@ -205,7 +205,7 @@ export class RevokedCertificates {
     const texts = names.map((name) => roles.read({ storage, mount }, name)?.certificate ?? '');
     for (const text of new Set(texts.filter((candidate) => candidate !== '')))
       for (const certificate of await readBundle(this.#reader, text))
-        if (await revoked.isSignedBy(certificate)) return true;
+        if ((await revoked.isSignedBy(certificate)) === true) return true;
     return false;
   }
 
@@ -233,7 +233,8 @@ export class RevokedCertificates {
       const revoked = await this.#open(stored.crl);
       for (const [at, certificate] of chain.entries()) {
         const authority = chain[at + 1];
-        if (authority === undefined || !(await revoked.isSignedBy(authority))) continue;
+        // A list whose signature can't be checked counts, because only an administrator can have stored it.
+        if (authority === undefined || (await revoked.isSignedBy(authority)) === false) continue;
         if ((revoked.nextUpdateMs ?? nowMs + 1) <= nowMs || revoked.has(certificate)) return false;
       }
     }

@@ -15,7 +15,7 @@ import {
   subjectKeyIdIn,
 } from '../../../formats/x509/index.ts';
 import { derInside, hex, latin1Text } from '../../../lib/index.ts';
-import { nameConstraints, nameForms, namesOf } from './name-constraints.ts';
+import { isSameName, nameConstraints, nameForms, namesOf } from './name-constraints.ts';
 
 /** Extensions that are evaluated. Any other critical extension makes a certificate unusable (RFC 5280 4.2). */
 const UNDERSTOOD: ReadonlySet<string> = new Set([
@@ -26,6 +26,8 @@ const UNDERSTOOD: ReadonlySet<string> = new Set([
   extensionIds.nameConstraints,
   // No policy is required, so each one is accepted.
   extensionIds.policies,
+  extensionIds.policyMappings,
+  extensionIds.inhibitAnyPolicy,
   extensionIds.authorityKeyId,
   extensionIds.extendedKeyUsage,
 ]);
@@ -34,7 +36,7 @@ const RSA_BITS_MIN = 2048;
 /** Parses a certificate, for decisions about the client that presents it. @throws Error if it is malformed. */
 export function readCertificate(bytes: Uint8Array) {
   const node = new X509Certificate(bytes);
-  const { der, subject, extensions, notBeforeMs, notAfterMs } = readX509(bytes);
+  const { der, issuer, subject, extensions } = readX509(bytes);
   const attributes = readAttributes(subject).flat();
   const texts = (wanted: string) =>
     attributes.flatMap(({ id, text }) => (id === wanted ? [text] : []));
@@ -54,13 +56,15 @@ export function readCertificate(bytes: Uint8Array) {
     emails: named(nameForms.email),
     uris: named(nameForms.uri),
     extensions: new Map([...extensions].map(([id, { value }]) => [id, valueOf(value)])),
-    notBeforeMs,
-    notAfterMs,
+    // A time that OpenSSL finds invalid becomes NaN, so the certificate is never valid.
+    notBeforeMs: Date.parse(node.validFrom),
+    notAfterMs: Date.parse(node.validTo),
     authoritiesBelowMax:
       authority !== undefined && allowsKeyUsage(extensions, 'CertSign')
         ? (authority.pathLength ?? Number.POSITIVE_INFINITY)
         : undefined,
-    names: namesOf({ subject, extensions }),
+    ...namesOf({ subject, extensions }),
+    isSelfIssued: isSameName(subject, issuer),
     mayVouchFor: bounds === undefined ? () => true : nameConstraints(bounds.value),
     isSignedWeakly: isSignedWeakly(der),
     keyId: hex(subjectKeyIdIn(extensions) ?? new Uint8Array()),

@@ -19,7 +19,7 @@ export function readRevocations(text: string) {
   return {
     thisUpdateMs,
     nextUpdateMs,
-    async isSignedBy({ node }: Certificate): Promise<boolean> {
+    async isSignedBy({ node }: Certificate): Promise<boolean | undefined> {
       const { subject, extensions } = readCertificate(node.raw);
       if (!isSameName(subject, issuer) || !allowsKeyUsage(extensions, 'CRLSign')) return false;
       try {
@@ -27,7 +27,7 @@ export function readRevocations(text: string) {
         return isSignedBy(der, node.publicKey, { isSha1Allowed: true });
       } catch {
         // The signature algorithm is unknown.
-        return false;
+        return undefined;
       }
     },
     has: ({ node }: Certificate): boolean => serials.has(readCertificate(node.raw).serial),

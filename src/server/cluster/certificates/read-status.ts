@@ -1,7 +1,8 @@
-import { createHash, verify, X509Certificate } from 'node:crypto';
+import { createHash, X509Certificate } from 'node:crypto';
 import {
   tags as derTags,
   extendedKeyUsages,
+  isSignedBy,
   NULL,
   objectId,
   octetString,
@@ -23,18 +24,6 @@ const tags = { sequence: derTags.sequence, good: 0x80, version: 0xa0, revoked: 0
 const SHA1 = '2b0e03021a';
 const SHA1_ID = '1.3.14.3.2.26';
 const BASIC_RESPONSE = '2b0601050507300101';
-
-/** The hash of each signature algorithm; null if the algorithm has its own. */
-const HASHES: ReadonlyMap<string, string | null> = new Map([
-  ['2a864886f70d01010b', 'sha256'],
-  ['2a864886f70d01010c', 'sha384'],
-  ['2a864886f70d01010d', 'sha512'],
-  ['2a8648ce3d040302', 'sha256'],
-  ['2a8648ce3d040303', 'sha384'],
-  ['2a8648ce3d040304', 'sha512'],
-  ['2b6570', null],
-  ['2b6571', null],
-]);
 
 interface PresentedCertificates {
   readonly node: X509Certificate;
@@ -68,15 +57,13 @@ export function readStatus(
   if (state?.content[0] !== 0) throw new Error('The responder returned an error');
   const [type, basic] = derParts(derParts(wrapped)[0]);
   if (hexOf(type) !== BASIC_RESPONSE) throw new Error('It has an unexpected format');
-  const [data, algorithm, signature, certificates] = derParts(derParts(basic)[0]);
+  const [signed] = derParts(basic);
+  const [data, , , certificates] = derParts(signed);
   const authorities = [request.authority, ...request.others].map(({ node }) => node);
   const signers = (certificates === undefined ? [] : derParts(derParts(certificates)[0]))
     .map(({ whole }) => new X509Certificate(whole))
     .filter((certificate) => maySign(certificate, authorities, request.nowMs));
-  const hash = HASHES.get(hexOf(derParts(algorithm)[0]));
-  const hasSigned = ({ publicKey }: X509Certificate) =>
-    hash !== undefined && isSigned(data, signature, hash, publicKey);
-  if (![...authorities, ...signers].some(hasSigned))
+  if (![...authorities, ...signers].some((signer) => hasSigned(signer, signed)))
     throw new Error('It is not signed by an authorised responder');
   const wanted = Buffer.concat(idOf(request));
   const responses = derParts(derParts(data).find(({ tag }) => tag === tags.sequence));
@@ -160,17 +147,11 @@ function maySign(
   );
 }
 
-function isSigned(
-  data: DerValue | undefined,
-  signature: DerValue | undefined,
-  hash: string | null,
-  key: X509Certificate['publicKey'],
-): boolean {
-  if (data === undefined || signature === undefined) return false;
+function hasSigned({ publicKey }: X509Certificate, response: DerValue | undefined): boolean {
   try {
-    return verify(hash, data.whole, key, signature.content.subarray(1));
+    return response !== undefined && isSignedBy(response.whole, publicKey);
   } catch {
-    // The key does not fit the signature algorithm.
+    // The signature algorithm is weak or unknown.
     return false;
   }
 }
