@@ -1,7 +1,9 @@
-// Checks import rules and cycles. The cruiser also succeeds when it could read no files at all, so a small
-// count is a failure here.
+// Checks import rules, cycles, and which files use cryptography. The cruiser also succeeds when it could read no
+// files at all, so a small count is a failure here.
 import { spawnSync } from 'node:child_process';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { cryptographyProblems, SECURITY_MODEL } from './cryptography-list.ts';
 
 const result = spawnSync(
   process.execPath,
@@ -35,10 +37,15 @@ for (const { rule, from, to, cycle } of errors) {
   const path = cycle ? ` (${cycle.map((step) => step.name).join(' -> ')})` : '';
   process.stdout.write(`${rule.name}: ${from} -> ${to}${path}\n`);
 }
+const read = (path) => readFileSync(path, 'utf8');
+const product = globSync('{src,console}/**/*.{ts,tsx}', { exclude: ['**/node_modules/**'] });
+const sources = new Map(product.map((path) => [path, read(path)]));
+const unlisted = cryptographyProblems(sources, read(SECURITY_MODEL));
+for (const problem of unlisted) process.stdout.write(`cryptography: ${problem}\n`);
 const MODULES_MIN = 40;
 if (totalCruised < MODULES_MIN) {
   process.stdout.write(
     `Only ${totalCruised} modules were read: the TypeScript reader is missing\n`,
   );
 }
-process.exit(errors.length > 0 || totalCruised < MODULES_MIN ? 1 : 0);
+process.exit(errors.length + unlisted.length > 0 || totalCruised < MODULES_MIN ? 1 : 0);

@@ -50,7 +50,7 @@ export interface RestoreRequest extends RestoreOptions {
   readonly signal: Cancellation;
 }
 
-/** Identifies the token that began a restore, and its kind. Tokens are random, so the hash reveals nothing. */
+/** Identifies the token that began a restore, and its kind. The hash has no key, so a chosen token could be guessed from it. */
 export function markerOf(token: string, kind: 'any' | 'plain'): Uint8Array {
   return hash('sha256', `strongroom/restore${kind === 'any' ? '' : '/plain'} ${token}`, 'buffer');
 }
