@@ -8,6 +8,8 @@ export interface Target {
   readonly addresses: readonly string[];
   /** The cluster's CA as PEM. Undefined: the system's trust store. */
   readonly caPem: string | undefined;
+  /** The name to ask for in TLS, if it isn't the host. */
+  readonly serverName?: string | undefined;
   readonly insecurePlaintext: boolean;
   readonly token: string | undefined;
   readonly namespace: string;

@@ -79,6 +79,7 @@ async function connectTo(target: Target, onNotice: (notice: Notice) => void): Pr
   const client = await connect({
     addresses: target.addresses,
     ca: target.caPem,
+    serverName: target.serverName,
     insecurePlaintext: target.insecurePlaintext,
     token: target.token,
     namespace: target.namespace,

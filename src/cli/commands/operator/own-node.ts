@@ -29,6 +29,7 @@ export async function withOwnNode<T>(
       : options.has('ca-cert')
         ? target.caPem
         : readLines(own.caFile),
+    serverName: options.has('ca-cert') ? undefined : own.serverName,
     insecurePlaintext: options.flag('insecure-plaintext') || own.insecurePlaintext,
     token: undefined,
   });

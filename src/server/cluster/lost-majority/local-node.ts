@@ -1,6 +1,6 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import { readNodeConfig } from '../../config/index.ts';
-import { tlsPaths } from '../certificates/index.ts';
+import { NODE_SERVER_NAME, tlsPaths } from '../certificates/index.ts';
 import { readControlKey } from './control-key.ts';
 
 /** The node on this machine, for people who can read its data directory. */
@@ -9,6 +9,8 @@ export interface LocalNode {
   readonly address: string;
   readonly insecurePlaintext: boolean;
   readonly caFile: string;
+  /** The name under which it shows a certificate of that CA, if other clients see the operator's own. */
+  readonly serverName: string | undefined;
   /** @throws StrongroomError `cli.file-unreadable` */
   controlKey(): Promise<string>;
 }
@@ -20,6 +22,7 @@ export function localNode(configFile: string): LocalNode {
     address: api.advertise ?? api.listen,
     insecurePlaintext: api.insecurePlaintext,
     caFile: tlsPaths(dataDir).ca,
+    serverName: api.tls === undefined ? undefined : NODE_SERVER_NAME,
     async controlKey() {
       try {
         return await readControlKey(dataDir);
