@@ -8,6 +8,7 @@
 import { backoffMs } from '../../lib/index.ts';
 import { keyRecordsOfSeal } from '../../seal/index.ts';
 import { NEW_KEY_RECORD } from '../../vault/index.ts';
+import { RECOVERIES_RECORD } from '../cluster/lost-majority/recoveries.ts';
 import {
   BACKUP_RECORD,
   type BackupState,
@@ -36,7 +37,9 @@ export function isExtraDue(records: Records, state: BackupState, nowMs: number):
 
 /** Whether a key was stored, or the seal has changed, after the last proved backup. */
 export function lacksKeys(records: Records, state: BackupState): boolean {
-  return isAnyNewer(records, state, [NEW_KEY_RECORD, RESTORED_RECORD, ...sealRecordsIn(records)]);
+  // After a restore or a recovery, that backup belongs to another history.
+  const history = [RESTORED_RECORD, RECOVERIES_RECORD];
+  return isAnyNewer(records, state, [NEW_KEY_RECORD, ...history, ...sealRecordsIn(records)]);
 }
 
 /** Whether the last proved backup has the present seal. */

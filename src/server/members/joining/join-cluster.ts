@@ -97,7 +97,13 @@ export async function joinCluster(
     check(response);
     return parseResponse(response, request.privateKeyPem, config);
   };
-  return await untilAdmitted(join, settings, options);
+  // Nodes may share one list of addresses. The node's own would let it wait for a timeout.
+  const others = settings.addresses.filter((address) => address !== addresses.api);
+  return await untilAdmitted(
+    join,
+    others.length > 0 ? { ...settings, addresses: others } : settings,
+    options,
+  );
 }
 
 async function untilAdmitted<T>(

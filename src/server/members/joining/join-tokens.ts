@@ -122,11 +122,15 @@ export class JoinTokens {
     await this.#write(new Map(spent.map(({ record }) => [joinTokenRecord(record.id), undefined])));
   }
 
-  /** Returns the region of the oldest member, because a cluster with one region seldom calls it "local". */
+  /**
+   * Returns the region of the first node, because a cluster with one region seldom calls it "local". Once that node is
+   * gone, the oldest voter counts, because the oldest member may be a read replica far away.
+   */
   async firstRegion(): Promise<string> {
     const members = await readMembers(this.#records);
-    const [oldest] = members.toSorted((a, b) => a.node - b.node);
-    return oldest?.region ?? DEFAULT_REGION;
+    const byAge = members.toSorted((a, b) => a.node - b.node);
+    const first = byAge.find(({ node, kind }) => node === 1 || kind === 'voter');
+    return first?.region ?? DEFAULT_REGION;
   }
 
   async #requireCapacity(): Promise<void> {

@@ -72,15 +72,16 @@ test('a used join token is no longer listed, and is forgotten once no retry can 
   expect(kept.size).toBe(0);
 });
 
-test('a join token without a region is for the region of the oldest member', async () => {
+test('a join token without a region is for the region of the oldest voter, once the first node is gone', async () => {
   const { all, make, kept } = tokens();
   const member = { name: 'n', kind: 'voter', apiAddress: 'a:1', peerAddress: 'a:2' } as const;
   const rest = { metricsAddress: '', version: '' };
-  for (const [node, region] of [
-    [10, 'east'],
-    [2, 'west'],
+  for (const [node, region, kind] of [
+    [10, 'east', 'voter'],
+    [3, 'west', 'voter'],
+    [2, 'south', 'replica'],
   ] as const) {
-    kept.set(memberRecord(node), encodeMember({ ...member, ...rest, node, region }));
+    kept.set(memberRecord(node), encodeMember({ ...member, ...rest, node, region, kind }));
   }
   await make();
   expect(await all.list()).toMatchObject([{ region: 'west' }]);
