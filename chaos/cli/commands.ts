@@ -15,7 +15,6 @@ import type { Environment } from '../environments/environment.ts';
 import { liveEnvironmentOf } from '../environments/live/live-environment.ts';
 import { readTarget } from '../environments/live/read-target.ts';
 import type { Target } from '../environments/live/target.ts';
-import { healLeftOver } from '../heal/heal-left-over.ts';
 import { PAGE, writeReport } from '../report/write-report.ts';
 import { fitScenario } from '../runner/fit-scenario.ts';
 import { readRecord } from '../runner/read-record.ts';
@@ -25,6 +24,7 @@ import { parseScenario } from '../scenario/parse-scenario.ts';
 import { environmentNames, type Scenario } from '../scenario/scenario.ts';
 import { vocabulary } from '../vocabulary.ts';
 import { dryRun } from './dry-run.ts';
+import { healRun } from './heal-run.ts';
 import { findScenario } from './library.ts';
 import { listView } from './list-view.ts';
 import { type ConcludeDay, prepareDay } from './prepare-day.ts';
@@ -91,7 +91,7 @@ export const chaosCommands: ChaosCommands = {
     return statusOf(record);
   },
   async heal(folder, console) {
-    showUndone(await healLeftOver(resolve(folder)), console);
+    showUndone(await healRun(resolve(folder), console), console);
     return exitStatus.ok;
   },
   async stop(folder, console) {
@@ -186,6 +186,7 @@ async function runAndShow(
       ? {}
       : {
           target: { name: target.name, cluster: target.clusterId },
+          targetFile: resolve(target.file),
           stopFile: target.stopFile,
           mayMixBuilds: target.mayMixBuilds,
         }),

@@ -14,7 +14,12 @@ const phaseWords: Readonly<Record<Phase, string>> = {
   check: 'Checking',
 };
 
-const faultSigns = { injected: '>>>', healed: '<<<', 'not felt': 'no node felt' } as const;
+const faultSigns = {
+  injected: '>>>',
+  healed: '<<<',
+  'not healed': 'NOT HEALED:',
+  'not felt': 'no node felt',
+} as const;
 
 /** Prints the progress of a run as lines for people: phases, faults, some samples, and all findings. */
 export function progressLines(

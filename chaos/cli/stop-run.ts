@@ -3,12 +3,13 @@ import { join } from 'node:path';
 import type { ChaosConsole } from '../../src/cli/index.ts';
 import { StrongroomError, sleep } from '../../src/lib/index.ts';
 import { machineClock } from '../environments/machine-clock.ts';
-import { healLeftOver, isHealed, runnerLives } from '../heal/heal-left-over.ts';
+import { isHealed, runnerLives } from '../heal/heal-left-over.ts';
 import { stopFile } from '../runner/stop-file.ts';
+import { healRun } from './heal-run.ts';
 
 const LOOK_MS = 100;
-/** How long to wait for the heal. A node that restarts may take a minute to respond. */
-const HEALED_MS = 180_000;
+/** How long to wait for the heal. A node that restarts may take a minute to respond, and two more to catch up. */
+const HEALED_MS = 300_000;
 
 /**
  * The kill switch: asks the runner of a folder to heal and exit, and waits until it has. If the runner is dead or dies
@@ -17,7 +18,7 @@ const HEALED_MS = 180_000;
  * @throws StrongroomError `cli.file-unreadable` if the folder contains no run; `cli.not-healed`.
  */
 export async function stopRun(folder: string, console: ChaosConsole): Promise<readonly string[]> {
-  if (!(await runnerLives(folder))) return healLeftOver(folder);
+  if (!(await runnerLives(folder))) return healRun(folder, console);
   await writeFile(join(folder, stopFile), 'Stopped by strongroom chaos stop\n');
   console.say('The runner was asked to stop: waiting until it has healed everything');
   const deadline = machineClock.monotonicMs() + HEALED_MS;
@@ -25,7 +26,7 @@ export async function stopRun(folder: string, console: ChaosConsole): Promise<re
     if (isHealed(folder)) return [];
     // The runner may have healed and removed its state between the two checks.
     const lives = await runnerLives(folder).catch(() => true);
-    if (!lives) return healLeftOver(folder);
+    if (!lives) return healRun(folder, console);
     await sleep(machineClock, LOOK_MS, console.signal);
   }
   throw new StrongroomError(

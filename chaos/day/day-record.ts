@@ -33,6 +33,8 @@ export const daySchema = z.object({
   builds: z.string(),
   members: z.number(),
   hasAlerts: z.boolean(),
+  /** The machine was too busy to measure times. It is set when an earlier day is read. */
+  wasBusy: z.boolean().optional(),
   exercises: z.array(exerciseSchema),
 });
 

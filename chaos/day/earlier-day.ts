@@ -1,6 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { StrongroomError } from '../../src/lib/index.ts';
+import { busyMachine } from '../runner/busy-machine.ts';
 import { readRecord } from '../runner/read-record.ts';
 import { type DayRecord, type DayResult, daySchema } from './day-record.ts';
 import { DAY_NAME } from './plan-day.ts';
@@ -12,7 +13,7 @@ import { DAY_NAME } from './plan-day.ts';
 export async function readDay(path: string): Promise<DayResult> {
   const record: DayRecord = await readRecord(/\.(?:html|json)$/.test(path) ? dirname(path) : path);
   const parsed = daySchema.safeParse(record.day);
-  if (parsed.success) return parsed.data;
+  if (parsed.success) return { ...parsed.data, wasBusy: busyMachine(record) !== undefined };
   throw new StrongroomError('cli.file-unreadable', `${path} is not the result of a standard day`);
 }
 

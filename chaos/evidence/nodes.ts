@@ -16,7 +16,10 @@ import {
 import { NodeMetrics } from './readings.ts';
 
 /** Sees that the nodes serve, that the leader reaches them, and that they have applied what it had committed. */
-export function back(cluster: Observed, nodes = namesOf(cluster)): Probe {
+export function back(
+  cluster: Pick<Observed, 'nodes' | 'observe'>,
+  nodes = namesOf(cluster),
+): Probe {
   let commit: number | undefined;
   return async () => {
     const seen = await cluster.observe();

@@ -8,11 +8,15 @@ import { isRunning } from './process-identity.ts';
 
 /**
  * Undoes what a dead runner has left behind, according to its run folder. Safe to call again.
+ * @param stillBroken checks a running cluster afterwards. If it names something, all steps stay.
  * @returns descriptions of the steps that were undone.
  * @throws StrongroomError `cli.file-unreadable`; `cli.usage` while the runner is alive; `cli.not-healed` with the steps
  * that failed, which stay in the folder.
  */
-export async function healLeftOver(folder: string): Promise<readonly string[]> {
+export async function healLeftOver(
+  folder: string,
+  stillBroken?: (targetFile: string) => Promise<string | undefined>,
+): Promise<readonly string[]> {
   const state = await readState(folder);
   if (isRunning(state.runner)) {
     throw new StrongroomError(
@@ -27,7 +31,10 @@ export async function healLeftOver(folder: string): Promise<readonly string[]> {
     if (why !== undefined) failed.push({ step, why });
   }
   if (failed.length > 0) {
-    const left = state.steps.filter((step) => failed.some((one) => one.step === step));
+    // A hook that has reported success may have done nothing, and so be the cause of the other failures.
+    const left = state.steps.filter(
+      (step) => step.id.startsWith('hook ') || failed.some((one) => one.step === step),
+    );
     await writeFile(join(folder, healStateFile), `${JSON.stringify({ ...state, steps: left })}\n`);
     const reasons = failed.map(({ step, why }) => `cannot ${step.what}: ${why}`);
     throw new StrongroomError(
@@ -35,6 +42,12 @@ export async function healLeftOver(folder: string): Promise<readonly string[]> {
       `Not everything in ${folder} was undone; try again, or do it by hand as ${healScriptFile} says\n${reasons.join('\n')}`,
     );
   }
+  const broken = state.targetFile === undefined ? undefined : await stillBroken?.(state.targetFile);
+  if (broken !== undefined)
+    throw new StrongroomError(
+      'cli.not-healed',
+      `The undo steps in ${folder} have run, but the cluster is not healed: ${broken}. Repair that, and try again`,
+    );
   for (const name of [healStateFile, healScriptFile]) await rm(join(folder, name), { force: true });
   return steps.map((step) => step.what);
 }

@@ -8,6 +8,8 @@ export interface HealState {
   readonly version: 1;
   readonly scenario: string;
   readonly ground: string;
+  /** The target file of a running cluster, with which `chaos heal` checks its members. */
+  readonly targetFile?: string | undefined;
   /** Process of the runner. It heals by itself while it is alive. */
   readonly runner: ProcessIdentity;
   readonly startedAt: string;
@@ -24,11 +26,15 @@ export const healScriptFile = 'heal.sh';
  */
 export class HealPlan {
   readonly folder: string;
-  readonly #about: Pick<HealState, 'scenario' | 'ground' | 'startedAt'>;
+  readonly #about: Pick<HealState, 'scenario' | 'ground' | 'startedAt' | 'targetFile'>;
   #steps: readonly HealStep[] = [];
+  readonly #aside = new Map<string, HealStep>();
 
   /** Writes an empty plan at once, so an unwritable folder is detected before any change. */
-  constructor(folder: string, about: Pick<HealState, 'scenario' | 'ground' | 'startedAt'>) {
+  constructor(
+    folder: string,
+    about: Pick<HealState, 'scenario' | 'ground' | 'startedAt' | 'targetFile'>,
+  ) {
     this.folder = folder;
     this.#about = about;
     mkdirSync(folder, { recursive: true });
@@ -50,6 +56,18 @@ export class HealPlan {
     if (!this.#steps.some((step) => step.id === id)) return;
     this.#steps = this.#steps.filter((step) => step.id !== id);
     this.#write();
+  }
+
+  /** Removes a step that has run, but whose success only the cluster can show. */
+  setAside(id: string): void {
+    const step = this.#steps.find((one) => one.id === id);
+    if (step !== undefined) this.#aside.set(id, step);
+    this.remove(id);
+  }
+
+  /** Adds the steps again that were set aside, because the cluster is still broken. */
+  reopen(): void {
+    for (const step of this.#aside.values()) this.add(step);
   }
 
   /** Deletes the files after everything was undone, because they would be misleading. */

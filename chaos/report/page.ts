@@ -83,7 +83,8 @@ ${runSection(record, folder)}
 
 const hashOf = (text: string) => `sha256-${createHash('sha256').update(text).digest('base64')}`;
 
-function verdictBox({ verdict, aborted, checks, objectives, faults, day }: DayRecord): Markup {
+function verdictBox(record: DayRecord): Markup {
+  const { verdict, aborted, checks, objectives, faults, day, ending } = record;
   switch (verdict.kind) {
     case 'passed': {
       const all = [
@@ -104,7 +105,7 @@ function verdictBox({ verdict, aborted, checks, objectives, faults, day }: DayRe
       return html`<div class="verdict failed"><span class="sign" aria-hidden="true">✗</span><div><strong>${words}</strong><ul>${because}</ul></div></div>`;
     }
     case 'interrupted':
-      return html`<div class="verdict interrupted"><span class="sign" aria-hidden="true">‖</span><div><strong>INTERRUPTED</strong><p>Stopped by hand and healed: it says nothing of the cluster.</p></div></div>`;
+      return html`<div class="verdict interrupted"><span class="sign" aria-hidden="true">‖</span><div><strong>INTERRUPTED</strong><p>Stopped by hand${ending?.seen === true ? ', and every member was back afterwards' : ''}. The run was not judged.</p></div></div>`;
   }
 }
 

@@ -1,4 +1,5 @@
 import type { DayRecord, DayResult, ExerciseResult } from '../day/day-record.ts';
+import { busyMachine } from '../runner/busy-machine.ts';
 import { harmOf } from '../runner/finding-words.ts';
 import { formatDuration } from '../scenario/units.ts';
 import { formatCount, plural } from './format.ts';
@@ -19,7 +20,7 @@ export function summaryOf(record: DayRecord): readonly SummaryPart[] {
     'What clients noticed': whatClientsNoticed(record),
     'Whether anything was lost': whatWasLost(record),
     'Which alerts fired': day && alertSentences(day),
-    'What changed': day && whatChanged(day, earlierDay),
+    'What changed': day && whatChanged(day, earlierDay, busyMachine(record) !== undefined),
   };
   return Object.entries(parts).flatMap(([heading, sentences]) =>
     sentences === undefined ? [] : { heading, sentences },
@@ -96,13 +97,20 @@ function alertSentences({ hasAlerts, exercises }: DayResult): readonly string[] 
   return sentences.length > 0 ? sentences : ['No exercise that was played should or did fire one.'];
 }
 
-function whatChanged(day: DayResult, earlier: DayResult | undefined): readonly string[] {
+function whatChanged(
+  day: DayResult,
+  earlier: DayResult | undefined,
+  isBusy: boolean,
+): readonly string[] {
   if (earlier === undefined) return ['There is no earlier report to compare with.'];
+  const withTimes = !isBusy && earlier.wasBusy !== true;
   const changes = day.exercises.flatMap((now) => {
     const before = earlier.exercises.find(({ title }) => title === now.title);
     if (before === undefined) return [];
-    const both = day.hasAlerts && earlier.hasAlerts;
-    return exerciseChanges(now, before, both).map((change) => `${now.title}: ${change}.`);
+    const withAlerts = day.hasAlerts && earlier.hasAlerts;
+    return exerciseChanges(now, before, { withAlerts, withTimes }).map(
+      (change) => `${now.title}: ${change}.`,
+    );
   });
   const when = earlier.startedAt.slice(0, 16).replace('T', ' ');
   const where = day.cluster === earlier.cluster ? '' : ' on another cluster';
@@ -112,16 +120,26 @@ function whatChanged(day: DayResult, earlier: DayResult | undefined): readonly s
     `The earlier day was on ${when} UTC${where}, and its verdict was "${earlier.verdict}".`,
     ...differs('The software', earlier.builds || 'unknown', day.builds || 'unknown'),
     ...differs('The number of servers', earlier.members, day.members),
-    ...(changes.length > 0 ? changes : ['No exercise went noticeably better or worse.']),
+    ...(withTimes
+      ? []
+      : ['Times are not compared, because a machine was too busy to measure them.']),
+    ...(changes.length > 0
+      ? changes
+      : [`${withTimes ? 'No' : 'Otherwise, no'} exercise went noticeably better or worse.`]),
   ];
 }
 
-function exerciseChanges(now: ExerciseResult, before: ExerciseResult, withAlerts: boolean) {
+function exerciseChanges(
+  now: ExerciseResult,
+  before: ExerciseResult,
+  { withAlerts, withTimes }: Readonly<Record<'withAlerts' | 'withTimes', boolean>>,
+) {
+  const compare: typeof timeChange = withTimes ? timeChange : () => [];
   if (now.outcome !== before.outcome)
     return [`it was ${OUTCOMES[now.outcome]} this time, and ${OUTCOMES[before.outcome]} before`];
   if (now.outcome !== 'played' || !now.clients || !before.clients) return [];
   if (now.variant !== before.variant) return ['it used another fault, so it is not compared'];
-  const changes = timeChange('the longest wait', before.clients.slowestMs, now.clients.slowestMs);
+  const changes = compare('the longest wait', before.clients.slowestMs, now.clients.slowestMs);
   if (now.clients.failed !== before.clients.failed)
     changes.push(`failed requests went from ${before.clients.failed} to ${now.clients.failed}`);
   if (!withAlerts) return changes;
@@ -131,7 +149,7 @@ function exerciseChanges(now: ExerciseResult, before: ExerciseResult, withAlerts
     const nowMs = alert?.afterMs;
     const beforeMs = earlier?.afterMs;
     if (nowMs !== undefined && beforeMs !== undefined)
-      changes.push(...timeChange(`the time until ${name} fired`, beforeMs, nowMs));
+      changes.push(...compare(`the time until ${name} fired`, beforeMs, nowMs));
     else if (nowMs !== beforeMs)
       changes.push(
         `${name} fired ${nowMs === undefined ? 'before, but not this time' : 'this time, but not before'}`,

@@ -112,8 +112,10 @@ export class FaultRun {
     const heal = await this.#await(probes.after, 'heal');
     if (interrupted.aborted) return true;
     record.evidence = { injection, heal };
-    if (!heal.seen) delete record.healthyAt;
-    return heal.seen;
+    if (heal.seen) return true;
+    delete record.healthyAt;
+    this.#report('not healed');
+    return false;
   }
 
   /** Injects the fault, and resolves when its heal is due. */
@@ -250,16 +252,18 @@ export class FaultRun {
     const record = this.#record;
     if (!records.includes(record)) return;
     if (this.#fault.lasting && this.#undos.length > 0) record.healedAt ??= now();
+    let isUndone = true;
     for (const { what, action } of this.#undos.reverse()) {
       try {
         await action();
       } catch (error) {
         // The remaining undo steps still run.
+        isUndone = false;
         record.error ??= `Cannot ${what}: ${errorMessage(error)}`;
       }
     }
-    if (record.healedAt !== undefined) record.healthyAt = now();
-    this.#report('healed');
+    if (isUndone && record.healedAt !== undefined) record.healthyAt = now();
+    this.#report(isUndone ? 'healed' : 'not healed');
   }
 
   async #await(probe: Probe, of: keyof typeof WAIT_MS): Promise<Sighting> {
@@ -283,7 +287,7 @@ export class FaultRun {
     };
   }
 
-  #report(what: 'injected' | 'healed' | 'not felt'): void {
+  #report(what: 'injected' | 'healed' | 'not healed' | 'not felt'): void {
     const { fault, nodes } = this.#record;
     this.#parts.progress({ kind: 'fault', what, fault, nodes, at: this.#parts.now() });
   }

@@ -44,8 +44,8 @@ export interface RunRecord {
   readonly aborted: AssertionRecord | undefined;
   readonly checks: readonly CheckRecord[];
   /**
-   * Whether every member was back, unsealed and caught up at the end. Absent in older records, and if the run was
-   * interrupted or had no steady state.
+   * Whether every member was back, unsealed and caught up at the end. Absent in older records, if the run had no
+   * steady state, and if it was interrupted without having touched a running cluster.
    */
   readonly ending?: Sighting;
   readonly verdict: Verdict;
@@ -95,7 +95,7 @@ export interface FaultRecord {
   readonly felt?: boolean;
   /**
    * What the cluster showed while the fault lasted, and after its heal. A run passes only if both were seen. `heal` is
-   * absent if the run was interrupted, and the whole field if the fault could not be injected.
+   * absent if a run on its own cluster was interrupted, and the whole field if the fault could not be injected.
    */
   readonly evidence?: { readonly injection: Sighting; readonly heal?: Sighting };
   /** Details of the fault, such as the files and bytes that were changed. */

@@ -10,9 +10,13 @@ export interface WorkloadHistory {
   readonly readsFromLeader: boolean;
 }
 
+/** A client that was served as usual for this long had recovered. */
+const CALM_MS = 2_000;
+
 /**
  * Returns the time from `from` until the writes of every client were acknowledged again. For each client, this is the
- * first acknowledged write after its last operation that began before `until` and failed or was held up.
+ * first acknowledged write after its last operation that began before `until` and failed or was held up. Operations
+ * that are only slow after a calm time count with their own duration, because writes worked until then.
  * @returns 0 if no client was held up; null if some client never wrote again; undefined if no client writes.
  */
 function writeRecovery(
@@ -26,9 +30,9 @@ function writeRecovery(
   if (clients.length === 0) return undefined;
   let recovery = 0;
   for (const { history, operations } of clients) {
-    const at = recoveredAt(operations, history, from, until);
-    if (at === undefined) return null;
-    recovery = Math.max(recovery, at - from);
+    const ms = longestOutage(operations, history, from, until);
+    if (ms === undefined) return null;
+    recovery = Math.max(recovery, ms);
   }
   return recovery;
 }
@@ -47,8 +51,8 @@ function byClient(entries: readonly Entry[]): readonly (readonly Entry[])[] {
   return lists.map((one) => one.sort((a, b) => a.calledAt - b.calledAt));
 }
 
-/** @returns `from` if nothing was held up; undefined if no write followed the last disturbed operation. */
-function recoveredAt(
+/** @returns 0 if nothing was held up; undefined if no write followed the last disturbed operation. */
+function longestOutage(
   operations: readonly Entry[],
   { heldUpOver, readsFromLeader }: WorkloadHistory,
   from: number,
@@ -64,12 +68,33 @@ function recoveredAt(
     one.returnedAt > from &&
     one.calledAt < until &&
     (isHeldUp(one) || (one.outcome !== 'ok' && one.returnedAt <= until));
-  const last = operations.findLastIndex(isDisturbed);
-  const slow = operations[last];
-  if (slow === undefined) return from;
+  const disturbed = operations.filter(isDisturbed);
+  let longest = 0;
+  let beganAt = from;
+  for (const [at, one] of disturbed.entries()) {
+    const calmSince = disturbed[at - 1]?.returnedAt ?? from;
+    if (one.outcome !== 'ok') beganAt = from;
+    else if (one.calledAt - calmSince > CALM_MS) beganAt = one.calledAt;
+    const next = disturbed[at + 1];
+    if (next !== undefined && next.calledAt - one.returnedAt <= CALM_MS) continue;
+    const endedAt = writtenAgainAt(operations, one, from);
+    if (endedAt === undefined && next === undefined) return undefined;
+    longest = Math.max(longest, (endedAt ?? one.returnedAt) - beganAt);
+  }
+  return longest;
+}
+
+/** The time of the first acknowledged write from a disturbed operation on. */
+function writtenAgainAt(
+  operations: readonly Entry[],
+  slow: Entry,
+  from: number,
+): number | undefined {
   if (isWritten(slow)) return slow.returnedAt;
   // A write that was called before the fault proves nothing, because it may have taken effect before the fault.
-  const later = operations.slice(last + 1).filter((one) => one.calledAt >= from);
+  const later = operations
+    .slice(operations.indexOf(slow) + 1)
+    .filter((one) => one.calledAt >= from);
   const written = later.find(isWritten);
   if (written !== undefined) return written.returnedAt;
   // A slow read that was answered at the end of the run left no time for a write. The leader served it.

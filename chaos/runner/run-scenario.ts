@@ -13,6 +13,7 @@ import type { Progress } from './progress.ts';
 import { RECORD_VERSION, type RunRecord, type Verdict } from './record.ts';
 import { type PhaseTimes, ScenarioRun } from './scenario-run.ts';
 import { watchForStop } from './stop-file.ts';
+import { stillBroken } from './verdict.ts';
 
 export interface RunOptions {
   readonly seed: number;
@@ -26,6 +27,7 @@ export interface RunOptions {
   readonly programVersion: string;
   /** The running cluster on which the scenario runs, for the record. */
   readonly target?: RunRecord['target'];
+  readonly targetFile?: string;
   /** Accepts nodes with different builds even if no fault causes that. The difference is only reported. */
   readonly mayMixBuilds?: boolean;
   /** Another file that ends the run as soon as it exists, like Ctrl-C, in addition to the one in the run's folder. */
@@ -45,10 +47,10 @@ export async function runScenario(
 ): Promise<RunRecord> {
   const needs = needsOf(scenario);
   await refuseUnfit(scenario, environment, needs);
-  const { folder, seed } = input;
+  const { folder, seed, targetFile } = input;
   const workers = workersOf(environment, input);
   const startedAt = new Date().toISOString();
-  const about = { scenario: scenario.name, ground: environment.name, startedAt };
+  const about = { scenario: scenario.name, ground: environment.name, startedAt, targetFile };
   await mkdir(join(folder, 'histories'), { recursive: true });
   await writeFile(join(folder, 'scenario.yaml'), scenario.text);
   const healPlan = new HealPlan(folder, about);
@@ -75,8 +77,11 @@ export async function runScenario(
   } finally {
     await cluster[Symbol.asyncDispose]();
   }
-  if (healPlan.steps.length === 0) healPlan.done();
-  else record = { ...record, verdict: notHealed(record.verdict, healPlan.steps, folder) };
+  // A cluster that was started for the run is gone by now.
+  const broken = cluster.aftermath === undefined ? [] : stillBroken(record);
+  if (healPlan.steps.length === 0 && broken.length === 0) healPlan.done();
+  else record = { ...record, verdict: notHealed(record.verdict, broken, healPlan.steps, folder) };
+  if (broken.length > 0) healPlan.reopen();
   await writeFile(join(folder, 'run.json'), `${JSON.stringify(record, undefined, 1)}\n`);
   options.progress({ kind: 'verdict', verdict: record.verdict, folder });
   return record;
@@ -102,10 +107,15 @@ async function startOn(environment: Environment, scenario: Scenario, options: St
   }
 }
 
-/** Steps that the environment could not undo stay in the heal plan. A run that leaves such steps has failed. */
-function notHealed(verdict: Verdict, steps: readonly HealStep[], folder: string): Verdict {
-  const because = steps.map(
-    ({ what }) => `not healed: could not ${what}; strongroom chaos heal ${folder} tries again`,
+/** A run that leaves something broken, or steps that it could not undo, has failed, also if it was interrupted. */
+function notHealed(
+  verdict: Verdict,
+  broken: readonly string[],
+  steps: readonly HealStep[],
+  folder: string,
+): Verdict {
+  const because = [...broken, ...steps.map(({ what }) => `could not ${what}`)].map(
+    (why) => `not healed: ${why}; strongroom chaos heal ${folder} tries again`,
   );
   return {
     kind: 'failed',

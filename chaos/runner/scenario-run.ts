@@ -159,6 +159,13 @@ export class ScenarioRun {
     return this.#parts.signal.aborted;
   }
 
+  /** Ends the waits for evidence of heals. A running cluster stays, so its heals are awaited also after Ctrl-C. */
+  get #healsAbandoned(): AbortSignal {
+    return this.#cluster.aftermath === undefined
+      ? this.#parts.signal
+      : new AbortController().signal;
+  }
+
   #isSteady(): boolean {
     // No faults are injected if the nodes unexpectedly run different builds.
     return this.steadyState.every((one) => one.holds) && this.#unlikeAtFirst === undefined;
@@ -196,7 +203,7 @@ export class ScenarioRun {
       cluster: this.#cluster,
       now: () => this.#now(),
       progress: this.#parts.progress,
-      interrupted: this.#parts.signal,
+      interrupted: this.#healsAbandoned,
       faultNamed: this.#parts.faultNamed,
       waitMs: this.#parts.waitMs,
     });
@@ -213,13 +220,17 @@ export class ScenarioRun {
   async #settle(): Promise<void> {
     const { signal, waitMs } = this.#parts;
     await sleep(this.#cluster.clock, this.#scenario.settleMs, signal);
-    if (this.#interrupted) return;
-    const isUnhealed = this.faults.some(({ evidence }) => evidence?.heal?.seen === false);
+    const abandoned = this.#healsAbandoned;
+    if (abandoned.aborted || (this.#interrupted && this.faults.length === 0)) return;
+    const isUnhealed = this.faults.some(
+      ({ evidence, healedAt, healthyAt }) =>
+        evidence?.heal?.seen === false || (healedAt !== undefined && healthyAt === undefined),
+    );
     const deadline = this.#now() + (waitMs?.heal ?? ENDING_MS[isUnhealed ? 'unhealed' : 'healed']);
     using lookout = new Lookout(this.#cluster.clock, () => this.#now());
     lookout.start(back(this.#cluster));
-    const ending = await lookout.until(() => deadline, signal);
-    if (!this.#interrupted) this.ending = ending;
+    const ending = await lookout.until(() => deadline, abandoned);
+    if (!abandoned.aborted) this.ending = ending;
   }
 
   async #check(): Promise<void> {

@@ -1,6 +1,13 @@
 import { formatQuantity, measures } from '../scenario/measures.ts';
 import { describeFinding } from './finding-words.ts';
-import type { AssertionRecord, CheckRecord, FaultRecord, Sighting, Verdict } from './record.ts';
+import type {
+  AssertionRecord,
+  CheckRecord,
+  FaultRecord,
+  RunRecord,
+  Sighting,
+  Verdict,
+} from './record.ts';
 import { neverRecovered } from './recovery.ts';
 
 interface Findings {
@@ -52,6 +59,14 @@ export function verdictOf(found: Findings, { interrupted }: { interrupted: boole
   if (notChecked.length > 0 && notChecked.length === found.checks.length)
     return { kind: 'failed', because: notChecked.map((one) => `nothing was checked: ${one}`) };
   return notChecked.length === 0 ? { kind: 'passed' } : { kind: 'passed', notChecked };
+}
+
+/** What was last seen to be wrong with the cluster: with its members, or else with a fault whose heal did not show. */
+export function stillBroken({ faults, ending }: Pick<RunRecord, 'faults' | 'ending'>): string[] {
+  if (ending?.seen === false) return [ending.what];
+  return faults.flatMap(({ evidence }) =>
+    evidence?.heal?.seen === false ? [evidence.heal.what] : [],
+  );
 }
 
 /** A fault counts only if the cluster showed both it and its heal. */

@@ -89,7 +89,7 @@ export class HookSwitch {
   async #heal(key: string, state: HookState): Promise<void> {
     await runCommand(fillIn(this.#hook.heal, state.words), this.#hook.timeoutMs);
     this.#targets.delete(key);
-    this.#healPlan.remove(this.#id(key));
+    this.#healPlan.setAside(this.#id(key));
   }
 
   readonly #id = (key: string) => `hook ${this.#name} ${key}`;

@@ -1,8 +1,7 @@
-import { randomBytes } from 'node:crypto';
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StrongroomClient } from '../../../src/client/index.ts';
-import { errorMessage, hasCode, StrongroomError, sleep } from '../../../src/lib/index.ts';
+import { errorMessage, StrongroomError, sleep } from '../../../src/lib/index.ts';
 import type { HealPlan } from '../../heal/heal-plan.ts';
 import type { Capability } from '../capabilities.ts';
 import type { Cluster, UndoCommands, VaultClient, VaultClientOptions } from '../environment.ts';
@@ -18,24 +17,22 @@ import { commandInPod } from './platforms/kubernetes.ts';
 import { PlatformControls } from './platforms/platform-controls.ts';
 import { checkNodes } from './preflight.ts';
 import { localAuditFile } from './read-target.ts';
+import { RunNamespace } from './run-namespace.ts';
 import type { Target } from './target.ts';
 
-const CALL_MS = 10_000;
 const UP_MS = 60_000;
 const POLL_MS = 200;
-const NAME_BYTES = 6;
-const NAMESPACE_STEP = 'namespace';
 
 /**
  * A cluster that exists before and after the run. Everything that the run writes (secrets, tokens, policies) is in a
- * separate namespace, which is deleted at the end.
+ * separate namespace, which is deleted or emptied at the end.
  */
 export class LiveCluster implements Cluster {
   readonly clock = machineClock;
   readonly nodes: Target['nodes'];
   readonly controls: FaultControls;
   readonly aftermath: UndoCommands;
-  readonly namespace: string;
+  readonly #namespace: RunNamespace;
   readonly #target: Target;
   readonly #healPlan: HealPlan;
   readonly #connection: Connection;
@@ -55,20 +52,23 @@ export class LiveCluster implements Cluster {
     needs: ReadonlySet<Capability>,
     faults: readonly string[],
   ): Promise<LiveCluster> {
-    const cluster = new LiveCluster(await connectTo(target), healPlan);
+    const connection = await connectTo(target);
+    const namespace = await RunNamespace.choose(connection.admin).catch(async (error: unknown) => {
+      await connection[Symbol.asyncDispose]();
+      throw error;
+    });
+    const cluster = new LiveCluster(connection, healPlan, namespace);
     try {
       await cluster.#prepare(needs, faults);
-      await cluster.#makeNamespace();
+      await cluster.#namespace.open();
       return cluster;
     } catch (error) {
-      // The token may not create a namespace, so there is nothing to delete.
-      if (hasCode(error, 'auth.permission-denied')) healPlan.remove(NAMESPACE_STEP);
       await cluster[Symbol.asyncDispose]();
       throw error;
     }
   }
 
-  private constructor(connection: Connection, healPlan: HealPlan) {
+  private constructor(connection: Connection, healPlan: HealPlan, namespace: string) {
     const { target, platform } = connection;
     this.#connection = connection;
     this.#target = target;
@@ -76,7 +76,10 @@ export class LiveCluster implements Cluster {
     this.#admin = connection.admin;
     this.#addresses = connection.addresses;
     this.#platform = platform && new PlatformControls(platform, connection, healPlan);
-    this.namespace = `chaos-${randomBytes(NAME_BYTES).toString('hex')}`;
+    this.#namespace = new RunNamespace(namespace, connection.admin, {
+      plan: (id, what, command) => this.#plan(id, what, command),
+      done: (id) => healPlan.remove(id),
+    });
     this.nodes = target.nodes;
     const untilUp = (node: string) => this.#untilUp(node);
     this.#controls = new LiveControls({ target, healPlan, untilUp, platform: this.#platform });
@@ -90,7 +93,7 @@ export class LiveCluster implements Cluster {
   async client({ prefer, region, token }: VaultClientOptions = {}): Promise<VaultClient> {
     const first = prefer === undefined ? undefined : this.#addresses.get(prefer);
     const client = await clientOf(this.#target, {
-      namespace: this.namespace,
+      namespace: this.#namespace.path,
       ...(first === undefined ? {} : { first }),
       ...(region === undefined ? {} : { region }),
       ...(token === undefined ? {} : { token }),
@@ -135,8 +138,8 @@ export class LiveCluster implements Cluster {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.heal();
     await Promise.all(this.#clients.map((client) => client.close()));
-    // If the namespace cannot be deleted now, the step stays in the plan.
-    await this.#deleteNamespace().catch(() => undefined);
+    // If the namespace cannot be cleaned up now, the step stays in the plan.
+    await this.#namespace.close().catch(() => undefined);
     await this.#platform?.close().catch(() => undefined);
     await this.#connection[Symbol.asyncDispose]();
   }
@@ -174,31 +177,6 @@ export class LiveCluster implements Cluster {
     ];
     const step = { id, what, kind: 'strongroom', args: [...args, ...connection] } as const;
     this.#healPlan.add({ ...step, tokenFile, ...rest });
-  }
-
-  async #makeNamespace(): Promise<void> {
-    const path = this.namespace;
-    this.#plan(NAMESPACE_STEP, `delete the namespace ${path}`, {
-      args: ['namespace', 'delete', path, '--yes'],
-      unless: 'namespace.not-found',
-    });
-    await this.#admin.call('namespace.create', { path }, { timeoutMs: CALL_MS });
-    const mount = { path: 'secret', type: 'kv' };
-    const { mounts } = await this.#admin.call('namespace.listMounts', {}, { namespace: path });
-    if (!mounts.some((one) => one.path.replace(/\/$/, '') === mount.path))
-      await this.#admin.call('namespace.mount', mount, { namespace: path, timeoutMs: CALL_MS });
-  }
-
-  async #deleteNamespace(): Promise<void> {
-    if (!this.#healPlan.steps.some(({ id }) => id === NAMESPACE_STEP)) return;
-    try {
-      await this.#admin.call('namespace.delete', { path: this.namespace });
-    } catch (error) {
-      if (!hasCode(error, 'namespace.not-found')) throw error;
-    }
-    this.#healPlan.remove(NAMESPACE_STEP);
-    // If the token may not purge it, the namespace goes after the cluster's waiting time.
-    await this.#admin.call('deleted.purge', { items: [this.namespace] }).catch(() => undefined);
   }
 
   async #untilUp(node: string): Promise<void> {

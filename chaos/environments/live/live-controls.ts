@@ -24,7 +24,7 @@ export class LiveControls {
   readonly #parts: Parts;
   readonly #switches: ReadonlyMap<HookName, HookSwitch>;
   readonly #local: LocalProcesses | undefined;
-  /** Nodes that were killed or stopped and have not responded since. */
+  /** Nodes that were killed or stopped and have not been awaited since. */
   readonly #away = new Set<string>();
 
   constructor(parts: Parts) {
@@ -84,8 +84,9 @@ export class LiveControls {
   }
 
   async #untilBack(node: string): Promise<void> {
-    await this.#parts.untilUp(node);
+    // A node is awaited only once. If it stays away, the runner's last look at the members names it.
     this.#away.delete(node);
+    await this.#parts.untilUp(node);
   }
 
   #process(): Required<Omit<ProcessControl, 'useBuild' | 'cutPower'>> {

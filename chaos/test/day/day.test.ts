@@ -167,6 +167,27 @@ test('a comparison names longer waits and alerts that no longer fire', () => {
   expect(textOf({ ...now, earlierDay: now.day })).toContain('No exercise went noticeably');
 });
 
+test('times are not compared if the machine was too busy on either day', async () => {
+  const quiet = dayOf(90_000);
+  const slow = { latency: { median: 5, p99: 9, max: 4_000 } };
+  const processor = { usedMs: 100, waitedMs: 400 };
+  const samples = quiet.samples.map((one) => ({
+    ...one,
+    processor,
+    writes: { ...one.writes, ...slow },
+  }));
+  const busy = dayOf(90_000, undefined, { samples });
+  const folder = newFolder();
+  writeFileSync(join(folder, 'run.json'), JSON.stringify(busy));
+  for (const record of [
+    { ...busy, earlierDay: quiet.day },
+    { ...quiet, earlierDay: await readDay(folder) },
+  ]) {
+    expect(textOf(record)).toContain('Times are not compared');
+    expect(textOf(record)).not.toContain('the longest wait');
+  }
+});
+
 test('a comparison names an alert that no longer becomes pending', () => {
   const before = dayOf(30_000, { rules: [rule], episodes: [pending] });
   const now = dayOf(30_000, { rules: [rule], episodes: [] });

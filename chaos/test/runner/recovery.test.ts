@@ -51,6 +51,15 @@ test('recovery lasts until the last write that was held up', () => {
   });
 });
 
+test('a late slow request counts with its own duration, and a late failure from the fault on', () => {
+  const until = (late: Operation) => [...usual(10, 10_000), late, ...usual(10, 20_000, 10_900)];
+  const slow = did('write', 10_020, 858);
+  expect(recovery([until(slow)])).toEqual({ injection: 858, heal: 0 });
+  expect(recovery([until({ ...slow, outcome: 'maybe' })])?.injection).toBe(7_910);
+  const outage = [...usual(10, STEADY_MS), did('write', 3_010, 1_200), ...usual(10, 10_000, 4_220)];
+  expect(recovery([[...outage, slow, ...usual(10, 20_000, 10_900)]])?.injection).toBe(1_210);
+});
+
 test('a distant client whose writes are always slow does not count as interrupted', () => {
   // Each write takes half a second, both before and after the fault.
   expect(recovery([usual(10, 20_000), usual(500, 20_000)])).toEqual({ injection: 0, heal: 0 });
@@ -104,7 +113,7 @@ test('a client without a steady state is judged as the others of its workload ar
 
 test('a slow read at the end of a run is not an endless outage, but a failed write is', () => {
   const client = [...usual(10, 18_000), did('read', 18_010, 1_500)];
-  expect(recovery([client])?.heal).toBe(7_510);
+  expect(recovery([client])?.heal).toBe(1_500);
   const failed = did('write', 18_010, 1_500, { outcome: 'maybe' });
   expect(recovery([[...usual(10, 18_000), failed]])?.heal).toBeNull();
 });

@@ -327,6 +327,40 @@ hooks:
     await becomesAsBefore();
   });
 
+  test('names a voter that stays frozen after Ctrl-C, and keeps its heal plan until it is back', async () => {
+    const pid = processes().get('voter-2');
+    writeFileSync(file('resume.sh'), 'true');
+    const idle = target(
+      'idle',
+      `local: data
+allow: [pause]
+hooks:
+  process.pause:
+    inject: [sh, -c, "kill -STOP ${pid}"]
+    heal: [sh, ${file('resume.sh')}]
+`,
+    );
+    const step = '{ at: 200ms, for: 50s, fault: pause, on: voter-2 }';
+    const child = run(scenario('h', step, 60_000), idle, 'idle', 'h');
+    try {
+      await child.said('down voter-2');
+      child.interrupt();
+      const { status, out } = await child.ended();
+      expect([status, out]).toEqual([3, expect.stringMatching(/FAILED\n.*not healed: .*voter-2/)]);
+      expect(readFileSync(file('h/report.html'), 'utf8')).toMatch(/not healed: [^<]*voter-2/);
+      const again = await Strongroom.run('chaos', 'heal', file('h'));
+      expect(again.err).toMatch(/the cluster is not healed: .*voter-2/);
+      expect(again.status).not.toBe(0);
+
+      writeFileSync(file('resume.sh'), `kill -CONT ${pid}`);
+      const healed = await Strongroom.run('chaos', 'heal', file('h'));
+      expect(healed).toMatchObject({ status: 0, out: 'done: heal process.pause of voter-2\n' });
+      await isAsBefore();
+    } finally {
+      if (pid !== undefined) process.kill(pid, 'SIGCONT');
+    }
+  }, 400_000);
+
   test('can be healed from its state file after its runner dies', async () => {
     const step = '{ at: 200ms, for: 50s, fault: kill, on: follower }';
     const child = run(scenario('f', step, 60_000), killAllowed(), 'trial', 'f');
