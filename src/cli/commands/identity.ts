@@ -103,6 +103,18 @@ export const identityCommands: CommandTable = {
     operation: 'identity.deleteEntity',
     done: (name) => `Entity "${name}" removed, if it existed`,
   },
+  'entity tidy': {
+    about: 'delete unused entities that logins have created and nobody has configured',
+    flags: {
+      '--unused-for <duration>': flag.duration(
+        'also those without a login for this long; default: only those of purged auth methods',
+      ),
+      '--dry-run': 'only list them',
+      '--yes': "confirm; this can't be undone",
+    },
+    noPolicy: 'it needs update and sudo on identity/entity/tidy',
+    run: tidy,
+  },
   group: { about: 'manage groups of users and programs' },
   'group list': { about: 'list groups', ...list, operation: 'identity.listGroups' },
   'group read': { about: 'show a group with its members', ...one, operation: 'identity.getGroup' },
@@ -183,4 +195,21 @@ async function accessorOf(cli: Cli, auth: string): Promise<string> {
   const found = mounts.find(({ path }) => path === trimSlashes(auth));
   if (found !== undefined) return found.accessor;
   throw usageError(`Cannot find an auth method at ${JSON.stringify(auth)}`);
+}
+
+async function tidy(cli: Cli): Promise<void> {
+  const dryRun = cli.options.flag('dry-run');
+  if (!dryRun && !cli.options.flag('yes'))
+    throw usageError('Cannot delete entities without --yes: --dry-run lists them');
+  const unusedForMs = cli.options.number('unused-for') ?? 0;
+  const ids: string[] = [];
+  let after = '';
+  do {
+    const page = await cli.call('identity.tidyEntities', { dryRun, unusedForMs, after });
+    ids.push(...page.ids);
+    after = page.next;
+  } while (after !== '');
+  const count = ids.length === 1 ? '1 entity' : `${ids.length} entities`;
+  const lines = dryRun ? [...ids, `Would delete ${count}`] : [`Deleted ${count}`];
+  cli.print({ document: { dryRun, ids }, table: () => `${lines.join('\n')}\n` });
 }

@@ -119,7 +119,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     consentPlugin(parts.consents),
     wrappingPlugin(parts.wrapping, parts.approvals),
     approvalPlugin(parts.approvals),
-    identityPlugin(),
+    identityPlugin(parts.deleted.storage),
     aiAgentPlugin(),
     oauthPlugin(parts.signedTokens),
     factorPlugin(parts.factors),

@@ -39,7 +39,7 @@ export function readEntity(
 export function newEntityRecord(random: Random, nowMs: number, id = newUuid(random)): EntityRecord {
   return {
     id,
-    name: `entity_${id.slice(0, 8)}${id.slice(-12)}`,
+    name: generatedName(id),
     policies: [],
     metadata: {},
     disabled: false,
@@ -49,6 +49,10 @@ export function newEntityRecord(random: Random, nowMs: number, id = newUuid(rand
     createdAtMs: nowMs,
     updatedAtMs: nowMs,
   };
+}
+
+export function generatedName(id: string): string {
+  return `entity_${id.slice(0, 8)}${id.slice(-12)}`;
 }
 
 /** Writes an entity and its name index. @param previous the previous record, whose name may differ. */

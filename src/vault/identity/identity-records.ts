@@ -140,6 +140,10 @@ export interface EntityRecord {
   readonly agentUntilMs?: number;
   /** Whether it came from the snapshot of another vault. */
   readonly isImported?: boolean;
+  /** An administrator has written the entity or its alias. Absent in older records. */
+  readonly isManaged?: true;
+  /** When the alias whose login created the entity was removed with its auth method. */
+  readonly loginGoneAtMs?: number;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
 }

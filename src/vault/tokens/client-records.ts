@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Uuid } from '../../barrier/index.ts';
-import { identityArea, identityKind } from '../identity/identity-records.ts';
+import { type EntityRecord, identityArea, identityKind } from '../identity/identity-records.ts';
 import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
 import { Setting } from '../records/setting.ts';
@@ -24,7 +24,9 @@ export interface CountingSettings {
 
 /** The default settings for counting clients, as in Vault. */
 const SETTINGS: CountingSettings = { isOn: true, reportMonths: 12, retentionMonths: 24 };
-const setting = new Setting<CountingSettings>('client-counting');
+const setting = new Setting<CountingSettings & { readonly changedAtMs?: number }>(
+  'client-counting',
+);
 
 /** The stand-in auth method for tokens that no auth method issued. */
 export const BY_HAND = 'token';
@@ -34,11 +36,16 @@ export const clientArea = (namespace: Uuid): RecordArea =>
   identityArea(namespace, identityKind.client);
 
 export function countingSettings(storage: StorageView): CountingSettings {
-  return setting.read(storage) ?? SETTINGS;
+  const { isOn, reportMonths, retentionMonths } = setting.read(storage) ?? SETTINGS;
+  return { isOn, reportMonths, retentionMonths };
 }
 
-export function putCountingSettings(storage: StorageTransaction, settings: CountingSettings): void {
-  setting.put(storage, settings);
+export function putCountingSettings(
+  storage: StorageTransaction,
+  settings: CountingSettings,
+  nowMs: number,
+): void {
+  setting.put(storage, { ...settings, changedAtMs: nowMs });
 }
 
 /** Months since the year 0, in UTC. */
@@ -86,6 +93,32 @@ export function countClient(
   };
   const expiresAtMs = monthStartMs(month + 1 + retentionMonths);
   storage.put(clientArea(namespace), at, encodeRecord(client), { expiresAtMs });
+}
+
+/**
+ * A time from which an entity has certainly received no token. Each time that was not counted may have been a use.
+ * @param mount only its tokens count.
+ */
+export function issuedUntilMs(
+  storage: StorageView,
+  { namespace, entity, nowMs }: { namespace: Uuid; entity: EntityRecord; nowMs: number },
+  mount?: string,
+): number {
+  const stored = setting.read(storage) ?? { ...SETTINGS, changedAtMs: 0 };
+  const countedSinceMs = Math.max(
+    stored.isOn ? (stored.changedAtMs ?? nowMs) : nowMs,
+    monthStartMs(monthOf(nowMs) - stored.retentionMonths),
+  );
+  const uncountedMs =
+    entity.createdAtMs > countedSinceMs
+      ? 0
+      : Math.min(countedSinceMs, entity.loginGoneAtMs ?? nowMs);
+  const bytes = storage.get(clientArea(namespace), [`${ENTITY}${entity.id}`]);
+  const { seen }: ClientRecord = bytes === undefined ? { seen: {} } : decodeRecord(bytes);
+  const times = mount === undefined ? Object.values(seen).flat() : (seen[mount] ?? []);
+  // Only the first use in a month is recorded.
+  const ends = times.map((time) => monthStartMs(monthOf(time * 1000) + 1));
+  return Math.max(uncountedMs, mount === undefined ? entity.updatedAtMs : 0, ...ends);
 }
 
 /** Tokens without an identity count as one client if they have the same policies. */

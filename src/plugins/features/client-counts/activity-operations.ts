@@ -81,7 +81,7 @@ function settingsOperations(): readonly Operation[] {
       response: { revision },
       run: {
         kind: 'write',
-        handle({ storage }, request) {
+        handle({ storage, nowMs }, request) {
           const before = countingSettings(storage);
           const settings: CountingSettings = {
             isOn: request.isOn ?? before.isOn,
@@ -91,7 +91,7 @@ function settingsOperations(): readonly Operation[] {
           if (settings.reportMonths < 1) throw invalid('default_report_months must be at least 1');
           if (settings.retentionMonths < 1 || settings.retentionMonths > RETENTION_MONTHS_MAX)
             throw invalid(`retention_months must be 1 to ${RETENTION_MONTHS_MAX}`);
-          putCountingSettings(storage, settings);
+          putCountingSettings(storage, settings, nowMs);
           return {};
         },
       },

@@ -151,7 +151,12 @@ async function putAlias(c: WriteContext, input: AliasChange) {
       putEntity(storage, namespace, without(before, nowMs), before.entity);
   }
   putAliasIndex(storage, namespace, alias, entity.id);
-  const changed = { ...entity, aliases: [...others, alias], updatedAtMs: nowMs };
+  const changed: EntityRecord = {
+    ...entity,
+    aliases: [...others, alias],
+    isManaged: true,
+    updatedAtMs: nowMs,
+  };
   putEntity(storage, namespace, changed, readEntity(storage, namespace, entity.id));
   return { id: alias.id, canonicalId: entity.id };
 }

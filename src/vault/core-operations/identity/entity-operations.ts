@@ -81,6 +81,7 @@ function changeEntity(c: WriteContext, request: MessageOf<typeof messages.putEnt
     ...settingsOf(request, before),
     name: name ?? base.name,
     disabled: request.disabled ?? base.disabled,
+    isManaged: true,
     updatedAtMs: nowMs,
   };
   putEntity(storage, namespace, record, before);
@@ -88,17 +89,25 @@ function changeEntity(c: WriteContext, request: MessageOf<typeof messages.putEnt
 }
 
 export function describeEntity({ storage, namespace }: ReadContext, record: EntityRecord) {
-  const { aliases, groups: _, agent: __, agentUntilMs: ___, isImported: ____, ...fields } = record;
-  const groupOf = (id: string) => readGroup(storage, namespace.uuid, id);
+  const { id, name, policies, metadata, disabled, aliases, mergedIds, createdAtMs, updatedAtMs } =
+    record;
+  const groupOf = (group: string) => readGroup(storage, namespace.uuid, group);
   const found = directGroups(record, groupOf);
-  const direct = found.map(({ id }) => id);
-  const all = groupsAbove(found, groupOf).map(({ id }) => id);
+  const direct = found.map((group) => group.id);
+  const all = groupsAbove(found, groupOf).map((group) => group.id);
   return {
-    ...fields,
+    id,
+    name,
+    policies,
+    metadata,
+    disabled,
+    mergedIds,
+    createdAtMs,
+    updatedAtMs,
     namespaceId: namespaceId(namespace),
     aliases: aliases.map((alias) => describeAlias(alias, record.id)),
     directGroupIds: direct,
-    inheritedGroupIds: all.filter((id) => !direct.includes(id)),
+    inheritedGroupIds: all.filter((group) => !direct.includes(group)),
   };
 }
 

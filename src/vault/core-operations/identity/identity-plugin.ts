@@ -1,5 +1,5 @@
 import type { Plugin } from '../../plugin/plugin.ts';
-
+import type { StorageAccess } from '../../storage/storage-access.ts';
 import { aliasOperations } from './alias-operations.ts';
 import { entityOperations } from './entity-operations.ts';
 import { groupAliasOperations } from './group-alias-operations.ts';
@@ -7,9 +7,10 @@ import { groupOperations } from './group-operations.ts';
 import { identityImporters } from './identity-importers.ts';
 import { lookupOperations } from './lookup-operations.ts';
 import { mergeOperation } from './merge-operation.ts';
+import { tidyOperation } from './tidy-operation.ts';
 
 /** The plug-in `identity.*`, for people and programs, whichever auth methods they use. */
-export function identityPlugin(): Plugin {
+export function identityPlugin(storage: StorageAccess): Plugin {
   return {
     kind: 'system',
     type: 'identity',
@@ -21,6 +22,7 @@ export function identityPlugin(): Plugin {
       ...groupAliasOperations(),
       ...lookupOperations(),
       mergeOperation(),
+      tidyOperation(storage),
     ],
     importers: identityImporters,
     errors: { 'identity.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
