@@ -52,6 +52,16 @@ describe('commands that name a path', () => {
     expect((await run(['delete', 'a/b'], { 'DELETE a/b': {} })).status).toBe(0);
   });
 
+  it("accept Vault's write -f, and still take -f as the field if it has one", async () => {
+    const answers = { 'PUT transit/keys/k': answer };
+    const printed = async (line: string) => (await run(line.split(' '), answers)).out;
+    const all = await printed('write transit/keys/k');
+    for (const line of ['-f transit/keys/k', 'transit/keys/k -f', '-force transit/keys/k a=b/c'])
+      expect(await printed(`write ${line}`)).toBe(all);
+    expect(await printed('write -f ttl transit/keys/k')).toBe('90');
+    expect(await printed('write transit/keys/k -f ttl')).toBe('90');
+  });
+
   it('turn a repeated key into a list, also next to a whole document', async () => {
     const answers = { 'PUT auth/userpass/users/ana': {} };
     const written = await run(

@@ -1,8 +1,11 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openToken, pinFromFile, type TokenAddress } from '../../src/hsm/index.ts';
 import { compilerInstalled, FaultyModule } from '../harness/faulty-module.ts';
 import { checksThat, labelsIn, startCheck, tokenFieldsOf } from '../harness/hsm-check.ts';
 import { PIN, SoftHsm, softHsmInstalled, tokenOptions } from '../harness/softhsm.ts';
+import { Strongroom } from '../harness/strongroom-process.ts';
 
 const OTHER_KEY = `strongroom/${'0'.repeat(32)}/hsm/g1`;
 
@@ -28,6 +31,13 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('operator check-hsm', (
       ...flags,
     );
   };
+
+  it('checks the HSM of an offline machine, whose file has only hsms', async () => {
+    const file = join(hsm.directory, 'offline.json');
+    writeFileSync(file, JSON.stringify({ hsms: [tokenFieldsOf(address, hsm.pinFile())] }));
+    const { status, out } = await Strongroom.run('operator', 'check-hsm', '-c', file);
+    expect([status, out]).toEqual([0, expect.stringContaining('managed key ecdsa-p256')]);
+  });
 
   it('destroys its own keys and no others after Ctrl-C, also a repeated one', async () => {
     const check = start();

@@ -20,6 +20,7 @@ export function normaliseFlags(args: readonly string[]): string[] {
   const flags = end === -1 ? args : args.slice(0, end);
   return [
     ...flags.flatMap((arg, at) => {
+      if (isForce(args, at)) return [];
       const [, typedName = '', value] = /^--?([a-z][a-z-]+)(?:=([^]*))?$/.exec(arg) ?? [];
       if (typedName === '') return [arg];
       const name = ALIASES[typedName] ?? typedName;
@@ -33,6 +34,17 @@ export function normaliseFlags(args: readonly string[]): string[] {
     }),
     ...args.slice(flags.length),
   ];
+}
+
+/**
+ * Whether an argument is the flag of `vault write -f PATH`, which allows a request without data and is not needed here.
+ * `-f` is also short for `--field`, which it stays if it has a value and another argument can be the path.
+ */
+function isForce(args: readonly string[], at: number): boolean {
+  if (args[0] !== 'write' && args[0] !== 'patch') return false;
+  if (args[at] !== '-f') return /^--?force$/.test(args[at] ?? '') && !args[at - 1]?.startsWith('-');
+  const paths = args.flatMap((arg, index) => (/^[^-@=][^=]*\//.test(arg) ? [index] : []));
+  return at === args.length - 1 || paths.join() === String(at + 1);
 }
 
 /** `-renewable=false` becomes `--no-renewable`, and `-orphan=false` is dropped. */

@@ -2,7 +2,7 @@ export { type ForeignSealConfig, parseForeignSeal } from './foreign-seal-schema.
 export type { HsmConfig } from './hsm-schema.ts';
 export { LiveConfig } from './live-config.ts';
 export { makeNamedFolder, readNamedCa, readNamedFile } from './named-files.ts';
-export { parseNodeConfig, readHsmsConfig, readNodeConfig } from './read-config.ts';
+export { hasOnlyHsms, parseNodeConfig, readHsmsConfig, readNodeConfig } from './read-config.ts';
 export {
   address,
   type NodeConfig,

@@ -106,6 +106,12 @@ export function readHsmsConfig(file: string): NodeConfig['hsms'] {
   return hsmsWith(hsms, (path) => resolve(folder, homePath(path, folder)));
 }
 
+/** Whether a file has nothing but `hsms`, so that it is not meant for a node. */
+export function hasOnlyHsms(file: string): boolean {
+  const hsmsAlone = z.strictObject({ hsms: z.array(z.unknown()) });
+  return hsmsAlone.safeParse(parseDocument(readText(file)).toJSON()).success;
+}
+
 function hsmsWith(
   hsms: NodeConfig['hsms'],
   absolute: (path: string) => string,

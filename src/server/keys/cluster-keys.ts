@@ -35,13 +35,13 @@ type Found = Iterable<Omit<DeclaredKey, 'seenAt'> | Omit<UnseenKeys, 'seenAt'>>;
 
 type NodeParts = Needs<'live' | 'records' | 'peers'>;
 
-/** Lists the keys of the seal, the keyring and the nodes' TLS. It contacts no HSM. */
+/** Lists the keys of the seal, the keyring and the nodes. It contacts no HSM. */
 export function clusterKeys(node: NodeParts, parts: Parts): readonly (DeclaredKey | UnseenKeys)[] {
   const at = (seenAt: string, found: Found) => [...found].map((one) => ({ ...one, seenAt }));
   return [
     ...at('sys/seal-status', sealKeys(node, parts)),
     ...at('sys/key-status', keyringKeys(node, parts)),
-    ...at('sys/seal-status', tlsKeys(node, parts)),
+    ...at('sys/seal-status', nodeKeys(node, parts)),
   ];
 }
 
@@ -185,7 +185,7 @@ function* keyringKeys({ records }: NodeParts, { keyring, keyringDueMs }: Parts):
   };
 }
 
-function* tlsKeys(
+function* nodeKeys(
   { records, identity, peers }: NodeParts,
   { trustedPem, apiCertificate, reports }: Parts,
 ): Found {
@@ -206,7 +206,9 @@ function* tlsKeys(
     };
   for (const [node, report] of [...reports].sort(([a], [b]) => a - b)) {
     if (report === undefined) {
-      yield { unseen: `The TLS key and the HSMs of node ${node}, which does not answer` };
+      yield {
+        unseen: `The TLS key, the audit key and the HSMs of node ${node}, which does not answer`,
+      };
       continue;
     }
     const endsAtMs = report.details.certificateEndsMs;
@@ -216,8 +218,15 @@ function* tlsKeys(
       purpose: 'TLS of a node',
       place: `The data directory of node ${node}`,
       certificate: node === identity.node ? peers.tls().certificatePem : undefined,
+      createdAtMs: report.details.certificateBeginsMs,
       rotatesAtMs: Math.max(0, endsAtMs - RENEWAL_MS_MAX),
       endsAtMs,
+    };
+    yield {
+      name: `sys/cluster/audit/${node}`,
+      algorithm: 'ed25519',
+      purpose: "Signs the heads of a node's audit log",
+      place: `The data directory of node ${node}`,
     };
   }
   if (apiCertificate !== undefined)

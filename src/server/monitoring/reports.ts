@@ -61,6 +61,7 @@ export function reportOf(
     version,
     details: {
       certificateEndsMs: describeCertificate(parts.peers.tls().certificatePem).notAfterMs,
+      certificateBeginsMs: describeCertificate(parts.peers.tls().certificatePem).notBeforeMs,
       clock: { wallMs: clock.machineMs(), standing: clock.standing() },
       isGlassBroken: status.isGlassBroken,
       dataFormat: DATA_FORMAT,

@@ -123,7 +123,10 @@ describe.skipIf(!softHsmInstalled)('an offline root CA', () => {
     write('leaf.pem', certificate);
     expect(verifyLeaf()).toContain('leaf.pem: OK');
     expect(checkAgainst(1)).toContain('intermediate.pem: OK');
-    ceremony('verify ceremony-2 --certificate intermediate.pem');
+    write('chain.pem', read('intermediate.pem') + read('root-ca/root.pem') + read('leaf.pem'));
+    expect(ceremony('verify ceremony-2 --certificate chain.pem')).toMatch(
+      /Issuing CA was signed in this.*\n.*Root CA has the key that signed.*\n.*example.org has another key/,
+    );
     ceremony('verify ceremony-2 --certificate leaf.pem', 3);
   });
 

@@ -63,7 +63,8 @@ test.runIf(softHsmInstalled)(
       /seal\/wrap +2 .* - +Encrypts/,
       /seal\/wrap +3 .*pending/,
       /cluster\/ca .*ecdsa-p256/,
-      /cluster\/nodes\/2 /,
+      /cluster\/nodes\/2 (?!.*age-unknown)/,
+      /cluster\/audit\/2 .*ed25519/,
       /managed-keys\/pkcs11\/root .*HSM "hsm"/,
       /transit\/keys\/k .*HSM, managed key \w+ *\n/,
     ])

@@ -1,4 +1,4 @@
-import { createHash, createPublicKey, type KeyObject } from 'node:crypto';
+import { createHash, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { homePath, StrongroomError } from '../../../lib/index.ts';
 import {
   authorityKeysIn,
@@ -15,6 +15,8 @@ export interface CheckedCertificate {
   readonly key: string | null;
   /** An offline root signed exactly this certificate in the ceremony. */
   readonly signedHere?: true;
+  /** Its key has signed a certificate of the ceremony that the file contains. */
+  readonly isSigner?: true;
 }
 
 /**
@@ -29,12 +31,17 @@ export function certificatesOf(
 ): { readonly checked: readonly CheckedCertificate[]; readonly faults: readonly string[] } {
   const keys = authorityKeysIn(records);
   const signed = evidenceFrom(records, 'sign-draft').map((result) => result?.signed);
-  const checked = publicKeysIn(file).map(({ subject, publicKey, raw }): CheckedCertificate => {
+  const found = publicKeysIn(file);
+  const signedRaws = found.flatMap(({ raw }) =>
+    raw !== undefined && signed.includes(raw.toString('base64')) ? [raw] : [],
+  );
+  const checked = found.map(({ subject, publicKey, raw }): CheckedCertificate => {
     const spki = publicKey.export({ type: 'spki', format: 'der' });
     const fingerprint = createHash('sha256').update(spki).digest('hex');
     const key = keys.find((candidate) => candidate.fingerprint === fingerprint)?.key ?? null;
-    const isSigned = raw !== undefined && signed.includes(raw.toString('base64'));
-    return isSigned ? { subject, key, signedHere: true } : { subject, key };
+    if (signedRaws.some((one) => one === raw)) return { subject, key, signedHere: true };
+    const isSigner = signedRaws.some((one) => new X509Certificate(one).verify(publicKey));
+    return isSigner ? { subject, key, isSigner } : { subject, key };
   });
   if (signed.length > 0 && keys.length === 0) {
     const isSigned = checked.some(({ signedHere }) => signedHere);

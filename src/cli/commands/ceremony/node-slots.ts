@@ -1,6 +1,17 @@
 import { type CeremonyEnvironment, ENGINE_HSM } from '../../../seal/ceremony/index.ts';
-import { type HsmConfig, readNodeConfig } from '../../../server/config/index.ts';
+import {
+  type HsmConfig,
+  hasOnlyHsms,
+  readHsmsConfig,
+  readNodeConfig,
+} from '../../../server/config/index.ts';
 import type { CliIo } from '../../io.ts';
+
+/** Like `tokensOfConfig`, but it also accepts the file of a machine without a node. */
+export async function tokensOfMachine(io: CliIo, file: string): ReturnType<typeof tokensOfConfig> {
+  if (!hasOnlyHsms(file)) return await tokensOfConfig(io, file);
+  return { slots: [], hsms: await engineTokens(io, readHsmsConfig(file)) };
+}
 
 /** Returns how a node reaches its HSMs, for commands that read the tokens directly. */
 export async function tokensOfConfig(

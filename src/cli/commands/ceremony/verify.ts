@@ -177,11 +177,11 @@ function remarksOf({ attestations, certificates, deviations }: Report): readonly
       ...proved.map((fact) => `Attestation of slot ${slot}: ${fact}`),
       ...unchecked.map((fact) => `Attestation of slot ${slot}, not checked: ${fact}`),
     ]),
-    ...certificates.map(({ subject, key, signedHere }) =>
-      signedHere
-        ? `${subject} was signed in this ceremony`
-        : `${subject} has ${key === null ? 'another key' : `key "${key}" of this ceremony`}`,
-    ),
+    ...certificates.map(({ subject, key, signedHere, isSigner }) => {
+      if (signedHere) return `${subject} was signed in this ceremony`;
+      if (key !== null) return `${subject} has key "${key}" of this ceremony`;
+      return `${subject} has ${isSigner ? 'the key that signed in this ceremony' : 'another key'}`;
+    }),
     ...deviations.map((deviation) => `Deviation: ${deviation}`),
   ];
 }

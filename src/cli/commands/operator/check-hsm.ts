@@ -13,7 +13,9 @@ export const checkHsmCommand: CommandTable = {
     about: 'find out what works with an HSM, using temporary keys; needs no cluster',
     args: { '[name]': 'a seal slot, or hsm/NAME for an entry of hsms; default: all' },
     flags: {
-      '-c, --config <file>': flag.text('configuration of a node', { isRequired: true }),
+      '-c, --config <file>': flag.text('configuration of a node, or a file with only hsms', {
+        isRequired: true,
+      }),
       '--all-key-types': 'also try P-521, RSA-3072 and RSA-4096, which can take minutes',
       '--after-wrong-pin': 'log in although the token has counted a wrong PIN',
     },
@@ -24,8 +26,8 @@ export const checkHsmCommand: CommandTable = {
 
 async function checkHsm(cli: Cli, name?: string): Promise<number> {
   const { io, options } = cli;
-  const { tokensOfConfig } = await import('../ceremony/node-slots.ts');
-  const configured = await tokensOfConfig(io, options.text('config') ?? '');
+  const { tokensOfMachine } = await import('../ceremony/node-slots.ts');
+  const configured = await tokensOfMachine(io, options.text('config') ?? '');
   const tokens = configured.slots.filter((slot) => slot.kind === 'pkcs11');
   const all = [...tokens, ...configured.hsms];
   const isWanted = (slot: { readonly name: string }) => !name || slot.name === name;

@@ -16,6 +16,7 @@ export const pinAttemptSchema = z.object({
 const reportDetailsSchema = z.object({
   /** When the node's certificate expires; 0 if the node does not say. */
   certificateEndsMs: z.number().default(0),
+  certificateBeginsMs: z.number().optional(),
   /** The end of the node's Raft log, if it has one. */
   logTerm: z.number().optional(),
   logIndex: z.number().optional(),
