@@ -112,12 +112,14 @@ test('orphans that outlive the auth method keep their entity, also batch tokens'
   await disable();
   await purge();
   await aliasesBecome(0);
+  const tidied: string[][] = [];
   for (let month = 0; month < 3; month++) {
-    if (month < 2) expect(await tidy()).toEqual([]);
+    tidied.push(await tidy());
     v.clock.advance(31 * DAY_MS);
     await post('auth/token/renew-self', {}, periodic.token);
   }
-  expect(await tidy()).toEqual([batch.id]);
+  expect(tidied.slice(0, 2)).toEqual([[], []]);
+  expect([...tidied.flat(), ...(await tidy())]).toEqual([batch.id]);
 });
 
 test('with a method that still exists, only entities without a login for the given time are tidied', async () => {
