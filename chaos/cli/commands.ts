@@ -29,6 +29,7 @@ import { findScenario } from './library.ts';
 import { listView } from './list-view.ts';
 import { type ConcludeDay, prepareDay } from './prepare-day.ts';
 import { progressLines } from './progress-lines.ts';
+import { refuseConsent } from './refuse-consent.ts';
 import { simulateSeeds } from './simulate-seeds.ts';
 import { stopRun } from './stop-run.ts';
 import { verdictView } from './verdict-view.ts';
@@ -139,6 +140,7 @@ async function locate(
   const target = await readTarget(live.target, names);
   const fitted = fitScenario(scenario, target);
   if (!isDry) await confirm(target, live.yes, console);
+  await refuseConsent(fitted, target);
   const faults = fitted.timeline.map(({ fault }) => fault);
   return { scenario: fitted, ground: liveEnvironmentOf(target, faults), target, isDry };
 }

@@ -34,8 +34,10 @@ export function healRun(folder: string, console: ChaosConsole): Promise<readonly
       try {
         return await missingMembers(targetFile, isOver, console);
       } catch (error) {
-        if (hasCode(error, ...UNUSABLE))
-          return void console.say(`The members were not checked: ${errorMessage(error)}`);
+        if (hasCode(error, ...UNUSABLE)) {
+          console.say(`The members were not checked: ${errorMessage(error)}`);
+          return undefined;
+        }
         if (isOver()) return errorMessage(error);
       }
       await sleep(machineClock, LOOK_MS);
@@ -61,8 +63,8 @@ async function missingMembers(
   const probe = back({ nodes, observe });
   for (;;) {
     const { seen, what } = await probe();
-    if (seen) return void console.say(what);
-    if (isOver()) return what;
+    if (seen) console.say(what);
+    if (seen || isOver()) return seen ? undefined : what;
     await sleep(machineClock, LOOK_MS);
   }
 }

@@ -47,6 +47,12 @@ test.runIf(softHsmInstalled)(
     await inside('secrets disable secret --yes');
     expect((await play()).out).toContain('Verdict: PASSED');
     expect(await contents()).toEqual(emptied);
+    const rotation = 'for: 1s, fault: rotate, with: { what: kek, slot: hsm }';
+    writeFileSync(
+      join(cluster.folder, 'busy.yaml'),
+      SCENARIO.replace('fault: transfer-leadership', rotation),
+    );
+    expect((await play()).err).toContain('needs the custodians');
     expect(await json('operator dual-control requests')).toMatchObject({ requests: [] });
     expect(await json('namespace list')).toMatchObject({ namespaces: [expect.anything()] });
   },

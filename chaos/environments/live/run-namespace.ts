@@ -24,14 +24,8 @@ export class RunNamespace {
 
   /** Chooses the namespace, and changes nothing. */
   static async choose(admin: StrongroomClient): Promise<string> {
-    const { enabled } = await admin
-      .call('seal.getDualControl', {}, { timeoutMs: CALL_MS })
-      .catch((error: unknown) => {
-        // Early releases have no dual control.
-        if (hasCode(error, 'request.unknown-operation')) return { enabled: false };
-        throw error;
-      });
-    return enabled ? REUSED : `chaos-${randomBytes(NAME_BYTES).toString('hex')}`;
+    const isReused = await hasDualControl(admin);
+    return isReused ? REUSED : `chaos-${randomBytes(NAME_BYTES).toString('hex')}`;
   }
 
   constructor(path: string, admin: StrongroomClient, undo: UndoCommands) {
@@ -135,6 +129,15 @@ export class RunNamespace {
     });
 }
 
+export async function hasDualControl(admin: StrongroomClient): Promise<boolean> {
+  const status = await admin
+    .call('seal.getDualControl', {}, { timeoutMs: CALL_MS })
+    // Early releases have no dual control.
+    .catch(ignoring('request.unknown-operation'));
+  return status?.enabled === true;
+}
+
 const ignoring = (code: Parameters<typeof hasCode>[1]) => (error: unknown) => {
   if (!hasCode(error, code)) throw error;
+  return undefined;
 };

@@ -46,7 +46,7 @@ export async function prepareGameDay(cluster: ProductionCluster): Promise<AsyncD
     cluster: clusterId,
     'token-file': 'production.token',
     'ca-file': 'production-ca.pem',
-    allow: ['kill', 'rolling-restart', 'transfer-leadership'],
+    allow: ['kill', 'rolling-restart', 'transfer-leadership', 'rotate'],
     hooks: { 'process.kill': hook('kill'), 'process.stop': hook('stop') },
   };
   writeFileSync(join(cluster.folder, 'production.yaml'), JSON.stringify(target));
