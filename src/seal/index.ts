@@ -7,7 +7,7 @@ export type { Envelope } from './envelope.ts';
 export { openKms } from './kms/index.ts';
 export { allowedOfMember, isLeadersOwn, proofOfRoot } from './member-writes.ts';
 export { createSeal } from './node-seal.ts';
-export { loginsInCopy } from './pin-record.ts';
+export { decodePinState, loginsInCopy, REJECTED_MAX } from './pin-record.ts';
 export {
   boxesRecord,
   CEREMONIES_RECORD,

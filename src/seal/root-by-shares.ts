@@ -12,7 +12,7 @@ import { currentRoot, type Root } from './root.ts';
 import type { SealOptions } from './seal.ts';
 import { resealForShares } from './slots/shamir-slot.ts';
 
-type Parts = Pick<SealOptions, 'records' | 'random'>;
+type Parts = Pick<SealOptions, 'records' | 'random' | 'onShares'>;
 
 /**
  * The root that enough shares open. The holders have agreed by entering them, so a seal by hand is lifted, and
@@ -30,6 +30,7 @@ export async function rootByShares(
   for (const envelope of envelopes) {
     const root = openedBy(parts, layout, envelope, secret);
     if (root === undefined) continue;
+    await parts.onShares?.(root.secret, root.id);
     await lift(parts, layout, envelope, secret, root);
     return root;
   }

@@ -105,6 +105,8 @@ export interface SealOptions {
   readonly opensKeyring?: (root: SecretBytes, rootId: string) => boolean;
   /** Whether this node's root key was replaced after a compromise. The node then seals unless it opens the new one. */
   readonly isRootLeaked?: () => boolean;
+  /** Called when shares have opened the root key, before anything needs a leader. It must not reject or retain the key. */
+  readonly onShares?: (root: SecretBytes, rootId: string) => Promise<void>;
   /** Passes the root key from the previous seal of this process to this one, and from this one to the next. */
   readonly retainedRoot?: RetainedRoot;
 }

@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { requireResponse, VaultHttp } from '../../client/vault-http/index.ts';
-import { caFileOf, type LocalCluster, type LocalNode } from './layout.ts';
+import { trustedBy } from './clients.ts';
+import type { LocalCluster, LocalNode } from './layout.ts';
 import type { MemberState, ReadOptions } from './member-state.ts';
 import { lastReady } from './start-node.ts';
 
@@ -9,11 +9,12 @@ export class NodeReader implements Disposable {
   readonly #node: LocalNode;
   readonly #http: VaultHttp;
 
-  constructor(node: LocalNode, { options: { data, insecurePlaintext } }: LocalCluster) {
+  constructor(node: LocalNode, cluster: LocalCluster) {
+    const { insecurePlaintext } = cluster.options;
     this.#node = node;
     this.#http = new VaultHttp({
       addresses: [`${insecurePlaintext ? 'http' : 'https'}://${node.apiAddress}`],
-      ...(insecurePlaintext ? {} : { ca: readFileSync(caFileOf(data), 'utf8') }),
+      ...(insecurePlaintext ? {} : { ca: trustedBy(cluster) }),
     });
   }
 

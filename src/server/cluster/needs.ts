@@ -49,7 +49,7 @@ export interface ClusterParts {
 
 /** The port for other nodes, and the certificate that this node shows when it calls them. */
 export interface OwnPeerPort {
-  readonly port: Pick<PeerPort, 'addService' | 'answer'>;
+  readonly port: Pick<PeerPort, 'addService' | 'answer' | 'answerExpired'>;
   /** Returns this node's certificate, as of its last renewal. */
   readonly tls: () => NodeTls;
   renewed(tls: NodeTls): void;

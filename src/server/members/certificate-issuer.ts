@@ -1,7 +1,16 @@
 import type { Barrier } from '../../barrier/index.ts';
-import { type Clock, type Random, StrongroomError, utf8Bytes, utf8Text } from '../../lib/index.ts';
+import {
+  type Clock,
+  earliestMs,
+  invariant,
+  type Random,
+  StrongroomError,
+  utf8Bytes,
+  utf8Text,
+} from '../../lib/index.ts';
 import {
   type ClusterCa,
+  describeCertificate,
   hostOf,
   issueNodeCertificate,
   namesForHosts,
@@ -56,7 +65,7 @@ export class CertificateIssuer {
     previousEndMs?: number,
   ): Promise<Admitted> {
     const own = [member.apiAddress, member.peerAddress].map(hostOf);
-    const certificate = await issueNodeCertificate(this.#ca(), {
+    const certificate = await issueNodeCertificate(this.#ca(this.#openBarrier()), {
       clusterId: this.#deps.clusterId,
       node: member.node,
       role: member.kind === 'replica' ? 'replica' : 'voter',
@@ -69,10 +78,28 @@ export class CertificateIssuer {
     return { member, certificate };
   }
 
-  #ca(): ClusterCa {
+  /**
+   * Signs a successor of this node's expired certificate, with the same node, role and hosts.
+   * @param machineMs the time by which it has expired. The voters may not have confirmed it, so both times are covered.
+   */
+  reissue(expiredPem: string, csrPem: string, barrier: Barrier, machineMs: number) {
+    const { identity, role, hosts, notAfterMs } = describeCertificate(expiredPem);
+    invariant(identity !== undefined, "A node's certificate names the node");
+    const jump = { steadyMs: earliestMs(this.#deps.clock), landedAtMs: machineMs };
+    return issueNodeCertificate(this.#ca(barrier), {
+      ...identity,
+      ...((role === 'replica' || role === 'voter') && { role }),
+      ...namesForHosts(hosts),
+      csrPem,
+      previousEndMs: notAfterMs,
+      clock: { wallMs: () => machineMs, jump: () => jump },
+      random: this.#deps.random,
+    });
+  }
+
+  #ca(barrier: Barrier): ClusterCa {
     const { name, place } = signingKey(this.#deps.records);
     const record = this.#deps.records.get(name);
-    const barrier = this.#openBarrier();
     if (record === undefined) {
       throw new StrongroomError(
         'seal.uninitialized',

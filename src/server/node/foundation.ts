@@ -9,7 +9,7 @@ import {
 import type { NodeId } from '../../raft/index.ts';
 import type { Store } from '../../store/index.ts';
 import { RestoreFence } from '../backups/restore/restore-fence.ts';
-import type { NodeTls } from '../cluster/certificates/index.ts';
+import { hasExpired, type NodeTls } from '../cluster/certificates/index.ts';
 import type { RestoreFenceDeps } from '../cluster/consensus/participation.ts';
 import { startReplica } from '../cluster/consensus/replica.ts';
 import { restartPastFork } from '../cluster/consensus/restart-past-fork.ts';
@@ -128,7 +128,13 @@ async function rebuild(
   tls: NodeTls,
   signal: Cancellation,
 ): Promise<void> {
-  const { identity, members, store, log, version } = options;
+  const { identity, members, store, clock, log, version } = options;
+  if (hasExpired(tls.certificatePem, clock.wallMs())) {
+    throw new StrongroomError(
+      'cluster.certificate-invalid',
+      `Cannot rebuild the state (${because}): the certificate has expired, if the clock is right, and without a state the node cannot renew it; remove the node, empty its data directory and join it again`,
+    );
+  }
   if (identity.kind === 'voter') {
     using _desk = await openRebuildResponder({
       self: { clusterId: identity.clusterId, node: identity.node as NodeId, incarnation: 1 },
@@ -136,9 +142,9 @@ async function rebuild(
       version,
       members,
       applied: () => store.revision,
-      port: new PeerPort({ tls, clock: options.clock }),
+      port: new PeerPort({ tls, clock }),
       listen: (port) => listenForPeers(port, options),
-      clock: options.clock,
+      clock,
       log,
     });
     await catchUp(options, signal);

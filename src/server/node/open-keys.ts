@@ -1,4 +1,4 @@
-import { createPinGuard, MixedRandom } from '../../hsm/index.ts';
+import { createPinGuard, MixedRandom, type PinGuard } from '../../hsm/index.ts';
 import { equalBytes } from '../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../lib/jobs/index.ts';
 import { createSeal, proofOfRoot, type Seal } from '../../seal/index.ts';
@@ -44,8 +44,9 @@ export async function openKeys(foundation: Foundation, contacts: LastContacts) {
   const outageMs = () => keyring.barrier() && late.vault.ifSet()?.ageLimits().outageMs;
   const restarts = openOutageRestarts(foundation, keyring, outageMs, closers);
   const region = await openRegionalPins(foundation, contacts, outageMs, closers);
+  const slotGuards = openSlotGuards(foundation, pinGuard);
   const guards = {
-    pinGuard,
+    ...slotGuards,
     regionalPins: region.regionalPins,
     restartObstacle: restarts.obstacle,
   };
@@ -61,6 +62,7 @@ export async function openKeys(foundation: Foundation, contacts: LastContacts) {
     keyring,
     sealRecords: records,
     restarts,
+    slotGuards,
     seal,
     hsms,
     foreignSeals,
@@ -95,6 +97,20 @@ function openSealRecords(foundation: Foundation, keyring: KeyringKeeper) {
   });
 }
 
+/** What guards every login of this node to the token of a slot. */
+function openSlotGuards(foundation: Foundation, pinGuard: PinGuard) {
+  const { config, identity, random } = foundation;
+  return {
+    pinGuard,
+    markSecrets: markSecretsIn(config.dataDir, random),
+    onWrittenOff() {
+      void runGuarded(foundation, 'retirement', () => retire(config.dataDir, identity.node)).then(
+        () => foundation.end(removed(identity.node)),
+      );
+    },
+  };
+}
+
 function openSeal(foundation: Foundation, keyring: KeyringKeeper, deps: SealDeps): Seal {
   const { identity, clock, random, log, metrics, closers, late } = foundation;
   const config = foundation.live.current;
@@ -107,7 +123,6 @@ function openSeal(foundation: Foundation, keyring: KeyringKeeper, deps: SealDeps
     random,
     log: log.child({ part: 'seal' }),
     metrics,
-    markSecrets: markSecretsIn(config.dataDir, random),
     retainedRoot: foundation.retainedRoot,
     prestarted: foundation.prestarted,
     askVoters: (slot, envelope) => askVoters(foundation, late.exchange.get().calls, slot, envelope),
@@ -115,11 +130,7 @@ function openSeal(foundation: Foundation, keyring: KeyringKeeper, deps: SealDeps
     opensKeyring: (key, id) =>
       opensKeyring(identity.clusterId, { key, id }, deps.records.read(KEYRING_RECORD)),
     isRootLeaked: () => keyring.isRootLeaked(),
-    onWrittenOff() {
-      void runGuarded(foundation, 'retirement', () =>
-        retire(foundation.config.dataDir, identity.node),
-      ).then(() => foundation.end(removed(identity.node)));
-    },
+    onShares: async (key, id) => await late.onShares.ifSet()?.({ key, id }),
   });
   closers.own('seal', seal);
   seal.onUnsealed((key, id) => keyring.open({ key, id }));

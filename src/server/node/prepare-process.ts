@@ -20,6 +20,7 @@ import type { Participation } from '../cluster/consensus/participation.ts';
 import type { Exchange } from '../cluster/peers/peer-exchange.ts';
 import type { prepareFormat } from '../cluster/upgrades/formats-in-use.ts';
 import type { LiveConfig } from '../config/index.ts';
+import type { Root } from '../keys/keyring-keeper.ts';
 import { type AskPin, tokenAddresses } from '../keys/slots.ts';
 import { holdDataDirectory } from '../machine/data-directory/hold.ts';
 import { deleteCopies } from '../machine/data-directory/state-copies.ts';
@@ -102,6 +103,7 @@ function lateParts() {
   return {
     participation: new Late<Participation>('place in the cluster'),
     seal: new Late<Seal>('seal'),
+    onShares: new Late<(root: Root) => Promise<void>>('renewal of an expired certificate'),
     health: new Late<NodeHealth>('health check'),
     exchange: new Late<Exchange>('connection to other nodes'),
     formats: new Late<Parameters<typeof prepareFormat>[0]>('reports of other nodes'),

@@ -18,6 +18,7 @@ import type { Foundation } from './foundation.ts';
 import { openControls } from './open-controls.ts';
 import { type Core, openCore } from './open-core.ts';
 import { mixInHsm } from './open-keys.ts';
+import { openSelfRenewal } from './self-renewal.ts';
 
 const API_GRACE_MS = 3_000;
 const CERTIFICATE_LOOK_MS = 10_000;
@@ -35,12 +36,13 @@ export async function openService(foundation: Foundation) {
   const controlKey = await ControlKey.make(config.dataDir, core.random);
   const opened = await openMainVault(core, controlKey);
   closers.own('randomness of HSMs', mixInHsm(foundation, core));
-  const { identity, authority } = openPortIdentity(core);
+  const { identity, authority, show } = openPortIdentity(core);
   const api = await openApiAndWorkers(core, opened, controlKey, identity);
 
   const vault = late.vault.set(opened.vault);
   late.deliveries.set(opened.deliveries);
   core.peers.complete();
+  await openSelfRenewal(core, authority, show);
   if (core.setUp === undefined) await listenForClients(api, core);
   const kmip = { vault, keyring, core: opened.features.core };
   late.kmipStates.set(await listenForKmip(core, kmip, closers));
@@ -73,15 +75,16 @@ function openPortIdentity(core: Core) {
     ? undefined
     : (certificate?.identity ?? new PortIdentity(apiIdentity(peers.tls())));
   certificate?.identity.replaceAside(toNodes(peers.tls()));
+  const show = (tls: NodeTls) => {
+    if (certificate === undefined) identity?.replace(apiIdentity(tls));
+    else certificate.identity.replaceAside(toNodes(tls));
+  };
   const authority = new AuthorityFollower({
     ...core,
     callLeader: (request) => core.exchange.callLeader(request),
-    onChange(tls) {
-      if (certificate === undefined) identity?.replace(apiIdentity(tls));
-      else certificate.identity.replaceAside(toNodes(tls));
-    },
+    onChange: show,
   });
-  return { identity, authority };
+  return { identity, authority, show };
 }
 
 async function openApiAndWorkers(

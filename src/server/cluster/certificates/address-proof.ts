@@ -1,12 +1,8 @@
 import { createSecureContext, TLSSocket } from 'node:tls';
-import { orderedName, signCertificate } from '../../../formats/x509/index.ts';
-import { hex, SystemRandom, TcpPort } from '../../../lib/index.ts';
-import { readClusterKey, signature } from './cluster-key.ts';
-import { pemText } from './pem-text.ts';
+import { TcpPort } from '../../../lib/index.ts';
+import { selfSigned } from './self-signed.ts';
 
 const HANDSHAKE_MS = 10_000;
-const SERIAL_BYTES = 16;
-const YEAR_MS = 365 * 24 * 3600 * 1000;
 
 /**
  * Listens at a node's addresses before it has a certificate, so that the issuer can connect there and recognize the
@@ -21,7 +17,7 @@ export async function openAddressProof(
 ): Promise<Disposable> {
   const context = createSecureContext({
     key: privateKeyPem,
-    cert: await selfSigned(privateKeyPem),
+    cert: await selfSigned(privateKeyPem, 'Strongroom node that joins'),
     minVersion: 'TLSv1.3',
   });
   const opened = await Promise.allSettled(
@@ -41,23 +37,4 @@ export async function openAddressProof(
   if (failed === undefined) return { [Symbol.dispose]: close };
   close();
   throw failed.reason;
-}
-
-/** A certificate that only carries the key, because the other side checks nothing else. */
-async function selfSigned(privateKeyPem: string): Promise<string> {
-  const key = readClusterKey(privateKeyPem);
-  const name = orderedName(['commonName', 'Strongroom node that joins']);
-  const nowMs = Date.now();
-  const certificate = await signCertificate(
-    {
-      serial: hex(new SystemRandom().bytes(SERIAL_BYTES)),
-      subject: name,
-      publicKey: key.publicKey,
-      notBeforeMs: nowMs,
-      notAfterMs: nowMs + YEAR_MS,
-      extensions: [],
-    },
-    { name, key, signature },
-  );
-  return pemText(certificate, 'CERTIFICATE');
 }

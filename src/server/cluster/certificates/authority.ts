@@ -85,7 +85,7 @@ export async function issueNodeCertificate(
       readonly csrPem: string;
       readonly days?: number;
       readonly previousEndMs?: number | undefined;
-      readonly clock: Clock;
+      readonly clock: Pick<Clock, 'wallMs' | 'jump'>;
       readonly random: Random;
     },
 ): Promise<string> {
@@ -130,7 +130,7 @@ export async function issueNodeCertificate(
  */
 function validityOf(
   options: {
-    readonly clock: Clock;
+    readonly clock: Pick<Clock, 'wallMs' | 'jump'>;
     readonly days?: number;
     readonly previousEndMs?: number | undefined;
   },

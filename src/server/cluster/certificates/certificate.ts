@@ -1,6 +1,7 @@
 import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
 import { RecentCache, StrongroomError } from '../../../lib/index.ts';
 import { hostsInAltNames, identityInAltNames, type NodeIdentity } from './names.ts';
+import { certificatesIn } from './trusted.ts';
 
 export interface CertificateFacts {
   /** The node that the certificate is for; undefined for a CA. */
@@ -53,8 +54,13 @@ export function isValidAt(certificatePem: string, nowMs: number): boolean {
   return nowMs >= notBeforeMs && nowMs <= notAfterMs;
 }
 
+export function hasExpired(certificatePem: string, nowMs: number): boolean {
+  return nowMs > describeCertificate(certificatePem).notAfterMs;
+}
+
 /**
- * Checks that the certificate was signed by the CA, is for this key, and is valid now.
+ * Checks that the certificate was signed by the CA, is for this key, and has begun. It may have expired while its CA has
+ * not, because the node can then sign itself another.
  *
  * @param canReplace the node can sign itself another certificate, so this one may begin later if the CA is valid.
  * @throws StrongroomError `cluster.certificate-invalid`, saying which of these does not hold.
@@ -72,10 +78,9 @@ export function checkCertificate(
   }
   if (!holdsKey(certificate, tls.privateKeyPem))
     throw invalid('it does not match the key beside it');
-  if (nowMs > facts.notAfterMs) {
-    throw invalid(
-      `it expired at ${new Date(facts.notAfterMs).toISOString()}, if the clock is right`,
-    );
+  if (certificatesIn(tls.caPem).every((pem) => hasExpired(pem, nowMs))) {
+    const { notAfterMs } = describeCertificate(tls.caPem);
+    throw invalid(`its CA expired at ${new Date(notAfterMs).toISOString()}, if the clock is right`);
   }
   if (nowMs < facts.notBeforeMs && !(canReplace && isValidAt(tls.caPem, nowMs))) {
     throw invalid(

@@ -3,6 +3,7 @@ export { type ClusterCa, createClusterCa, issueNodeCertificate } from './authori
 export {
   checkCertificate,
   describeCertificate,
+  hasExpired,
   isValidAt,
   keyFingerprintOf,
   RENEWAL_MS_MAX,
@@ -32,5 +33,6 @@ export {
 } from './names.ts';
 export { caAt, chainOf, checkPinnedCa, fetchPinnedCa } from './pinned-ca.ts';
 export { type CertificateRequest, checkRequest, createCertificateRequest } from './request.ts';
+export { selfSigned } from './self-signed.ts';
 export { loadNodeTls, type NodeTls, saveNodeTls, tlsPaths } from './tls-store.ts';
 export { certificatesIn, issuerAmong, issuerFirst } from './trusted.ts';

@@ -13,10 +13,18 @@ const FOLDER_MODE = 0o700;
 const SECRET_MODE = 0o600;
 const PUBLIC_MODE = 0o644;
 
-/** The paths of a node's TLS files: `ca.pem` for clients, `node.pem` with certificate and key. */
+/**
+ * The paths of a node's TLS files: `ca.pem` for clients, `node.pem` with certificate and key, and `temporary.pem` for
+ * clients while that certificate has expired.
+ */
 export function tlsPaths(dataDir: string) {
   const folder = join(dataDir, 'tls');
-  return { folder, ca: join(folder, 'ca.pem'), node: join(folder, 'node.pem') } as const;
+  return {
+    folder,
+    ca: join(folder, 'ca.pem'),
+    node: join(folder, 'node.pem'),
+    temporary: join(folder, 'temporary.pem'),
+  } as const;
 }
 
 /** The node's TLS files, or undefined if it has none yet. */

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { StrongroomError } from '../../../lib/index.ts';
 import { readNodeConfig } from '../../config/index.ts';
 import { NODE_SERVER_NAME, tlsPaths } from '../certificates/index.ts';
@@ -18,11 +19,12 @@ export interface LocalNode {
 /** @throws StrongroomError `config.invalid` */
 export function localNode(configFile: string): LocalNode {
   const { api, dataDir } = readNodeConfig(configFile);
+  const { ca, temporary } = tlsPaths(dataDir);
   return {
     address: api.advertise ?? api.listen,
     insecurePlaintext: api.insecurePlaintext,
-    caFile: tlsPaths(dataDir).ca,
     serverName: api.tls === undefined ? undefined : NODE_SERVER_NAME,
+    caFile: existsSync(temporary) ? temporary : ca,
     async controlKey() {
       try {
         return await readControlKey(dataDir);

@@ -39,7 +39,7 @@ export class PeerGate {
    * @returns undefined if the node may call.
    */
   refusalOf(certificate: PeerCertificate | undefined): OutgoingHttpHeaders | undefined {
-    const refused = certificate && this.#refusal(identityIn(certificate));
+    const refused = certificate && this.refusal(identityIn(certificate));
     return refused && trailersOf(this.#status(refused, certificate));
   }
 
@@ -58,7 +58,8 @@ export class PeerGate {
     return status;
   }
 
-  #refusal({ node, pem }: PeerIdentity): StrongroomError | undefined {
+  /** Why a node is refused, apart from the dates of its certificate. */
+  refusal({ node, pem }: PeerIdentity): StrongroomError | undefined {
     if (node !== undefined && wasRemoved(this.#records, node)) return removed(node);
     if (issuerAmong(pem, this.#trusted()) !== undefined && !this.#isOfLeakedCa({ node, pem }))
       return undefined;
@@ -82,7 +83,7 @@ export class PeerGate {
   /** Closes the connections of nodes that are refused by now. They may connect again to learn the reason. */
   recheck(): void {
     for (const [socket, peer] of this.#connections) {
-      if (this.#refusal(peer) !== undefined) socket.destroy();
+      if (this.refusal(peer) !== undefined) socket.destroy();
     }
   }
 }

@@ -5,6 +5,7 @@ import type { ConnectionGate } from '../../../api/index.ts';
 import { type Clock, TcpPort } from '../../../lib/index.ts';
 import type { NodeTls } from '../certificates/index.ts';
 import { CallPort, type ResponseCall } from './call-port.ts';
+import { answerExpired, EXPIRED_PREFACE, type PeerStatement } from './expired-callers.ts';
 import type { PeerConnection } from './incoming-call.ts';
 import { peerContext } from './peer-credentials.ts';
 import type { PeerGate } from './peer-gate.ts';
@@ -19,8 +20,8 @@ export interface PeerPortOptions {
 }
 
 /**
- * The port for other nodes: HTTP/2 over mutual TLS 1.3. Without a certificate of the cluster's CA, not even the
- * handshake succeeds.
+ * The port for other nodes: HTTP/2 over mutual TLS 1.3. Without a valid certificate of the cluster's CA, not even
+ * the handshake succeeds. `expired-callers.ts` has the one exception.
  */
 export class PeerPort implements Pick<Server, 'addService'>, Disposable {
   readonly #members: PeerGate | undefined;
@@ -28,11 +29,14 @@ export class PeerPort implements Pick<Server, 'addService'>, Disposable {
   readonly #tls;
   /** The connected callers, by address and port. */
   readonly #callers = new Map<string, PeerConnection>();
+  #own: NodeTls;
+  #statement: (() => PeerStatement) | undefined;
   #gate: ConnectionGate | undefined;
   #tcp: TcpPort | undefined;
 
   constructor({ tls, members, clock }: PeerPortOptions) {
     this.#members = members;
+    this.#own = tls;
     this.#calls = new CallPort({
       clock,
       callerAt: (peer) => this.#callers.get(peer),
@@ -57,8 +61,14 @@ export class PeerPort implements Pick<Server, 'addService'>, Disposable {
     this.#calls.addService(methods, handlers);
   }
 
+  /** Sets the statement for members whose certificate has expired. Until then, their connections are closed. */
+  answerExpired(statement: () => PeerStatement): void {
+    this.#statement = statement;
+  }
+
   /** Sets the certificate for new connections. */
   renew(tls: NodeTls): void {
+    this.#own = tls;
     this.#tls.setSecureContext(peerContext(tls));
   }
 
@@ -72,7 +82,7 @@ export class PeerPort implements Pick<Server, 'addService'>, Disposable {
     this.#gate = gate;
     this.#tcp = await TcpPort.open(address, 'other nodes', (socket) => {
       if (!gate.enter(socket)) return;
-      const take = () => socket.destroyed || this.#tls.emit('connection', socket);
+      const take = () => socket.destroyed || socket.once('readable', () => this.#route(socket));
       if (after === undefined) take();
       else void after.then(take);
     });
@@ -88,6 +98,21 @@ export class PeerPort implements Pick<Server, 'addService'>, Disposable {
   [Symbol.dispose](): void {
     this.#calls.cut();
     this.#tcp?.[Symbol.dispose]();
+  }
+
+  #route(socket: Socket): void {
+    const first: Buffer | null = socket.read(1);
+    const statement = this.#statement;
+    if (first !== null && first[0] !== EXPIRED_PREFACE) {
+      socket.unshift(first);
+      this.#tls.emit('connection', socket);
+    } else if (first === null || statement === undefined) socket.destroy();
+    else {
+      answerExpired(socket, this.#own, (caller) => {
+        const refusal = this.#members?.refusal(caller)?.code;
+        return refusal === undefined ? statement() : { ...statement(), refusal, logins: {} };
+      });
+    }
   }
 
   #connect(socket: TLSSocket): void {

@@ -2,6 +2,7 @@ import { type Clock, KeyedMutex, type Payload, StrongroomError } from '../../../
 import {
   createCertificateRequest,
   describeCertificate,
+  hasExpired,
   issuerAmong,
   issuerFirst,
   isValidAt,
@@ -49,6 +50,18 @@ export class AuthorityFollower {
     return this.#mutex.run(TLS, () => this.#renew());
   }
 
+  /** Replaces a certificate that has expired by `nowMs`, without the leader. */
+  renewExpired(
+    nowMs: number,
+    sign: (csrPem: string, expiredPem: string) => Promise<string>,
+  ): Promise<void> {
+    return this.#mutex.run(TLS, async () => {
+      const { certificatePem } = this.#deps.peers.tls();
+      if (hasExpired(certificatePem, nowMs))
+        await this.#renew((csrPem) => sign(csrPem, certificatePem));
+    });
+  }
+
   async #follow(): Promise<void> {
     const { records, peers } = this.#deps;
     const authority = readAuthority(records);
@@ -74,13 +87,18 @@ export class AuthorityFollower {
     return false;
   }
 
-  async #renew(): Promise<void> {
-    const { config, peers, callLeader, records, keys, identity, clock, log } = this.#deps;
-    const { csrPem, privateKeyPem } = await createCertificateRequest({ name: config.name });
+  async #askLeader(csrPem: string): Promise<string> {
+    const { callLeader, records, keys, identity } = this.#deps;
     const isCaLeaked = readAuthority(records)?.pins !== undefined;
     const proven = isCaLeaked ? { proof: keys.vouchFor(identity.node, csrPem) } : {};
     const response = await callLeader({ kind: 'renew-certificate', csr: csrPem, ...proven });
-    const certificatePem = String(response['certificate']);
+    return String(response['certificate']);
+  }
+
+  async #renew(sign = (csrPem: string) => this.#askLeader(csrPem)): Promise<void> {
+    const { config, peers, clock, log } = this.#deps;
+    const { csrPem, privateKeyPem } = await createCertificateRequest({ name: config.name });
+    const certificatePem = await sign(csrPem);
     const { caPem } = peers.tls();
     if (issuerAmong(certificatePem, caPem) === undefined) {
       throw new StrongroomError(

@@ -1,6 +1,11 @@
 import { earliestMs } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
-import { describeCertificate, isValidAt, shouldRenew } from '../../cluster/certificates/index.ts';
+import {
+  describeCertificate,
+  hasExpired,
+  isValidAt,
+  shouldRenew,
+} from '../../cluster/certificates/index.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import { grantedHosts } from '../../cluster/records/members.ts';
 import { readJoinKey } from '../addresses/host-grants.ts';
@@ -14,11 +19,11 @@ const RENEWAL_LOOK_MS = 5_000;
  * replica. The node uses the new one without a restart.
  */
 export function renewCertificate(
-  parts: Needs<'records' | 'members' | 'peers'>,
+  parts: Needs<'records' | 'members' | 'peers' | 'participation'>,
   authority: AuthorityFollower,
   keyring: { onBarrier(listener: () => void): unknown },
 ): BackgroundJob {
-  const { identity, peers, clock, metrics } = parts;
+  const { identity, peers, participation, clock, metrics } = parts;
   const hosts = new CertificateHosts(parts);
   const ends = metrics.gauge({
     name: 'strongroom_certificate_end_timestamp_seconds',
@@ -32,6 +37,9 @@ export function renewCertificate(
     async run() {
       updateGauge();
       const { certificatePem } = peers.tls();
+      // `SelfRenewal` must not wait behind a request that can reach no leader.
+      if (hasExpired(certificatePem, clock.machineMs()) && !participation.position().healthy)
+        return;
       const { role } = describeCertificate(certificatePem);
       const isPromoted = identity.kind === 'voter' && role === 'replica';
       const isUnfit = isPromoted || hosts.isLacking() || !isValidAt(certificatePem, clock.wallMs());

@@ -132,14 +132,15 @@ describe('certificates', () => {
     }
   });
 
-  it('are refused beside another key, after their end and before their beginning', async () => {
+  it('are refused beside another key, after the end of their CA and before their beginning', async () => {
     const { tls } = await makeNode();
     const other = await makeNode();
     expect(checkCertificate(tls, now).identity).toEqual({ clusterId, node: 7 });
     expect(() => checkCertificate({ ...tls, privateKeyPem: other.tls.privateKeyPem }, now)).toThrow(
       /not match the key/,
     );
-    expect(() => checkCertificate(tls, now + 91 * DAY_MS)).toThrow(/expired/);
+    expect(checkCertificate(tls, now + 91 * DAY_MS).identity).toBeDefined();
+    expect(() => checkCertificate(tls, now + 3_651 * DAY_MS)).toThrow(/its CA expired/);
     expect(() => checkCertificate(tls, now - DAY_MS)).toThrow(/clock/);
   });
 

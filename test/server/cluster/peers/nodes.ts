@@ -39,7 +39,7 @@ export const ca = await createClusterCa({ clusterId, ...tools });
 /** Simulates `peer.routes`: the certificate is for another host than the called address. */
 const hosts = hostNamesOf(['vault-1.example.org:8201']);
 
-export async function tlsOf(node: number): Promise<NodeTls> {
+export async function tlsOf(node: number, ageDays = 0): Promise<NodeTls> {
   const { csrPem, privateKeyPem } = await createCertificateRequest({ name: `node-${node}` });
   const certificatePem = await issueNodeCertificate(ca, {
     csrPem,
@@ -47,6 +47,7 @@ export async function tlsOf(node: number): Promise<NodeTls> {
     node,
     ...hosts,
     ...tools,
+    clock: { wallMs: () => Date.now() - ageDays * 86_400_000 },
   });
   return { certificatePem, privateKeyPem, caPem: ca.certificatePem };
 }

@@ -4,6 +4,8 @@ import { Client, type ServerDuplexStream, type ServiceError, status } from '@grp
 import { expect, onTestFinished, test } from 'vitest';
 import { StrongroomError, systemClock, utf8Bytes } from '../../../../src/lib/index.ts';
 import type { NodeTls } from '../../../../src/server/cluster/certificates/index.ts';
+import { selfSigned } from '../../../../src/server/cluster/certificates/self-signed.ts';
+import { askAsExpired } from '../../../../src/server/cluster/peers/expired-callers.ts';
 import { peerChannelCredentials } from '../../../../src/server/cluster/peers/peer-credentials.ts';
 import { PeerGate } from '../../../../src/server/cluster/peers/peer-gate.ts';
 import { PeerPort } from '../../../../src/server/cluster/peers/peer-port.ts';
@@ -108,6 +110,25 @@ test('a removed node loses its connections, and learns why when it comes back', 
   expect(refused?.message).toContain('was removed');
   expect(refused?.metadata.get('strongroom-code')).toEqual(['cluster.removed']);
   expect(refused?.metadata.get(NOTICE_HEADER)).toEqual(['{"atMs":1}']);
+});
+
+test('an expired certificate gets a statement and no call, and a removed node or an unknown one learns less', async () => {
+  const { address, port, records } = await openPort();
+  const expired = await tlsOf(2, 365);
+  const logins = { 'seal/pin/hsm': { isClaimed: false, rejected: ['a7'] } };
+  port.answerExpired(() => ({ wallMs: 5, logins }));
+  const witness = { node: 1, isCertified: true, wallMs: 5 };
+  expect(await askAsExpired(address, expired)).toEqual({ ...witness, logins });
+  const call = await failureOf(clientOf(address, expired), '/a/b');
+  expect(call).toMatchObject({ code: status.UNAVAILABLE });
+
+  const certificatePem = await selfSigned(expired.privateKeyPem, 'node-2');
+  expect(await askAsExpired(address, { ...expired, certificatePem })).toBeTypeOf('string');
+  records.delete(memberRecord(2));
+  const refusal = 'cluster.removed';
+  expect(await askAsExpired(address, expired)).toEqual({ ...witness, logins: {}, refusal });
+  port.renew(await tlsOf(1, 365));
+  expect(await askAsExpired(address, expired)).toMatchObject({ isCertified: false });
 });
 
 test('a renewed certificate is used from the next connection on', async () => {
