@@ -129,10 +129,26 @@ export class RollbackCheck {
     // Waiting only serves to find out whether promises are lost.
     if (isUnnecessary || this.#isForgetful) this.#mayElect = true;
     if (this.#voters.length === 0) return;
-    const count = new Set([...this.#voters, this.#options.id]).size;
     const isLate = this.#ticks >= ELECTION_WAITS * ticks;
-    const isEnough = count - this.#unanswered(this.#voters).length >= majority(count);
+    const isEnough = this.#hasMajority(this.#voters) || this.#hasLaterMajority;
     this.#mayElect ||= this.missing.length === 0 || (isLate && isEnough);
+  }
+
+  #hasMajority(voters: readonly NodeId[]): boolean {
+    const count = new Set([...voters, this.#options.id]).size;
+    return count - this.#unanswered(voters).length >= majority(count);
+  }
+
+  /**
+   * Whether a majority of the voters in the longest log has responded, if that is ahead of this node's. Most voters that
+   * this node knows may be gone, and only a leader could say so, which may need its vote. This is no weaker than the
+   * check after a restart with that log, which would count the same voters.
+   */
+  get #hasLaterMajority(): boolean {
+    const { id, end } = this.#options;
+    const furthest = this.#furthest;
+    if (furthest === undefined || isUpTo(end, furthest)) return false;
+    return furthest.voters.includes(id) && this.#hasMajority(furthest.voters);
   }
 
   #unanswered(nodes: readonly NodeId[]): readonly NodeId[] {

@@ -191,6 +191,24 @@ describe('a voter that starts', () => {
     expect(rollbackCheck.mayElect).toBe(true);
   });
 
+  it.each([
+    ['votes once a majority of the later voters has answered', second, [1, 3], 1],
+    ['waits while most of the later voters are silent', second, [1, 3, 6, 7], 0],
+    ['does not take other voters from a log that is not ahead', first, [1, 3], 0],
+  ])('and has missed the removal of half of its voters %s', async (_name, end, voters, votes) => {
+    const driver = new LoneDriver();
+    await driver.start({ ...founders, voters: [2, 3, 4, 5] as NodeId[], learners: [1 as NodeId] });
+    await driver.hears(appendOf(2, 1, ['one']), 'append-response');
+    driver.kill();
+    await driver.start();
+    for (const node of [1, 2]) driver.isReminded(node, end, first, { voters });
+    const request = voteRequest(1, 2, end);
+    expect(await driver.hears(request, 'vote-response')).toEqual([]);
+    await driver.pass(3 * DEFAULT_TUNING.electionTicks * DEFAULT_TUNING.tickMs);
+    const responses = await driver.hears(request, 'vote-response');
+    expect(responses).toMatchObject(Array(votes).fill({ to: 1, reject: false }));
+  });
+
   it('waits for a silent voter one election timeout to follow a leader, and three to vote', async () => {
     const driver = await setBack();
     driver.isReminded(2, first);
