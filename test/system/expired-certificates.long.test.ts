@@ -193,7 +193,7 @@ test.for(['shamir', 'pkcs11'])(
     const run = (line: string) =>
       promisify(execFile)(process.execPath, ['dist/cli/main.js', ...line.split(' ')], { env });
     onTestFinished(async () => void (await run(`down --data ${data}`)));
-    const port = await freePortRow(9);
+    const port = await freePortRow(15);
     await run(`up --detach --seal ${seal} --base-port ${port} --data ${data}`);
     await run(`down --data ${data}`);
     await clock.pass(365);
@@ -203,7 +203,7 @@ test.for(['shamir', 'pkcs11'])(
       STRONGROOM_CACERT: caFile,
       STRONGROOM_TOKEN: readFileSync(rootTokenFile, 'utf8').trim(),
     });
-    expect(nodes).toHaveLength(3);
+    expect(nodes).toHaveLength(5);
     for (const { grpcAddress } of nodes) await run(`kv put secret/a n=1 --address ${grpcAddress}`);
   },
 );
