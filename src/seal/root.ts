@@ -34,6 +34,8 @@ export interface Root {
   readonly generation: number;
 }
 
+type RootName = Pick<Root, 'id' | 'generation'>;
+
 /**
  * Creates a root from the randomness of the node and of every HSM. It is as unpredictable as the best of these sources.
  *
@@ -181,6 +183,18 @@ function followCatchUp(
   clusterId: string,
   from: Root,
 ): Root | undefined {
+  const envelope = readCatchUp(records, clusterId, from);
+  if (envelope === undefined) return undefined;
+  const { rootId: id, rootGeneration: generation } = envelope.context;
+  using secret = catchUpSecret(from);
+  return { secret: openEnvelope(envelope, secret), id, generation };
+}
+
+function readCatchUp(
+  records: Pick<SealRecords, 'read'>,
+  clusterId: string,
+  from: RootName,
+): Envelope | undefined {
   const generation = from.generation + 1;
   const bytes = records.read(catchUpRecord(generation));
   if (bytes === undefined) return undefined;
@@ -192,8 +206,25 @@ function followCatchUp(
     context.rootGeneration === generation &&
     context.kekLabel === from.id;
   if (!inPlace) throw corrupt(catchUpRecord(generation), 'it was moved here');
-  using secret = catchUpSecret(from);
-  return { secret: openEnvelope(envelope, secret), id: context.rootId, generation };
+  return envelope;
+}
+
+/**
+ * Checks without a key that catch-up records lead from an envelope's root to the current one.
+ * @throws StrongroomError `seal.root-mismatch`, `seal.envelope-corrupt`
+ */
+export function requireCatchUps(
+  records: Pick<SealRecords, 'read'>,
+  layout: SealLayout,
+  { context }: Envelope,
+): void {
+  let root: RootName = { id: context.rootId, generation: context.rootGeneration };
+  while (root.generation < layout.rootGeneration) {
+    const next = readCatchUp(records, layout.clusterId, root)?.context;
+    if (next === undefined) break;
+    root = { id: next.rootId, generation: next.rootGeneration };
+  }
+  if (root.id !== layout.rootId) throw mismatch(context.slot, layout, root);
 }
 
 /** Goes from an older root that is still held to the current one; undefined if a catch-up record is missing. */
@@ -258,7 +289,7 @@ function catchUpSecret(from: Root): SecretBytes {
   );
 }
 
-function mismatch(slot: string, layout: SealLayout, root: Root): StrongroomError {
+function mismatch(slot: string, layout: SealLayout, root: RootName): StrongroomError {
   return new StrongroomError(
     'seal.root-mismatch',
     `Slot "${slot}" holds root ${root.id} of generation ${root.generation}, the cluster uses ${layout.rootId} of generation ${layout.rootGeneration}: its envelope was rolled back, or its catch-up was withdrawn; unseal through another slot`,

@@ -1,6 +1,6 @@
 import { StrongroomError } from '../lib/index.ts';
 
-/** The health of a slot. A `stale` one opens an older root, which still leads to the current one. */
+/** The health of a slot. A `stale` one opens through an older root, and waits for a node to seal it again. */
 export type SlotHealth = 'ok' | 'stale' | 'unreachable' | 'tampered' | 'pin-rejected' | 'unknown';
 
 export interface SlotFinding {

@@ -1,6 +1,6 @@
 import { hex, StrongroomError } from '../lib/index.ts';
 import { LAYOUT_RECORD, MANUAL_RECORD, type SealLayout } from './records.ts';
-import { readEnvelope, readLayout } from './root.ts';
+import { readEnvelope, readLayout, requireCatchUps } from './root.ts';
 import type { SealOptions, SealStatus, SlotStatus } from './seal.ts';
 import type { SealWrap } from './seal-wrap.ts';
 import type { SlotSet } from './slot-set.ts';
@@ -82,20 +82,19 @@ function describeSlot(
   let kekGeneration = 0;
   let mechanism = '';
   try {
-    const { context } = readEnvelope(options.records, layout, name, kind);
+    const envelope = readEnvelope(options.records, layout, name, kind);
+    const { context } = envelope;
     mechanism = context.mechanism;
     kekFingerprint = hex(context.kekFingerprint);
     kekGeneration = context.kekGeneration;
     if (kind === 'shamir') {
-      const { id, threshold, digests } = shareSetOf(
-        readEnvelope(options.records, layout, name, kind),
-      );
+      // Catch-up records are the normal way for shares, because they are in safes when the root key is rotated.
+      requireCatchUps(options.records, layout, envelope);
+      const { id, threshold, digests } = shareSetOf(envelope);
       const since = slot.sharesMadeAtMs;
       const createdAt = since === undefined ? '' : `, created ${new Date(since).toISOString()}`;
       const reason = `${threshold} of ${digests.length} shares of set ${id} unseal it${createdAt}`;
-      const behind = context.rootGeneration < layout.rootGeneration;
-      const health = behind ? 'stale' : 'ok';
-      return { name, kind, health, kekFingerprint, kekGeneration, reason };
+      return { name, kind, health: 'ok', kekFingerprint, kekGeneration, reason };
     }
   } catch (error) {
     const reason = messageOf(error);

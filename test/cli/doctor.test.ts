@@ -141,11 +141,11 @@ it('recommends dual control without failing, and fails for a threshold of 1', as
   );
 });
 
-it('says that stale shares work, and that no node renews them', async () => {
+it('accepts the shares that an earlier release calls stale', async () => {
   const slots = [slot, { name: 'people', kind: 'shamir', health: 'stale' }];
-  const { out } = await run(['doctor'], { ...sound, 'seal.status': { slots } });
-  expect(out).toMatch(/still work.*rotate kek people/);
-  expect(out).not.toContain('automatically');
+  expect(await run(['doctor'], { ...sound, 'seal.status': { slots } })).toMatchObject({
+    out: expect.stringMatching(/ok +An HSM protects the root key/),
+  });
 });
 
 it('reports nothing for a healthy cluster', async () => {

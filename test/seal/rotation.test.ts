@@ -129,7 +129,7 @@ describe('rotating the root', () => {
 
     // The shares are still two roots behind. After they were used once, they no longer are, and the bridges
     // are deleted.
-    expect(seal.status().slots[2]).toMatchObject({ name: 'people', health: 'stale' });
+    expect(seal.status().slots[2]).toMatchObject({ name: 'people', health: 'ok' });
     const third = node([people]);
     await third.submitShare(shares[0] ?? '');
     await third.submitShare(shares[1] ?? '');
@@ -137,6 +137,16 @@ describe('rotating the root', () => {
     await seal.prove();
     expect(seal.status().slots[2]).toMatchObject({ name: 'people', health: 'ok' });
     expect([...records.contents.keys()].filter((name) => name.includes('catch-up'))).toEqual([]);
+  });
+
+  it('reports shares as tampered once a catch-up record on their way is missing', async () => {
+    const seal = node([dev('a'), people]);
+    await seal.initialize(SHARES);
+    await seal.rotateRoot({ reseal });
+    await seal.rotateRoot({ reseal });
+    expect(seal.status().slots[1]).toMatchObject({ health: 'ok' });
+    records.contents.delete('seal/catch-up/3');
+    expect(seal.status().slots[1]).toMatchObject({ health: 'tampered' });
   });
 
   it('after a compromise drops slots that cannot be sealed again, and leaves no bridge', async () => {

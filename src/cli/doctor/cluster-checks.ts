@@ -91,15 +91,17 @@ export const clusterChecks: readonly Check[] = [
             mend: await addHsm(facts),
           },
         ];
+      // Earlier releases call working shares stale after each rotation of the root key.
       const ill = slots.filter(
-        ({ health, isOfOtherRegion }) => health !== 'ok' && !isOfOtherRegion,
+        ({ kind, health, isOfOtherRegion }) =>
+          health !== 'ok' && !isOfOtherRegion && (kind !== 'shamir' || health !== 'stale'),
       );
       return await Promise.all(
         ill.map(async ({ name, kind, health, reason }) => ({
           found: `Slot ${safeForTerminal(name)} is ${health}: ${safeForTerminal(reason)}`,
           mend:
             kind === 'shamir'
-              ? mendOfShares(await newShares(facts, name), health)
+              ? `create new shares: ${await newShares(facts, name)}`
               : await repairSlot(facts, { name, health }),
         })),
       );
@@ -417,12 +419,4 @@ function clockFindings(
 function aheadMs(host: OfNode<'cluster.host'>): { readonly least: number; readonly most: number } {
   const { takenAtMs, requestedAtMs, answeredAtMs } = host;
   return { least: takenAtMs - answeredAtMs, most: takenAtMs - requestedAtMs };
-}
-
-/** No node can repair a shamir slot, because only its holders have the key. */
-function mendOfShares(command: string, health: string): string {
-  const renew = `create new shares: ${command}`;
-  return health === 'stale'
-    ? `its shares still work, through an earlier root key. Only their holders can end that: ${renew}`
-    : renew;
 }

@@ -95,7 +95,7 @@ test('rotations, repairs and removals need nobody, and keep the custodians', asy
   k.apply(writing('seal/slots/old', {}));
   await k.seal.prove();
   await k.seal.prove();
-  expect(k.seal.status().slots).toMatchObject([{ health: 'ok' }, { health: 'stale' }]);
+  expect(k.seal.status().slots).toMatchObject([{ health: 'ok' }, { health: 'ok' }]);
   await k.raft.commit(writing(memberRecord(2)));
   expect(k.anotherKeyring().custodians()).toEqual(CUSTODIANS);
 });
