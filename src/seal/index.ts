@@ -1,3 +1,4 @@
+export { healthOf } from './slot-health.ts';
 export { type Agreed, type Agreement, shamirEnvelopes } from './agreement.ts';
 export { type Holder, requireHolders, sealBoxes } from './boxes.ts';
 export { changedSlots } from './changed-slots.ts';

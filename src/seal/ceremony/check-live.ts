@@ -9,6 +9,7 @@ import {
   changesSlots,
   checkTranscript,
   evidenceFrom,
+  isAbandoned,
   isOffline,
   kinds,
   type SealState,
@@ -92,6 +93,9 @@ function chainOf(
     const entry = recorded.find((candidate) => candidate.ceremony === ceremony);
     if (script !== undefined && isOffline(script))
       notes.push(`Ceremony ${ceremony} was held offline, and is not part of the chain`);
+    // If it has changed a slot after all, that shows as a gap.
+    else if (entry === undefined && isAbandoned(records))
+      notes.push(`Ceremony ${ceremony} was abandoned, and is not part of the chain`);
     else if (entry === undefined)
       faults.push(`The cluster has no record of this ceremony: ${ceremony}`);
     else if (entry.head !== head)
@@ -137,7 +141,7 @@ function agreesAlone(
   now: SealState,
 ): boolean {
   const changes = slotChangesIn(records);
-  if (changes.some(({ action }) => action === 'found')) return false;
+  if (isAbandoned(records) || changes.some(({ action }) => action === 'found')) return false;
   const own = recorded.findIndex(({ ceremony }) => ceremony === records[0]?.ceremony);
   const othersAfter = (start: number): number =>
     recorded.filter((entry, at) => at > start && at !== own && isChangeOfSlots(entry)).length;

@@ -5,8 +5,10 @@ import {
   ftruncateSync,
   mkdirSync,
   openSync,
+  readdirSync,
   readFileSync,
   renameSync,
+  rmdirSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -89,6 +91,15 @@ export class CeremonyFolder {
     if (!isEmpty && !this.records().every((record) => record.rehearsal)) return;
     using _held = this.hold();
     for (const file of [this.transcript, this.boxesFile]) rmSync(file, { force: true });
+  }
+
+  /** Removes the transcript, and the folder unless it has other files. */
+  discard(): void {
+    {
+      using _held = this.hold();
+      rmSync(this.transcript);
+    }
+    if (readdirSync(this.path).length === 0) rmdirSync(this.path);
   }
 
   /**

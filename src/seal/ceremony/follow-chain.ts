@@ -39,10 +39,17 @@ export function followChain(
   );
 
   const faults: string[] = [];
+  const unchecked: string[] = [];
   const notes: string[] = [];
   const slots = facts.slots.map(({ name, kind, kekFingerprint, shares }) => {
     const origin = chain.origins.get(name);
-    if (origin?.key === (shares?.id ?? kekFingerprint)) return { name, ceremony: origin.ceremony };
+    if (origin?.key === (shares?.id ?? kekFingerprint)) {
+      if (origin.isUnchecked)
+        unchecked.push(
+          `Ceremony ${origin.ceremony} was abandoned before it had checked slot "${name}": renew or remove that slot in a ceremony`,
+        );
+      return { name, ceremony: origin.ceremony };
+    }
     if (isVersioned(kind) && (chain.gaps.length === 0 || chain.renewed.has(name))) {
       notes.push(`No transcript has the current version of the key of slot "${name}"`);
       return { name, ceremony: origin?.ceremony ?? null };
@@ -66,7 +73,7 @@ export function followChain(
       'Not checked: whether somebody copied a key before the renewal. An earlier root key can lead to the present one, unless it was replaced with "operator rotate root --compromise"',
     );
   }
-  return { faults, pastGaps: chain.pastGaps, notes, slots };
+  return { faults: [...faults, ...unchecked], pastGaps: chain.pastGaps, notes, slots };
 }
 
 /** Whether dual control was on at the first moment, and has not stayed on until the second. */
@@ -82,7 +89,7 @@ class Chain {
   readonly pastGaps: string[] = [];
   readonly origins = new Map<
     string,
-    { readonly key: string | undefined; readonly ceremony: string }
+    { readonly key: string | undefined; readonly ceremony: string; readonly isUnchecked: boolean }
   >();
   /** Slots that got their key in a ceremony since the last gap. */
   readonly renewed = new Set<string>();
@@ -90,14 +97,15 @@ class Chain {
   #last: SealState | undefined;
 
   add(change: SlotChange): void {
-    const { action, ceremony, before, after, created, removed } = change;
+    const { action, ceremony, before, after, created, removed, isUnchecked = false } = change;
     // The state at the approval is out of date if another ceremony made its change while this one paused.
     if (before !== undefined && before.slotChanges >= this.#slotChanges)
       this.compare(before, `before ceremony ${ceremony}`);
     this.#slotChanges += change.count;
     for (const [slot, key] of created) {
-      this.origins.set(slot, { key, ceremony });
-      this.renewed.add(slot);
+      this.origins.set(slot, { key, ceremony, isUnchecked });
+      if (isUnchecked) this.renewed.delete(slot);
+      else this.renewed.add(slot);
     }
     if (removed !== undefined) this.origins.delete(removed);
     for (const slot of change.dropped ?? []) this.origins.delete(slot);

@@ -1,6 +1,8 @@
 import { programVersion, StrongroomError } from '../../lib/index.ts';
 import { runSteps } from './run-steps.ts';
 import { seatPeople } from './seat-people.ts';
+import { renewBackup } from './secure-backup.ts';
+import { slotChangesIn } from './slot-history.ts';
 import { custodianDuties } from './shares.ts';
 import { signRound } from './signing-round.ts';
 import type { Table } from './table.ts';
@@ -19,7 +21,7 @@ import {
 } from './transcript/index.ts';
 import { TranscriptWriter } from './transcript-writer.ts';
 import { endOf } from './withdraw-slot.ts';
-import type { CeremonyDeps } from './work.ts';
+import type { CeremonyDeps, Work } from './work.ts';
 
 export interface NewCeremony {
   /** The text of the script, and its name in errors. */
@@ -112,9 +114,23 @@ export async function resumeCeremony(deps: CeremonyDeps): Promise<TranscriptWrit
 }
 
 async function lead(deps: CeremonyDeps, writer: TranscriptWriter, script: Script): Promise<void> {
-  const { table, environment, folder } = deps;
-  await seatPeople(writer, script, table, deps.clock);
+  await seatPeople(writer, script, deps.table, deps.clock);
   const { firstToken } = await runSteps(deps, writer, script);
+  await closeTranscript(deps, writer, script, isOffline(script) ? undefined : firstToken);
+  if (slotChangesIn(writer.records).length > 0)
+    await renewBackup({ ...deps, token: await firstToken() });
+}
+
+/**
+ * Has everybody sign the transcript.
+ * @param token with which the cluster records the transcript; undefined if it is not recorded.
+ */
+export async function closeTranscript(
+  { table, environment, folder }: CeremonyDeps,
+  writer: TranscriptWriter,
+  script: Script,
+  token: Work['firstToken'] | undefined,
+): Promise<void> {
   if (headOf(writer.records) === undefined) writer.write({ kind: 'closed' });
   if (writer.records.at(-1)?.kind === 'closed') {
     table.show({
@@ -128,11 +144,11 @@ async function lead(deps: CeremonyDeps, writer: TranscriptWriter, script: Script
   }
   const head = headOf(writer.records) ?? '';
   const { ceremony } = writer;
-  if (!isOffline(script)) {
+  if (token !== undefined) {
     await environment.call(
       'seal.recordCeremony',
       { ceremony, head, kind: script.kind },
-      await firstToken(),
+      await token(),
     );
     table.report([['The cluster', 'has written down that it is of this ceremony']]);
   }

@@ -1,3 +1,4 @@
+export { abandonCeremony } from './abandon-ceremony.ts';
 export { answeringTable, type Player, type RemotePlayer } from './answers.ts';
 export { type Attendee, attendeeHere } from './attendee.ts';
 export { checkLive, type LiveFindings } from './check-live.ts';
@@ -40,6 +41,7 @@ export {
   ENGINE_HSM,
   evidenceFrom,
   grouped,
+  isAbandoned,
   isOffline,
   kindNames,
   type Person,

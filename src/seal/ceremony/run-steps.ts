@@ -128,7 +128,7 @@ async function checkResult(
   }
 }
 
-function sharedSecrets(
+export function sharedSecrets(
   { table, folder }: CeremonyDeps,
   writer: TranscriptWriter,
   script: Script,

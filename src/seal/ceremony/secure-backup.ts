@@ -49,6 +49,22 @@ export async function secureBackup(
   return undefined;
 }
 
+/**
+ * Ends a ceremony with a backup of its new keys. A failure only warns, because the previous keys still open the latest
+ * backup, and the cluster tries again by itself.
+ */
+export async function renewBackup(deps: Deps): Promise<void> {
+  try {
+    const status = await statusOf(deps, { trySeal: false });
+    if (status?.isConfigured !== true || status.lacksKeys !== true) return;
+    deps.table.report([['Backup', 'waiting for a new one that has the new keys']]);
+    if (await takeBackup(deps, status.last?.endedAtMs ?? 0)) return;
+  } catch (error) {
+    if (!(error instanceof StrongroomError)) throw error;
+  }
+  deps.table.report([['Warning', 'No backup has the new keys yet: strongroom operator backup']]);
+}
+
 /** Without the right to request a backup, this waits for the cluster's own. @returns false if no node takes one. */
 async function takeBackup(deps: Deps, previousEndMs: number): Promise<boolean> {
   const { environment, token, clock } = deps;

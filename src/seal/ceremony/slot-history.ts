@@ -3,6 +3,8 @@ import {
   changesSlots,
   type Evidence,
   evidenceFrom,
+  isAbandoned,
+  parseScript,
   type RecordOf,
   recordsOf,
   replacesRoot,
@@ -18,6 +20,8 @@ export interface SlotChange {
   readonly removed: string | undefined;
   /** The slots that were dropped with a leaked root key. */
   readonly dropped?: readonly string[];
+  /** The ceremony was abandoned before it had checked the step's keys or shares. */
+  readonly isUnchecked?: boolean;
   /** What the step added to the cluster's count of slot changes. */
   readonly count: 0 | 1;
   /** The seal at the step's approval, and at its end. Older transcripts lack both. */
@@ -27,6 +31,7 @@ export interface SlotChange {
 
 /** Returns what a valid transcript changed. A key that it only inspected, or found in place, is not its own. */
 export function slotChangesIn(records: readonly CeremonyRecord[]): readonly SlotChange[] {
+  const isUnchecked = isAbandoned(records) && lacksChecks(records);
   return recordsOf(records, 'done')
     .filter(({ action, seal }) => changesSlots(action) || seal !== undefined)
     .map((done) => {
@@ -43,11 +48,20 @@ export function slotChangesIn(records: readonly CeremonyRecord[]): readonly Slot
         created: new Map(isIdle ? [] : createdBy(done, records.slice(records.indexOf(done)))),
         removed: action === 'remove-slot' ? slot : undefined,
         dropped,
+        isUnchecked,
         count: action === 'found' || replacesRoot(action) || isIdle ? 0 : 1,
         before,
         after,
       };
     });
+}
+
+function lacksChecks(records: readonly CeremonyRecord[]): boolean {
+  const { steps } = parseScript(recordsOf(records, 'opened')[0]?.script ?? '', 'in the transcript');
+  const done = recordsOf(records, 'done').map(({ step }) => step);
+  return steps.some(
+    ({ id, action }) => ['inspect-key', 'prove-shares'].includes(action) && !done.includes(id),
+  );
 }
 
 type CreatedKey = readonly [slot: string, key: string | undefined];

@@ -7,10 +7,10 @@ import {
   type PinSource,
   type Token,
 } from '../../hsm/index.ts';
-import { hasCode, StrongroomError } from '../../lib/index.ts';
+import { errorMessage, hasCode, StrongroomError } from '../../lib/index.ts';
 import { quietLogger, quietMetrics } from '../../lib/telemetry/index.ts';
-import type { Pkcs11SlotConfig } from '../index.ts';
-import { type KeyEvidence, serialsSeen } from './transcript/index.ts';
+import { healthOf, type Pkcs11SlotConfig } from '../index.ts';
+import { type Gone, type KeyEvidence, retires, serialsSeen } from './transcript/index.ts';
 import type { Work } from './work.ts';
 
 /** The PIN guard of the whole process, so that a rejected PIN is never tried again. */
@@ -57,6 +57,29 @@ export async function withToken<T>(
   const options = { clock, random, log: quietLogger, metrics: quietMetrics, guard: own };
   await using token = await openToken(slot.token, pin, options);
   return await task(token);
+}
+
+/**
+ * Runs a task for each HSM of a step. One that is being retired may be dead, erased or locked, which people then have
+ * to sign as a deviation.
+ */
+export async function forEachToken(
+  work: Work,
+  task: (slot: Pkcs11SlotConfig) => Promise<void>,
+): Promise<Gone> {
+  const gone: string[] = [];
+  for (const slot of tokenSlots(work)) {
+    try {
+      await task(slot);
+    } catch (error) {
+      const isGone =
+        healthOf(error) === 'unreachable' || hasCode(error, 'hsm.key-missing', 'hsm.pin-locked');
+      if (!isGone || !retires(work.script, slot.name)) throw error;
+      work.table.report([[`HSM of slot ${slot.name}`, errorMessage(error)]]);
+      gone.push(slot.name);
+    }
+  }
+  return gone.length === 0 ? {} : { gone };
 }
 
 /** Records the results of a probe. An attempt that could not be made is not a refusal. */

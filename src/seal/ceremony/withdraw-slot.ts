@@ -1,6 +1,6 @@
 import { errorMessage, hasCode, StrongroomError } from '../../lib/index.ts';
 import { withConsents } from './dual-control.ts';
-import { actions, evidenceFrom, recordsOf, type Script } from './transcript/index.ts';
+import { actions, evidenceFrom, isAbandoned, recordsOf, type Script } from './transcript/index.ts';
 import type { TranscriptWriter } from './transcript-writer.ts';
 import type { CeremonyDeps, CeremonyEnvironment, Work } from './work.ts';
 
@@ -53,6 +53,7 @@ export async function withdrawExchanged(
 
 /** Returns why this ceremony cannot continue. Undefined if it can. */
 export function endOf(records: TranscriptWriter['records']): string | undefined {
+  if (isAbandoned(records)) return 'it was abandoned';
   return recordsOf(records, 'exception').find(({ what }) => what === WITHDRAWN)?.reason;
 }
 

@@ -68,6 +68,9 @@ it.skipIf(!softHsmInstalled)(
     await hold('replace-custodian', [...officers, ...custodians]);
     expect(await latest()).toBe('opened');
 
+    await hold('rotate-root');
+    expect(await latest()).toBe('opened');
+
     // The node still has the root key in memory, which must not count.
     rmSync(join(hsm.directory, 'tokens'), { recursive: true });
     expect(await latest()).toBe('closed');

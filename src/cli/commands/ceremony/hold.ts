@@ -2,6 +2,7 @@ import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { SystemRandom, shellWord, systemClock } from '../../../lib/index.ts';
 import {
+  abandonCeremony,
   beginCeremony,
   type CeremonyDeps,
   CeremonyFolder,
@@ -70,6 +71,19 @@ export async function resume(cli: Cli, path: string): Promise<void> {
   await withResumeHint(deps, () => resumeCeremony(deps));
 }
 
+/** It needs no HSM, because a missing one is a common reason. */
+export async function abandon(cli: Cli, path: string): Promise<void> {
+  const { options } = cli;
+  const folder = new CeremonyFolder(path);
+  const reason = options.text('reason')?.trim() ?? '';
+  if (reason === '') throw usageError('Cannot abandon a ceremony without a reason');
+  if (folder.records().some((record) => record.rehearsal))
+    throw usageError('Cannot abandon a rehearsal: the next one replaces it');
+  await using environment = environmentOfCluster(cli, { slots: [], hsms: [] }, '');
+  const deps = partsOf(cli, folder, environment, false);
+  await abandonCeremony(deps, { reason, isForced: options.flag('force') });
+}
+
 async function realEnvironment(cli: Cli, script: Script | undefined) {
   const { io, options } = cli;
   const config = options.text('config') ?? '';
@@ -80,6 +94,14 @@ async function realEnvironment(cli: Cli, script: Script | undefined) {
       async [Symbol.asyncDispose]() {},
     };
   }
+  return environmentOfCluster(cli, await tokensOfConfig(io, config), config);
+}
+
+function environmentOfCluster(
+  { io, options }: Cli,
+  tokens: Parameters<typeof clusterEnvironment>[0],
+  config: string,
+) {
   const target = resolveTarget(io, options);
   const open = (token: string | undefined, newCaPem = '') =>
     io.connect({
@@ -87,7 +109,7 @@ async function realEnvironment(cli: Cli, script: Script | undefined) {
       caPem: target.caPem && `${target.caPem}\n${newCaPem}`,
       token: token ?? target.token,
     });
-  return clusterEnvironment(await tokensOfConfig(io, config), open, nodeActions(io, config, open));
+  return clusterEnvironment(tokens, open, nodeActions(io, config, open));
 }
 
 function partsOf(
@@ -123,14 +145,19 @@ function hasRecords({ transcript }: CeremonyFolder): boolean {
 
 function printNextSteps(folder: CeremonyFolder, table: Table): void {
   const records = folder.records();
-  const way = records.some((record) => record.rehearsal)
+  const path = shellWord(folder.path);
+  const isRehearsal = records.some((record) => record.rehearsal);
+  const way = isRehearsal
     ? 'start the rehearsal again'
     : endOf(records) === undefined
-      ? `strongroom ceremony resume ${shellWord(folder.path)} -c FILE`
+      ? `strongroom ceremony resume ${path} -c FILE`
       : 'hold another ceremony';
   table.report([
     ['Kept until here', folder.transcript],
     ['The witness writes down', folder.words()],
     ['To continue', way],
   ]);
+  const last = records.at(-1);
+  if (!isRehearsal && (last?.kind !== 'signed' || last.purpose !== 'closed'))
+    table.report([['To give up', `strongroom ceremony abandon ${path} --reason TEXT`]]);
 }

@@ -146,4 +146,14 @@ export const ceremonyCommands: CommandTable = {
     flags: nodeFlags,
     run: async (cli, folder: string) => (await load()).resume(cli, folder),
   },
+  'ceremony abandon': {
+    about: 'close a stopped ceremony without its remaining steps',
+    args: { '<folder>': 'folder of the transcript' },
+    flags: {
+      '--reason <text>': flag.text('why; the participants sign it', { isRequired: true }),
+      '--force': 'also if the seal has changed since an unfinished step was approved',
+      ...answersFlag,
+    },
+    run: async (cli, folder: string) => (await load()).abandon(cli, folder),
+  },
 };

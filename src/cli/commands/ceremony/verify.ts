@@ -6,6 +6,7 @@ import {
   checkLive,
   checkTranscript,
   grouped,
+  isAbandoned,
   type LiveFindings,
   parseRoster,
   signingMachineOf,
@@ -123,6 +124,7 @@ function reportOf({ options }: Cli, records: readonly CeremonyRecord[]) {
     ceremony,
     kind: verdict.script?.kind,
     rehearsal,
+    ...(isAbandoned(records) ? { abandoned: true } : {}),
     head,
     aloud: head === '' ? '' : spoken(head),
     scriptDigest,
@@ -157,6 +159,7 @@ function rowsOf(report: Report) {
     ceremony,
     kind,
     rehearsal,
+    ...(report.abandoned ? { abandoned: true } : {}),
     ...Object.fromEntries(people.map(({ name, role, key }) => [`${role} ${name}`, spoken(key)])),
     signed_on_own_machine: people
       .filter(({ signedOn }) => signedOn === 'own machine')

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { StrongroomError } from '../../../lib/index.ts';
 import { isProtected } from '../../index.ts';
-import type { NodeEvidence } from '../transcript/index.ts';
+import { type NodeEvidence, retires } from '../transcript/index.ts';
 import type { Action, Work } from '../work.ts';
 
 const POLLS_MAX = 90;
@@ -18,7 +18,7 @@ export const checkNodes: Action<'check-nodes'> = async (work) => {
         nodes.map(({ node, restartReady, closed, reason }) => [
           `Node ${node}`,
           canRestart({ restartReady, closed })
-            ? 'would unseal by itself after a restart, through every HSM of its region'
+            ? 'would unseal by itself after a restart, through every remaining HSM of its region'
             : `${reason} ${closed.map((slot) => `(${slot} does not work)`).join(' ')}`,
         ]),
       );
@@ -28,7 +28,7 @@ export const checkNodes: Action<'check-nodes'> = async (work) => {
   }
 };
 
-async function nodesOf({ environment, firstToken }: Work): Promise<readonly NodeEvidence[]> {
+async function nodesOf({ environment, firstToken, script }: Work): Promise<readonly NodeEvidence[]> {
   const { nodes } = await environment.call('seal.status', {}, await firstToken());
   if (nodes.length === 0) {
     throw new StrongroomError(
@@ -42,7 +42,7 @@ async function nodesOf({ environment, firstToken }: Work): Promise<readonly Node
     restartReady,
     closed: slots
       .filter(({ kind, health }) => isProtected(kind) && health !== 'ok')
-      .filter(({ isOfOtherRegion }) => !isOfOtherRegion)
+      .filter(({ name, isOfOtherRegion }) => !isOfOtherRegion && !retires(script, name))
       .map(({ name }) => name),
     reason,
   }));

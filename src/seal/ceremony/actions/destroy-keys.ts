@@ -1,5 +1,6 @@
 import { StrongroomError } from '../../../lib/index.ts';
-import { tokenSlots, withToken } from '../tokens.ts';
+import { forEachToken, withToken } from '../tokens.ts';
+import type { Evidence } from '../transcript/index.ts';
 import type { Action } from '../work.ts';
 
 /**
@@ -7,26 +8,29 @@ import type { Action } from '../work.ts';
  * backups that only such a key can open are lost permanently.
  */
 export const destroyKeys: Action<'destroy-keys'> = async (work) => {
-  const [slot] = tokenSlots(work);
+  const { slot } = work.step;
   const facts = await work.environment.sealFacts();
-  if (slot === undefined || facts === undefined) {
+  if (facts === undefined) {
     throw new StrongroomError('ceremony.stopped', 'The cluster has no keys yet');
   }
-  const inUse = facts.slots.find(({ name }) => name === slot.name)?.kek?.label ?? '';
-  const own = `strongroom/${facts.clusterId}/${slot.name}/`;
-  const found = await withToken(work, slot, async (token) => {
-    const labels = async () => {
-      const { objects } = await token.inventory();
-      const all = objects.map(({ label }) => label).filter((label) => label.startsWith(own));
-      return [...new Set(all)];
-    };
-    const destroyed = (await labels()).filter((label) => label !== inUse);
-    for (const label of destroyed) await token.destroyKek(label);
-    return { serial: token.info.serial, destroyed, left: await labels() };
-  });
-  work.table.report([
-    [`Destroyed in the token of slot ${slot.name}`, found.destroyed.join(', ') || 'nothing'],
-    ['Left there', found.left.join(', ') || 'nothing'],
-  ]);
-  return { slot: slot.name, inUse, ...found };
+  const inUse = facts.slots.find(({ name }) => name === slot)?.kek?.label ?? '';
+  const own = `strongroom/${facts.clusterId}/${slot}/`;
+  let evidence: Evidence['destroy-keys'] = { slot, inUse, serial: '', destroyed: [], left: [] };
+  const gone = await forEachToken(work, (config) =>
+    withToken(work, config, async (token) => {
+      const labels = async () => {
+        const { objects } = await token.inventory();
+        const all = objects.map(({ label }) => label).filter((label) => label.startsWith(own));
+        return [...new Set(all)];
+      };
+      const destroyed = (await labels()).filter((label) => label !== inUse);
+      for (const label of destroyed) await token.destroyKek(label);
+      evidence = { slot, inUse, serial: token.info.serial, destroyed, left: await labels() };
+      work.table.report([
+        [`Destroyed in the token of slot ${slot}`, destroyed.join(', ') || 'nothing'],
+        ['Left there', evidence.left.join(', ') || 'nothing'],
+      ]);
+    }),
+  );
+  return { ...evidence, ...gone };
 };

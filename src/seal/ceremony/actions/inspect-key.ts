@@ -1,6 +1,6 @@
 import { hex, StrongroomError } from '../../../lib/index.ts';
 import type { SealFacts, SlotFacts } from '../../index.ts';
-import { probeEvidence, proveKey, tokenSlots, withToken } from '../tokens.ts';
+import { forEachToken, probeEvidence, proveKey, withToken } from '../tokens.ts';
 import {
   describeProbe,
   faultsOfKey,
@@ -18,11 +18,11 @@ export const inspectKey: Action<'inspect-key'> = async (work) => {
     throw new StrongroomError('ceremony.stopped', 'The cluster has no root key yet');
   }
   const keys: KeyEvidence[] = [];
-  for (const slot of tokenSlots(work)) {
+  const gone = await forEachToken(work, async (slot) => {
     // Some slots of this node may not belong to the cluster yet.
-    if (step.slot === '' && !facts.slots.some(({ name }) => name === slot.name)) continue;
+    if (step.slot === '' && !facts.slots.some(({ name }) => name === slot.name)) return;
     const { kek, kekFingerprint } = slotIn(facts, slot.name);
-    if (kek === undefined) continue;
+    if (kek === undefined) return;
     const key = await withToken(work, slot, async (token) => {
       // Fails if another key has taken the name.
       await proveKey(token, slot.name, kek);
@@ -51,9 +51,9 @@ export const inspectKey: Action<'inspect-key'> = async (work) => {
       ...describeProbe(key.probe),
       ['Faults', faultsOfKey(key).join(', ') || 'none'],
     ]);
-  }
+  });
   work.table.report([['Root key, by name', grouped(facts.rootId)]]);
-  return { rootId: facts.rootId, keys };
+  return { rootId: facts.rootId, keys, ...gone };
 };
 
 export function slotIn(facts: SealFacts, name: string): SlotFacts {

@@ -1,4 +1,4 @@
-import { tokenSlots, withToken } from '../tokens.ts';
+import { forEachToken, withToken } from '../tokens.ts';
 import { ENGINE_HSM, isOffline, type TokenEvidence } from '../transcript/index.ts';
 import type { Action, Work } from '../work.ts';
 
@@ -6,7 +6,7 @@ import type { Action, Work } from '../work.ts';
 export const inspectToken: Action<'inspect-token'> = async (work) => {
   const facts = await work.environment.sealFacts();
   const tokens: TokenEvidence[] = [];
-  for (const slot of tokenSlots(work)) {
+  const gone = await forEachToken(work, async (slot) => {
     const known = await managedLabels(work, slot.name);
     const found = await withToken(work, slot, async (token) => {
       const { firmware, objects } = await token.inventory();
@@ -21,9 +21,9 @@ export const inspectToken: Action<'inspect-token'> = async (work) => {
       return { label, serial, manufacturer, model, firmware, objects: names, foreign };
     });
     tokens.push({ slot: slot.name, ...found });
-  }
+  });
   printTokens(work, tokens);
-  return { tokens };
+  return { tokens, ...gone };
 };
 
 /** Returns the labels of the HSM's keys that the vault already manages, or that an offline script uses. */

@@ -3,6 +3,7 @@ import {
   type CeremonyRecord,
   type Fact,
   grouped,
+  isAbandoned,
   isOffline,
   matterOf,
   type RecordOf,
@@ -84,7 +85,7 @@ function summaryOf(
   return [
     ['Ceremony', `${script?.kind ?? 'unknown'}, ${ceremony}`],
     ['Opened', opened === undefined ? 'unknown' : utc(opened.at)],
-    ['Closed', closed === undefined ? 'never' : utc(closed.at)],
+    ['Closed', closed === undefined ? 'never' : `${utc(closed.at)}${isAbandoned(records) ? ', as abandoned' : ''}`],
     ['Strongroom version', [...new Set(versions)].join(', then ')],
     ["Script's SHA-256", grouped(scriptDigest)],
     ['Rehearsed in', opened?.rehearsed?.ceremony ?? 'no rehearsal'],

@@ -5,6 +5,7 @@ import {
   checkTranscript,
   evidenceFrom,
   grouped,
+  isAbandoned,
   recordsOf,
 } from '../transcript/index.ts';
 import {
@@ -33,6 +34,11 @@ export function receiptsOf(records: readonly CeremonyRecord[]): string {
     );
   }
   const proofs = evidenceFrom(records, 'prove-shares').flatMap((evidence) => evidence.proofs);
+  if (isAbandoned(records) && proofs.length === 0)
+    throw new StrongroomError(
+      'ceremony.transcript-invalid',
+      'Cannot print receipts: the ceremony was abandoned before anybody had opened a share',
+    );
   const acceptance =
     opened.duties === undefined || opened.unattended
       ? 'Only the signature below shows that the custodian accepts these duties.'

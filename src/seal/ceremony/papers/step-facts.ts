@@ -4,6 +4,7 @@ import {
   describeProbe,
   type Evidence,
   type Fact,
+  type Gone,
   grouped,
   type KeyEvidence,
   sha256Hex,
@@ -12,7 +13,8 @@ import { utc, wordsOf } from './sheet.ts';
 
 /** Describes the evidence of a step. It throws if a transcript's evidence is malformed. */
 export function stepFacts(action: string, evidence: unknown): readonly Fact[] {
-  return descriptions[action as ActionName](evidence as never);
+  const gone = ((evidence as Gone).gone ?? []).map((slot): Fact => [`HSM of slot ${slot}`, 'gone']);
+  return [...gone, ...descriptions[action as ActionName](evidence as never)];
 }
 
 const descriptions: {
@@ -83,10 +85,13 @@ const descriptions: {
     ['Backup', `${bytes} bytes, SHA-256 ${grouped(sha256)}`],
     ['Restored', restored ? 'yes' : 'no'],
   ],
-  'destroy-keys': ({ serial, destroyed, left }) => [
-    [`Destroyed in token ${serial}`, joined(destroyed)],
-    ['Left there', joined(left)],
-  ],
+  'destroy-keys': ({ serial, destroyed, left, gone }) =>
+    gone === undefined
+      ? [
+          [`Destroyed in token ${serial}`, joined(destroyed)],
+          ['Left there', joined(left)],
+        ]
+      : [],
   'draft-root': describeDraft,
   'draft-intermediate': describeDraft,
   'draft-crl': describeDraft,

@@ -4,6 +4,7 @@ title: Retiring an HSM
 about: |
   An HSM leaves. The vault forgets it first, and then its keys are destroyed, so that whoever finds the
   device opens nothing with it. Another HSM, or shares, has to open the vault already.
+  If the device is gone, everybody signs a reason for each step that needs it.
 roles:
   administrator:
     people: 1

@@ -6,6 +6,7 @@ import { describeDraft, isSignedDraft, pendingDraft } from './drafts.ts';
 import type {
   Draft,
   Evidence,
+  Gone,
   KeyEvidence,
   NewAuthorityKey,
   ShareProof,
@@ -13,11 +14,12 @@ import type {
   TokenEvidence,
 } from './evidence.ts';
 import { faultsOfKey, signsOfExport, usesToKnow } from './key-policy.ts';
-import { type ActionName, ENGINE_HSM, isOffline } from './kinds.ts';
+import { type ActionName, ENGINE_HSM, isOffline, retires } from './kinds.ts';
 import { matterOf } from './matter.ts';
 import {
   type CeremonyRecord,
   headOf,
+  isAbandoned,
   type Person,
   peopleOf,
   type RecordOf,
@@ -181,8 +183,8 @@ const checks: { readonly [Name in ActionName]: Check<Name> } = {
   },
   'change-pin': ({ slot, serial }, known) => faultsOfSerial(known, slot, serial),
   'restore-backup': ({ restored }) => (restored ? [] : ['the backup was not restored']),
-  'destroy-keys': ({ slot, serial, left, inUse }, known) => [
-    ...faultsOfSerial(known, slot, serial),
+  'destroy-keys': ({ slot, serial, left, inUse, gone }, known) => [
+    ...faultsOfSerial(known, slot, gone?.includes(slot) ? undefined : serial),
     ...left
       .filter((label) => label !== inUse)
       .map((label) => `key "${label}" is still in the token of slot "${slot}"`),
@@ -232,7 +234,7 @@ export function findingsOfEvidence(script: Script, records: readonly CeremonyRec
     }
   }
   const proved = recordsOf(records, 'done').some((record) => record.action === 'prove-shares');
-  if (known.shares.length > 0 && !proved && headOf(records) !== undefined) {
+  if (known.shares.length > 0 && !proved && headOf(records) !== undefined && !isAbandoned(records)) {
     faults.push('Shares were handed out, and nobody proved that they can be decrypted');
   }
   return { faults, deviations };
@@ -259,11 +261,29 @@ function faultsOf(record: RecordOf<'done'>, known: CheckedSoFar): readonly (stri
   const check = (checks as Readonly<Record<string, Check<ActionName> | undefined>>)[record.action];
   if (check === undefined) return [`there is no action "${record.action}"`];
   try {
-    return check(record.evidence as Evidence[ActionName], known, record);
+    return [
+      ...check(record.evidence as Evidence[ActionName], known, record),
+      ...faultsOfGone(record, known),
+    ];
   } catch {
     // The evidence is from a file that anybody may have written.
     return ['its evidence cannot be read'];
   }
+}
+
+/** A missing HSM can be excused only if the ceremony retires it. */
+function faultsOfGone(
+  { action, evidence }: RecordOf<'done'>,
+  { script }: CheckedSoFar,
+): readonly (string | Excusable)[] {
+  const missed =
+    action === 'destroy-keys'
+      ? 'its keys were not destroyed, and may still open earlier backups'
+      : 'it was not inspected';
+  return ((evidence as Gone | null)?.gone ?? []).map((slot) => {
+    const fault = `the HSM of slot "${slot}" is gone, so ${missed}`;
+    return retires(script, slot) ? { excusable: fault } : fault;
+  });
 }
 
 const keysIn = (records: readonly CeremonyRecord[]): readonly KeyEvidence[] =>

@@ -4,7 +4,7 @@ import { faultsOfChain } from './check-chain.ts';
 import { findingsOfEvidence } from './check-evidence.ts';
 import { faultsOfRoles, findingsOfSignatures } from './check-signatures.ts';
 import { findingsOfSteps } from './check-steps.ts';
-import { type CeremonyRecord, headOf, type Person, peopleOf, recordsOf } from './record.ts';
+import { type CeremonyRecord, headOf, isAbandoned, type Person, peopleOf, recordsOf } from './record.ts';
 import { parseScript, type Script } from './script.ts';
 
 export interface Expected {
@@ -64,9 +64,11 @@ export function checkTranscript(
   if (opened.rehearsed === null && !facts.rehearsal && !isExcused) {
     faults.push('There was no rehearsal of this script, and nobody signed that there was none');
   }
+  const isPartial =
+    isAbandoned(records) || (expected.isUnderWay === true && facts.head === undefined);
   for (const found of [
     findingsOfSignatures(script, records, people),
-    findingsOfSteps(expected.isUnderWay === true ? reached(script, records) : script, records),
+    findingsOfSteps(isPartial ? reached(script, records) : script, records),
     findingsOfEvidence(script, records),
   ]) {
     faults.push(...found.faults);
@@ -77,7 +79,6 @@ export function checkTranscript(
 
 /** The script, up to the last completed step. */
 function reached(script: Script, records: readonly CeremonyRecord[]): Script {
-  if (headOf(records) !== undefined) return script;
   const done = recordsOf(records, 'done').map(({ step }) => step);
   const last = script.steps.findLastIndex(({ id }) => done.includes(id));
   return { ...script, steps: script.steps.slice(0, last + 1) };
@@ -114,7 +115,7 @@ function faultsOfEnds(records: readonly CeremonyRecord[]): readonly string[] {
   }
   const [closed, last] = records.slice(-2);
   const isEnded = closed?.kind === 'closed' && last?.kind === 'signed' && last.purpose === 'closed';
-  if (!isEnded) faults.push('It was not closed: the final signatures are missing');
+  if (!isEnded) faults.push('It was not closed: the final signatures are missing; resume or abandon it');
   return faults;
 }
 

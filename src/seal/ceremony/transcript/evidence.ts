@@ -91,7 +91,7 @@ export type NodeEvidence = {
   readonly node: number;
   readonly state: string;
   readonly restartReady: boolean;
-  /** Slots whose HSM the node cannot open at present. */
+  /** Slots whose HSM the node cannot open at present, except one that the ceremony retires. */
   readonly closed: readonly string[];
   readonly reason: string;
 };
@@ -143,6 +143,9 @@ export type SealState = {
 /** A consent under dual control, with the numbers of the shares that gave it. */
 export type ConsentEvidence = { readonly id: string; readonly given: readonly number[] };
 
+/** The slots that are being retired, and whose HSM could not be used for this step. */
+export type Gone = { readonly gone?: readonly string[] };
+
 export type Evidence = {
   readonly 'draft-root': Draft;
   readonly 'draft-intermediate': Draft;
@@ -156,8 +159,8 @@ export type Evidence = {
     readonly runtime: string;
     readonly modules: readonly { readonly slot: string; readonly sha256: string }[];
   };
-  readonly 'inspect-token': { readonly tokens: readonly TokenEvidence[] };
-  readonly 'inspect-key': { readonly rootId: string; readonly keys: readonly KeyEvidence[] };
+  readonly 'inspect-token': Gone & { readonly tokens: readonly TokenEvidence[] };
+  readonly 'inspect-key': Gone & { readonly rootId: string; readonly keys: readonly KeyEvidence[] };
   readonly 'attest-key': AttestedKey;
   readonly 'make-authority-key': NewAuthorityKey;
   readonly 'inspect-authority-key': AuthorityKeyEvidence;
@@ -204,7 +207,7 @@ export type Evidence = {
     readonly bytes: number;
     readonly restored: boolean;
   };
-  readonly 'destroy-keys': {
+  readonly 'destroy-keys': Gone & {
     readonly slot: string;
     readonly serial: string;
     readonly destroyed: readonly string[];

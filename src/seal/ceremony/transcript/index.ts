@@ -26,6 +26,7 @@ export type {
   Draft,
   Evidence,
   Fact,
+  Gone,
   KeyEvidence,
   NodeEvidence,
   SealState,
@@ -46,15 +47,18 @@ export {
   kinds,
   type RoleName,
   replacesRoot,
+  retires,
 } from './kinds.ts';
 export { matterOf } from './matter.ts';
 export { readTranscript } from './read-transcript.ts';
 export {
+  ABANDONED,
   type CeremonyRecord,
   digestOf,
   type Entry,
   evidenceFrom,
   headOf,
+  isAbandoned,
   lineOf,
   type Person,
   type Purpose,

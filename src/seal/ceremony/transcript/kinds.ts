@@ -67,6 +67,12 @@ export const changesSlots = (action: string): boolean =>
 export const replacesRoot = (action: string): boolean =>
   action === 'rotate-root' || action === 'end-compromise';
 
+/** Whether a script takes this slot out of the seal. */
+export const retires = (
+  { steps }: { readonly steps: readonly { readonly action: string; readonly slot: string }[] },
+  slot: string,
+): boolean => steps.some((step) => step.action === 'remove-slot' && step.slot === slot);
+
 export const isDrafting = (action: string): boolean => action.startsWith('draft-');
 
 /** The actions that work both with a cluster and without one. */

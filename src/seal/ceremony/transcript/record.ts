@@ -123,6 +123,12 @@ export function evidenceFrom<Name extends keyof Evidence>(
     .map(({ evidence }) => evidence as Evidence[Name]);
 }
 
+/** The name of the exception with which the participants give a ceremony up. */
+export const ABANDONED = 'abandoned';
+
+export const isAbandoned = (records: readonly CeremonyRecord[]): boolean =>
+  recordsOf(records, 'exception').some(({ what }) => what === ABANDONED);
+
 export function peopleOf(records: readonly CeremonyRecord[]): readonly Person[] {
   return recordsOf(records, 'seated').flatMap((record) => record.people);
 }
