@@ -1,4 +1,3 @@
-export { healthOf } from './slot-health.ts';
 export { type Agreed, type Agreement, shamirEnvelopes } from './agreement.ts';
 export { type Holder, requireHolders, sealBoxes } from './boxes.ts';
 export { changedSlots } from './changed-slots.ts';
@@ -45,5 +44,6 @@ export {
 } from './shares.ts';
 export type { DevSlotConfig, KmsSlotConfig, Pkcs11SlotConfig, SlotConfig } from './slot-config.ts';
 export { type SealFacts, type SlotFacts, sealFactsOf } from './slot-facts.ts';
+export { healthOf } from './slot-health.ts';
 export { keyRecordsOfSeal } from './snapshot-trial.ts';
 export { NOT_CONFIGURED } from './status.ts';

@@ -2,9 +2,9 @@ import { programVersion, StrongroomError } from '../../lib/index.ts';
 import { runSteps } from './run-steps.ts';
 import { seatPeople } from './seat-people.ts';
 import { renewBackup } from './secure-backup.ts';
-import { slotChangesIn } from './slot-history.ts';
 import { custodianDuties } from './shares.ts';
 import { signRound } from './signing-round.ts';
+import { slotChangesIn } from './slot-history.ts';
 import type { Table } from './table.ts';
 import {
   type CeremonyRecord,

@@ -131,7 +131,7 @@ describe.skipIf(!softHsmInstalled)('ceremonies on bad days, under dual control',
       passphraseFile,
     }));
     const answers = file('answers', JSON.stringify({ people }));
-    const flags = ['--reason', 'a fire alarm', '--answers', answers];
+    const flags = ['a fire alarm', '--answers', answers];
     expect(strongroom('ceremony', 'abandon', deps.folder.path, ...flags)).toMatchObject({
       status: 0,
     });

@@ -72,11 +72,10 @@ export async function resume(cli: Cli, path: string): Promise<void> {
 }
 
 /** It needs no HSM, because a missing one is a common reason. */
-export async function abandon(cli: Cli, path: string): Promise<void> {
+export async function abandon(cli: Cli, path: string, reason: string): Promise<void> {
   const { options } = cli;
   const folder = new CeremonyFolder(path);
-  const reason = options.text('reason')?.trim() ?? '';
-  if (reason === '') throw usageError('Cannot abandon a ceremony without a reason');
+  if (reason.trim() === '') throw usageError('Cannot abandon a ceremony without a reason');
   if (folder.records().some((record) => record.rehearsal))
     throw usageError('Cannot abandon a rehearsal: the next one replaces it');
   await using environment = environmentOfCluster(cli, { slots: [], hsms: [] }, '');
@@ -159,5 +158,5 @@ function printNextSteps(folder: CeremonyFolder, table: Table): void {
   ]);
   const last = records.at(-1);
   if (!isRehearsal && (last?.kind !== 'signed' || last.purpose !== 'closed'))
-    table.report([['To give up', `strongroom ceremony abandon ${path} --reason TEXT`]]);
+    table.report([['To give up', `strongroom ceremony abandon ${path} REASON`]]);
 }

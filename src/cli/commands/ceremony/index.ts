@@ -148,12 +148,11 @@ export const ceremonyCommands: CommandTable = {
   },
   'ceremony abandon': {
     about: 'close a stopped ceremony without its remaining steps',
-    args: { '<folder>': 'folder of the transcript' },
+    args: { '<folder>': 'folder of the transcript', '<reason>': 'why; the participants sign it' },
     flags: {
-      '--reason <text>': flag.text('why; the participants sign it', { isRequired: true }),
       '--force': 'also if the seal has changed since an unfinished step was approved',
       ...answersFlag,
     },
-    run: async (cli, folder: string) => (await load()).abandon(cli, folder),
+    run: async (cli, folder: string, reason: string) => (await load()).abandon(cli, folder, reason),
   },
 };

@@ -47,7 +47,9 @@ export async function identity(cli: Cli, name: string): Promise<void> {
 export async function card(cli: Cli, file: string): Promise<void> {
   const known = parseIdentity(readTextFile(file), file);
   cli.io.out(cardText(known));
-  cli.io.err(`${known.name}, aloud: ${spoken(known.key)}\n`);
+  cli.io.err(
+    `${known.name}, aloud: ${spoken(known.key)}\nReceives shares as: ${spoken(known.box)}\n`,
+  );
 }
 
 export async function script(cli: Cli, kind: string | undefined): Promise<void> {

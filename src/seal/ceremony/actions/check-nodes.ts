@@ -28,7 +28,11 @@ export const checkNodes: Action<'check-nodes'> = async (work) => {
   }
 };
 
-async function nodesOf({ environment, firstToken, script }: Work): Promise<readonly NodeEvidence[]> {
+async function nodesOf({
+  environment,
+  firstToken,
+  script,
+}: Work): Promise<readonly NodeEvidence[]> {
   const { nodes } = await environment.call('seal.status', {}, await firstToken());
   if (nodes.length === 0) {
     throw new StrongroomError(

@@ -85,7 +85,12 @@ function summaryOf(
   return [
     ['Ceremony', `${script?.kind ?? 'unknown'}, ${ceremony}`],
     ['Opened', opened === undefined ? 'unknown' : utc(opened.at)],
-    ['Closed', closed === undefined ? 'never' : `${utc(closed.at)}${isAbandoned(records) ? ', as abandoned' : ''}`],
+    [
+      'Closed',
+      closed === undefined
+        ? 'never'
+        : `${utc(closed.at)}${isAbandoned(records) ? ', as abandoned' : ''}`,
+    ],
     ['Strongroom version', [...new Set(versions)].join(', then ')],
     ["Script's SHA-256", grouped(scriptDigest)],
     ['Rehearsed in', opened?.rehearsed?.ceremony ?? 'no rehearsal'],

@@ -234,7 +234,12 @@ export function findingsOfEvidence(script: Script, records: readonly CeremonyRec
     }
   }
   const proved = recordsOf(records, 'done').some((record) => record.action === 'prove-shares');
-  if (known.shares.length > 0 && !proved && headOf(records) !== undefined && !isAbandoned(records)) {
+  if (
+    known.shares.length > 0 &&
+    !proved &&
+    headOf(records) !== undefined &&
+    !isAbandoned(records)
+  ) {
     faults.push('Shares were handed out, and nobody proved that they can be decrypted');
   }
   return { faults, deviations };

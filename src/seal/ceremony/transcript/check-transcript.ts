@@ -4,7 +4,14 @@ import { faultsOfChain } from './check-chain.ts';
 import { findingsOfEvidence } from './check-evidence.ts';
 import { faultsOfRoles, findingsOfSignatures } from './check-signatures.ts';
 import { findingsOfSteps } from './check-steps.ts';
-import { type CeremonyRecord, headOf, isAbandoned, type Person, peopleOf, recordsOf } from './record.ts';
+import {
+  type CeremonyRecord,
+  headOf,
+  isAbandoned,
+  type Person,
+  peopleOf,
+  recordsOf,
+} from './record.ts';
 import { parseScript, type Script } from './script.ts';
 
 export interface Expected {
@@ -115,7 +122,8 @@ function faultsOfEnds(records: readonly CeremonyRecord[]): readonly string[] {
   }
   const [closed, last] = records.slice(-2);
   const isEnded = closed?.kind === 'closed' && last?.kind === 'signed' && last.purpose === 'closed';
-  if (!isEnded) faults.push('It was not closed: the final signatures are missing; resume or abandon it');
+  if (!isEnded)
+    faults.push('It was not closed: the final signatures are missing; resume or abandon it');
   return faults;
 }
 
