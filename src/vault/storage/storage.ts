@@ -114,6 +114,8 @@ export type Effect =
   | `namespace-key:${string}`
   /** Destroys deleted keys. */
   | `purge:${string}`
+  /** Lets a key leave that could not. */
+  | `key-export:${string}`
   | `root-token:${string}`
   | `member:${'join' | 'join-token'}`
   | `member:${'promote' | 'hosts'}:${number}`;

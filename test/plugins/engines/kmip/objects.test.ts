@@ -122,6 +122,11 @@ test('what is not supported or beyond a limit is refused, and changes nothing', 
     ['ItemNotFound', [['get', uid('../db')]]],
     ['PermissionDenied', [['get', uid(id)]]],
     ['PermissionDenied', [['modifyAttribute', uid(id), attribute('Extractable', 'boolean', true)]]],
+    ['PermissionDenied', [['addAttribute', uid(id), attribute('Sensitive', 'boolean', false)]]],
+    [
+      'PermissionDenied',
+      [['deleteAttribute', uid(id), item('AttributeName', 'text', 'Extractable')]],
+    ],
   ];
   const outcomes = [];
   for (const [, ...request] of cases) outcomes.push((await client.batch(...request)).outcome);

@@ -23,6 +23,7 @@ import {
 import {
   KEY,
   type KeyRecord,
+  opensExit,
   readVersion,
   type Twin,
   type VersionRecord,
@@ -142,7 +143,10 @@ async function addVersion(
     (mayJoin(source, target)
       ? carried
       : await newMaterial(record, { random: new SystemRandom(), nowMs }));
-  writeVersion(c, name, number, merged(main, carried, source.record));
+  // The private key may have been imported after the public one.
+  const completes = mayJoin(source, target) && covers(carried, main);
+  const completed = completes ? { ...withoutTwins(carried), ...main } : main;
+  writeVersion(c, name, number, merged(completed, carried, source.record));
   // The key's record is always written, because nodes cache its versions with it.
   writeKey(c, name, {
     ...record,
@@ -157,14 +161,10 @@ function merged(
   { twins = [], ...carried }: VersionRecord,
   key: KeyRecord,
 ): VersionRecord {
-  // The private key may have been imported after the public one.
-  const completed = covers(carried, main) ? { ...carried, ...main } : main;
   const { type, isDerived = false, isConvergent = false } = key;
   const all: readonly Twin[] = [{ ...carried, form: { type, isDerived, isConvergent } }, ...twins];
-  const added = all.filter((twin) => !holds(completed, twin));
-  return added.length === 0
-    ? completed
-    : { ...completed, twins: [...(main.twins ?? []), ...added] };
+  const added = all.filter((twin) => !holds(main, twin));
+  return added.length === 0 ? main : { ...main, twins: [...(main.twins ?? []), ...added] };
 }
 
 /** Whether two keys have the same version under a number; undefined if one lacks it. */
@@ -186,14 +186,16 @@ function isContinued(source: StoredKey, target: StoredKey, number: number): bool
   );
 }
 
-/** Whether versions may become the target's own. Another key of the same name must not make them exportable. */
+/**
+ * Whether versions may become the target's own. They never gain a way to leave, even if both keys share a version,
+ * because anybody can build an exportable key from a public key, or from a version that they have imported.
+ */
 function mayJoin(source: StoredKey, target: StoredKey): boolean {
   const from = source.record;
   const to = target.record;
   const form = ['isDerived', 'isConvergent', 'isManaged'] as const;
-  const rights = ['isExportable', 'mayBackUp', 'mayUsePkcs1'] as const;
   if (from.type !== to.type || form.some((flag) => !from[flag] !== !to[flag])) return false;
-  return agreeOn(source, target) === true || rights.every((flag) => from[flag] || !to[flag]);
+  return !opensExit(from, to) && (from.mayUsePkcs1 === true || to.mayUsePkcs1 !== true);
 }
 
 /** Twins are tried in turn, so a wrong one must fail for certain. With PKCS #1 v1.5, it would return garbage. */
@@ -260,6 +262,10 @@ function raisedMinimum(source: StoredKey, target: StoredKey): number {
     if (known ? !holds(known, version) : version.atMs > source.record.latestAtMs) return number;
   }
   return Math.max(from, to);
+}
+
+function withoutTwins({ twins: _, ...main }: VersionRecord): VersionRecord {
+  return main;
 }
 
 function withTwins(version: VersionRecord): readonly VersionRecord[] {

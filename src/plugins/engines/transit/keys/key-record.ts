@@ -1,5 +1,11 @@
-import type { MountRef, StorageTransaction, StorageView } from '../../../../vault/index.ts';
-import { decodeRecord, encodeRecord } from '../../../../vault/index.ts';
+import { hex } from '../../../../lib/index.ts';
+import type { Effect, MountRef, StorageTransaction, StorageView } from '../../../../vault/index.ts';
+import {
+  DAMAGED,
+  decodeRecord,
+  encodeRecord,
+  unlessProvedDamaged,
+} from '../../../../vault/index.ts';
 import type { KeyType, KeyUse } from './key-type.ts';
 
 /** The numbers of the transit engine's kinds of records. They are stored on disk, so never change them. */
@@ -106,16 +112,34 @@ export function writeVersion(
   storage.put(mount.area(VERSION), [name, String(version)], encodeRecord(record));
 }
 
-/** Writes the record of a key, and schedules its automatic rotation. */
+/**
+ * Writes the record of a key, and schedules its automatic rotation. Every change of a key passes here, so dual control
+ * refuses one that lets it leave, whichever operation makes it.
+ */
 export function writeKey(
   { storage, mount }: InMount<StorageTransaction>,
   name: string,
   record: KeyRecord,
 ): void {
+  const before = unlessProvedDamaged(() => storage.read(mount.area(KEY), [name], decodeKey));
+  if (before !== undefined && before !== DAMAGED && opensExit(before, record))
+    storage.declare(exportEffect(mount, name, before));
   const { rotateMs = 0, latestAtMs } = record;
   const isDue = rotateMs > 0 && record.isDeleted !== true && isRotatable(record);
   const options = isDue ? { expiresAtMs: latestAtMs + rotateMs } : {};
   storage.put(mount.area(KEY), [name], encodeRecord(record), options);
+}
+
+const decodeKey = decodeRecord<KeyRecord>;
+
+/** Whether material can leave under the second settings in a way that the first forbid. */
+export function opensExit(before: KeyRecord, after: KeyRecord): boolean {
+  return (['isExportable', 'mayBackUp'] as const).some((flag) => after[flag] && !before[flag]);
+}
+
+/** Names the key's versions too, so that a permit does not cover another key that has taken its name. */
+export function exportEffect(mount: MountRef, name: string, key: KeyRecord): Effect {
+  return `key-export:${hex(mount.uuid)}/${name}/${key.minAvailable ?? 1}-${key.latest}/${key.latestAtMs}`;
 }
 
 /** Whether the vault can create new versions of a key. */

@@ -1,13 +1,21 @@
 import {
   defineOperation,
+  type GuardedAction,
   type ManagedKeys,
   type MessageOf,
   type Operation,
+  type ReadContext,
   type WriteContext,
 } from '../../../../vault/index.ts';
 import { describeChangedKey, keyResponse } from '../keys/describe-key.ts';
 import { invalid, refused, unknownKey } from '../keys/faults.ts';
-import { type KeyRecord, VERSION } from '../keys/key-record.ts';
+import {
+  exportEffect,
+  type KeyRecord,
+  opensExit,
+  readVersion,
+  VERSION,
+} from '../keys/key-record.ts';
 import { addManagedVersion, managedFields } from '../keys/managed-key.ts';
 import { requireEffect, requirePeriod } from '../keys/new-key-record.ts';
 import { rotated } from '../keys/new-version.ts';
@@ -36,6 +44,7 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
     ...face('configureKey', 'config'),
     summary: 'Changes the given settings of a key',
     request: { ...keyFields, ...settings },
+    consent: exportAction,
     run: {
       kind: 'write',
       handle: (c, request) => changed(c, request.name, (key) => configured(key, request)),
@@ -108,7 +117,33 @@ function face(name: string, path: string) {
   } as const;
 }
 
-function requireKey(c: WriteContext, name: string): KeyRecord {
+/** What the custodians must consent to, if the request lets the key leave. */
+function exportAction(
+  c: ReadContext,
+  request: RequestedSettings & { readonly name: string },
+): GuardedAction | undefined {
+  const name = keys.spelled(request.name);
+  const key = requireKey(c, name);
+  if (!opensExit(key, configured(key, request))) return undefined;
+  const path = [c.namespace.path, c.mount.path, 'keys', name].filter(Boolean).join('/');
+  const first = key.minAvailable || 1;
+  const oldest = readVersion(c, name, first);
+  const newest = readVersion(c, name, key.latest);
+  return {
+    effects: [exportEffect(c.mount, name, key)],
+    consequence: `The transit key ${path} can then leave the vault in plain text, with all its present and future versions. This cannot be undone.`,
+    facts: {
+      key: path,
+      type: key.type,
+      versions: `${first} to ${key.latest}`,
+      created: oldest && new Date(oldest.atMs).toISOString(),
+    },
+    // An administrator could give this name to another key after the custodians have consented.
+    secretFacts: { material: [[oldest, newest].map((one) => one?.key ?? one?.publicKey)] },
+  };
+}
+
+function requireKey(c: ReadContext, name: string): KeyRecord {
   const key = keys.read(c, name);
   if (key === undefined) throw unknownKey();
   return key;
