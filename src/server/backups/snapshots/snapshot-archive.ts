@@ -9,14 +9,36 @@ const PIECES = 'state/';
 /** Clients of Vault look for this file, which is the last one, to know that an archive is complete. */
 const LAST = 'SHA256SUMS.sealed';
 const GZIP = [0x1f, 0x8b] as const;
+/** Deflate, no optional fields, no time, and an unknown system (RFC 1952 2.3). zlib's own header is as long. */
+const GZIP_HEADER = Uint8Array.of(...GZIP, 8, 0, 0, 0, 0, 0, 0, 255);
+/** A stored block without data, which is not the last (RFC 1951 3.2.4). zlib writes the same for each flush. */
+const EMPTY_BLOCK = Uint8Array.of(0, 0, 0, 0xff, 0xff);
 
 /**
  * Converts a snapshot file to the form that clients of Vault expect, a tar compressed with gzip. A tar has the size of
  * a file before its bytes, but the size of the snapshot is not known in advance. So the tar holds it in pieces.
+ *
+ * Each empty part before the file becomes an empty block of the compressed stream, so bytes flow while the node prepares.
  */
 export async function* archived(file: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  // The content is ciphertext, so stronger compression gains nothing.
-  yield* through(createGzip({ level: 1 }), entriesOf(file));
+  const parts = file[Symbol.asyncIterator]();
+  try {
+    let next = await parts.next();
+    yield GZIP_HEADER;
+    for (; next.done !== true && next.value.length === 0; next = await parts.next())
+      yield EMPTY_BLOCK;
+    async function* rest(): AsyncGenerator<Uint8Array> {
+      for (; next.done !== true; next = await parts.next()) yield next.value;
+    }
+    let skipped = GZIP_HEADER.length;
+    // The content is ciphertext, so stronger compression gains nothing.
+    for await (const part of through(createGzip({ level: 1 }), entriesOf(rest()))) {
+      if (part.length > skipped) yield part.subarray(skipped);
+      skipped = Math.max(0, skipped - part.length);
+    }
+  } finally {
+    await parts.return?.();
+  }
 }
 
 /** Pipes data through a transform and yields its output. Throws the error of any step. */

@@ -5,7 +5,8 @@ import { RestoreAttempt } from '../restore/restore-attempt.ts';
 import { markerOf, type RestoreDeps, type RestoreRequest } from '../restore/restore-request.ts';
 import { stageFile, stageReplaced } from '../restore/restore-source.ts';
 import { interruptedRestore } from '../restore/state-replacement.ts';
-import { authenticatedFile } from './authenticated-file.ts';
+import { authenticatedHeader } from './authenticated-file.ts';
+import { toFile } from './snapshot-file.ts';
 import { snapshotHeader } from './snapshot-header.ts';
 
 /**
@@ -41,12 +42,14 @@ export class SnapshotKeeper {
     return begun.some((one) => equalBytes(marker, one));
   }
 
+  /** Yields a snapshot file, after empty parts that show the progress until its header is known. */
   async *save(): AsyncGenerator<Uint8Array> {
     const { store, clusterId, clock, keyring } = this.#options;
     await using source = await store.openSnapshot(isForRetries);
     const header = snapshotHeader(clusterId, clock.wallMs(), source.meta);
     const access = { ...this.#options, root: () => keyring.root };
-    yield* await authenticatedFile(header, () => source.chunks(), access);
+    const authenticated = yield* authenticatedHeader(header, () => source.chunks(), access);
+    yield* toFile(authenticated, source.chunks());
   }
 
   /**

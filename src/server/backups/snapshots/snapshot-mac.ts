@@ -26,14 +26,24 @@ export const NOT_AUTHENTICATED =
 
 /** @param sha256 of everything after the header, in hex. @returns the MAC in hex. */
 export function snapshotMac(root: SecretBytes, header: SnapshotHeader, sha256: string): string {
+  return beginSnapshotMac(root, header)(sha256);
+}
+
+/** Returns a function that completes the MAC once, and that doesn't need the root key any more. */
+export function beginSnapshotMac(
+  root: SecretBytes,
+  header: SnapshotHeader,
+): (sha256: string) => string {
   const { clusterId, takenAtMs, index, term, membership } = header;
   const { voters, learners, removed } = membership;
-  const fields = [clusterId, takenAtMs, index, term, voters, learners, removed, sha256];
-  const input = lengthPrefixed(...fields.map((field) => utf8Bytes(String(field))));
+  const fields = [clusterId, takenAtMs, index, term, voters, learners, removed];
   const key = new Uint8Array(hkdfSync('sha512', root.reveal(), '', KEY_INFO, KEY_BYTES));
-  const mac = createHmac('sha256', key).update(input).digest('hex');
+  const mac = createHmac('sha256', key);
   key.fill(0);
-  return mac;
+  return (sha256) => {
+    const input = lengthPrefixed(...[...fields, sha256].map((field) => utf8Bytes(String(field))));
+    return mac.update(input).digest('hex');
+  };
 }
 
 /**

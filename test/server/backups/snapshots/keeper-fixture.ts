@@ -176,6 +176,7 @@ export async function startKeeper(
     },
     seal,
     slot,
+    download: () => keeper.save(),
     save: async () => (await Readable.from(keeper.save()).toArray()) as Uint8Array[],
     restore: (
       file: readonly Uint8Array[],
