@@ -16,6 +16,7 @@ import {
   MANUAL_RECORD,
   pinRecord,
   type SealLayout,
+  type SealRecords,
 } from './records.ts';
 import { type Root, readEnvelope, readLayout } from './root.ts';
 import { rootByShares } from './root-by-shares.ts';
@@ -281,6 +282,10 @@ class NodeSeal implements Seal {
 
   newAgreement(counts?: (set: Uint8Array) => boolean): Agreement {
     return this.#shareCheck.newAgreement(counts);
+  }
+
+  unauthenticatedShares(records: Pick<SealRecords, 'read'>): readonly string[] {
+    return this.#shareCheck.unauthenticated(records);
   }
 
   checkShare(share: string): Promise<CheckedShare> {

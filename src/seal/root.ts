@@ -67,7 +67,7 @@ export async function makeRoot(
  * Reads the seal's layout from the cluster's records.
  * @throws StrongroomError `seal.uninitialized`, or `seal.envelope-corrupt` for a bad record.
  */
-export function readLayout(records: SealRecords, clusterId: string): SealLayout {
+export function readLayout(records: Pick<SealRecords, 'read'>, clusterId: string): SealLayout {
   const bytes = records.read(LAYOUT_RECORD);
   if (bytes === undefined) {
     throw new StrongroomError(

@@ -273,6 +273,8 @@ export interface Seal extends AsyncDisposable {
   newAgreement(counts?: (set: Uint8Array) => boolean): Agreement;
   /** Checks one share against this node's root key. @throws StrongroomError as `Agreement.submit` */
   checkShare(share: string): Promise<CheckedShare>;
+  /** The shamir slots in these records whose shares' digests this node's root key does not authenticate. */
+  unauthenticatedShares(records: Pick<SealRecords, 'read'>): readonly string[];
   /** Opens every slot to prove that it works, renews the seal-wrap keys, and repairs damaged envelopes. */
   prove(): Promise<void>;
   /**

@@ -9,11 +9,11 @@
  * A lost disk or a replaced leader only forgets shares, which people then enter again. A restore retains the seal's
  * records. The clock only limits how long shares stay in memory.
  */
-import { equalBytes, hex, type SecretBytes, StrongroomError } from '../lib/index.ts';
+import { equalBytes, hex, rethrowUnless, type SecretBytes, StrongroomError } from '../lib/index.ts';
 import { Agreement, noShamirSlot, shamirEnvelopes } from './agreement.ts';
 import { type Envelope, openEnvelope } from './envelope.ts';
-import { changedMeanwhile } from './records.ts';
-import { currentRoot, type Root, readLayout } from './root.ts';
+import { changedMeanwhile, type SealLayout, type SealRecords } from './records.ts';
+import { currentRoot, type Root, readEnvelope, readLayout } from './root.ts';
 import type { SealOptions } from './seal.ts';
 import { checkedShare, ShareCollector } from './share-collector.ts';
 import { isSharesTag, sharesTag } from './share-tag.ts';
@@ -57,16 +57,14 @@ export class ShareCheck {
     share.value[Symbol.dispose]();
     const envelope = set && envelopes[sets.indexOf(set)];
     if (set === undefined || envelope === undefined) throw noShamirSlot();
-    const { slot, kekFingerprint } = envelope.context;
+    const { kekFingerprint } = envelope.context;
     const checked = {
       shareSet: set.id,
       threshold: set.threshold,
       index: share.index,
       setFingerprint: hex(kekFingerprint),
     };
-    const stored = readLayout(records, clusterId).slots.find(({ name }) => name === slot);
-    const tags = [stored?.sharesTag, this.#provenTag];
-    if (tags.some((tag) => isSharesTag(tag, this.#root(), envelope))) return checked;
+    if (this.#isTagged(readLayout(records, clusterId), envelope, this.#root())) return checked;
     using secret = await this.#unproven.submit(text, [set]);
     if (secret === undefined) return { ...checked, unproven: this.#unproven.indexes };
     this.#requireOpensRoot(envelope, secret);
@@ -74,9 +72,32 @@ export class ShareCheck {
     return checked;
   }
 
+  /** See `Seal.unauthenticatedShares`. */
+  unauthenticated(records: Pick<SealRecords, 'read'>): readonly string[] {
+    const { root } = this.#held;
+    const layout = readLayout(records, this.#deps.clusterId);
+    const isAuthentic = (slot: string) => {
+      try {
+        const envelope = readEnvelope(records, layout, slot, 'shamir');
+        return root !== undefined && this.#isTagged(layout, envelope, root);
+      } catch (error) {
+        rethrowUnless(error, ['seal.envelope-corrupt']);
+        return false;
+      }
+    };
+    return layout.slots
+      .filter(({ name, kind }) => kind === 'shamir' && !isAuthentic(name))
+      .map(({ name }) => name);
+  }
+
   /** Overwrites the shares in memory, because the node was sealed. */
   forget(): void {
     this.#unproven.reset();
+  }
+
+  #isTagged({ slots }: SealLayout, envelope: Envelope, root: Root): boolean {
+    const stored = slots.find(({ name }) => name === envelope.context.slot);
+    return [stored?.sharesTag, this.#provenTag].some((tag) => isSharesTag(tag, root, envelope));
   }
 
   #requireOpensRoot(envelope: Envelope, secret: SecretBytes): void {

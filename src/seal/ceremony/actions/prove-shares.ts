@@ -1,5 +1,5 @@
 import { StrongroomError } from '../../../lib/index.ts';
-import type { ShareSet } from '../../index.ts';
+import { type ShareSet, sealFactsOf } from '../../index.ts';
 import type { SealedBox } from '../folder.ts';
 import { shareToProve } from '../own-share.ts';
 import { custodiansOf, digestOfBox } from '../shares.ts';
@@ -9,16 +9,27 @@ import type { Action, Work } from '../work.ts';
 
 /**
  * Each custodian opens their own share, and signs that it is intact. The cluster has a digest of every share, so a
- * wrong one is found now and not in an emergency.
+ * wrong one is found now and not in an emergency. The digests are stored in clear, so they count only if the root key in
+ * the leader's memory authenticates them (`seal/share-check.ts`). No share leaves its custodian for this.
  */
 export const proveShares: Action<'prove-shares'> = async (work) => {
-  const facts = await work.environment.sealFacts();
+  // One response has both, so the leader has judged exactly these records.
+  const { records, unauthenticatedShares } = await work.environment.call('recovery.begin', {});
+  const facts = sealFactsOf({
+    read: (wanted) => records.find(({ name }) => name === wanted)?.value,
+  });
   const slot = facts?.slots.find(
     ({ name, shares }) =>
       shares !== undefined && (work.step.slot === '' || work.step.slot === name),
   );
   if (slot?.shares === undefined) {
     throw new StrongroomError('ceremony.stopped', 'The cluster has no shamir slot');
+  }
+  if (unauthenticatedShares.includes(slot.name)) {
+    throw new StrongroomError(
+      'ceremony.stopped',
+      `Cannot prove the shares of slot "${slot.name}": the leader's root key does not authenticate their digests. Unless the leader is sealed, or a release before 0.3.0 created them, the records of the seal were replaced: find out who can write to the nodes' disks, and create new shares`,
+    );
   }
   const { id } = slot.shares;
   const boxes = work.folder.boxes().filter((box) => box.set === id);

@@ -58,11 +58,13 @@ export function createRecoveryControls(deps: RecoveryDeps): RecoveryControls {
       const found = [...first.filter(({ name }) => name < AFTER_CATCH_UPS), ...rest];
       // An administrator can seal before the custodians have fetched their new shares, which they need to unseal.
       const isForBoxes = held.root === undefined && deps.dualControl.isDualControlOn();
+      const read = (wanted: string) => found.find(({ name }) => name === wanted)?.value;
       return {
         clusterId,
         records: found.map(({ name, value }) => ({ name, value })),
         sealInBackup: sealInBackup(records),
         challenge: isForBoxes ? new Uint8Array(0) : rootChallenge(root(), clock, random),
+        unauthenticatedShares: seal.unauthenticatedShares({ read }),
       };
     },
     async generateRoot({ log, remoteAddress }, request) {

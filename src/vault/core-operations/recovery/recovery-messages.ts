@@ -26,6 +26,11 @@ export const recoveryBeginResponse = {
     type: 'string',
     about: 'Which envelopes the last verified backup has: present, previous or no-backup',
   },
+  unauthenticatedShares: {
+    type: { list: 'string' },
+    about:
+      "The slots in these records whose shares' digests the leader's root key does not authenticate",
+  },
 } as const satisfies MessageSpec;
 
 export const recoveryGenerateRootRequest = {
