@@ -23,6 +23,7 @@ import type { Plugin } from './plugin/plugin.ts';
 import { learnErrors } from './plugin/plugin-errors.ts';
 import { AclSource } from './policy-store/acl-source.ts';
 import { Auditor } from './request/audit-records/auditor.ts';
+import { type Delivery, recordDelivery } from './request/audit-records/record-delivery.ts';
 import { FreshnessRules } from './request/freshness-rules.ts';
 import { mountOf } from './request/lookups.ts';
 import { Requests } from './request/requests.ts';
@@ -58,9 +59,8 @@ export function createVault<Features extends VaultFeatures>(
   learnErrors(plugins);
   const operations = late.operations.set(operationsOf(plugins));
   const worker = late.worker.set(new DutyWorker({ ...state, plugins }));
-  const auditor = createAuditor(options, state);
   const { refusals } = features;
-  const requests = late.requests.set(new Requests({ ...core, operations, auditor, refusals }));
+  const requests = late.requests.set(new Requests({ ...core, operations, refusals }));
   const survival = createSurvival(core, plugins);
   return runningVault(options, { core, features, worker, survival, goingBack, requests });
 }
@@ -103,8 +103,11 @@ function createState(options: VaultOptions, late: LateParts) {
 }
 
 function createCore(options: VaultOptions, state: State, late: LateParts) {
+  const auditor = createAuditor(options, state);
   return {
     ...state,
+    auditor,
+    recordDelivery: (delivery: Delivery) => recordDelivery({ ...state, auditor }, delivery),
     authenticator: createAuthenticator(options, state),
     consents: new Consents({ ...state, custodians: options.custodians }),
     paths: new OperationPaths(() => late.operations.get().values()),

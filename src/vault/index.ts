@@ -171,6 +171,14 @@ export { NamedRecords, type NameForm } from './plugin/named-records.ts';
 export { type NeededRule, neededRule } from './plugin/needed-rule.ts';
 export type { FieldSpec, MessageSpec, OperationFace } from './plugin/operation.ts';
 export { NEEDS_WRITE } from './plugin/operation-run.ts';
+export {
+  type Outlet,
+  peopleOf,
+  resumeField,
+  type SetUp,
+  setUpAfter,
+  UNKNOWN_PERSON,
+} from './plugin/outlet.ts';
 export { pageOfItems } from './plugin/page-of-items.ts';
 export type { PendingChange, PendingRequest } from './plugin/pending-change.ts';
 export type { Plugin, RecordKind, SecretEvent } from './plugin/plugin.ts';

@@ -24,9 +24,12 @@ interface ShownCopy {
 }
 
 /** A vault that copies secrets to servers on this machine. Its clock runs much faster than real time. */
-export async function startCopyingVault(plugins: readonly Plugin[] = []): Promise<CopyingVault> {
+export async function startCopyingVault(
+  plugins: readonly Plugin[] = [],
+  options: Parameters<typeof startHttpVault>[2] = {},
+): Promise<CopyingVault> {
   const allowAddresses = new Networks(['127.0.0.1']);
-  const http = await startHttpVault(plugins, undefined, { allowAddresses });
+  const http = await startHttpVault(plugins, undefined, { ...options, allowAddresses });
   const passing = setInterval(() => http.vault.clock.advance(100), 5);
   http.vault.vault.start();
   const ask: HttpVault['ask'] = (...request) => http.ask(...request);

@@ -37,6 +37,7 @@ export function Leaver(props: {
             succeeds.
           </Notice>
         )}
+        <Outlets held={ended} />
         <Namesakes held={ended} />
         <SecretsRead name={name} entityIds={idsOf(ended)} isLockedOut />
         <footer>
@@ -61,6 +62,7 @@ export function Leaver(props: {
         >
           <p>{name} will no longer be able to log in, and these are revoked immediately:</p>
           <What held={loaded.value} />
+          <Outlets held={loaded.value} />
           <Namesakes held={loaded.value} />
           <SecretsRead
             name={name}
@@ -97,6 +99,47 @@ function What({ held }: { readonly held: Held }) {
         </>
       ))}
     </dl>
+  );
+}
+
+function Outlets({ held }: { readonly held: Held }) {
+  const verb = held.outlets.every(({ paused }) => paused) ? 'are' : 'will be';
+  return (
+    <>
+      <OutletList
+        outlets={held.outlets}
+        count={held.outletCount}
+        title={`These syncs and hooks ${verb} paused, because this person set them up:`}
+      />
+      <OutletList
+        outlets={held.unattributedOutlets}
+        count={held.unattributedCount}
+        title="These keep sending secrets, and their creator is unknown. Check who can read their targets:"
+      />
+    </>
+  );
+}
+
+function OutletList(props: {
+  readonly title: string;
+  readonly outlets: Held['outlets'];
+  readonly count: number;
+}) {
+  const { title, outlets, count } = props;
+  if (count === 0) return null;
+  return (
+    <>
+      <p>{title}</p>
+      <ul>
+        {outlets.map(({ namespace, secret, target }) => (
+          <li>
+            {secret || 'Any secret'} to {target}
+            {namespace !== '' && `, in ${namespace}`}
+          </li>
+        ))}
+        {count > outlets.length && <li>{count - outlets.length} more</li>}
+      </ul>
+    </>
   );
 }
 

@@ -3,6 +3,7 @@ import { State } from '../components/state.tsx';
 const STATES = {
   SYNCED: ['good', 'Synced'],
   PENDING: ['plain', 'Syncing'],
+  PAUSED: ['warning', 'Paused'],
   UNSYNCED: ['plain', 'No value'],
   CONFLICT: ['danger', 'Name conflict'],
   CHANGED_BY_OTHERS: ['warning', 'Changed externally'],
@@ -16,6 +17,7 @@ const ORDER = [
   'EXTERNAL_SERVICE_ERROR',
   'CONFLICT',
   'CHANGED_BY_OTHERS',
+  'PAUSED',
   'PENDING',
   'UNSYNCED',
   'SYNCED',

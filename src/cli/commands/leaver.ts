@@ -7,13 +7,14 @@ import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
 import { findExposure, rotateExposed } from '../offboarding/exposure.ts';
 import { exposureText } from '../offboarding/exposure-text.ts';
+import { outletsText } from '../offboarding/outlets-text.ts';
 import { renderKeyValues, safeForTerminal } from '../output/table.ts';
 import { durationText } from '../output/times.ts';
 
 export const leaverCommand: CommandTable = {
   leaver: {
     about:
-      'offboard a user: lock them out, revoke all their access, and list the secrets that they read; without --yes, change nothing',
+      'offboard a user: lock them out, revoke all their access, pause their syncs and hooks, and list the secrets that they read; without --yes, change nothing',
     args: { '<name>': "the entity's name or id, or the user's login name" },
     flags: {
       '--yes': 'confirm the offboarding',
@@ -45,7 +46,7 @@ async function leaver(cli: Cli, name: string): Promise<number> {
   // This part is printed first, because searching a large log takes a while.
   if (cli.format === 'table')
     cli.io.out(
-      `${renderKeyValues(heldIn(response))}\n${'tookMs' in response ? done(who, response) : previewHeading(who, response)}${namesakesNote(response)}\n`,
+      `${renderKeyValues(heldIn(response))}\n${'tookMs' in response ? done(who, response) : previewHeading(who, response)}${namesakesNote(response)}${outletsText(who, response)}\n`,
     );
   cli.warn(response);
   const found = await findExposure(cli, [response.entityId, ...response.mergedIds], sinceMs);

@@ -14,6 +14,7 @@ import type { InForce } from './in-force.ts';
 import { type InRestore } from './in-restore.ts';
 import type { Endings, Inventoried } from './inventoried.ts';
 import type { LeaseKind } from './lease-kind.ts';
+import type { Outlets } from './outlet.ts';
 import type { PendingChange, PendingRequest } from './pending-change.ts';
 import type { Recognised } from './recognised.ts';
 import type { RestoredSecrets } from './restored-secrets.ts';
@@ -185,6 +186,8 @@ export interface Plugin {
   readonly restoredSecrets?: RestoredSecrets;
   /** The engine's secrets that can be copied to other stores. */
   readonly copied?: Synced;
+  /** Everything in the plug-in that keeps sending secrets to an address that a caller chose. */
+  readonly outlets?: Outlets;
   /** Returns the other paths whose readers can get values of the secret at `path`. All are as in policies, below the mount. */
   alsoReadAt?(
     c: { readonly storage: StorageView; readonly mount: MountRef },

@@ -38,6 +38,7 @@ import { scan } from './operations/scan.ts';
 import { undelete } from './operations/undelete.ts';
 import { pendingChanges } from './pending-changes.ts';
 import { recognisedVersions, secretsInForce } from './recognised-values.ts';
+import { hookOutlets } from './rotation/hook-outlets.ts';
 import { Hooks, noHooks } from './rotation/hooks.ts';
 import { orderedSecrets } from './rotation/ordered-secrets.ts';
 import { rotationStateRecords } from './rotation/rotate-secret.ts';
@@ -128,6 +129,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       facts: secretFacts,
       fields: searchedFields,
     },
+    outlets: hookOutlets,
     inventory: { ...inventoriedSecrets, whyUnchanged: whyUnchanged(order, (path) => path) },
     records: {
       config: { number: kinds.config, inRestore: 'data', comesWithMount: true, exportedTo: 'all' },

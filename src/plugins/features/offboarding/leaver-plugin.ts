@@ -22,6 +22,7 @@ import {
 import { putToken, readToken, type TokenLocation } from '../../../vault/tokens/index.ts';
 import { findPerson, namesakesWithin } from './find-person.ts';
 import { accessOf, type PersonalAccess, type PersonalRecord } from './personal-access.ts';
+import { describeOutlets, type FoundOutlet, outletFields, outletsOf } from './personal-outlets.ts';
 
 /** The policy path below which each name of a person has its own path. */
 const LEAVERS = 'sys/leavers';
@@ -56,6 +57,7 @@ const found = {
       'Secret ids, ACME accounts and their external accounts that the user has created for programs',
   },
   factors: { type: 'uint32', about: 'Second factors' },
+  ...outletFields,
   namesakes: {
     type: { list: 'string' },
     about:
@@ -63,12 +65,13 @@ const found = {
   },
   warnings: {
     type: { list: 'string' },
-    about: 'Deleted items where the same name could log in after an undelete',
+    about: 'What could undo a part of the offboarding, such as an undelete',
   },
 } as const satisfies MessageSpec;
 
 interface LeaverDeps {
   readonly storage: StorageAccess;
+  readonly plugins: () => readonly Plugin[];
   /** Wakes the expiry of leases, because some have just become due. */
   readonly wake: () => void;
 }
@@ -79,7 +82,8 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
     using view = deps.storage.view();
     const person = await findPerson(view, c.namespace.uuid, name);
     const held = await accessOf(view, others, c.namespace, person);
-    return { person, held, namesakes: await namesakesWithin(view, c.namespace, person) };
+    const outlets = await outletsOf(view, deps.plugins(), c.namespace, person);
+    return { person, held, outlets, namesakes: await namesakesWithin(view, c.namespace, person) };
   };
   return {
     kind: 'system',
@@ -104,14 +108,16 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
             refuseForbidden(c, person, 'read');
             const held = await accessOf(c.storage, others, c.namespace, person);
             const namesakes = await namesakesWithin(c.storage, c.namespace, person);
-            return { ...describeAccess(person, held), ...namesakes, disabled: person.disabled };
+            const outlets = await outletsOf(c.storage, deps.plugins(), c.namespace, person);
+            const described = { ...describeAccess(person, held), ...describeOutlets(c, outlets) };
+            return { ...described, ...namesakes, disabled: person.disabled };
           },
         },
       }),
       defineOperation({
         name: 'leaver.end',
         summary:
-          'Offboards a user: disables the entity, and revokes its tokens, leases, open requests, secret ids and second factors',
+          'Offboards a user: disables the entity, revokes its tokens, leases, open requests, secret ids and second factors, and pauses its syncs and rotation hooks',
         pathTemplate: PATH,
         capability: 'update',
         request,
@@ -135,14 +141,23 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
             const beganMs = performance.now();
             await disable(c, name);
             const shutOutMs = Math.round(performance.now() - beganMs);
-            const { person, held, namesakes } = await findAccess(c, name);
+            const { person, held, outlets, namesakes } = await findAccess(c, name);
+            const paused = await pauseAll(c, outlets.own);
             await endTokens(c, held.tokens);
             await endLeases(c, held.leases);
             await dropAll(c, held);
             deps.wake();
             const leasesLeft = await leftOf(deps.storage, held.leases, c.signal);
             const tookMs = Math.round(performance.now() - beganMs);
-            return { ...describeAccess(person, held), ...namesakes, shutOutMs, tookMs, leasesLeft };
+            return {
+              ...describeAccess(person, held),
+              ...describeOutlets(c, { ...outlets, own: paused }),
+              ...namesakes,
+              warnings: [...namesakes.warnings, ...pauseWarnings(c, paused)],
+              shutOutMs,
+              tookMs,
+              leasesLeft,
+            };
           },
         },
       }),
@@ -180,6 +195,21 @@ async function disable(c: ProcedureContext, name: string): Promise<void> {
   });
 }
 
+async function pauseAll(
+  c: ProcedureContext,
+  outlets: readonly FoundOutlet[],
+): Promise<readonly FoundOutlet[]> {
+  await inParts(c, outlets, (storage, outlet) => outlet.pause(storage));
+  return outlets.map((outlet) => ({ ...outlet, isPaused: true }));
+}
+
+function pauseWarnings(c: ProcedureContext, paused: readonly FoundOutlet[]): readonly string[] {
+  if (paused.length === 0 || !c.earlierReleases.mayGoBackTo('0.2.1')) return [];
+  return [
+    'A leader of release 0.2.1 would ignore the pause of syncs and hooks. Run "strongroom operator finish-upgrade", or remove them',
+  ];
+}
+
 async function endTokens(c: ProcedureContext, tokens: readonly TokenLocation[]): Promise<void> {
   await inParts(c, tokens, (storage, location) => {
     const record = readToken(storage, location);
@@ -215,7 +245,7 @@ async function endLeases(c: ProcedureContext, leases: readonly PersonalRecord[])
   });
 }
 
-async function inParts<Item extends TokenLocation | PersonalRecord>(
+async function inParts<Item>(
   c: ProcedureContext,
   items: readonly Item[],
   work: (storage: StorageTransaction, item: Item) => void | Promise<void>,

@@ -7,6 +7,7 @@ import {
   mountsWithDeleted,
   type NamespaceRef,
   type Plugin,
+  peopleOf,
   type RecordKind,
   systemKind,
 } from '../../../vault/index.ts';
@@ -110,14 +111,8 @@ export async function accessOf(
   };
 }
 
-function isTokenOf(
-  { entityId, holder, credentialMadeBy, revoked }: TokenRecord,
-  ids: ReadonlySet<string>,
-): boolean {
-  if (revoked !== undefined) return false;
-  return [entityId, holder?.entityId, credentialMadeBy].some((candidate) =>
-    ids.has(candidate ?? ''),
-  );
+function isTokenOf(record: TokenRecord, ids: ReadonlySet<string>): boolean {
+  return record.revoked === undefined && peopleOf({ record }).some((id) => ids.has(id));
 }
 
 function isRequestOf(

@@ -1,6 +1,13 @@
 import { defineOperation, message, type Operation, revision } from '../../../vault/index.ts';
 import { destinationFields } from './sync-messages.ts';
-import { type Association, copiedIn, destinationsIn, type SyncStatus } from './sync-records.ts';
+import { asShown } from './sync-outlets.ts';
+import {
+  type Association,
+  copiedIn,
+  type Destination,
+  destinationsIn,
+  type SyncStatus,
+} from './sync-records.ts';
 
 /** The states of copies, worst first. */
 const statuses: readonly SyncStatus[] = [
@@ -8,6 +15,7 @@ const statuses: readonly SyncStatus[] = [
   'EXTERNAL_SERVICE_ERROR',
   'CONFLICT',
   'CHANGED_BY_OTHERS',
+  'PAUSED',
   'PENDING',
   'UNSYNCED',
   'SYNCED',
@@ -63,10 +71,13 @@ export function statesOperation(): Operation {
     run: {
       kind: 'read',
       async handle({ storage, namespace, signal }) {
+        const stored = new Map<string, Destination>();
+        for await (const [at, one] of destinationsIn(storage, namespace.uuid)) stored.set(at, one);
         const seen = new Map<string, Seen>();
         for await (const { copies } of copiedIn(storage, namespace.uuid)) {
           signal.throwIfAborted();
-          for (const [destination, association] of Object.entries(copies)) {
+          for (const [destination, one] of Object.entries(copies)) {
+            const association = asShown(one, stored.get(destination));
             const known = seen.get(destination) ?? { secrets: 0, troubled: 0 };
             seen.set(destination, known);
             known.secrets++;
@@ -76,7 +87,7 @@ export function statesOperation(): Operation {
           }
         }
         const destinations = [];
-        for await (const [at, { ending }] of destinationsIn(storage, namespace.uuid)) {
+        for (const [at, { ending }] of stored) {
           const [type = '', name = ''] = at.split('/');
           const { secrets, troubled, worst } = seen.get(at) ?? { secrets: 0, troubled: 0 };
           destinations.push({

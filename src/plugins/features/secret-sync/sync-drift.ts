@@ -1,5 +1,6 @@
 import type { StorageView } from '../../../vault/storage/index.ts';
-import { type SecretLocation, syncsOf } from './sync-records.ts';
+import { asShown } from './sync-outlets.ts';
+import { destinationAt, type SecretLocation, syncsOf } from './sync-records.ts';
 
 /** Compares the copies of a secret with its current version. */
 export function syncDrift(
@@ -7,10 +8,10 @@ export function syncDrift(
   location: SecretLocation,
   currentVersion: number,
 ) {
-  return Object.entries(syncsOf(storage, location)).map(([destination, { version, status }]) => ({
-    destination,
-    version,
-    lagging: status !== 'SYNCED' || version < currentVersion,
-    syncStatus: status,
-  }));
+  return Object.entries(syncsOf(storage, location)).map(([destination, association]) => {
+    const { version, status } = association;
+    const shown = asShown(association, destinationAt(storage, location.namespace, destination));
+    const lagging = status !== 'SYNCED' || version < currentVersion;
+    return { destination, version, lagging, syncStatus: shown.status };
+  });
 }

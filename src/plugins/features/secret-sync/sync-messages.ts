@@ -176,6 +176,7 @@ export const destinationResponse = {
     httpName: 'purging',
     about: 'Whether it will be deleted as soon as its synced secrets are deleted',
   },
+  paused: { type: 'bool', httpUnset: 'left-out', about: 'Whether an offboarding has paused it' },
 } as const;
 
 const secretName = {
@@ -204,7 +205,7 @@ const copy = message('SyncedSecret', {
     httpUnset: 'left-out',
   },
   syncStatus: text(
-    'PENDING, SYNCED, UNSYNCED (the secret has no value), CONFLICT (the vault did not create the secret at the destination), CHANGED_BY_OTHERS, CLIENT_SIDE_ERROR (the destination rejects it) or EXTERNAL_SERVICE_ERROR',
+    'PENDING, SYNCED, UNSYNCED (the secret has no value), CONFLICT (the vault did not create the secret at the destination), CHANGED_BY_OTHERS, PAUSED (by an offboarding), CLIENT_SIDE_ERROR (the destination rejects it) or EXTERNAL_SERVICE_ERROR',
   ),
   // The reason is sensitive, because it may name the copy.
   reason: { ...text('Why it is not SYNCED'), sensitive: true, httpUnset: 'left-out' },

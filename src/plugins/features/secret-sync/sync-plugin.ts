@@ -9,9 +9,11 @@ import {
   type ProcedureContext,
   pluginError,
   type ReadContext,
+  resumeField,
   revision,
   type SecretGuard,
   type Synced,
+  setUpAfter,
   type WriteContext,
 } from '../../../vault/index.ts';
 import { checkName, type StorageView } from '../../../vault/storage/index.ts';
@@ -24,6 +26,7 @@ import {
 import { statesOperation } from './destination-states.ts';
 import { storeKind } from './store-kinds.ts';
 import * as messages from './sync-messages.ts';
+import { syncOutlets } from './sync-outlets.ts';
 import {
   type Association,
   areaOf,
@@ -80,6 +83,7 @@ export function syncPlugin({ copier }: { readonly copier: Syncer }): Plugin {
         inRestore: { mirror: latestRule(['synced secret', 'sys/sync/associations']) },
       },
     },
+    outlets: syncOutlets,
     operations: [
       putOperation(copier, 'put'),
       putOperation(copier, 'patch'),
@@ -147,12 +151,13 @@ function putOperation(copier: Syncer, how: 'put' | 'patch'): Operation {
         max: 32,
         about: 'Names to remove from custom_tags',
       },
+      resume: resumeField,
     },
     response: messages.destinationResponse,
     run: {
       kind: 'write',
       async handle(c, request) {
-        const { type, name, ...input } = request;
+        const { type, name, resume, ...input } = request;
         const kind = await storeKind(type);
         const destinationId = `${type}/${checkName(name, 'name')}`;
         const before = destinationAt(c.storage, c.namespace.uuid, destinationId);
@@ -164,19 +169,19 @@ function putOperation(copier: Syncer, how: 'put' | 'patch'): Operation {
           throw inUse('it is being deleted with its synced secrets');
         const after = changedDestination(kind, input as Payload, before, c.random);
         requireOperator(c, kind, destinationId, after);
-        if (
-          before !== undefined &&
-          isMoved(kind, before, after) &&
-          (await hasSyncs(c, destinationId))
-        )
+        const movesCopies = before !== undefined && isMoved(kind, before, after);
+        if (movesCopies && (await hasSyncs(c, destinationId)))
           throw inUse(
             'it has synced secrets, which this change would move; remove its associations first, or create another destination',
           );
-        if (before !== undefined && changesAccount(kind, before, after))
+        const hasNewAccount = before !== undefined && changesAccount(kind, before, after);
+        if (hasNewAccount || (resume && before?.isPaused === true))
           await requireReadable(copier, c, destinationId);
-        putDestination(c.storage, c.namespace.uuid, destinationId, after);
+        const isRedirected = movesCopies || hasNewAccount;
+        const stored = { ...after, ...setUpAfter(c.caller, before, { resume, isRedirected }) };
+        putDestination(c.storage, c.namespace.uuid, destinationId, stored);
         c.afterCommit(() => copier.changed(c.namespace.uuid, destinationId));
-        return destinationResponseOf(destinationId, after);
+        return destinationResponseOf(destinationId, stored);
       },
     },
   });
@@ -241,6 +246,7 @@ function setOperation(copier: Syncer): Operation {
         type: 'bool',
         about: 'Replace a secret of the same name at the destination that the vault did not create',
       },
+      resume: resumeField,
     },
     response: messages.associatedResponse,
     run: {
@@ -281,6 +287,11 @@ function setOperation(copier: Syncer): Operation {
             reason: '',
             updatedAtMs: c.nowMs,
             version: before?.version ?? 0,
+            // An association that was being removed begins again, so the caller is responsible for it.
+            ...setUpAfter(c.caller, before, {
+              ...request,
+              isRedirected: before?.ending !== undefined,
+            }),
             ...(request.takeOver ? { takesOver: true as const } : {}),
           });
           return { place: secret, copied };

@@ -6,6 +6,7 @@ import {
   encodeRecord,
   type MountRef,
   pathSegments,
+  type SetUp,
   SYSTEM_MOUNT,
 } from '../../../vault/index.ts';
 import type { RecordArea, StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
@@ -28,7 +29,7 @@ export const syncJob: DueJob = {
     Object.values(syncKinds).some((kind) => kind === kindOfKey(key)),
 };
 
-export interface Destination extends Connection {
+export interface Destination extends Connection, SetUp {
   /** The key for the digests of the values that were copied to this destination. */
   readonly digestKey: string;
   readonly secretNameTemplate: string;
@@ -60,11 +61,12 @@ export interface SyncRecord {
 /** Why a copy is not in sync. `foreign`: somebody else created it. Otherwise somebody changed the vault's copy. */
 export type SyncProblem = 'foreign' | 'changed' | 'deleted';
 
-/** Vault's words for the state of copies, and two more. */
+/** Vault's words for the state of copies, and three more. `PAUSED` is only shown, never stored. */
 export type SyncStatus =
   | 'PENDING'
   | 'SYNCED'
   | 'UNSYNCED'
+  | 'PAUSED'
   | 'CLIENT_SIDE_ERROR'
   | 'EXTERNAL_SERVICE_ERROR'
   | 'CONFLICT'
@@ -79,7 +81,7 @@ export const settledStatuses: ReadonlySet<SyncStatus> = new Set([
 ]);
 
 /** The copies of one secret in one destination. */
-export interface Association {
+export interface Association extends SetUp {
   /** The association's id, with which its copies are marked at the store. */
   readonly id: string;
   /** Grows when a person changes the association, so that work in progress notices it. */

@@ -2,13 +2,15 @@ import { equalBytes, fromHex } from '../../../lib/index.ts';
 import { type MountRef, mountsOf } from '../../../vault/index.ts';
 import type { StorageView } from '../../../vault/storage/index.ts';
 import { connectionFields, credentialFields, HIDDEN } from './sync-messages.ts';
-import type {
-  Association,
-  Destination,
-  SecretLocation,
-  SyncedSecret,
-  SyncRecord,
-  SyncStatus,
+import { asShown } from './sync-outlets.ts';
+import {
+  type Association,
+  type Destination,
+  destinationAt,
+  type SecretLocation,
+  type SyncedSecret,
+  type SyncRecord,
+  type SyncStatus,
 } from './sync-records.ts';
 import type { Connection } from './sync-store.ts';
 import type { Syncer } from './syncer.ts';
@@ -27,6 +29,7 @@ export function destinationResponseOf(destinationId: string, destination: Destin
     connectionDetails: Object.fromEntries(entries) as Connection,
     options: { secretNameTemplate, granularity, customTags, restoresCopies },
     ending: destination.ending !== undefined,
+    paused: destination.isPaused === true,
   };
 }
 
@@ -54,7 +57,8 @@ export async function syncStates(
     .flatMap(([destination, association]) => {
       const currentVersion = versionFor(destination);
       const lagging = currentVersion > association.version;
-      const states = associationStates(destination, association, location, mount);
+      const shown = asShown(association, destinationAt(storage, location.namespace, destination));
+      const states = associationStates(destination, shown, location, mount);
       return states.map((copy) => ({ ...copy, currentVersion, lagging }));
     });
 }
@@ -93,6 +97,7 @@ function associationStates(
 }
 
 function statusOf({ trouble, revision }: SyncRecord, all: SyncStatus): SyncStatus {
+  if (all === 'PAUSED') return all;
   if (trouble === 'foreign') return 'CONFLICT';
   if (trouble !== undefined) return 'CHANGED_BY_OTHERS';
   const isOfOthers = all === 'CONFLICT' || all === 'CHANGED_BY_OTHERS';

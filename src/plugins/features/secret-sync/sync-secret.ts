@@ -1,7 +1,13 @@
 import { createHmac } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { type Clock, equalBytes, fromHex } from '../../../lib/index.ts';
-import { mountsOf, type Plugin, throwIfAborted, type VaultCore } from '../../../vault/index.ts';
+import { type Clock, equalBytes, fromHex, invariant } from '../../../lib/index.ts';
+import {
+  type MountRef,
+  mountsOf,
+  type Plugin,
+  throwIfAborted,
+  type VaultCore,
+} from '../../../vault/index.ts';
 import type {
   StorageAccess,
   StorageTransaction,
@@ -9,6 +15,7 @@ import type {
   TransactionRunner,
 } from '../../../vault/storage/index.ts';
 import { REQUEST_MS_MAX, StoreFailure } from './store-requests.ts';
+import { whyPaused } from './sync-outlets.ts';
 import { type SyncStep, stepsFor, stepsToForget } from './sync-plan.ts';
 import {
   type Association,
@@ -27,6 +34,8 @@ import { type KeyedSync, wantedSyncs } from './wanted-syncs.ts';
 
 const CHANGING_MS = 1_000;
 const LEAVING_MS = 10_000;
+/** Resuming a sync ends this wait. */
+const PAUSED_MS = 60_000;
 /** Limit for the writes of one pass, so that the next leader waits for at most this many of the previous one. */
 const WRITES_MAX = 6;
 /** No pass takes this long. */
@@ -46,6 +55,7 @@ export interface SyncDeps {
   readonly storage: StorageAccess;
   readonly runner: TransactionRunner;
   readonly namespaces: Pick<VaultCore['namespaces'], 'leavingState'>;
+  readonly recordDelivery: VaultCore['recordDelivery'];
   readonly engines: readonly Plugin[];
   readonly clock: Clock;
   /** Distinguishes this leadership from earlier ones. */
@@ -69,6 +79,8 @@ interface Plan {
   readonly wanted: readonly KeyedSync[];
   /** The secret's version; 0 if it has no value. */
   readonly version: number;
+  /** The secrets whose values are in `wanted`: its own, and the sources of its links. */
+  readonly read?: { readonly mount: MountRef; readonly sources: readonly string[] };
   readonly ending?: Ending;
 }
 
@@ -99,7 +111,10 @@ export async function syncSecret(deps: SyncDeps, c: Syncing): Promise<'done' | '
             isCheck: c.isCheck,
             restores: destination.restoresCopies,
           });
-    if (steps.some(({ kind }) => kind === 'write')) await announce(deps, c, plan, steps, digest);
+    if (steps.some(({ kind }) => kind === 'write')) {
+      await announce(deps, c, plan, steps, digest);
+      await recordDelivery(deps, c, plan);
+    }
     const failure = await perform(deps, plan, store, steps, results);
     if (failure !== undefined) throw failure;
     await finish(deps, c, plan, results, statusOf(association, results, wanted));
@@ -131,12 +146,13 @@ async function planOf(deps: SyncDeps, c: Syncing): Promise<Plan | undefined> {
   const current = ending === undefined ? await currentOf(deps, view, c) : 'gone';
   const nothing = { association, destination, wanted: [], version: 0 };
   if (current === 'gone') return { ...nothing, ending: ending ?? 'after-copies' };
+  if (whyPaused(association, destination) !== undefined) throw new SyncPostponed(PAUSED_MS);
   const data = current?.data();
   if (current === undefined || data === undefined) return nothing;
   try {
-    const { version } = current;
+    const { version, mount, sources = [] } = current;
     const wanted = wantedSyncs({ version, data }, at, association, c.kind, destination.customTags);
-    return { association, destination, wanted, version };
+    return { association, destination, wanted, version, read: { mount, sources } };
   } finally {
     data.fill(0);
   }
@@ -153,7 +169,7 @@ async function currentOf({ engines, clock }: SyncDeps, storage: StorageView, c: 
     const nowMs = clock.wallMs();
     const current = copied.current({ storage, mount, nowMs, consumer }, location.path);
     if (current === 'changing') throw new SyncPostponed(CHANGING_MS);
-    return current;
+    return current && { ...current, mount };
   }
   return 'gone';
 }
@@ -175,6 +191,8 @@ async function announce(
       const version = current === 'gone' ? 0 : (current?.version ?? 0);
       if (association?.edition !== plan.association.edition || version !== plan.version)
         throw new SyncPostponed(0);
+      const destination = destinationAt(tx, c.location.namespace, c.destination);
+      if (whyPaused(association, destination) !== undefined) throw new SyncPostponed(PAUSED_MS);
       const copies = { ...association.copies };
       for (const step of steps) {
         if (step.kind !== 'write') continue;
@@ -195,6 +213,18 @@ async function announce(
     },
     { signal },
   );
+}
+
+/** Runs before a value is sent, so that none leaves without a record. @throws StrongroomError `audit.sink-failed` */
+async function recordDelivery(deps: SyncDeps, c: Syncing, { read, version }: Plan): Promise<void> {
+  invariant(read !== undefined, 'Only a secret with a value is written');
+  await deps.recordDelivery({
+    operation: 'sync.deliver',
+    at: `sys/sync/destinations/${c.destination}`,
+    ...read,
+    path: c.location.path,
+    version,
+  });
 }
 
 /** @returns the failure of a single copy, which doesn't stop the others. @throws StoreFailure that concerns all */

@@ -3,6 +3,7 @@ import type { StorageTransaction } from '../../../../vault/index.ts';
 import type { Login, PasswordServer } from '../../../account-rotation/index.ts';
 import { resolvedNow, withValues } from './changing-secret.ts';
 import type { Hook, HookAction, HookResponse } from './hook.ts';
+import { HOOK_PAUSED } from './hook-outlets.ts';
 import type { SecretRotationContext } from './rotation-context.ts';
 import {
   loginOf,
@@ -118,8 +119,15 @@ export class HookServer implements PasswordServer {
   ): Promise<HookResponse> {
     const { mount, nowMs } = this.#c;
     const location = { mount, path: this.#path };
-    const data =
-      (await this.#c.transact((storage) => resolvedNow(storage, location, nowMs))) ?? EMPTY_SECRET;
+    const { data, isPaused } = await this.#c.transact((storage) => ({
+      data: resolvedNow(storage, location, nowMs) ?? EMPTY_SECRET,
+      isPaused: rotations.read({ storage, mount }, this.#path)?.isPaused,
+    }));
+    if (isPaused === true) {
+      // This is no refusal, because a value that the hook may already have set must not be discarded.
+      this.why = `${FAILED[action]}: ${HOOK_PAUSED}`;
+      return { kind: 'silent', why: HOOK_PAUSED };
+    }
     const wanted = answeredOf(state, login);
     const other = answeredOf(state, current);
     // Hooks may answer a repeated id from a cache, so each test has a new one.

@@ -13,8 +13,10 @@ import {
   type ProcedureContext,
   pageOf,
   type ReadsMount,
+  resumeField,
   revision,
   type StorageView,
+  setUpAfter,
   type WriteContext,
 } from '../../../../vault/index.ts';
 import {
@@ -92,6 +94,7 @@ function putRotation({ hooks, random, order }: RotationDeps): Operation {
         sensitive: true,
         about: `Signing key for the hook: "${KEY_PREFIX}" and base64; generated if absent`,
       },
+      resume: resumeField,
     },
     response: {
       revision,
@@ -137,6 +140,11 @@ function putRotation({ hooks, random, order }: RotationDeps): Operation {
           after: isOrdered ? [] : settings.after,
           hookKey: key,
           namespacePath: c.namespace.path,
+          ...setUpAfter(
+            c.caller,
+            before?.hookUrl === settings.hookUrl ? before : undefined,
+            request,
+          ),
           ...(before?.asked === undefined ? {} : { asked: before.asked }),
         });
         const state = states.read(c, path) ?? never;
@@ -170,15 +178,30 @@ const getRotation = ({ order }: RotationDeps): Operation =>
     capability: 'read',
     engine: 'kv',
     request: location,
-    response: { revision, ...rotationFields },
+    response: {
+      revision,
+      ...rotationFields,
+      paused: {
+        type: 'bool',
+        httpUnset: 'left-out',
+        about: 'Whether an offboarding has paused its hook',
+      },
+    },
     run: {
       kind: 'read',
       async handle(c, { path }) {
         const found = rotations.read(c, path);
         if (found === undefined) throw rotationNotFound();
-        const { hookKey: _, namespacePath: __, asked: ___, ...settings } = found;
+        const {
+          hookKey: _,
+          namespacePath: __,
+          asked: ___,
+          setUpBy: ____,
+          isPaused,
+          ...settings
+        } = found;
         const after = await namedAfter(order, c.storage, { mount: c.mount, name: path });
-        return { ...settings, after: after.map(({ name }) => name) };
+        return { ...settings, after: after.map(({ name }) => name), paused: isPaused === true };
       },
     },
   });

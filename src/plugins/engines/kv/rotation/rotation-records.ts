@@ -3,6 +3,7 @@ import {
   MountRecords,
   pathSegments,
   type ReadsMount,
+  type SetUp,
   type WritesMount,
 } from '../../../../vault/index.ts';
 import type { Login, RotatingAccount, Trial } from '../../../account-rotation/index.ts';
@@ -10,7 +11,7 @@ import { kinds } from '../secret.ts';
 import type { RotationSettings } from './rotation-fields.ts';
 
 /** The stored settings of a secret's rotation. */
-export interface Rotation extends RotationSettings {
+export interface Rotation extends RotationSettings, SetUp {
   /** The rotation's predecessors as older releases stored them. `RotationOrder` stores them now. */
   readonly after: readonly string[];
   /** The key that signs the requests to `hookUrl`; "" without one. */

@@ -1,4 +1,4 @@
-import { hex } from '../../../../lib/index.ts';
+import { hex, invalidRequest } from '../../../../lib/index.ts';
 import {
   isSameSecret,
   type MountRef,
@@ -14,6 +14,7 @@ import {
   type RotationOf,
 } from '../../../account-rotation/index.ts';
 import { dataNow, markChanging, publish, valuesIn } from './changing-secret.ts';
+import { HOOK_PAUSED } from './hook-outlets.ts';
 import { HookServer } from './hook-server.ts';
 import type { RotationDeps, SecretRotationContext } from './rotation-context.ts';
 import { plannedAfter } from './rotation-fields.ts';
@@ -109,6 +110,8 @@ export class SecretAccount implements RotationOf {
   }
 
   fresh(storage: StorageTransaction): Login {
+    if (this.#rotation.isPaused === true)
+      throw invalidRequest(`Cannot rotate the secret: ${HOOK_PAUSED}`);
     const { random } = this.#deps;
     const { fields, length, passwordPolicy } = this.#rotation;
     const from = { storage, namespace: { uuid: this.#c.namespace }, random };
