@@ -19,11 +19,12 @@ import { withoutWritesToLeaving } from './namespaces/moved-namespaces.ts';
 import { NamespaceDeletion } from './namespaces/namespace-deletion.ts';
 import { NamespaceRegistry } from './namespaces/namespace-registry.ts';
 import type { Operation } from './plugin/define-operation.ts';
+import type { Delivery } from './plugin/outlet.ts';
 import type { Plugin } from './plugin/plugin.ts';
 import { learnErrors } from './plugin/plugin-errors.ts';
 import { AclSource } from './policy-store/acl-source.ts';
 import { Auditor } from './request/audit-records/auditor.ts';
-import { type Delivery, recordDelivery } from './request/audit-records/record-delivery.ts';
+import { recordDelivery } from './request/audit-records/record-delivery.ts';
 import { FreshnessRules } from './request/freshness-rules.ts';
 import { mountOf } from './request/lookups.ts';
 import { Requests } from './request/requests.ts';
@@ -58,7 +59,9 @@ export function createVault<Features extends VaultFeatures>(
   const goingBack = late.goingBack.set(new GoingBack(plugins));
   learnErrors(plugins);
   const operations = late.operations.set(operationsOf(plugins));
-  const worker = late.worker.set(new DutyWorker({ ...state, plugins }));
+  const worker = late.worker.set(
+    new DutyWorker({ ...state, plugins, recordDelivery: core.recordDelivery }),
+  );
   const { refusals } = features;
   const requests = late.requests.set(new Requests({ ...core, operations, refusals }));
   const survival = createSurvival(core, plugins);

@@ -174,6 +174,7 @@ export { NEEDS_WRITE } from './plugin/operation-run.ts';
 export {
   type Outlet,
   peopleOf,
+  type RecordsDeliveries,
   resumeField,
   type SetUp,
   setUpAfter,

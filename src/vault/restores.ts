@@ -18,7 +18,7 @@ const LOGINS_MAX = 1_000;
 
 type Deps = Pick<
   VaultCore,
-  'storage' | 'runner' | 'namespaces' | 'authenticator' | 'clock' | 'log'
+  'storage' | 'runner' | 'namespaces' | 'authenticator' | 'clock' | 'log' | 'recordDelivery'
 > & {
   readonly deletedItems: Pick<DeletionKeeper, 'waitingMs'>;
 };
@@ -129,14 +129,21 @@ export class Restores {
     report: RestoreReport,
     cancelled: Cancellation,
   ): Promise<boolean> {
-    const { namespaces, clock, log } = this.#deps;
+    const { namespaces, clock, log, recordDelivery } = this.#deps;
     const { namespace, mount, path, noun, name, works } = password;
     const place = { namespace, mount: mount.path, path };
     let why = 'its server offers no way to try it';
     using signal = withTimeout(cancelled, LOGIN_MS);
     try {
       const { uuid } = namespaces.resolve(namespace);
-      const context = { namespace: uuid, mount, nowMs: clock.wallMs(), signal, log };
+      const context = {
+        namespace: uuid,
+        mount,
+        nowMs: clock.wallMs(),
+        signal,
+        log,
+        recordDelivery,
+      };
       const isAccepted = await works?.({ ...context, transact: this.transact(signal) });
       if (isAccepted === false) {
         const flag = namespace === '' ? '' : `--namespace ${namespace} `;

@@ -12,17 +12,17 @@ import type { IdentitySource } from './identity/identity-source.ts';
 import type { OperationPaths } from './mounts/operation-paths.ts';
 import type { EndOfNamespace } from './mounts/unmount.ts';
 import type { NamespaceRegistry } from './namespaces/namespace-registry.ts';
+import type { RecordsDeliveries } from './plugin/outlet.ts';
 import type { Plugin } from './plugin/plugin.ts';
 import { withCheck } from './plugin/wrong-credentials.ts';
 import type { AclSource } from './policy-store/acl-source.ts';
-import type { Delivery } from './request/audit-records/record-delivery.ts';
 import type { RecordCache } from './storage/record-cache.ts';
 import type { StorageAccess } from './storage/storage-access.ts';
 import type { TransactionRunner } from './storage/transaction-runner.ts';
 import type { Authenticator } from './tokens/authenticator.ts';
 
 /** The parts of a running vault on which features are built. */
-export interface VaultCore {
+export interface VaultCore extends RecordsDeliveries {
   readonly backend: VaultBackend;
   readonly records: RecordCache;
   readonly storage: StorageAccess;
@@ -43,8 +43,6 @@ export interface VaultCore {
   readonly cluster: ClusterControls;
   /** The keyed hash that replaces sensitive values in the audit log. */
   readonly hash: (value: string) => string;
-  /** Call it before sending a secret without a request. @throws StrongroomError if no sink has the record */
-  readonly recordDelivery: (delivery: Delivery) => Promise<void>;
   /** Runs the duties soon, because something has just become due. */
   readonly wake: () => void;
   readonly clock: Clock;

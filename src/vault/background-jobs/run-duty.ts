@@ -15,6 +15,7 @@ import { findLeftMount } from '../mounts/left-mounts.ts';
 import { type FoundKind, isOfMounts } from '../mounts/record-kinds.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { EndedContext } from '../plugin/duty-context.ts';
+import type { RecordsDeliveries } from '../plugin/outlet.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { waitingItem } from '../records/deleted-item.ts';
 import { isHeld, postpone } from '../records/hold.ts';
@@ -30,7 +31,7 @@ import { HANDOVER_CODES, type Transact } from './transact.ts';
 /** A record that takes longer counts as failed, so that the next one can start. */
 const RECORD_MS = 60_000;
 
-export interface DutyDeps {
+export interface DutyDeps extends RecordsDeliveries {
   readonly backend: VaultBackend;
   readonly storage: StorageAccess;
   readonly runner: TransactionRunner;
@@ -43,7 +44,7 @@ export interface DutyDeps {
 
 /** Lets the plug-in that stores an expired record end it. */
 export async function runDuty(
-  { backend, clock, log, storage, namespaces, plugins }: DutyDeps,
+  { backend, clock, log, storage, namespaces, plugins, recordDelivery }: DutyDeps,
   key: Uint8Array,
   { mount, kind, name }: FoundKind,
   {
@@ -65,7 +66,7 @@ export async function runDuty(
     const settle: EndedContext['settle'] = (run) =>
       transact((tx) => (isStill(tx.get(area, path), value) ? run(tx) : undefined));
     const times = { nowMs: timeOfDuty(clock, dueAtMs), earliestMs: earliestMs(clock) };
-    const context = { namespace, mount, ...times, signal, log, transact, settle };
+    const context = { namespace, mount, ...times, signal, log, transact, settle, recordDelivery };
     if (value === DAMAGED) {
       await orAborted(kind.endedDamaged?.(context, path), signal);
       // Throws if the record still exists and can't be read. A record that replaced it has its own deadline.

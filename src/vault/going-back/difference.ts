@@ -1,6 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
 import type { DutyContext } from '../plugin/duty-context.ts';
 import type { Described, Meaning } from '../plugin/in-restore.ts';
+import type { RecordsDeliveries } from '../plugin/outlet.ts';
 import type { MountRef } from '../records/mount-record.ts';
 
 /** `unreadable`: records that could not be compared, so anything may be in them. */
@@ -61,7 +62,7 @@ export interface Holding extends Pick<Described, 'noun' | 'name'> {
   /** For a password: the command that repairs it, if its server refuses it. */
   readonly repair?: string | undefined;
   /** See `PasswordRule.works`. */
-  readonly works?: ((c: DutyContext) => Promise<boolean>) | undefined;
+  readonly works?: ((c: DutyContext & RecordsDeliveries) => Promise<boolean>) | undefined;
 }
 
 export function pathIn(mount: Pick<MountRef, 'path'>, below: string): string {

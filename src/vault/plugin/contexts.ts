@@ -10,6 +10,7 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { authResponse } from './auth-response.ts';
 import type { ResponseFields } from './message.ts';
 import type { OperationContext } from './operation.ts';
+import type { RecordsDeliveries } from './outlet.ts';
 import type { SecretGuard } from './secret-guard.ts';
 import type { TokenGrant } from './token-grant.ts';
 
@@ -100,7 +101,9 @@ export interface DelegatedRequest {
 }
 
 /** The context of operations with several transactions. They run on the leader. */
-export interface ProcedureContext extends Omit<AuthorisedContext<StorageView>, 'storage'> {
+export interface ProcedureContext
+  extends Omit<AuthorisedContext<StorageView>, 'storage'>,
+    RecordsDeliveries {
   readonly correlationId: string;
   /** The region of the node that the client has called. */
   readonly region: string | undefined;

@@ -4,6 +4,7 @@ import type { Logger } from '../../lib/telemetry/index.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { ProcedureContext } from './contexts.ts';
+import type { RecordsDeliveries } from './outlet.ts';
 
 /** The context of work without a request. It runs on the leader. */
 export interface DutyContext {
@@ -17,7 +18,7 @@ export interface DutyContext {
 }
 
 /** The context in which a plug-in handles a record whose deadline has passed. */
-export interface EndedContext extends DutyContext {
+export interface EndedContext extends DutyContext, RecordsDeliveries {
   /** The earliest time that it may be. Use it instead of `nowMs` to delete other records by their age. */
   readonly earliestMs: number;
   /**
@@ -33,13 +34,14 @@ export interface EndedContext extends DutyContext {
 export function asDuty<Mount>(
   c: ProcedureContext,
   mount: Mount,
-): Omit<DutyContext, 'mount'> & { readonly mount: Mount } {
+): Omit<DutyContext, 'mount'> & RecordsDeliveries & { readonly mount: Mount } {
   return {
     namespace: c.namespace.uuid,
     mount,
     nowMs: c.nowMs,
     signal: c.signal,
     log: c.log,
+    recordDelivery: c.recordDelivery,
     transact: async (run) => (await c.transact(run)).result,
   };
 }

@@ -5,6 +5,7 @@
 import type { MountRef } from '../records/mount-record.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { DutyContext } from './duty-context.ts';
+import type { RecordsDeliveries } from './outlet.ts';
 
 export type InRestore =
   /** Ordinary data, which goes back. */
@@ -72,7 +73,11 @@ export interface PasswordRule extends Pick<KeyRule, 'material'> {
    * Logs in with the stored password, and changes nothing at the server. Absent if the server offers no way to try.
    * @returns false if the server refuses it. @throws StrongroomError if the server cannot tell.
    */
-  readonly works?: (c: DutyContext, path: readonly string[], value: Uint8Array) => Promise<boolean>;
+  readonly works?: (
+    c: DutyContext & RecordsDeliveries,
+    path: readonly string[],
+    value: Uint8Array,
+  ) => Promise<boolean>;
 }
 
 export interface RevocationRule extends RestoreRule {

@@ -28,6 +28,25 @@ export interface Outlet extends SetUp {
 /** Finds a plug-in's outlets in one namespace, also those that an undelete would bring back. */
 export type Outlets = (storage: StorageView, namespace: Uuid) => AsyncIterable<Outlet>;
 
+/** A value that the vault sends to another system by itself. */
+export interface Delivery {
+  /** Its name in the audit log. No request can call it. */
+  readonly operation: string;
+  /** The path of the settings that say where the value goes. It is recorded in clear, like `target`. */
+  readonly at: string;
+  readonly target?: string;
+  readonly mount: MountRef;
+  readonly path: string;
+  readonly version?: number;
+  /** The secrets of the same mount whose values it contains through links. */
+  readonly sources: readonly string[];
+}
+
+export interface RecordsDeliveries {
+  /** Call it before a secret is sent. @throws StrongroomError if no audit sink has the record: send nothing then. */
+  readonly recordDelivery: (delivery: Delivery) => Promise<void>;
+}
+
 export const resumeField = {
   type: 'bool',
   about: 'Send secrets again after an offboarding has paused this; you become responsible for it',

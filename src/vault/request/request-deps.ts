@@ -7,6 +7,7 @@ import type { Refusals } from '../core-operations/refusals.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { Operation } from '../plugin/define-operation.ts';
+import type { RecordsDeliveries } from '../plugin/outlet.ts';
 import type { AclSource } from '../policy-store/acl-source.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
@@ -14,7 +15,7 @@ import type { Authenticator } from '../tokens/authenticator.ts';
 import type { Auditor } from './audit-records/auditor.ts';
 import type { FreshnessRules } from './freshness-rules.ts';
 
-export interface RequestDeps {
+export interface RequestDeps extends RecordsDeliveries {
   readonly operations: ReadonlyMap<string, Operation>;
   readonly backend: VaultBackend;
   readonly storage: StorageAccess;

@@ -263,6 +263,7 @@ export class WriteRunner {
       transact,
       delegate,
       requireAllowed,
+      recordDelivery: this.#deps.recordDelivery,
       admitLease: () => this.#quotas?.admitLease(operation, request, resolved.payload),
     });
     const response = await run.handle(context, resolved.payload);

@@ -1,24 +1,14 @@
 import { type Clock, hex, type Random, StrongroomError } from '../../../lib/index.ts';
 import type { NamespaceRegistry } from '../../namespaces/namespace-registry.ts';
-import type { MountRef } from '../../records/mount-record.ts';
+import type { Delivery } from '../../plugin/outlet.ts';
 import type { Auditor } from './auditor.ts';
 import { TouchedSecrets } from './touched-secrets.ts';
 
 const ID_BYTES = 8;
-const fields = { version: { type: 'uint64', about: 'The version of the secret' } } as const;
-
-/** A value that the vault sends to another system by itself. */
-export interface Delivery {
-  /** Its name in the audit log. No request can call it. */
-  readonly operation: string;
-  /** The path of the settings that say where the value goes. It is recorded in clear. */
-  readonly at: string;
-  readonly mount: MountRef;
-  readonly path: string;
-  readonly version: number;
-  /** The secrets of the same mount whose values it contains through links. */
-  readonly sources: readonly string[];
-}
+const fields = {
+  target: { type: 'string', about: 'Where the value goes' },
+  version: { type: 'uint64', about: 'The version of the secret' },
+} as const;
 
 interface DeliveryDeps {
   readonly auditor: Auditor;
@@ -33,7 +23,7 @@ interface DeliveryDeps {
  */
 export async function recordDelivery(
   { auditor, namespaces, clock, random }: DeliveryDeps,
-  { operation: name, at, mount, path, version, sources }: Delivery,
+  { operation: name, at, mount, path, sources, ...details }: Delivery,
 ): Promise<void> {
   const namespace = namespaces.byUuid(mount.area(0).namespace);
   if (namespace === undefined)
@@ -48,7 +38,7 @@ export async function recordDelivery(
     operation: { name, pathTemplate: '{at}', request: fields, response: {} },
     namespace,
     caller: undefined,
-    payload: { at, version },
+    payload: { at, ...details },
     request: { correlationId: hex(random.bytes(ID_BYTES)), remoteAddress: '', token: undefined },
     nowMs: clock.wallMs(),
     touched,

@@ -189,6 +189,19 @@ it('a paused rotation begins no change, and another hook_url ends the pause', as
   expect(await v.call('leaver.get', { name: 'ana' })).toMatchObject({ outletCount: 0 });
 });
 
+it('each request to a hook is recorded as a read of the secret, also on a schedule', async () => {
+  await v.call('kv.putRotation', { ...db, hookUrl: `http://${hookHost()}/private` });
+  await v.call('kv.runRotation', db);
+  await v.call('kv.putRotation', { ...db, rotationPeriodMs: 5_000 });
+  await expect.poll(() => hooked.length).toBeGreaterThan(4);
+  const sent = hooked.length;
+  const lines = v.audit.map((record) => JSON.stringify(record));
+  const calls = lines.filter((line) => /kv\.callHook.*touched/.test(line));
+  expect(calls.length).toBeGreaterThanOrEqual(sent);
+  expect(calls[0]).toContain(hookHost());
+  expect(lines.join()).not.toContain('private');
+});
+
 it('each delivery is recorded as a read of the secret, and none is sent without its record', async () => {
   const deliveries = () =>
     v.audit

@@ -35,7 +35,8 @@ it.each(['file', 'archive'])(
     const waits: number[] = [];
     for await (const part of form === 'file' ? keeper.download() : archived(keeper.download())) {
       parts.push(part);
-      if (form === 'archive') expect(part.length).toBeGreaterThan(0);
+      // An empty part is a message over gRPC, but nothing over HTTP.
+      if (form === 'archive' && part.length === 0) continue;
       waits.push(chunksRead);
       chunksRead = 0;
     }

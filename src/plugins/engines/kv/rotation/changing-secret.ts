@@ -31,13 +31,13 @@ export function resolvedNow(
   storage: StorageView,
   { mount, path }: SecretRef,
   nowMs: number,
-): string | undefined {
+): { readonly data: string | undefined; readonly sources: readonly string[] } {
   const secret = new Secret(storage, mount, path);
   const content = secret.linked(secret.record(), nowMs);
-  if (content === undefined) return dataNow(storage, { mount, path }, nowMs);
+  if (content === undefined) return { data: dataNow(storage, { mount, path }, nowMs), sources: [] };
   const { resolution } = resolveContent({ storage, mount, nowMs }, path, content);
   requireWorking(resolution);
-  return resolution.json();
+  return { data: resolution.json(), sources: [...resolution.uses.keys()] };
 }
 
 /** Extracts the values of the rotated fields from a secret's JSON. */

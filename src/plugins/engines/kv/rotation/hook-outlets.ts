@@ -23,8 +23,7 @@ export async function* hookOutlets(
       yield {
         kind: 'rotation-hook',
         secret: { mount, path },
-        // The rest of a URL may contain a credential.
-        target: URL.parse(hookUrl)?.host ?? '',
+        target: hostOf(hookUrl),
         setUpBy,
         isPaused,
         pause(tx) {
@@ -34,4 +33,9 @@ export async function* hookOutlets(
         },
       };
     }
+}
+
+/** The part of a hook's URL that may be shown. The rest may contain a credential. */
+export function hostOf(hookUrl: string): string {
+  return URL.parse(hookUrl)?.host ?? '';
 }

@@ -1,9 +1,9 @@
-import { hex, type Random, StrongroomError } from '../../../../lib/index.ts';
+import { hasCode, hex, type Random, StrongroomError } from '../../../../lib/index.ts';
 import type { StorageTransaction } from '../../../../vault/index.ts';
 import type { Login, PasswordServer } from '../../../account-rotation/index.ts';
 import { resolvedNow, withValues } from './changing-secret.ts';
 import type { Hook, HookAction, HookResponse } from './hook.ts';
-import { HOOK_PAUSED } from './hook-outlets.ts';
+import { HOOK_PAUSED, hostOf } from './hook-outlets.ts';
 import type { SecretRotationContext } from './rotation-context.ts';
 import {
   loginOf,
@@ -119,14 +119,15 @@ export class HookServer implements PasswordServer {
   ): Promise<HookResponse> {
     const { mount, nowMs } = this.#c;
     const location = { mount, path: this.#path };
-    const { data, isPaused } = await this.#c.transact((storage) => ({
-      data: resolvedNow(storage, location, nowMs) ?? EMPTY_SECRET,
+    const { data = EMPTY_SECRET, ...found } = await this.#c.transact((storage) => ({
+      ...resolvedNow(storage, location, nowMs),
       isPaused: rotations.read({ storage, mount }, this.#path)?.isPaused,
     }));
-    if (isPaused === true) {
+    const why = found.isPaused === true ? HOOK_PAUSED : await this.#record(found.sources);
+    if (why !== undefined) {
       // This is no refusal, because a value that the hook may already have set must not be discarded.
-      this.why = `${FAILED[action]}: ${HOOK_PAUSED}`;
-      return { kind: 'silent', why: HOOK_PAUSED };
+      this.why = `${FAILED[action]}: ${why}`;
+      return { kind: 'silent', why };
     }
     const wanted = answeredOf(state, login);
     const other = answeredOf(state, current);
@@ -155,6 +156,28 @@ export class HookServer implements PasswordServer {
     if (response.kind !== 'done')
       this.why = `${FAILED[action]}: the hook failed because ${response.why}`;
     return response;
+  }
+
+  /** Records that the secret goes to the hook. @returns why it must not, if the record has failed. */
+  async #record(sources: readonly string[]): Promise<string | undefined> {
+    const { mount, recordDelivery } = this.#c;
+    const { hookUrl, hookProgram } = this.#rotation;
+    const target = hookProgram || hostOf(hookUrl);
+    const at = `${mount.path}/rotation`;
+    try {
+      await recordDelivery({
+        operation: 'kv.callHook',
+        at,
+        target,
+        mount,
+        path: this.#path,
+        sources,
+      });
+      return undefined;
+    } catch (error) {
+      if (!hasCode(error, 'audit.sink-failed')) throw error;
+      return 'the hook was not called, because no audit sink took its record';
+    }
   }
 
   /**

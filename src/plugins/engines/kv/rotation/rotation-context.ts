@@ -1,6 +1,6 @@
 import type { Random } from '../../../../lib/index.ts';
 import type { Logger } from '../../../../lib/telemetry/index.ts';
-import type { MountRef, StorageTransaction } from '../../../../vault/index.ts';
+import type { MountRef, RecordsDeliveries, StorageTransaction } from '../../../../vault/index.ts';
 import type {
   PasswordRotator,
   RotationOrder,
@@ -18,7 +18,7 @@ export interface RotationDeps {
 }
 
 /** The context that requests and background jobs have in common. */
-export interface SecretRotationContext {
+export interface SecretRotationContext extends RecordsDeliveries {
   readonly nowMs: number;
   readonly log: Logger;
   readonly namespace: Uint8Array;

@@ -264,7 +264,8 @@ function raisedMinimum(source: StoredKey, target: StoredKey): number {
   return Math.max(from, to);
 }
 
-function withoutTwins({ twins: _, ...main }: VersionRecord): VersionRecord {
+function withoutTwins(version: VersionRecord): VersionRecord {
+  const { twins: _, ...main } = version;
   return main;
 }
 
