@@ -37,5 +37,5 @@ export async function* hookOutlets(
 
 /** The part of a hook's URL that may be shown. The rest may contain a credential. */
 export function hostOf(hookUrl: string): string {
-  return URL.parse(hookUrl)?.host ?? '';
+  return URL.canParse(hookUrl) ? new URL(hookUrl).host : '';
 }
