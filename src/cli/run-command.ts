@@ -32,8 +32,11 @@ export async function runCommand(
     }
   };
   if ('start' in row) await row.start({ io, options });
-  else if (options.flag('show-policy')) await showPolicy({ io, options }, run);
-  else await run({ io, options });
+  else if (options.flag('show-policy')) {
+    await showPolicy({ io, options }, run);
+    // The command's own status comes from assumed responses.
+    return exitStatus.ok;
+  } else await run({ io, options });
   return status;
 }
 

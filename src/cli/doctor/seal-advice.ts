@@ -38,13 +38,20 @@ export async function repairSlot(
     case 'unreachable':
       return `repair the connection; the nodes recover automatically. If the device is lost for good: ${await removeSlot(facts, name)}`;
     case 'tampered':
-      // A ceremony gives no new key to an HSM that lacks the slot's present one, because it may have been exchanged.
-      return (await hasCeremonies(facts))
-        ? `find out who changed it, and replace the slot. First ${await addHsm(facts)}. Then: ${await removeSlot(facts, name)}`
-        : `find out who changed it, then: strongroom operator rotate kek ${shellWord(name)}`;
+      return `find out who changed it, then: ${await replaceKey(facts, name)}`;
     default:
       return BY_ITSELF;
   }
+}
+
+/** No ceremony rotates a key that is missing, because its HSM may have been exchanged. So the whole slot is replaced. */
+async function replaceKey(facts: Facts, slot: string): Promise<string> {
+  if (!(await hasCeremonies(facts))) return `strongroom operator rotate kek ${shellWord(slot)}`;
+  const { slots } = await facts.query('seal.status', {});
+  const retire = ceremony('retire-hsm', slot);
+  return slots.some(({ kind, health }) => kind !== 'shamir' && health === 'ok')
+    ? `${retire}. Add it again: ${ceremony('add-hsm', slot)}`
+    : `${await addHsm(facts)}. Remove the old one: ${retire}`;
 }
 
 function ceremony(kind: string, slot: string): string {

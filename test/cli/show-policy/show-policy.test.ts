@@ -103,6 +103,7 @@ describe('--show-policy', () => {
     expect(await policyFor('operator', 'init')).toContain('No rule is needed');
     // The command needs no rule to report whether the vault is sealed.
     expect(await policyFor('status')).toContain('path "sys/seal-status"');
+    expect((await run(['doctor', '--show-policy'])).status).toBe(0);
     const local = await run(['up', '--show-policy']);
     expect([local.status, local.err]).toEqual([1, expect.stringContaining('runs locally')]);
   });
