@@ -1,0 +1,19 @@
+import { accessCases } from './access-cases.ts';
+import { backupCases } from './backup-cases.ts';
+import { engineCases } from './engine-cases.ts';
+import { lastingMemberCases, memberCases } from './member-cases.ts';
+import { nodeCases } from './node-cases.ts';
+import { lastingSealCases, sealCases } from './seal-cases.ts';
+
+export { smallCases } from './small-cases.ts';
+
+const undone = [...sealCases, ...memberCases, ...backupCases, ...nodeCases, ...accessCases];
+
+/** The cases for one production cluster. Pebble has the real time, so its case comes before days pass. */
+export const productionCases = [
+  ...engineCases,
+  ...undone.filter(({ passesDays }) => passesDays),
+  ...undone.filter(({ passesDays }) => !passesDays),
+  ...lastingMemberCases,
+  ...lastingSealCases,
+];

@@ -1,0 +1,85 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PIN, type ProductionCluster } from '../../harness/production/production-cluster.ts';
+import type { Case } from './case.ts';
+import { CONFIG, hide, REPLICA, restart, VOTERS } from './chores.ts';
+
+/** The longest pause before a node tries a failed HSM again. */
+export const HSM_RETRY_MS = 60_000;
+
+export const sealCases: readonly Case<ProductionCluster>[] = [
+  {
+    name: 'a wrong PIN was rolled out',
+    checks: ['hsm'],
+    async play(c, mend) {
+      const rollOut = (pin: string) => {
+        for (const name of VOTERS) writeFileSync(join(c.etcOf(name), 'east.pin'), pin);
+      };
+      rollOut('a-wrong-pin');
+      await mend('hsm', /Slot hsm is pin-rejected/, async (advice) => {
+        advice.says(/write the right PIN into its PIN file/);
+        rollOut(PIN);
+      });
+    },
+  },
+  {
+    name: 'an HSM is away, and a node restarts meanwhile',
+    checks: ['hsm', 'restart', 'voters'],
+    async play(c, mend) {
+      const putBack = hide(join(c.folder, 'hsm-west', 'tokens'));
+      await restart(c, REPLICA);
+      await mend('hsm', /Slot hsm-west is unreachable/, (ofSlot) =>
+        mend('restart', /hsm-west/, (ofRestart) =>
+          mend('voters', /vault-4 is unhealthy/, async (ofNode) => {
+            ofSlot.says(/^repair the connection/);
+            for (const advice of [ofRestart, ofNode]) advice.says(/fix the cause above/);
+            putBack();
+            await c.pass(HSM_RETRY_MS);
+          }),
+        ),
+      );
+    },
+  },
+];
+
+/** These leave the cluster with other slots or keys. */
+export const lastingSealCases: readonly Case<ProductionCluster>[] = [
+  {
+    name: "somebody has deleted an HSM's key",
+    checks: ['hsm'],
+    async play(c, mend) {
+      await c.type("find hsm-east/tokens -name '*.object' ! -name token.object -delete");
+      await mend('hsm', /Slot hsm is tampered/, (advice) =>
+        advice.run({ CONFIG }, { seats: { excuse: 'The key is gone' } }),
+      );
+    },
+  },
+  {
+    name: 'a compromise was ended',
+    checks: ['compromise'],
+    async play(c, mend) {
+      await c.type('strongroom ceremony script end-compromise > end.yaml');
+      await c.type('strongroom ceremony rehearse end.yaml');
+      await c.type(`strongroom ceremony run end.yaml -c ${CONFIG}`);
+      await mend('compromise', /^auth\/token:/, async (advice) => {
+        await advice.says(/revoke your own token and log in again/).run();
+        await c.type('strongroom token revoke --self');
+        await c.logIn();
+      });
+      for (const found of [
+        /^sys\/seal\/slots\/hsm-west:/,
+        /^sys\/members:/,
+        /: settings of the approle/,
+      ])
+        await mend('compromise', found, (advice) => advice.run());
+      // Only ten items are named, and backups come last.
+      const { list } = JSON.parse(
+        await c.type('strongroom operator compromise status --format json'),
+      );
+      for (const { path } of list.items)
+        if (path !== 'sys/backups')
+          await c.type(`strongroom operator compromise dismiss '${path}'`);
+      await mend('compromise', /^sys\/backups:/, (advice) => advice.run());
+    },
+  },
+];

@@ -1,0 +1,227 @@
+/** Findings that cannot arise on the production cluster. Each case says why, and starts the nearest cluster with one node. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { LocalCluster, type LocalClusterOptions } from '../../../chaos/index.ts';
+import { eventually } from '../../../src/cli/local-cluster/index.ts';
+import { initSoftHsmToken } from '../../../src/hsm/index.ts';
+import { PASSPHRASE, People, SO_PIN } from '../../harness/production/people.ts';
+import { PIN } from '../../harness/production/production-cluster.ts';
+import { type Outcome, outputOf, Terminal } from '../../harness/production/terminal.ts';
+import { buildRelease, programIn } from '../../promises/build-release.ts';
+import type { Case, Site } from './case.ts';
+
+const FIRST_RELEASE = 'e124c21';
+const RELEASE_BEFORE_020 = '7405ab97';
+
+/** A node that was founded with `operator init`, and a terminal with its root token. */
+export class SmallCluster implements Site, AsyncDisposable {
+  local!: LocalCluster;
+  people!: People;
+  #terminal!: Terminal;
+
+  async start(options: Omit<LocalClusterOptions, 'voters'> = {}): Promise<void> {
+    this.local = await LocalCluster.start({ voters: 1, ...options });
+    const { folder, caFile, rootToken } = this.local;
+    const environment = { STRONGROOM_CACERT: caFile };
+    this.#terminal = new Terminal(folder, 'ana', { ...environment, STRONGROOM_TOKEN: rootToken });
+    this.people = await People.gather(folder, { ...environment, STRONGROOM_ADDR: this.#address });
+  }
+
+  get #address(): string {
+    return this.local.addresses.join();
+  }
+
+  /** The custodians consent to what a command asks for, and it is repeated. */
+  async run(command: string, { typed = PASSPHRASE } = {}): Promise<Outcome> {
+    const line = `STRONGROOM_ADDR=${this.#address}; declare -x STRONGROOM_ADDR; ${command}`;
+    const first = await this.#terminal.run(line, { typed });
+    const [, id] = /operator consent ([\w-]+) --/.exec(first.err) ?? [];
+    if (id === undefined) return first;
+    await this.people.consent([id]);
+    return await this.#terminal.run(line, { typed });
+  }
+
+  async type(command: string): Promise<string> {
+    return outputOf(command, await this.run(command));
+  }
+
+  /** Restarts the node with this build. */
+  async upgrade(): Promise<void> {
+    const node = this.local.node(1);
+    await node.stop();
+    node.useProgram(programIn('.'));
+    await node.start();
+    await this.local.untilSettled();
+  }
+
+  /** Creates a token, and adds it to the node's configuration. */
+  async configureHsm(name: string): Promise<void> {
+    const directory = join(this.local.folder, name);
+    const token = await initSoftHsmToken({ directory, label: name, pin: PIN, soPin: SO_PIN });
+    const pinFile = join(directory, 'pin');
+    writeFileSync(pinFile, PIN, { mode: 0o600 });
+    const access = { module: token.module, environment: { ...token.environment }, pinFile };
+    const node = this.local.node(1);
+    const slot = { name, kind: 'pkcs11', token: name, ...access } as const;
+    node.configure({ ...node.config, seal: { slots: [...node.config.seal.slots, slot] } });
+    await node.signal('SIGHUP');
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.local?.[Symbol.asyncDispose]();
+  }
+}
+
+export const smallCases: readonly Case<SmallCluster>[] = [
+  {
+    // Dual control refuses a dev slot and a threshold of 1, and turning it off breaks the chain of ceremonies.
+    name: 'the seal of a trial grows into one with an HSM and dual control',
+    checks: ['hsm', 'restart', 'shares', 'dual-control'],
+    async play(c, mend) {
+      await c.start();
+      const addHsm = /^add a pkcs11 slot to the configuration of each node \(SIGHUP/;
+      await mend('hsm', /stored next to the data/, async (advice) => {
+        await c.configureHsm('first');
+        await advice.says(addHsm).run({ NAME: 'first' });
+      });
+      await c.type("find first/tokens -name '*.object' ! -name token.object -delete");
+      await mend('hsm', /Slot first is tampered/, (advice) => advice.run());
+
+      const one = await c.type(
+        'strongroom operator slot add glass --kind shamir --key-shares 1 --key-threshold 1 --format json',
+      );
+      const typed = `${JSON.parse(one).shares[0]}\n`;
+      await mend('shares', /glass has a threshold of 1/, (advice) => advice.run({}, { typed }));
+      await c.type('strongroom operator slot remove first');
+      await mend('restart', /will need shares/, (ofRestart) =>
+        mend('hsm', /Only key shares/, async (advice) => {
+          ofRestart.says(addHsm);
+          await c.configureHsm('second');
+          await advice.says(addHsm).run({ NAME: 'second' });
+        }),
+      );
+
+      await c.type('strongroom operator slot remove glass');
+      await c.type(
+        'for name in cleo dirk eva; do strongroom ceremony card $name.json; done > roster',
+      );
+      await mend('dual-control', /A token is enough/, (advice) =>
+        advice.run({ ROSTER: 'roster', COUNT: '2' }),
+      );
+    },
+  },
+  {
+    // The production cluster has revoked its root token.
+    name: 'the operator works with the root token',
+    checks: ['root-tokens'],
+    async play(c, mend) {
+      await c.start();
+      await mend('root-tokens', /is a root token/, async (advice) => {
+        advice.says(/^first create another administrator .* and log in as them/);
+        await c.type(`strongroom auth enable userpass
+          echo 'path "*" { capabilities = ["read", "list", "update", "sudo"] }' | strongroom policy write administrator -
+          strongroom write auth/userpass/users/ana password=@passphrase token_policies=administrator
+          unset STRONGROOM_TOKEN
+          strongroom login --method userpass username=ana
+          export STRONGROOM_TOKEN=$(strongroom print token)`);
+        await advice.run();
+      });
+    },
+  },
+  {
+    // This release cannot store these roles and policies, and a new cluster has no upgrade to finish.
+    name: 'an upgraded cluster has roles and policies of an earlier release',
+    checks: ['azure-roles', 'earlier-meanings', 'upgrade', 'deletions-wait'],
+    async play(c, mend) {
+      await c.start({ program: programIn(await buildRelease(RELEASE_BEFORE_020)) });
+      const rule = { capabilities: ['create', 'update'], required_parameters: ['data'] };
+      const json = JSON.stringify({ path: { 'cubbyhole/*': rule } });
+      const hcl =
+        'path "cubbyhole/*" { capabilities = ["create", "update"], required_parameters = ["data"] }';
+      await c.type(`echo '${hcl}' | strongroom policy write notes -
+        echo '${json}' | strongroom policy write generated -
+        strongroom auth enable azure
+        strongroom write auth/azure/role/shop bound_resource_groups=shop
+        strongroom auth enable approle
+        strongroom write auth/approle/role/far token_bound_cidrs=10.0.0.0/8`);
+      await c.upgrade();
+      await mend('azure-roles', /role\/shop is bound only/, (advice) =>
+        advice.run({ ID: '00000000-0000-0000-0000-000000000001' }),
+      );
+      await mend('earlier-meanings', /^Policy notes/, (advice) => advice.run());
+      await mend('earlier-meanings', /role\/far refuses logins/, (advice) => advice.run());
+      await mend('earlier-meanings', /^Policy generated/, async (advice) => {
+        advice.says(/^confirm it.*add "comment": "parameters: 0.2.0" to one of its rules/);
+        const marked = { path: { 'cubbyhole/*': { ...rule, comment: 'parameters: 0.2.0' } } };
+        writeFileSync(join(c.local.folder, 'marked.json'), JSON.stringify(marked));
+        await advice.run({ FILE: 'marked.json' }, { typed: 'yes\n' });
+      });
+      await mend('deletions-wait', /do not wait/, async (advice) => {
+        advice.says(/^finish any upgrade/);
+        await mend('upgrade', /has data format/, (ofUpgrade) => ofUpgrade.run());
+        await advice.run();
+      });
+    },
+  },
+  {
+    // A cluster refuses to rehearse with its own snapshot.
+    name: 'a copy for a rehearsal is to serve',
+    checks: ['rehearsal'],
+    async play(c, mend) {
+      await using original = new SmallCluster();
+      await original.start();
+      const { folder, slots, rootToken } = original.local;
+      const file = join(folder, 'original.snapshot');
+      await original.type(`strongroom operator snapshot save ${file}`);
+      await c.start({ slots });
+      await c.type(`strongroom operator snapshot restore ${file} --foreign --rehearsal --yes
+        export STRONGROOM_TOKEN=${rootToken}`);
+      await mend('rehearsal', /jobs rest/, (advice) => advice.run({ FILE: file }));
+    },
+  },
+  {
+    // Only the first release loses the key: it dropped the epoch that encrypted it.
+    name: "the key of the cluster's CA is lost",
+    checks: ['ca-key'],
+    async play(c, mend) {
+      await c.start({ program: programIn(await buildRelease(FIRST_RELEASE)) });
+      const client = await c.local.client();
+      for (let rotation = 0; rotation < 2; rotation++) await client.call('seal.rotateKeyring', {});
+      await eventually(async () => {
+        const lines = (await c.local.node(1).log()).split('\n');
+        return lines.filter((line) => /"epoch":3.*The keyring is open/.test(line)).length > 1;
+      }, 'the first epoch is dropped');
+      await c.upgrade();
+      await mend('ca-key', /cannot be decrypted/, async (advice) => {
+        await advice.says(/give the new CA to clients/).run();
+      });
+    },
+  },
+  {
+    // Clients of the production cluster refuse a node without TLS, so that it counts as unreachable.
+    name: 'a node has no TLS',
+    checks: ['tls'],
+    async play(c, mend) {
+      await c.start();
+      const node = c.local.node(1);
+      const { api } = node.config;
+      const restart = async (insecurePlaintext: boolean) => {
+        await node.stop();
+        node.configure({ ...node.config, api: { ...api, insecurePlaintext } });
+        await node.start();
+      };
+      await restart(true);
+      let doctor = 'STRONGROOM_CACERT= strongroom doctor --insecure-plaintext';
+      await mend(
+        'tls',
+        /without TLS/,
+        async (advice) => {
+          advice.says(/remove api.insecurePlaintext from its configuration, and restart it/);
+          await restart(false);
+          doctor = 'strongroom doctor';
+        },
+        { doctor: () => doctor },
+      );
+    },
+  },
+];
