@@ -46,7 +46,9 @@ function fieldsOf(value: DerValue | undefined, shape: keyof typeof shapes): read
 
 function isValid({ tag, content }: DerValue): boolean {
   if (tag === tags.boolean) return content.length === 1;
-  if (tag === tags.integer) return content.length > 0;
+  // An integer has no leading zero that it doesn't need (X.690 8.3.2).
+  if (tag === tags.integer)
+    return content.length > 0 && (content[0] !== 0 || (content[1] ?? 0x80) >= 0x80);
   if (tag !== tags.objectId) return true;
   // Each number ends with a byte below 128, and has no leading zero (X.690 8.19.2).
   const isPadded = content.some((byte, at) => byte === 0x80 && (content[at - 1] ?? 0) < 0x80);

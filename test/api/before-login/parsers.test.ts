@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { processorMs } from '../../harness/processor-ms.ts';
 import { type Parser, parsers } from './parsers.ts';
 
-/** For a longer search, raise STRONGROOM_FUZZ_RUNS and set STRONGROOM_PROPERTY_SEED=random. */
-const RUNS = Number(process.env['STRONGROOM_FUZZ_RUNS'] ?? 300);
+/** For a longer search, raise STRONGROOM_TEST_FUZZ_RUNS and set STRONGROOM_PROPERTY_SEED=random. */
+const RUNS = Number(process.env['STRONGROOM_TEST_FUZZ_RUNS'] ?? 300);
 /** A cost that grows with the square of 256 KiB is far beyond these. */
 const PROCESSOR_MS_MAX = 2_000;
 const MEMORY_BYTES_MAX = 256 * 2 ** 20;
@@ -39,11 +39,10 @@ describe.each(Object.entries(parsers))('the parser of %s', (_, parser) => {
 
   it('needs little time and memory for inflated input', async () => {
     for (const bytes of fc.sample(parser.large, Math.ceil(RUNS / 60))) {
-      const start = Buffer.from(bytes).toString('hex', 0, 1_000);
       const before = memoryBytes();
       const ms = await processorMs(() => isAccepted(parser, bytes));
-      expect(ms, start).toBeLessThan(PROCESSOR_MS_MAX);
-      expect(memoryBytes() - before, start).toBeLessThan(MEMORY_BYTES_MAX);
+      expect(ms).toBeLessThan(PROCESSOR_MS_MAX);
+      expect(memoryBytes() - before).toBeLessThan(MEMORY_BYTES_MAX);
     }
   });
 });

@@ -234,7 +234,7 @@ export const parsers: Readonly<Record<string, Parser>> = {
   "a login's certificate": {
     ...derLike(authority),
     isDeclared: (error) =>
-      isOwnRangeError(error) || /^ERR_OSSL/.test(String((error as { code?: string }).code)),
+      isOwnRangeError(error) || String((error as { code?: string }).code).startsWith('ERR_OSSL'),
     parse: certificateReader.certificate,
   },
   'signing requests': {

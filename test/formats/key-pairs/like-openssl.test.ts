@@ -17,6 +17,7 @@ import {
   verifySignature,
   x509Signature,
 } from '../../../src/formats/key-pairs/index.ts';
+import { errorMessage } from '../../../src/lib/index.ts';
 import { alteredDer, flipped } from '../../harness/altered-der.ts';
 import { opensslFolder } from '../../harness/openssl.ts';
 
@@ -119,6 +120,14 @@ it.each([
   },
 );
 
+function decrypted(sent: Uint8Array): Buffer | string {
+  try {
+    return Buffer.from(softwareKey(pkcs8).decryptPkcs1?.(sent) ?? []);
+  } catch (error) {
+    return errorMessage(error);
+  }
+}
+
 it('a ciphertext with an altered PKCS #1 v1.5 padding decrypts for us and for OpenSSL alike', () => {
   const openssl = opensslFolder();
   openssl.write('key', rsa.privateKey.export({ format: 'pem', type: 'pkcs8' }));
@@ -140,9 +149,7 @@ it('a ciphertext with an altered PKCS #1 v1.5 padding decrypts for us and for Op
     const sent = publicEncrypt({ key: rsa.publicKey, padding: RAW }, block);
     openssl.write('sent', sent);
     const { status, stdout } = openssl.attempt(decrypt);
-    const own = () => Buffer.from(softwareKey(pkcs8).decryptPkcs1?.(sent) ?? []);
-    if (status === 0) expect(own()).toEqual(stdout);
-    else expect(own).toThrow('invalid');
+    expect(decrypted(sent)).toEqual(status === 0 ? stdout : 'The ciphertext is invalid');
     const isKey = status === 0 && stdout.length === 32;
     expect(block.subarray(-32).equals(decryptSecretKey(pkcs8, sent, 32))).toBe(isKey);
   }

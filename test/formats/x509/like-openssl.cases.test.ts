@@ -100,7 +100,7 @@ it('an altered certificate that both can read has the same serial number and tim
     const times = [other.validFrom, other.validTo].map(Date.parse);
     if (times.some(Number.isNaN) || other.serialNumber.startsWith('-')) continue;
     compared++;
-    expect([BigInt(`0x${own.serial}`), own.notBeforeMs, own.notAfterMs], hex(altered)).toEqual([
+    expect([BigInt(`0x${own.serial}`), own.notBeforeMs, own.notAfterMs]).toEqual([
       BigInt(`0x${other.serialNumber}`),
       ...times,
     ]);
