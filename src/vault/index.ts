@@ -2,6 +2,7 @@ export type { RegionLink } from '../replication/regions/index.ts';
 export { isRehearsal, REHEARSAL_RECORD } from './background-jobs/rehearsal.ts';
 export { transactAlone } from './background-jobs/transact.ts';
 export type { Consent, Custodians } from './consents/consents.ts';
+export { admissionInWords, quotedNames } from './consents/words.ts';
 export { type AuditRecord, type AuditSink, sinksThatCount } from './contract/audit-sink.ts';
 export type {
   SignedClaims,
@@ -42,6 +43,7 @@ export type {
   RestoreSecretsResponse,
 } from './core-operations/cluster/backup-operations.ts';
 export type { ClusterControls } from './core-operations/cluster/cluster-controls.ts';
+export { JOIN_TOKEN_TTL_MS } from './core-operations/cluster/cluster-messages.ts';
 export { bringsForeignRights } from './core-operations/cluster/cluster-operations.ts';
 export type { ReplacedControls } from './core-operations/cluster/replaced-operations.ts';
 export { awaitsCutOver } from './core-operations/import/awaits-cut-over.ts';

@@ -44,7 +44,10 @@ export function Problem({ error }: { readonly error: CallError | undefined }) {
           has {details['given']}. Each runs this on their own machine:
         </p>
         <p>
-          <code>strongroom operator consent {details['id']} --one-share</code>
+          <code>strongroom operator consent {details['id']} --identity FILE</code>
+        </p>
+        <p>
+          A custodian who holds their share as text uses <code>--one-share</code> instead.
         </p>
         <p>
           Then do the same here again. Stay logged in, because the consent is only for this session.

@@ -94,7 +94,7 @@ export async function consentTo(cli: Cli, destination: Destination): Promise<str
   const { id, isGranted } = await cli.call('export.askConsent', destination);
   if (isGranted) return id;
   cli.io.err(
-    `Nothing was exported, because the custodians have to consent first. Each of them runs\n\n    strongroom operator consent ${id} --one-share\n\nThen run this command again with the same token, within a day.\n`,
+    `Nothing was exported, because the custodians have to consent first. Each of them runs\n\n    strongroom operator consent ${id} --identity FILE\n\nor the same with --one-share, if they hold their share as text. Then run this command again with the same token, within a day.\n`,
   );
   if (cli.format !== 'table') cli.printResponse({ consent: id });
   return undefined;

@@ -5,6 +5,7 @@ import {
   message,
   type Operation,
   pluginError,
+  quotedNames,
   revision,
   type StorageView,
 } from '../../vault/index.ts';
@@ -85,8 +86,12 @@ export function catalogueOperations(external: ExternalPlugins): readonly Operati
         },
       },
       request: registration,
-      consent: (_, { args }) => ({
+      consent: (_, { args, name, command, sha256 }) => ({
         effects: ['plug-in'],
+        terms: {
+          grant: `Administrators can run the file ${quotedNames(command || name)} with SHA-256 ${quotedNames(sha256)} on every node, as plug-in ${quotedNames(name)}.`,
+          lifetime: 'This lasts until the plug-in is deregistered.',
+        },
         consequence:
           "Nodes will run this program. Without a sandbox, it can read their files, such as the HSM's PIN.",
         facts: { args },

@@ -7,6 +7,7 @@ import type { Consent, Consents } from './consents.ts';
 
 const PATH = 'sys/consent/{id}';
 const idField = { type: 'string', max: 64, about: 'The id of the consent' } as const;
+const shareField = { type: 'string', max: 256, sensitive: true, about: 'A key share' } as const;
 const response = message('ConsentState', {
   revision,
   id: idField,
@@ -16,6 +17,8 @@ const response = message('ConsentState', {
     about: 'The operation that waits; "export" for one that export.getConsent describes',
   },
   consequence: { type: 'string', about: 'What the custodians allow, in words' },
+  grant: { type: 'string', sensitive: true, about: 'Who gets or loses what, in words' },
+  lifetime: { type: 'string', sensitive: true, about: 'For how long at most, in words' },
   facts: { type: 'map', sensitive: true, about: 'Everything that the consent is limited to' },
   requester: { type: 'string', sensitive: true, about: 'The display name of the token' },
   accessor: { type: 'string', sensitive: true, about: 'The accessor of the token' },
@@ -30,11 +33,7 @@ const response = message('ConsentState', {
 /** `consent.*`: custodians need no token, because the id can't be guessed and their share is the proof. */
 export function consentPlugin(consents: Consents): Plugin {
   const shown = (consent: Consent | undefined) => {
-    if (consent === undefined)
-      throw new StrongroomError(
-        'seal.no-consent',
-        'Cannot find the request for consent: it does not exist, has expired, or was used or withdrawn',
-      );
+    if (consent === undefined) throw noConsent();
     const { id, requester, accessor, expiresAtMs, isGranted, given = [] } = consent;
     const { operation = 'export', consequence = '', facts = {}, shareSet = '' } = consent;
     const progress = {
@@ -44,7 +43,18 @@ export function consentPlugin(consents: Consents): Plugin {
       sharesGiven: given.length,
     };
     const action = { clusterId: consents.clusterId, operation, consequence, facts };
-    return { id, ...action, requester, accessor, expiresAtMs, isGranted, ...progress };
+    const { grant = '', lifetime = '' } = consent.terms ?? {};
+    return {
+      id,
+      ...action,
+      grant,
+      lifetime,
+      requester,
+      accessor,
+      expiresAtMs,
+      isGranted,
+      ...progress,
+    };
   };
   return {
     kind: 'system',
@@ -86,15 +96,34 @@ export function consentPlugin(consents: Consents): Plugin {
         capability: 'update',
         access: 'anonymous',
         repeat: 'never',
-        request: {
-          id: idField,
-          share: { type: 'string', max: 256, sensitive: true, about: 'A key share' },
-        },
+        request: { id: idField, share: shareField },
         response,
         run: {
           kind: 'node',
           at: 'leader',
           handle: async (c, { id, share }) => shown(await consents.agree(id, share, c)),
+        },
+      }),
+      defineOperation({
+        name: 'consent.takeBack',
+        summary: "Ends a consent, or the request for one, with a custodian's key share",
+        pathTemplate: `${PATH}/take-back`,
+        capability: 'update',
+        access: 'anonymous',
+        repeat: 'never',
+        request: { id: idField, share: shareField },
+        response: {
+          revision,
+          index: { type: 'uint32', about: 'The number of the share that has ended it' },
+        },
+        run: {
+          kind: 'node',
+          at: 'leader',
+          async handle(c, { id, share }) {
+            const index = await consents.takeBack(id, share, c);
+            if (index === undefined) throw noConsent();
+            return { index };
+          },
         },
       }),
       defineOperation({
@@ -114,4 +143,11 @@ export function consentPlugin(consents: Consents): Plugin {
       }),
     ],
   };
+}
+
+function noConsent(): StrongroomError {
+  return new StrongroomError(
+    'seal.no-consent',
+    'Cannot find the request for consent: it does not exist, has expired, or was used or withdrawn',
+  );
 }

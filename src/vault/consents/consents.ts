@@ -19,7 +19,7 @@ import {
   StrongroomError,
 } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
-import type { GuardedAction, Permit, Quorum } from '../plugin/guarded-action.ts';
+import type { GuardedAction, Permit, Quorum, Terms } from '../plugin/guarded-action.ts';
 import type { Caller } from '../records/caller.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import {
@@ -74,6 +74,8 @@ export interface Consent extends Partial<Quorum> {
   readonly setFingerprint?: string;
   /** Absent for an export that was requested without dual control. Any set of shares may consent to that. */
   readonly basis?: string;
+  /** Absent in a request that an earlier release has stored. */
+  readonly terms?: Terms;
   readonly operation?: string;
   readonly consequence?: string;
   readonly facts?: Readonly<Record<string, string>>;
@@ -123,9 +125,9 @@ export class Consents {
         'raft.no-leader',
         "Cannot check the custodians' consent: the voters do not agree on the time. Retry, and check their clocks",
       );
-    const { effects, consequence, quorum, along } = action;
+    const { effects, terms, consequence, quorum, along } = action;
     const subject = { operation, consequence, facts: this.#factsOf(action) };
-    const outcome = await runner.run((tx) => this.ask(tx, by, subject, quorum), { signal });
+    const outcome = await runner.run((tx) => this.ask(tx, by, subject, terms, quorum), { signal });
     invariant(outcome.kind === 'done', 'Only requests with an id are replayed');
     const { id, given = [] } = outcome.result;
     using spending = storage.transaction();
@@ -148,6 +150,7 @@ export class Consents {
     storage: StorageTransaction,
     by: Requester,
     subject: Subject,
+    terms: Terms,
     quorum = this.#deps.custodians?.quorum(),
   ): Promise<Consent & Subject> {
     const { custodians, clock } = this.#deps;
@@ -155,12 +158,16 @@ export class Consents {
     const asked = { tokenHash: by?.caller.hash ?? '', ...subject, ...bound };
     const folder =
       by === undefined ? FOLDER_OF_NODES : hex(by.namespace.uuid).slice(0, FOLDER_DIGITS);
-    const id = folder + createHash('sha256').update(encodeRecord(asked)).digest('hex').slice(0, 24);
+    const idOf = (request: object) =>
+      folder + createHash('sha256').update(encodeRecord(request)).digest('hex').slice(0, 24);
+    const id = idOf({ ...asked, terms });
+    // Earlier releases have no terms, and their open requests survive an upgrade.
+    const earlierId = idOf(asked);
     let open = 0;
     for await (const { path, value } of storage.walk(area, [folder])) {
       const other = decodeRecord<Consent & Subject>(value);
       if (!this.#isValid(other)) storage.delete(area, path);
-      else if (other.id === id) return other;
+      else if (other.id === id || other.id === earlierId) return other;
       else open++;
     }
     if (open >= CONSENTS_IN_FOLDER_MAX)
@@ -172,6 +179,7 @@ export class Consents {
     const consent = {
       id,
       ...asked,
+      terms,
       requester,
       accessor,
       expiresAtMs: clock.wallMs() + CONSENT_MS,
@@ -206,25 +214,15 @@ export class Consents {
 
   /** Counts a custodian's share. @returns undefined if there is no such request. */
   async agree(id: string, share: string, call: Call): Promise<Consent | undefined> {
-    const { custodians } = this.#deps;
     const found = await this.#change(id, call, (consent) => consent);
     if (found === undefined || found.isGranted) return found;
-    if (custodians === undefined)
-      throw new StrongroomError(
-        'seal.slot-unknown',
-        'This vault has no seal, so it accepts no shares',
-      );
-    const { index, unproven, ...set } = await custodians.checkShare(share);
+    const { index, unproven, ...set } = await this.#checkShare(share);
     const { shareSet, threshold, setFingerprint } = set;
     return await this.#change(id, call, (consent) => {
-      const isSameSet = shareSet === consent.shareSet;
-      if (!isSameSet && consent.basis !== undefined)
-        throw new StrongroomError(
-          'seal.share-foreign',
-          `Share ${index} of set ${shareSet} belongs to another set: shares of set ${consent.shareSet} are needed`,
-        );
+      requireSet(consent, { shareSet, index });
       const isContinued =
-        isSameSet && (consent.setFingerprint ?? setFingerprint) === setFingerprint;
+        shareSet === consent.shareSet &&
+        (consent.setFingerprint ?? setFingerprint) === setFingerprint;
       const entered = new Set([...(isContinued ? (consent.given ?? []) : []), index]);
       const given = [...entered].filter((one) => unproven?.includes(one) ?? true);
       return { ...consent, ...set, given, isGranted: given.length >= threshold };
@@ -244,6 +242,39 @@ export class Consents {
 
   withdraw(storage: StorageTransaction, id: string): void {
     storage.delete(area, pathOf(id));
+  }
+
+  /**
+   * Ends a request for a custodian, whose share is the proof. The shares that were given count for no later request.
+   * @returns the number of the share; undefined if there is no such request, so the action may have run.
+   */
+  async takeBack(id: string, share: string, call: Call): Promise<number | undefined> {
+    const { runner, log } = this.#deps;
+    if ((await this.#change(id, call, (consent) => consent)) === undefined) return undefined;
+    const counted = await this.#checkShare(share);
+    const outcome = await runner.run(
+      (storage) => {
+        const consent = this.find(storage, id);
+        if (consent === undefined) return undefined;
+        requireSet(consent, counted);
+        this.withdraw(storage, id);
+        return counted.index;
+      },
+      { signal: call.signal },
+    );
+    invariant(outcome.kind === 'done', 'Only requests with an id are replayed');
+    if (outcome.result !== undefined)
+      log.warn({ id, remoteAddress: call.remoteAddress }, 'A custodian has withdrawn a consent');
+    return outcome.result;
+  }
+
+  async #checkShare(share: string): Promise<CountedShare> {
+    const { custodians } = this.#deps;
+    if (custodians !== undefined) return await custodians.checkShare(share);
+    throw new StrongroomError(
+      'seal.slot-unknown',
+      'This vault has no seal, so it accepts no shares',
+    );
   }
 
   async #change(
@@ -295,6 +326,17 @@ interface Call {
   readonly remoteAddress: string;
 }
 
+function requireSet(
+  consent: Consent,
+  { shareSet, index }: Pick<CountedShare, 'shareSet' | 'index'>,
+): void {
+  if (shareSet === consent.shareSet || consent.basis === undefined) return;
+  throw new StrongroomError(
+    'seal.share-foreign',
+    `Share ${index} of set ${shareSet} belongs to another set: shares of set ${consent.shareSet} are needed`,
+  );
+}
+
 function consentNeeded({
   id,
   operation,
@@ -304,7 +346,7 @@ function consentNeeded({
 }: Consent): StrongroomError {
   return new StrongroomError(
     'seal.consent-needed',
-    `Cannot run ${operation} yet: dual control needs the consent of ${threshold} custodians, and has ${given.length}. Each runs "strongroom operator consent ${id} --one-share" on their own machine. Then repeat the same request with the same token, before ${new Date(expiresAtMs).toISOString().slice(0, 16)}Z`,
+    `Cannot run ${operation} yet: dual control needs the consent of ${threshold} custodians, and has ${given.length}. Each runs "strongroom operator consent ${id} --identity FILE" on their own machine, or with --one-share if they hold their share as text. Then repeat the same request with the same token, before ${new Date(expiresAtMs).toISOString().slice(0, 16)}Z`,
     { details: { id, needed: threshold, given: given.length } },
   );
 }

@@ -1,4 +1,5 @@
 import { invalidRequest } from '../../lib/index.ts';
+import { quotedNames } from '../consents/words.ts';
 import { kindOfPath } from '../mounts/mount-path.ts';
 import { namespacesWithin } from '../namespaces/namespaces-within.ts';
 import { pageFields, pageOf, revision, warnings } from '../plugin/common-fields.ts';
@@ -227,6 +228,10 @@ function purge(deps: DeletedDeps): Operation {
         `${descriptionOf(item)} ${item.path} (${item.id}), deleted ${new Date(item.deletedAtMs).toISOString()}`;
       return {
         effects: guarded.map(purgeEffect),
+        terms: {
+          grant: `The deleted items ${quotedNames(...guarded.map(({ path }) => path))} in namespace ${quotedNames(c.namespace.path || 'root')} are destroyed now.`,
+          lifetime: 'This cannot be undone.',
+        },
         consequence: 'The keys are destroyed, and all that they have encrypted is lost.',
         facts: { namespace: c.namespace.path || 'root', destroyed: guarded.map(line) },
       };

@@ -1,4 +1,5 @@
 import { fromHex, hasCode, hex, invalidRequest, StrongroomError } from '../../lib/index.ts';
+import { quotedNames } from '../consents/words.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import { changeResponse } from '../mounts/mount-messages.ts';
 import {
@@ -136,6 +137,10 @@ export function namespaceOperations(
         const { uuid } = await requireEmpty(storage, full);
         return {
           effects: [`namespace-key:${uuid}`],
+          terms: {
+            grant: `The namespace ${quotedNames(full.join('/'))} is deleted.`,
+            lifetime: 'Once it is purged, this cannot be undone.',
+          },
           consequence: "The namespace's key is destroyed, and with it everything in the namespace.",
           facts: { path: full.join('/'), uuid },
         };

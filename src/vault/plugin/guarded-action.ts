@@ -14,7 +14,8 @@ export interface Permit {
 
 /** An action that needs the custodians' consent. */
 export interface GuardedAction extends Permit {
-  /** What the custodians allow, in a sentence or two. */
+  readonly terms: Terms;
+  /** Why this kind of action is dangerous, in a sentence or two. */
   readonly consequence: string;
   /** What the action depends on besides the request's fields. The consent holds only while these stay the same. */
   readonly facts?: Readonly<Record<string, unknown>>;
@@ -22,6 +23,14 @@ export interface GuardedAction extends Permit {
   readonly secretFacts?: Readonly<Record<string, unknown>>;
   /** The share holders who must consent. Default: the current custodians. */
   readonly quorum?: Quorum;
+}
+
+/** What the custodians read first. The consent holds only while these sentences stay the same. */
+export interface Terms {
+  /** Who gets or loses what. Names that the requester has chosen go through `quotedNames`. */
+  readonly grant: string;
+  /** For how long at most, including renewals. */
+  readonly lifetime: string;
 }
 
 export interface Quorum {

@@ -62,7 +62,7 @@ export function limitsOfRoot(record: TokenRecord) {
 }
 
 export function rootTokenEffect(record: TokenRecord): Effect {
-  return `root-token:${JSON.stringify(limitsOfRoot(record))}`;
+  return `root-token:${JSON.stringify([limitsOfRoot(record), record.maxTtlMs])}`;
 }
 
 /** Deletes a token's record, its accessor and its entries in lists. */

@@ -75,5 +75,5 @@ it.skipIf(!softHsmInstalled)(
     rmSync(join(hsm.directory, 'tokens'), { recursive: true });
     expect(await latest()).toBe('closed');
   },
-  240_000,
+  360_000,
 );

@@ -76,6 +76,46 @@ test('each field of a request is bound, and custodians see no secret one', async
   );
 });
 
+test.each([
+  [{}, 'valid FOR EVER'],
+  [{ ttlMs: 300_000 }, 'at most 32 days, including renewals'],
+  [{ ttlMs: 300_000, renewable: false }, 'at most 5 minutes, and cannot be renewed'],
+  [{ ttlMs: 300_000, explicitMaxTtlMs: 5_400_000 }, 'at most 1 hour 30 minutes, including'],
+  [{ periodMs: 300_000 }, 'renewed FOR EVER'],
+  [{ ttlMs: 300_000, role: 'editable' }, 'renewed FOR EVER'],
+])('the consent to a root token with %j says that it is %s', async (request, words) => {
+  await v.call('token.putRole', { role: 'editable' });
+  const id = await askedBy(v.call('token.create', request));
+  expect((await v.call('consent.get', { id })).lifetime).toContain(words);
+});
+
+test('no renewal takes a root token past the lifetime that its consent has shown', async () => {
+  const create = () => v.call('token.create', { ttlMs: 300_000 });
+  const tune = (maxTtlMs: number) => v.call('namespace.tuneAuth', { path: 'token', maxTtlMs });
+  await tune(3_600_000);
+  const id = await askedBy(create());
+  expect((await v.call('consent.get', { id })).lifetime).toContain('at most 1 hour,');
+  await grant(id);
+  await tune(7_200_000);
+  expect(await askedBy(create())).not.toBe(id);
+  await tune(3_600_000);
+  const { token } = await create();
+  await tune(7_200_000);
+  const { ttlMs } = await v.call('token.renew', { token, incrementMs: 7_200_000 });
+  expect(ttlMs).toBe(3_600_000);
+});
+
+test('one share takes a consent back, and the other shares do not count for the next request', async () => {
+  const id = await askedBy(v.call('token.create', {}));
+  await grant(id);
+  expect(await v.call('consent.takeBack', { id, share: '3' })).toMatchObject({ index: 3 });
+  await expect(v.call('consent.takeBack', { id, share: '3' })).rejects.toMatchObject({
+    code: 'seal.no-consent',
+  });
+  await askedBy(v.call('token.create', {}));
+  expect(await v.call('consent.get', { id })).toMatchObject({ given: [] });
+});
+
 test('the audit log says which shares have consented to which request', async () => {
   const id = await askedBy(v.call('token.create', {}));
   expect(v.audit.at(-1)?.fields).toMatchObject({ error: 'seal.consent-needed', consent: id });

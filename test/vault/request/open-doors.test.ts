@@ -13,7 +13,7 @@ const listed = (names: string) => names.trim().split(/\s+/).sort();
 /** Each of them requires something else: a share, a join token, a wrapping token, a client's secret. */
 const ANONYMOUS = `
   cluster.join cluster.locate
-  consent.agree consent.get seal.getDualControl
+  consent.agree consent.get consent.takeBack seal.getDualControl
   export.agree export.getConsent
   issuer.discovery issuer.keys
   mfa.validate

@@ -37,6 +37,7 @@ export const dualControlCommands: CommandTable = {
         Requester: 'requester',
         Shares: ({ sharesGiven, sharesNeeded }) => `${sharesGiven} of ${sharesNeeded}`,
         Expires: ({ expiresAtMs }) => timeText(expiresAtMs),
+        Grant: 'grant',
       },
       'None.\n',
     ),

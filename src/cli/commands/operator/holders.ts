@@ -46,18 +46,26 @@ export async function storedBoxes(cli: Cli): Promise<readonly messages.SealBox[]
   });
 }
 
-/** Opens the share of `--identity` on this machine, unless the request has a forged card of that person. */
+/** The cards of those to whom a request gives new shares. */
+export async function cardsIn(facts: messages.ConsentState['facts']) {
+  const texts = Object.entries(facts).filter(([name]) => isHolderFact(name));
+  if (texts.length === 0) return [];
+  const { parseRoster } = await ceremony();
+  return texts.flatMap(([, text]) => parseRoster(text, 'in the request'));
+}
+
+export const isHolderFact = (name: string): boolean => name.startsWith('holders ');
+
+/** Opens the share of `--identity` on this machine, unless `cards` has a forged card of that person. */
 export async function shareOfIdentity(
   cli: Cli,
-  { shareSet, facts }: Pick<messages.ConsentState, 'shareSet' | 'facts'>,
+  shareSet: string,
+  cards: readonly messages.SealHolder[],
 ): Promise<string> {
   const { io, options } = cli;
-  const { parseIdentity, parseRoster, unlockIdentity } = await ceremony();
+  const { parseIdentity, unlockIdentity } = await ceremony();
   const file = options.text('identity') ?? '';
   const own = parseIdentity(readTextFile(file), file);
-  const cards = Object.entries(facts).flatMap(([name, text]) =>
-    name.startsWith('holders ') ? parseRoster(text, 'in the request') : [],
-  );
   if (cards.some(({ name, key, box }) => (name === own.name || key === own.key) && box !== own.box))
     throw usageError(
       'No consent was given: the request names you as a holder, but with a card that is not the one of this identity',

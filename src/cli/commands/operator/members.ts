@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { basename, join as joinPath } from 'node:path';
 import { StrongroomError, shellWord } from '../../../lib/index.ts';
 import type { http, messages, ResponseOf } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
@@ -6,7 +8,7 @@ import { usageError } from '../../errors/usage.ts';
 import { flag } from '../../input/flag.ts';
 import { readSecretText } from '../../input/secret-text.ts';
 import { printItems } from '../../output/print-items.ts';
-import { renderKeyValues } from '../../output/table.ts';
+import { renderKeyValues, renderTable, safeForTerminal } from '../../output/table.ts';
 import { timeText } from '../../output/times.ts';
 import { newDestination, writeNewSecret } from '../../output/write-file.ts';
 import { clusterStatus } from '../../requests/cluster-status.ts';
@@ -16,6 +18,7 @@ import { vaultForm } from '../../vault-compat/form.ts';
 import { nodeId } from '../node-id.ts';
 import { admissionCommands } from './admission.ts';
 import { contactText, lagText, sourceText, stateText } from './member-text.ts';
+import { inOneRound } from './one-round.ts';
 import { snapshotCommands } from './snapshot.ts';
 
 type Change = 'cluster.promote' | 'cluster.demote' | 'cluster.remove';
@@ -67,6 +70,9 @@ export const membersCommands: CommandTable = {
   },
   'operator members join-token': {
     about: 'create a token that lets one node join',
+    args: {
+      '[names...]': 'create one for each of these nodes, as NAME.token in the folder of --out',
+    },
     flags: {
       '--kind <kind>': flag.text('role of the node', {
         choices: ['voter', 'replica'],
@@ -78,7 +84,8 @@ export const membersCommands: CommandTable = {
       '--host <host...>': 'also allow this host in its certificate, such as a load balancer',
       '--out <file>': 'write the token to a new file (mode 0600) instead',
     },
-    run: makeJoinToken,
+    run: (cli, ...names: string[]) =>
+      names.length === 0 ? makeJoinToken(cli) : makeJoinTokens(cli, names),
   },
   ...admissionCommands,
   'operator members join': {
@@ -171,16 +178,7 @@ async function makeJoinToken(cli: Cli): Promise<void> {
   const { options } = cli;
   const out = options.text('out');
   const to = out === undefined ? undefined : newDestination(out);
-  const hosts = options.list('host');
-  const response = await cli.call('cluster.createJoinToken', {
-    kind: options.text('kind') ?? 'voter',
-    // `--region` can also mean the node's region here, because only the leader creates join tokens.
-    region: options.text('node-region') ?? options.text('region') ?? '',
-    ttlMs: options.number('ttl') ?? 0,
-    name: options.text('name') ?? '',
-    // `hosts` is sent only if needed, because a server of the first release rejects unknown fields.
-    ...(hosts.length === 0 ? {} : { hosts }),
-  });
+  const response = await createJoinToken(cli, options.text('name') ?? '');
   const { joinToken, ...rest } = response;
   if (out !== undefined) await writeNewSecret(cli.io, out, `${String(joinToken)}\n`);
   if (to !== undefined && to.kind !== 'file') return;
@@ -192,6 +190,57 @@ async function makeJoinToken(cli: Cli): Promise<void> {
         id: response.id,
         expires: timeText(response.expiresAtMs),
       }),
+  });
+}
+
+/** A file that exists is left alone, so that the command can be repeated until every node has its consent. */
+async function makeJoinTokens(cli: Cli, names: readonly string[]): Promise<void> {
+  const folder = cli.options.text('out');
+  if (folder === undefined || cli.options.has('name'))
+    throw usageError('Names of nodes need a folder in --out, and no --name');
+  if (names.some((name) => name === '' || basename(name) !== name))
+    throw usageError('The name of a node cannot be empty, or contain a slash');
+  const wanted = [...new Set(names)].map((name) => ({
+    name,
+    file: joinPath(folder, `${name}.token`),
+  }));
+  const missing = wanted.filter(({ file }) => !existsSync(file));
+  if (missing.length === 0) throw usageError(`Every node has a token in ${folder} already`);
+  for (const { file } of wanted.filter((one) => !missing.includes(one)))
+    cli.io.err(`${safeForTerminal(file)} exists, so it gets no new token\n`);
+  for (const { file } of missing) newDestination(file);
+  const joinTokens: { name: string; file: string; id: string; expiresAtMs: number }[] = [];
+  await inOneRound(missing, async ({ name, file }) => {
+    const { joinToken, id, expiresAtMs } = await createJoinToken(cli, name);
+    await writeNewSecret(cli.io, file, `${joinToken}\n`);
+    joinTokens.push({ name, file, id, expiresAtMs });
+  });
+  cli.print({
+    document: { joinTokens },
+    table: () =>
+      renderTable(
+        ['Name', 'Written to', 'Id', 'Expires'],
+        joinTokens.map(({ name, file, id, expiresAtMs }) => [
+          name,
+          file,
+          id,
+          timeText(expiresAtMs),
+        ]),
+      ),
+  });
+}
+
+function createJoinToken(cli: Cli, name: string) {
+  const { options } = cli;
+  const hosts = options.list('host');
+  return cli.call('cluster.createJoinToken', {
+    kind: options.text('kind') ?? 'voter',
+    // `--region` can also mean the node's region here, because only the leader creates join tokens.
+    region: options.text('node-region') ?? options.text('region') ?? '',
+    ttlMs: options.number('ttl') ?? 0,
+    name,
+    // `hosts` is sent only if needed, because a server of the first release rejects unknown fields.
+    ...(hosts.length === 0 ? {} : { hosts }),
   });
 }
 

@@ -5,6 +5,7 @@ import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { renderTable, safeForTerminal } from '../../output/table.ts';
 import { lagText } from './member-text.ts';
+import { inOneRound } from './one-round.ts';
 
 /** The smallest number of voters that survives the loss of one. */
 const SAFE_VOTERS = 3;
@@ -55,16 +56,8 @@ async function switchTo(cli: Cli, region: string): Promise<void> {
 
 /** Asks for the consent to every promotion now, so that the custodians are needed only once. */
 async function askForAll(cli: Cli, members: readonly messages.ClusterMember[]): Promise<void> {
-  for (const { node, name } of members.filter(({ kind }) => kind === 'replica')) {
-    await cli.call('cluster.promote', { node }).catch((error: unknown) => {
-      if (!hasCode(error, 'seal.consent-needed')) throw error;
-      cli.io.err(
-        safeForTerminal(
-          `${name} needs: strongroom operator consent ${String(error.details['id'])} --one-share\n`,
-        ),
-      );
-    });
-  }
+  const replicas = members.filter(({ kind }) => kind === 'replica');
+  await inOneRound(replicas, ({ node }) => cli.call('cluster.promote', { node }));
 }
 
 /** Returns the members of the new region. @throws StrongroomError `cluster.change-refused` unless all can take over. */

@@ -6,6 +6,7 @@ import {
   message,
   type Operation,
   pluginError,
+  quotedNames,
   type ReadContext,
   revision,
 } from '../../../vault/index.ts';
@@ -74,9 +75,13 @@ export function consentOperations({ core, controls }: ExportDeps): readonly Oper
           const { to, recipient, newAddress } = request;
           requireDestination(request);
           const scope = identifyScope(scopeOf(core, c, request.path));
-          return shown(
-            await core.consents.ask(c.storage, c, { ...scope, to, recipient, newAddress }),
-          );
+          const path = [scope.namespace, scope.mount, scope.folder].filter(Boolean).join('/');
+          const terms = {
+            grant: `The requester can export all keys and secrets in ${path === '' ? 'this cluster' : quotedNames(path)} to the ${to} ${quotedNames(recipient)}.`,
+            lifetime: 'They can repeat that until the request expires, and keep the copy for ever.',
+          };
+          const subject = { ...scope, to, recipient, newAddress };
+          return shown(await core.consents.ask(c.storage, c, subject, terms));
         },
       },
     }),

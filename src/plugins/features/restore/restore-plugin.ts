@@ -13,6 +13,7 @@ import {
   defineOperation,
   type Operation,
   type Plugin,
+  quotedNames,
   revision,
   systemKind,
 } from '../../../vault/index.ts';
@@ -156,6 +157,10 @@ function begin(deps: RestoreDeps, sessions: Sessions): Operation {
       };
       return {
         effects: ['restore'],
+        terms: {
+          grant: `${quotedNames(request.from)} comes back from the snapshot of ${file.takenAt}, as ${quotedNames(request.to || request.from)}.`,
+          lifetime: 'It stays until somebody deletes it.',
+        },
         consequence:
           'This item comes back from a snapshot, with its keys and settings. Compare the SHA-256 with that of a backup that you trust.',
         // The consent is for the file, because the command uploads it again in another session.

@@ -1,7 +1,12 @@
 import { createHmac } from 'node:crypto';
 import { systemKey } from '../../../barrier/index.ts';
 import { equalBytes, StrongroomError } from '../../../lib/index.ts';
-import { encodeRecord, type GuardedAction, type Permit } from '../../../vault/index.ts';
+import {
+  encodeRecord,
+  type GuardedAction,
+  type Permit,
+  quotedNames,
+} from '../../../vault/index.ts';
 import { RESTORING_RECORD, type SystemRecords } from '../../cluster/records/system-records.ts';
 import { notAllowed } from '../../keys/dual-control/dual-control.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
@@ -37,6 +42,10 @@ export async function restorePermit(
         : 'This snapshot replaces all secrets, policies and namespaces. Compare its SHA-256 with that of a backup that you trust.';
     return await ask({
       effects,
+      terms: {
+        grant: `The whole cluster goes back to the state of ${quotedNames(facts.takenAt)}${facts.foreign === true ? ', which may be of another cluster' : ''}.`,
+        lifetime: 'This lasts until another restore.',
+      },
       consequence: keepsNoState
         ? `${replaces} The replaced state is not kept, so this cannot be taken back.`
         : replaces,

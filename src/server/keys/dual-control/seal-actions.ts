@@ -8,7 +8,7 @@ import {
   type SlotConfig,
 } from '../../../seal/index.ts';
 import type { Revision } from '../../../store/index.ts';
-import type { GuardedAction, SealControls } from '../../../vault/index.ts';
+import { type GuardedAction, quotedNames, type SealControls } from '../../../vault/index.ts';
 import { grantedHosts, NEXT_NODE_RECORD, readMembers } from '../../cluster/records/members.ts';
 import { type SystemRecords, systemRange } from '../../cluster/records/system-records.ts';
 import {
@@ -28,6 +28,9 @@ interface ActionDeps extends FormatDeps {
   readonly compromise: Pick<CompromiseEnd, 'starts'>;
 }
 
+const WHILE_IN_SEAL =
+  'This lasts until the slot is replaced or removed, and for ever for the backups of that time.';
+
 /** Describes changes of the seal for the custodians. @param configured a new slot's entry in the configuration. */
 export function sealActions(
   deps: ActionDeps,
@@ -41,6 +44,10 @@ export function sealActions(
       if (kind !== 'shamir') seal.learn(configured(name, kind));
       return {
         effects: [`slot:${name}`],
+        terms: {
+          grant: `${openersOf(kind, shares, seal.configOf(name))} can open the root key, through the new slot ${quotedNames(name)}.`,
+          lifetime: WHILE_IN_SEAL,
+        },
         consequence: `A new slot opens the root key. Whoever controls ${kind === 'shamir' ? 'enough of its shares' : 'its key'} can read every snapshot.`,
         ...(kind === 'shamir' ? {} : targetOf(seal.configOf(name))),
       };
@@ -54,6 +61,10 @@ export function sealActions(
       const { kind, kekFingerprint } = slotOf(seal, name);
       return {
         effects: [`slot:${name}`],
+        terms: {
+          grant: `The ${kind} slot ${quotedNames(name)} is removed.`,
+          lifetime: 'Adding it again needs a new consent. It still opens earlier backups.',
+        },
         consequence: 'This slot no longer unseals the cluster.',
         facts: { kind, kekFingerprint },
       };
@@ -65,6 +76,10 @@ export function sealActions(
       return {
         ...target,
         effects: [`slot:${slot}`],
+        terms: {
+          grant: `${openersOf(kind, shares, seal.configOf(slot))} can open the root key, with ${kind === 'shamir' ? 'new shares' : 'a new key'} of slot ${quotedNames(slot)}.`,
+          lifetime: WHILE_IN_SEAL,
+        },
         consequence:
           kind === 'shamir'
             ? "This slot's shares become void. The holders below get new ones, with all the power of the present ones."
@@ -86,6 +101,10 @@ export function sealActions(
       if (!enabled)
         return {
           effects: ['switch'],
+          terms: {
+            grant: 'Every administrator can do alone what needs your consent now.',
+            lifetime: 'This lasts until dual control is turned on again.',
+          },
           consequence:
             'Dual control is turned OFF. One administrator can then take or destroy all keys.',
           facts: { enabled },
@@ -136,6 +155,10 @@ function replacingRoot(
     .map(({ name }) => name);
   return {
     effects: [slot, ...drops].map((name) => `slot:${name}` as const),
+    terms: {
+      grant: `${openersOf('shamir', { threshold, holders })} can open a new root key.${drops.length === 0 ? '' : ` These slots are dropped: ${quotedNames(...drops)}.`}`,
+      lifetime: WHILE_IN_SEAL,
+    },
     consequence:
       'The root key is replaced, and your shares become void. The holders below get new ones, and become the custodians.',
     facts: { threshold, drops },
@@ -166,6 +189,10 @@ async function turningOn(
   await requireAllNodesKnow(deps, DUAL_CONTROL, signal);
   return {
     effects: ['switch'],
+    terms: {
+      grant: `Any ${threshold} holders of the shares of slot ${quotedNames(slot)} decide about changes of keys and members.`,
+      lifetime: 'This lasts until they consent to turning it off.',
+    },
     consequence:
       'Dual control is turned on, and only your quorum can turn it off. Check that you know every slot and member below.',
     quorum: { shareSet, threshold },
@@ -183,6 +210,19 @@ async function turningOn(
     // Nobody has consented to the join tokens that exist.
     along: { reads, writes: [{ kind: 'delete-range', ...systemRange(joinTokenRecord('')) }] },
   };
+}
+
+/** Who could open a slot, as the subject of a sentence. */
+function openersOf(
+  kind: string,
+  { threshold, holders }: Pick<SharesRequest, 'threshold' | 'holders'>,
+  config?: SlotConfig,
+): string {
+  if (kind === 'shamir')
+    return `Any ${threshold} of ${quotedNames(...holders.map(({ name }) => name))}`;
+  return config?.kind === 'pkcs11'
+    ? `Anybody with the HSM token ${quotedNames(config.token.label)} and its PIN`
+    : `Anybody who may use the ${kind} key below`;
 }
 
 /** Where the leader would send the root key. A module's settings may contain passwords. */

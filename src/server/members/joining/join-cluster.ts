@@ -124,7 +124,7 @@ async function untilAdmitted<T>(
         const { id } = error.details;
         options.log.warn(
           { id },
-          `Waiting to join until enough custodians have run: strongroom operator consent ${String(id)} --one-share`,
+          `Waiting to join until enough custodians have run: strongroom operator consent ${String(id)} --identity FILE (or --one-share)`,
         );
         await sleep(options.clock, CONSENT_PAUSE_MS, options.signal);
         continue;

@@ -6,6 +6,7 @@ import {
   utf8Text,
 } from '../../../lib/index.ts';
 import type { Revision } from '../../../store/index.ts';
+import { JOIN_TOKEN_TTL_MS } from '../../../vault/index.ts';
 import {
   checkHostNames,
   createJoinToken,
@@ -18,7 +19,6 @@ import { encodeJson, type SystemRecords } from '../../cluster/records/system-rec
 import { requirePlainNames } from './plain-names.ts';
 
 const PREFIX = 'join-tokens/';
-const TTL_MS = 10 * 60_000;
 const WRITE_MS = 30_000;
 export const TOKENS_MAX = 1_000;
 /** How long a node whose answer was lost may repeat the request with a token that it has used. */
@@ -82,7 +82,7 @@ export class JoinTokens {
       region: request.region === '' ? await this.firstRegion() : request.region,
       name: request.name,
       hosts: request.hosts ?? [],
-      ttlMs: request.ttlMs === 0 ? TTL_MS : request.ttlMs,
+      ttlMs: request.ttlMs === 0 ? JOIN_TOKEN_TTL_MS : request.ttlMs,
       nowMs: this.#clock.wallMs(),
       random: this.#random,
     });

@@ -91,6 +91,8 @@ export const preferRegionRequest = {
   },
 } as const satisfies MessageSpec;
 
+export const JOIN_TOKEN_TTL_MS = 10 * 60_000;
+
 export const createJoinTokenRequest = {
   kind: { type: 'string', max: 32, about: '"voter" or "replica"' },
   region: { type: 'string', max: 128, about: 'Region of the new node' },

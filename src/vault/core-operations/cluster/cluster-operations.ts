@@ -1,3 +1,4 @@
+import { admissionInWords, durationInWords } from '../../consents/words.ts';
 import { alias } from '../../plugin/alias.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
@@ -114,8 +115,12 @@ function joinOperations(cluster: ClusterControls): readonly Operation[] {
       needsSudo: always,
       rootNamespaceOnly: true,
       request: messages.createJoinTokenRequest,
-      consent: (_, { kind }) => ({
+      consent: (_, { kind, ttlMs, ...machine }) => ({
         effects: ['member:join-token'],
+        terms: {
+          grant: admissionInWords({ ...machine, kind }),
+          lifetime: `The join token is valid for ${durationInWords(ttlMs || messages.JOIN_TOKEN_TTL_MS)}. The machine stays a member until it is removed.`,
+        },
         consequence:
           'The requester can add one machine to the cluster. It gets all encrypted data, and clients and custodians will trust it.',
         facts: { kind: kind || 'voter' },

@@ -1,4 +1,5 @@
 import { StrongroomError } from '../../../lib/index.ts';
+import { quotedNames } from '../../consents/words.ts';
 import { reportGroups as groups } from '../../going-back/restore-report.ts';
 import { revision } from '../../plugin/common-fields.ts';
 import type { CallContext } from '../../plugin/contexts.ts';
@@ -65,8 +66,12 @@ export function replacedOperations(controls = noReplacedStates): readonly Operat
       capability: 'update',
       rootNamespaceOnly: true,
       request: { id },
-      consent: () => ({
+      consent: (_, request) => ({
         effects: ['restore'],
+        terms: {
+          grant: `Keys and credentials come back from the replaced state ${quotedNames(String(request.id))}.`,
+          lifetime: 'They stay until somebody changes them.',
+        },
         consequence:
           'Keys, passwords, leases, users and policies become what they were before a restore, where that restore has lost or loosened them.',
       }),

@@ -1,4 +1,5 @@
 import { invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import { durationInWords } from '../../consents/words.ts';
 import { lifeTimesOfTokens } from '../../mounts/life-times.ts';
 import { relativePath } from '../../namespaces/namespace-registry.ts';
 import { absentPolicies } from '../../plugin/absent-policies.ts';
@@ -8,12 +9,19 @@ import { defineOperation, type Operation } from '../../plugin/define-operation.t
 import type { MessageOf } from '../../plugin/message.ts';
 import { ROOT_POLICY_NAME } from '../../policy/default-policies.ts';
 import type { Caller } from '../../records/caller.ts';
+import type { TokenRecord } from '../../records/token-record.ts';
 import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
 import { permissionDenied } from '../authenticator.ts';
 import { countClient } from '../client-records.ts';
 import { describedToken, endOfParent } from '../describe-token.ts';
 import { locationOf, type TokenDeps } from '../find-token.ts';
-import { createPath, decideToken, outlivesCreator, tokenText } from '../new-token.ts';
+import {
+  createPath,
+  decideToken,
+  latestExpiryOf,
+  outlivesCreator,
+  tokenText,
+} from '../new-token.ts';
 import { identityOfNewToken } from '../new-token-identity.ts';
 import * as messages from '../token-messages.ts';
 import { tokenRoles } from '../token-role.ts';
@@ -49,6 +57,10 @@ export function createOperation(deps: TokenDeps): Operation {
           : `is valid for ${record.creationTtlMs / 1000} s${record.renewable ? ', and can be renewed' : ''}`;
       return {
         effects: [rootTokenEffect(record)],
+        terms: {
+          grant: `The requester gets a root token${record.parent === undefined ? ' without a parent' : ''}.`,
+          lifetime: lifetimeInWords(record),
+        },
         consequence: `The requester gets a new root token, which reads and changes every secret. It ${life}.`,
         facts: { limits: limitsOfRoot(record) },
       };
@@ -113,6 +125,18 @@ function decide(context: ReadContext, request: MessageOf<typeof messages.createR
     random,
   });
   return { hasSudo, role, decided };
+}
+
+function lifetimeInWords(record: TokenRecord): string {
+  // A role can get a period later, which lifts every maximum but the explicit one.
+  const longestMs =
+    record.role !== undefined && record.renewable
+      ? record.explicitMaxTtlMs || Infinity
+      : latestExpiryOf(record) - record.createdAtMs;
+  if (longestMs === Infinity)
+    return `It ${record.renewable ? 'can be renewed' : 'is valid'} FOR EVER, until it is revoked.`;
+  const renewals = record.renewable ? ', including renewals' : ', and cannot be renewed';
+  return `It is valid for at most ${durationInWords(longestMs)}${renewals}.`;
 }
 
 function idInUse(): StrongroomError {

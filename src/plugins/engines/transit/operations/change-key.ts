@@ -4,6 +4,7 @@ import {
   type ManagedKeys,
   type MessageOf,
   type Operation,
+  quotedNames,
   type ReadContext,
   type WriteContext,
 } from '../../../../vault/index.ts';
@@ -131,6 +132,10 @@ function exportAction(
   const newest = readVersion(c, name, key.latest);
   return {
     effects: [exportEffect(c.mount, name, key)],
+    terms: {
+      grant: `Anybody whose policy allows it can take the transit key ${quotedNames(path)} out of the vault.`,
+      lifetime: 'This lasts as long as the key, and they keep their copy for ever.',
+    },
     consequence: `The transit key ${path} can then leave the vault in plain text, with all its present and future versions. This cannot be undone.`,
     facts: {
       key: path,
