@@ -30,8 +30,13 @@ export async function rootByShares(
   for (const envelope of envelopes) {
     const root = openedBy(parts, layout, envelope, secret);
     if (root === undefined) continue;
-    await parts.onShares?.(root.secret, root.id);
-    await lift(parts, layout, envelope, secret, root);
+    try {
+      await parts.onShares?.(root.secret, root.id);
+      await lift(parts, layout, envelope, secret, root);
+    } catch (error) {
+      root.secret[Symbol.dispose]();
+      throw error;
+    }
     return root;
   }
   throw new StrongroomError(

@@ -34,6 +34,8 @@ export class LoginsWithoutLeader {
   readonly #askOthers: AskOthers;
   /** The records of the logins in progress. An interrupted one stays in the notes, but must not block the others. */
   readonly #claimed = new Set<string>();
+  /** Claims that no member has contested. They stay visible, so a slow login need not ask again. */
+  readonly #granted = new Set<string>();
   readonly #mutex = new KeyedMutex();
 
   private constructor(
@@ -75,6 +77,7 @@ export class LoginsWithoutLeader {
   /** Call it when no login is in progress. */
   endClaims(): void {
     this.#claimed.clear();
+    this.#granted.clear();
   }
 
   /** Call it when the cluster's record counts again. */
@@ -91,6 +94,7 @@ export class LoginsWithoutLeader {
   }
 
   async #claim(name: string): Promise<void> {
+    if (this.#granted.has(name)) return;
     this.#claimed.add(name);
     const witnesses = await this.#askOthers();
     const known = this.#rejected(name);
@@ -102,7 +106,7 @@ export class LoginsWithoutLeader {
       throw new StrongroomError('store.conflict', 'Another node knows of a refused PIN');
     }
     const other = witnesses.find(({ logins }) => logins[name]?.isClaimed === true);
-    if (other === undefined) return;
+    if (other === undefined) return void this.#granted.add(name);
     this.#claimed.delete(name);
     throw new StrongroomError('hsm.unavailable', `Node ${other.node} is logging in to the token`);
   }

@@ -114,7 +114,10 @@ export class CertificateIssuer {
     }
     const authority = readAuthority(this.#deps.records);
     const certificatePem = authority?.[signerOf(authority)] ?? this.#deps.caPem;
-    return { certificatePem, privateKeyPem: utf8Text(barrier.openValue(place, record.value)) };
+    const key = barrier.openValue(place, record.value);
+    const privateKeyPem = utf8Text(key);
+    key.fill(0);
+    return { certificatePem, privateKeyPem };
   }
 
   #openBarrier(): Barrier {

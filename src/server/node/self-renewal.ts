@@ -7,7 +7,7 @@ import { slotConfigOf } from '../keys/slots.ts';
 import type { AuthorityFollower } from '../members/ca-rotation/authority-follower.ts';
 import { SelfRenewal } from '../members/renewal/self-renewal.ts';
 import { TemporaryCertificate } from '../members/renewal/temporary-certificate.ts';
-import { askWitnesses } from '../members/renewal/witnesses.ts';
+import { askWitnesses, votersOf } from '../members/renewal/witnesses.ts';
 import type { Core } from './open-core.ts';
 
 /**
@@ -27,6 +27,7 @@ export async function openSelfRenewal(
   });
   peers.port.answerExpired(() => ({
     wallMs: clock.machineMs(),
+    voters: [...votersOf(core)],
     logins: logins.report(core.seal.status().slots.map(({ name }) => name)),
   }));
   const barrier = () => keyring.barrier();
@@ -43,8 +44,10 @@ export async function openSelfRenewal(
   closers.own('signing seal', signingSeal);
   core.late.onShares.set(async (root) => {
     if (!hasExpired(peers.tls().certificatePem, clock.wallMs())) return;
-    await runGuarded(core, 'expired-certificate', () =>
-      withBarrier(core, root, (own) => renewal.renewWith(own)),
-    );
+    await runGuarded(core, 'expired-certificate', async () => {
+      // No majority is needed, because custodians may visit the nodes one after the other.
+      if ((await askWitnesses(core)).isContradicted) return;
+      await withBarrier(core, root, (own) => renewal.renewWith(own));
+    });
   });
 }

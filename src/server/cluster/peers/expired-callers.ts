@@ -12,7 +12,7 @@ import type { PeerIdentity } from './peer-gate.ts';
 
 /** The byte that such a caller sends before its handshake. No TLS record begins with it (RFC 8446 5.1). */
 export const EXPIRED_PREFACE = 0x45;
-const RESPONSE_MS = 2_000;
+const RESPONSE_MS = 5_000;
 const STATEMENT_CHARS_MAX = 64 * 1024;
 
 const loginSchema = z.object({
@@ -23,6 +23,8 @@ const loginSchema = z.object({
 const statementSchema = z.object({
   /** The clock of the node's machine. */
   wallMs: z.number(),
+  /** The voters that the node knows. */
+  voters: z.array(z.number()).max(1000).optional(),
   /** The code with which the node would refuse the caller even with a new certificate. */
   refusal: z.string().max(100).optional(),
   /** The node's logins to HSMs, by the name of their record. */

@@ -110,7 +110,9 @@ export class PeerPort implements Pick<Server, 'addService'>, Disposable {
     else {
       answerExpired(socket, this.#own, (caller) => {
         const refusal = this.#members?.refusal(caller)?.code;
-        return refusal === undefined ? statement() : { ...statement(), refusal, logins: {} };
+        return refusal === undefined
+          ? statement()
+          : { wallMs: statement().wallMs, refusal, logins: {} };
       });
     }
   }

@@ -58,7 +58,7 @@ export class SelfRenewal implements AsyncDisposable {
     });
   }
 
-  /** Signs a certificate if the present one has expired. The holders of shares need no witness for that. */
+  /** Signs a certificate if the present one has expired. The caller has asked the witnesses. */
   async renewWith(barrier: Barrier): Promise<void> {
     const { authority, issuer, temporary } = this.#deps;
     const machineMs = this.#parts.clock.machineMs();

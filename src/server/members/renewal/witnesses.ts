@@ -10,53 +10,78 @@ export interface Testimony {
   readonly witnesses: readonly Witness[];
   /** Why the node must not sign its own certificate now; undefined if it may. */
   readonly obstacle: string | undefined;
+  /** Whether a member refuses the node, or most voters have another time. Not even shares help then. */
+  readonly isContradicted: boolean;
   readonly isRemoved: boolean;
+}
+
+type NodeParts = Needs<'members' | 'participation' | 'peers'>;
+
+/** Raft's list counts, because the records still name the lost voters after a recovery. */
+export function votersOf({ members, participation }: NodeParts): readonly number[] {
+  return (
+    participation.raft?.status().membership.voters ??
+    members.all().flatMap(({ kind, node }) => (kind === 'voter' ? [node] : []))
+  );
 }
 
 /**
  * Asks the other members. The node may go on if none refuses it, and a majority of the voters has its time. It could not
  * serve without them anyway.
  */
-export async function askWitnesses(
-  parts: Needs<'members' | 'participation' | 'peers'>,
-): Promise<Testimony> {
-  const { identity, members, participation, peers, clock } = parts;
-  // Raft's list counts, because the records still name the lost voters after a recovery.
-  const voters: readonly number[] =
-    participation.raft?.status().membership.voters ??
-    members.all().flatMap(({ kind, node }) => (kind === 'voter' ? [node] : []));
+export async function askWitnesses(parts: NodeParts): Promise<Testimony> {
+  const { identity, members, peers, clock } = parts;
   const others = members.all().filter(({ node }) => node !== identity.node);
   const responses = await Promise.all(
     others.map(async ({ node, name, peerAddress }) => ({
       name,
-      isVoter: voters.includes(node),
       response: await askAsExpired(members.peerAddressOf(node) ?? peerAddress, peers.tls()),
     })),
   );
-  const witnesses: Witness[] = [];
-  const reasons: string[] = [];
-  // The certificates' ids count, because another member may have taken over a voter's address.
-  const agreeing = new Set(voters.includes(identity.node) ? [identity.node] : []);
-  const removing = new Set<number>();
-  for (const { name, isVoter, response } of responses) {
-    if (typeof response !== 'string') witnesses.push(response);
-    if (!isVoter) continue;
-    if (typeof response === 'string') {
-      reasons.push(`${name}: ${response}`);
-      continue;
-    }
-    const apartMs = response.wallMs - clock.machineMs();
-    if (Math.abs(apartMs) <= CLOCKS_APART_MS) agreeing.add(response.node);
-    else reasons.push(`${name}: its clock differs by ${spanText(apartMs)}`);
-    if (response.refusal === 'cluster.removed' && response.isCertified) removing.add(response.node);
-  }
+  return weigh(identity.node, votersOf(parts), responses, clock.machineMs());
+}
+
+/** Counts witnesses by the ids in their certificates, because another member may have taken over an address. */
+export function weigh(
+  self: number,
+  voters: readonly number[],
+  responses: readonly { readonly name: string; readonly response: Witness | string }[],
+  nowMs: number,
+): Testimony {
+  const witnesses = responses.flatMap(({ response }) =>
+    typeof response === 'string' ? [] : [response],
+  );
+  const agrees = ({ wallMs }: Witness) => Math.abs(wallMs - nowMs) <= CLOCKS_APART_MS;
+  const idsOf = (holds: (witness: Witness) => boolean) =>
+    witnesses.filter(holds).map(({ node }) => node);
+  const reasons = responses.flatMap(({ name, response }) => {
+    if (typeof response === 'string') return [`${name}: ${response}`];
+    return agrees(response)
+      ? []
+      : [`${name}: its clock differs by ${spanText(response.wallMs - nowMs)}`];
+  });
+  // The voters that this node knows may have been replaced while it was off.
+  const reported = witnesses
+    .map((witness) => witness.voters ?? [])
+    .filter((list) => list.includes(self) || !voters.includes(self));
+  const agreeing = [self, ...idsOf(agrees)];
+  const isConfirmed = [voters, ...reported].some((list) => isMajority(agreeing, list));
   const refusing = witnesses.find(({ refusal }) => refusal !== undefined);
-  const lacksMajority = agreeing.size <= voters.length / 2;
-  const obstacle = refusing
-    ? `node ${refusing.node} refuses this node (${refusing.refusal})`
-    : lacksMajority
-      ? `a majority of the voters must confirm the time (${reasons.join('; ')})`
-      : undefined;
-  const otherVoters = voters.filter((node) => node !== identity.node);
-  return { witnesses, obstacle, isRemoved: removing.size > otherVoters.length / 2 };
+  const unconfirmed = `a majority of the voters must confirm the time (${reasons.join('; ')})`;
+  const refused = refusing && `node ${refusing.node} refuses this node (${refusing.refusal})`;
+  const removing = idsOf(
+    ({ refusal, isCertified }) => refusal === 'cluster.removed' && isCertified,
+  );
+  const differing = idsOf((witness) => !agrees(witness));
+  const otherVoters = voters.filter((node) => node !== self);
+  return {
+    witnesses,
+    obstacle: refused ?? (isConfirmed ? undefined : unconfirmed),
+    isContradicted: refused !== undefined || (!isConfirmed && isMajority(differing, otherVoters)),
+    isRemoved: isMajority(removing, otherVoters),
+  };
+}
+
+function isMajority(nodes: readonly number[], voters: readonly number[]): boolean {
+  return voters.filter((voter) => nodes.includes(voter)).length > voters.length / 2;
 }
