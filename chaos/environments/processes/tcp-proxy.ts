@@ -8,7 +8,9 @@ import { Lane } from './proxy-lane.ts';
 export type Direction = 'forth' | 'back';
 
 /** A loopback port or a Unix socket. */
-export type Endpoint = { readonly port: number } | { readonly path: string };
+export type Endpoint =
+  | { readonly port: number; readonly host?: `127.${string}` }
+  | { readonly path: string };
 
 /** One link of a network. Clients that connect to `port` reach `target` through it. */
 export class TcpProxy implements AsyncDisposable {
@@ -141,7 +143,9 @@ class Pair {
 }
 
 function onLoopback(target: Endpoint) {
-  return 'port' in target ? { port: target.port, host: '127.0.0.1' } : { path: target.path };
+  return 'port' in target
+    ? { port: target.port, host: target.host ?? '127.0.0.1' }
+    : { path: target.path };
 }
 
 function reset(socket: Socket): void {

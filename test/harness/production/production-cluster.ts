@@ -42,7 +42,7 @@ export class ProductionCluster implements AsyncDisposable {
   company!: Company;
   passedMs = 0;
   readonly #clock: NodeShim;
-  readonly #network = `127.${randomInt(1, 255)}.${randomInt(1, 255)}`;
+  readonly #network = `127.${randomInt(1, 255)}.${randomInt(1, 255)}` as const;
 
   private constructor(folder: string, clock: NodeShim) {
     this.folder = folder;
@@ -87,7 +87,7 @@ export class ProductionCluster implements AsyncDisposable {
     };
   }
 
-  hostOf(name: string): string {
+  hostOf(name: string): `127.${string}` {
     return `${this.#network}.${name.slice('vault-'.length)}`;
   }
 
