@@ -31,7 +31,7 @@ export function admissionInWords(machine: {
   const { name, kind, region, hosts = [] } = machine;
   const who = name === '' ? 'One machine of any name' : `One machine named ${quotedNames(name)}`;
   const role = kind === 'replica' ? 'read replica' : 'voter';
-  const where = region === '' ? "the oldest member's region" : `region ${quotedNames(region)}`;
+  const where = region === '' ? "the cluster's first region" : `region ${quotedNames(region)}`;
   const more = hosts.length === 0 ? 'no other host' : `also for ${quotedNames(...hosts)}`;
   return `${who} joins as a ${role} in ${where}. It gets a certificate for its own addresses, and ${more}.`;
 }
