@@ -81,6 +81,20 @@ async function compareWithVault(): Promise<void> {
   await using strongroom = await startOwn(3);
   const both = [strongroom, vault];
   for (const cluster of both) await fill(cluster);
+  await compareRequests(strongroom, vault);
+  await compare(both, 1, async (one) => ({
+    'ms of one read at a time': (await load(one, 'http.get', 1, seconds)).p50Ms,
+  }));
+  const logins = new Map<HttpCluster, string>();
+  for (const one of both) logins.set(one, await admitJobs(one, (await leaderOf(one)).url));
+  await compare(both, rounds, (one) => rateOfJobs(one, logins.get(one) ?? ''));
+  await compare(both, Number(flags.kills), async (one) => ({
+    'ms until a write after the leader is killed': await failoverMs(one),
+  }));
+}
+
+async function compareRequests(strongroom: HttpCluster, vault: HttpCluster): Promise<void> {
+  const both = [strongroom, vault];
   const pids = [(await leaderOf(strongroom)).pid, (await leaderOf(vault)).pid];
   using peak = new PeakMemory(pids);
   await compare(both, rounds, (one) => rateOf(one, 'http.put', 'write'));
@@ -92,16 +106,9 @@ async function compareWithVault(): Promise<void> {
   });
   await compare(both, rounds, (one) => rateOf(one, 'http.get', 'read'));
   const [ownMb = 0, vaultMb = 0] = peak.megabytes;
-  rows.push(rowOf('MB of the leader under that load, at most', ownMb, vaultMb));
-  await compare(both, 1, async (one) => ({
-    'ms of one read at a time': (await load(one, 'http.get', 1, seconds)).p50Ms,
-  }));
-  const logins = new Map<HttpCluster, string>();
-  for (const one of both) logins.set(one, await admitJobs(one, (await leaderOf(one)).url));
-  await compare(both, rounds, (one) => rateOfJobs(one, logins.get(one) ?? ''));
-  await compare(both, Number(flags.kills), async (one) => ({
-    'ms until a write after the leader is killed': await failoverMs(one),
-  }));
+  const row = rowOf('MB of the leader under that load, at most', ownMb, vaultMb);
+  rows.push(row);
+  process.stderr.write(`${row[0]}: ${row[1]}; Vault: ${row[2]}\n`);
 }
 
 async function startOwn(voters: number): Promise<HttpCluster & AsyncDisposable> {
