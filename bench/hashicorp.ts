@@ -1,7 +1,7 @@
 // Compares three of our voters with three of HashiCorp Vault, both with TLS and an audit file: requests and fail-over.
 // Both clusters and the load generator share one network namespace, without a relay. They get the same requests, in
 // alternating rounds. Before that, it measures what short-lived jobs leave behind in a single node of ours. It prints
-// the tables of `docs/guides/operations/performance.md`, after a quarter of an hour.
+// the figures of `docs/guides/operations/performance.md`, after a quarter of an hour.
 //
 //   npm run bench -- hashicorp
 //   npm run bench -- hashicorp --rounds 9 --kills 10 --warm 40
