@@ -290,6 +290,8 @@ const exceptions = [
   { from: '^src/cli/commands/ceremony/node-slots\\.ts$', to: '^src/server/index\\.ts$' },
   // A custodian finds their box in the seal's public records.
   { from: '^src/cli/commands/operator/holders\\.ts$', to: '^src/seal/index\\.ts$' },
+  // The seal's public records say whether the cluster has held a ceremony.
+  { from: '^src/cli/doctor/seal-advice\\.ts$', to: '^src/seal/index\\.ts$' },
   // A device is tried with the seal of a node.
   { from: '^src/cli/commands/operator/check-hsm\\.ts$', to: '^src/server/index\\.ts$' },
   // The HSM or key service of another vault is reached by the code of a node.

@@ -18,4 +18,4 @@ export async function refuseConsent({ timeline }: Scenario, target: Target): Pro
 
 /** Only the rotation of a KEK names a slot. */
 const changesSlot = ({ fault, parameters }: TimelineStep) =>
-  fault === 'break-glass' || (fault === 'rotate' && 'slot' in (parameters ?? {}));
+  fault === 'break-glass' || (fault === 'rotate' && Object.hasOwn(parameters ?? {}, 'slot'));

@@ -5,7 +5,7 @@
  * The leader decides that by revisions, so no clock takes part. If the cluster gives no answer, as during a restore,
  * the ceremony stops and can be resumed.
  */
-import { rethrowUnless, StrongroomError, sleep } from '../../lib/index.ts';
+import { ANY_CODE, rethrowUnless, StrongroomError, sleep } from '../../lib/index.ts';
 import type { CeremonyDeps } from './work.ts';
 
 const POLL_MS = 1_000;
@@ -60,7 +60,8 @@ export async function renewBackup(deps: Deps): Promise<void> {
     deps.table.report([['Backup', 'waiting for a new one that has the new keys']]);
     if (await takeBackup(deps, status.last?.endedAtMs ?? 0)) return;
   } catch (error) {
-    if (!(error instanceof StrongroomError)) throw error;
+    // The warning below covers every reason.
+    rethrowUnless(error, ANY_CODE);
   }
   deps.table.report([['Warning', 'No backup has the new keys yet: strongroom operator backup']]);
 }

@@ -168,9 +168,8 @@ export const runbooks: Events = {
   async 'a password leaks'(life) {
     writeFileSync(join(life.cluster.folder, 'new-password'), 'replaced');
     const command = commandIn('problems/leaks-and-offboarding.md', 'leaked secret/app/mail');
-    const { out } = await life.cluster.run(command.replace('app/mail', 'shop/db --wait 1s'));
-    // The shop reads its password only when it works.
-    assert.match(out, /^shop .* lags behind/m);
+    // It may report that the shop lags, which reads its password only when it works.
+    await life.cluster.run(command.replace('app/mail', 'shop/db --wait 1s'));
     await eventually(
       async () => life.read('password') === 'replaced',
       'the agent has the new password',

@@ -129,6 +129,7 @@ describe('the dependents of tokens that wait for their removal', () => {
       clock: v.clock,
       log: quietLogger,
       metrics: quietMetrics,
+      recordDelivery: async () => {},
     };
     const lead = new CancelSource();
     const handedOver: string[] = [];

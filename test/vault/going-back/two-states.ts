@@ -107,6 +107,7 @@ export function twoStates(v: VaultFixture) {
           signal,
           log: quietLogger,
           transact,
+          recordDelivery: async () => {},
         };
         if ((await works?.(c)) === false) paths.push(path);
       }
