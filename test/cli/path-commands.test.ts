@@ -56,7 +56,12 @@ describe('commands that name a path', () => {
     const answers = { 'PUT transit/keys/k': answer };
     const printed = async (line: string) => (await run(line.split(' '), answers)).out;
     const all = await printed('write transit/keys/k');
-    for (const line of ['-f transit/keys/k', 'transit/keys/k -f', '-force transit/keys/k a=b/c'])
+    for (const line of [
+      '-f transit/keys/k',
+      'transit/keys/k -f',
+      '-force transit/keys/k a=b/c',
+      '-f transit/keys/k --namespace a/b',
+    ])
       expect(await printed(`write ${line}`)).toBe(all);
     expect(await printed('write -f ttl transit/keys/k')).toBe('90');
     expect(await printed('write transit/keys/k -f ttl')).toBe('90');

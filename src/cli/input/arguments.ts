@@ -43,7 +43,13 @@ export function normaliseFlags(args: readonly string[]): string[] {
 function isForce(args: readonly string[], at: number): boolean {
   if (args[0] !== 'write' && args[0] !== 'patch') return false;
   if (args[at] !== '-f') return /^--?force$/.test(args[at] ?? '') && !args[at - 1]?.startsWith('-');
-  const paths = args.flatMap((arg, index) => (/^[^-@=][^=]*\//.test(arg) ? [index] : []));
+  const isValue = (index: number) => {
+    const [, name] = /^--([^=]+)$/.exec(args[index - 1] ?? '') ?? [];
+    return name !== undefined && !isSwitch(name);
+  };
+  const paths = args.flatMap((arg, index) =>
+    /^[^-@=][^=]*\//.test(arg) && !isValue(index) ? [index] : [],
+  );
   return at === args.length - 1 || paths.join() === String(at + 1);
 }
 

@@ -142,8 +142,6 @@ export interface EntityRecord {
   readonly isImported?: boolean;
   /** An administrator has written the entity or its alias. Absent in older records. */
   readonly isManaged?: true;
-  /** When the alias whose login created the entity was removed with its auth method. */
-  readonly loginGoneAtMs?: number;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
 }

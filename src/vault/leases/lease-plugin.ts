@@ -1,11 +1,8 @@
-import { fromHex, type Timer } from '../../lib/index.ts';
-import { dropAliasesAt } from '../identity/plain-entities.ts';
-import { mountOfId } from '../mounts/mount-at.ts';
+import type { Timer } from '../../lib/index.ts';
 import type { LeftTokens } from '../mounts/unmount.ts';
 import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 import type { DutyContext } from '../plugin/duty-context.ts';
 import type { Duty, Plugin } from '../plugin/plugin.ts';
-import { readItem } from '../records/deleted-item.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { overdueIn } from '../records/stored-folders.ts';
@@ -20,8 +17,6 @@ import { revokeOperations } from './operations/revoke.ts';
 import { tidyLeftMount } from './tidy-left-mount.ts';
 import { tryServer } from './try-server.ts';
 
-/** The id of an issuer begins with that of its mount. */
-const MOUNT_ID_DIGITS = 32;
 const OVERDUE_EVERY_MS = 10_000;
 /** Without an update for this long, the gauge is reset, because the node no longer leads. */
 const OVERDUE_HOLDS_MS = 30_000;
@@ -93,10 +88,7 @@ async function recheck(
   });
 }
 
-/**
- * Ends the tokens of an auth method that is no longer mounted at their path, with all that belongs to them.
- * If the method cannot return, its aliases are removed too.
- */
+/** Ends the tokens of an auth method that is no longer mounted at their path, with all that belongs to them. */
 async function endLeftTokens(
   { storage, wake }: LeaseDeps,
   c: DutyContext,
@@ -105,21 +97,8 @@ async function endLeftTokens(
 ): Promise<void> {
   const area = systemArea(c.namespace, systemKind.tokenAtPath);
   await markAll(c, storage, { area, folder: path.split('/'), mount: undefined }, uuid);
+  await c.transact((tx) => tx.delete(systemArea(c.namespace, systemKind.leftTokens), [uuid]));
   wake();
-  const { namespace, nowMs } = c;
-  const mount = uuid.slice(0, MOUNT_ID_DIGITS);
-  let after: readonly string[] | undefined;
-  do {
-    after = await c.transact(async (tx) => {
-      const isGone =
-        readItem(tx, namespace, { type: 'mount', id: mount }) === undefined &&
-        (await mountOfId(tx, namespace, fromHex(mount))) === undefined;
-      const next = isGone ? await dropAliasesAt(tx, { namespace, mount, nowMs }, after) : undefined;
-      // A purge at this moment conflicts with the read of its item, so its note is not lost.
-      if (next === undefined) tx.delete(systemArea(namespace, systemKind.leftTokens), [uuid]);
-      return next;
-    });
-  } while (after !== undefined);
 }
 
 function tidy({ wake }: LeaseDeps): Operation {

@@ -170,8 +170,6 @@ export async function eraseMount(
     storage.deleteBelow(mount.area(own), []);
   storage.deleteBelow(itemArea(namespace), ['key', record.uuid]);
   storage.deleteBelow(retainedAliases(namespace), [record.uuid]);
-  // The job that ends a method's tokens also removes its aliases, now that the method cannot return.
-  if (kindOfPath(path) === 'auth') leaveTokens(storage, namespace, path, record);
   return isLeft;
 }
 

@@ -109,10 +109,7 @@ export function issuedUntilMs(
     stored.isOn ? (stored.changedAtMs ?? nowMs) : nowMs,
     monthStartMs(monthOf(nowMs) - stored.retentionMonths),
   );
-  const uncountedMs =
-    entity.createdAtMs > countedSinceMs
-      ? 0
-      : Math.min(countedSinceMs, entity.loginGoneAtMs ?? nowMs);
+  const uncountedMs = entity.createdAtMs > countedSinceMs ? 0 : countedSinceMs;
   const bytes = storage.get(clientArea(namespace), [`${ENTITY}${entity.id}`]);
   const { seen }: ClientRecord = bytes === undefined ? { seen: {} } : decodeRecord(bytes);
   const times = mount === undefined ? Object.values(seen).flat() : (seen[mount] ?? []);

@@ -30,7 +30,7 @@ export async function playStandardDay(life: Life): Promise<void> {
   const report = await life.manual(PAGE, 'chaos day', {
     'staging.yaml --dry-run': 'production.yaml --yes production',
   });
-  assert.match(report, /Verdict: PASSED(?!, \d of)/);
+  assert.match(report, /Verdict: PASSED, 5 of 5 /);
 
   for (const name of ALL) life.configure(name, ({ peer }) => ({ peer: { ...peer, routes: {} } }));
   await life.restart(ALL);

@@ -40,15 +40,13 @@ async function withJobs() {
     count,
     disable: () => v.call('namespace.disableAuth', { path: 'jobs' }),
     purge: () => v.call('deleted.purge', { items: ['auth/jobs'] }),
-    aliasesBecome: (wanted: number) =>
-      afterJobs(v, async () => expect(await count('EntityAliases')).toBe(wanted)),
     tidy: async (request: { dryRun?: boolean; unusedForMs?: number } = {}) =>
       (await v.call('identity.tidyEntities', request)).ids.toSorted(),
   };
 }
 
-test('aliases stay while their method can be undeleted, go with its purge, and their entities are tidied in batches', async () => {
-  const { v, logIn, count, disable, purge, aliasesBecome, tidy } = await withJobs();
+test('entities stay while their method can be undeleted, and after its purge they are tidied in batches', async () => {
+  const { v, logIn, count, disable, purge, tidy } = await withJobs();
   const first = await logIn('job-0');
   for (let n = 1; n < 110; n++) await logIn(`job-${n}`);
   await disable();
@@ -61,17 +59,16 @@ test('aliases stay while their method can be undeleted, go with its purge, and t
 
   await afterJobs(v, disable);
   await purge();
-  await aliasesBecome(0);
   await afterJobs(v, async () => expect(await tidy({ dryRun: true })).toHaveLength(110));
   expect(await count('Entities')).toBe(110);
   const page = await v.call('identity.tidyEntities', { limit: 105 });
   const rest = await v.call('identity.tidyEntities', { after: page.next });
   expect([page.ids.length, rest.ids.length, rest.next]).toEqual([105, 5, '']);
-  expect(await count('Entities')).toBe(0);
+  expect([await count('Entities'), await count('EntityAliases')]).toEqual([0, 0]);
 });
 
 test('an entity that an administrator has made or configured keeps its alias, and is never tidied', async () => {
-  const { http, v, post, logIn, count, disable, purge, aliasesBecome, tidy } = await withJobs();
+  const { http, v, post, logIn, count, disable, purge, tidy } = await withJobs();
   const { accessor } = (await http.ask('GET /v1/sys/auth/jobs')).json.data;
   const { method_id } = (await post('identity/mfa/method/totp', { issuer: 'Shop' })).data;
   const changes: readonly ((id: string) => Promise<unknown>)[] = [
@@ -94,14 +91,13 @@ test('an entity that an administrator has made or configured keeps its alias, an
 
   await disable();
   await purge();
-  await aliasesBecome(changes.length + 1);
   v.clock.advance(100 * DAY_MS);
   await afterJobs(v, async () => expect(await tidy({ unusedForMs: 1 })).toEqual([plain.id]));
   expect(await count('Entities')).toBe(changes.length + 2);
 });
 
 test('orphans that outlive the auth method keep their entity, also batch tokens', async () => {
-  const { v, post, logIn, disable, purge, aliasesBecome, tidy } = await withJobs();
+  const { v, post, logIn, disable, purge, tidy } = await withJobs();
   const withOrphan = async (name: string, request: object) => {
     const { id, token } = await logIn(name);
     const { auth } = await post('auth/token/create-orphan', request, token);
@@ -111,7 +107,6 @@ test('orphans that outlive the auth method keep their entity, also batch tokens'
   const periodic = await withOrphan('periodic', { period: '768h' });
   await disable();
   await purge();
-  await aliasesBecome(0);
   const tidied: string[][] = [];
   for (let month = 0; month < 3; month++) {
     tidied.push(await tidy());

@@ -60,8 +60,15 @@ export function weigh(
       ? []
       : [`${name}: its clock differs by ${spanText(response.wallMs - nowMs)}`];
   });
-  // The voters that this node knows may have been replaced while it was off.
+  const otherVoters = voters.filter((node) => node !== self);
+  const isDisputed = isMajority(
+    idsOf((witness) => !agrees(witness)),
+    otherVoters,
+  );
+  // The voters that this node knows may have been replaced while it was off. A witness's list may be outdated, too, so it
+  // overrules nobody.
   const reported = witnesses
+    .filter((witness) => agrees(witness) && !isDisputed)
     .map((witness) => witness.voters ?? [])
     .filter((list) => list.includes(self) || !voters.includes(self));
   const agreeing = [self, ...idsOf(agrees)];
@@ -72,12 +79,10 @@ export function weigh(
   const removing = idsOf(
     ({ refusal, isCertified }) => refusal === 'cluster.removed' && isCertified,
   );
-  const differing = idsOf((witness) => !agrees(witness));
-  const otherVoters = voters.filter((node) => node !== self);
   return {
     witnesses,
     obstacle: refused ?? (isConfirmed ? undefined : unconfirmed),
-    isContradicted: refused !== undefined || (!isConfirmed && isMajority(differing, otherVoters)),
+    isContradicted: refused !== undefined || (!isConfirmed && isDisputed),
     isRemoved: isMajority(removing, otherVoters),
   };
 }

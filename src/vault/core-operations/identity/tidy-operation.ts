@@ -143,7 +143,7 @@ async function unusedTest(
     // The tokens of a login end with its method, but the orphans that they have created don't.
     if (loginMs === undefined)
       return (
-        (mount === undefined || mount.path.startsWith('auth/')) &&
+        mount?.path.startsWith('auth/') === true &&
         issuedUntilMs(storage, client, BY_HAND) + byHandMs <= nowMs
       );
     return issuedUntilMs(storage, client) + Math.max(unusedForMs, loginMs, byHandMs) <= nowMs;

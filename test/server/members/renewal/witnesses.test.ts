@@ -14,6 +14,13 @@ it('a voter that missed removals counts the voters that a witness reports, if th
   expect(after([1])).toContain('a majority of the voters');
 });
 
+it('an outdated list of voters does not overrule those that report another time', () => {
+  const outdated = from(2, { wallMs: YEAR_MS, voters: [1, 2, 3] });
+  const witnesses = [outdated, from(3), from(4), from(5)];
+  expect(weigh(1, [1, 2, 3, 4, 5], witnesses, YEAR_MS).isContradicted).toBe(true);
+  expect(weigh(1, [1, 2, 3], [from(2, { voters: [1] })], YEAR_MS).obstacle).toContain('differs');
+});
+
 it('a member without a vote does not confirm the time', () => {
   expect(weigh(1, [1, 2, 3], [from(4)], 0).obstacle).toContain('a majority of the voters');
   expect(weigh(1, [1, 2, 3], [from(2)], 0).obstacle).toBeUndefined();
