@@ -107,6 +107,10 @@ test('orphans that outlive the auth method keep their entity, also batch tokens'
   const periodic = await withOrphan('periodic', { period: '768h' });
   await disable();
   await purge();
+  // The root token and the periodic orphan remain.
+  await afterJobs(v, async () =>
+    expect((await v.call('token.listAccessors', {})).accessors).toHaveLength(2),
+  );
   const tidied: string[][] = [];
   for (let month = 0; month < 3; month++) {
     tidied.push(await tidy());
@@ -114,7 +118,10 @@ test('orphans that outlive the auth method keep their entity, also batch tokens'
     await post('auth/token/renew-self', {}, periodic.token);
   }
   expect(tidied.slice(0, 2)).toEqual([[], []]);
-  expect([...tidied.flat(), ...(await tidy())]).toEqual([batch.id]);
+  await afterJobs(v, async () => {
+    tidied.push(await tidy());
+    expect(tidied.flat()).toEqual([batch.id]);
+  });
 });
 
 test('with a method that still exists, only entities without a login for the given time are tidied', async () => {
