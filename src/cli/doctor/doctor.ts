@@ -15,7 +15,7 @@ import { deletionChecks } from './deletion-checks.ts';
 import { earlierMeaningsCheck } from './earlier-meanings-check.ts';
 import { Facts } from './facts.ts';
 import { kmipCheck, kmipPortsCheck } from './kmip-check.ts';
-import { repairNode } from './member-advice.ts';
+import { RECONNECT, whyUnchecked } from './member-advice.ts';
 import { pluginCheck } from './plugin-check.ts';
 import { recordsCheck } from './records-check.ts';
 import { regionChecks } from './region-checks.ts';
@@ -59,9 +59,6 @@ const MARKS = {
   skipped: 'skipped',
 };
 
-const RECONNECT =
-  'start the voters, or repair the network to them. To see who reaches whom: strongroom operator regions';
-
 /** Runs the checks of `doctor`. Returns exit status 3 if there is a problem, or if a check could not run. */
 export async function doctor(cli: Cli): Promise<number> {
   const day = cli.options.number('day') ?? Number.POSITIVE_INFINITY;
@@ -97,7 +94,7 @@ async function resultOf(check: Check, facts: Facts): Promise<Result> {
     const isAdvice = check.isAdvice ?? (check.isAdviceFor020 && isLike020(facts.cli.io));
     const result = isAdvice || troubles.every((trouble) => trouble.isAdvice) ? 'advice' : 'trouble';
     if (troubles.length > 0) return { ...known, result, title: check.problem, troubles };
-    const unchecked = check.isOfEachNode === true ? await unreachableNodes(facts) : [];
+    const unchecked = check.isOfEachNode === true ? await uncheckedNodes(facts) : [];
     if (unchecked.length > 0) return { ...known, result: 'unknown', troubles: unchecked };
     return { ...known, result: 'ok', title: about, troubles };
   } catch (error) {
@@ -109,15 +106,9 @@ async function resultOf(check: Check, facts: Facts): Promise<Result> {
   }
 }
 
-async function unreachableNodes(facts: Facts): Promise<readonly Trouble[]> {
+async function uncheckedNodes(facts: Facts): Promise<readonly Trouble[]> {
   const { members } = await facts.query('cluster.status', {});
-  return members.flatMap((member) => {
-    const { name, role, outage } = member;
-    if (outage) return [{ found: `Node ${name} is cut off or catching up`, mend: RECONNECT }];
-    return role === 'unreachable'
-      ? [{ found: `Node ${name} is unreachable`, mend: repairNode(member) }]
-      : [];
-  });
+  return members.flatMap((member) => whyUnchecked(member) ?? []);
 }
 
 function mendOf(error: StrongroomError): string {

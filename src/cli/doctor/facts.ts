@@ -3,6 +3,7 @@ import type { HandlerResponseOf, KnownName, RequestOf, ResponseOf } from '../../
 import type { Cli } from '../cli.ts';
 import type { CallOptions } from '../io.ts';
 import { bestView, seesLeader } from '../requests/cluster-status.ts';
+import { whyUnchecked } from './member-advice.ts';
 
 /** The operations that a node answers while it is cut off. */
 const ALWAYS_ANSWERED: readonly string[] = ['cluster.status', 'seal.status'];
@@ -75,7 +76,7 @@ export class Facts {
   }
 
   /**
-   * Returns the response of every node, by the node's name. Unreachable and stale nodes are left out, so the
+   * Returns the response of every node, by the node's name. Unreachable, sealed and stale nodes are left out, so the
    * check has to be marked `isOfEachNode`, or hold without them.
    */
   ofEachNode<Name extends string>(
@@ -94,7 +95,7 @@ export class Facts {
     const client = await this.cli.client();
     const responses = new Map<string, OfNode<Name>>();
     for (const member of members) {
-      if (member.role === 'unreachable' || member.outage) continue;
+      if (whyUnchecked(member) !== undefined) continue;
       const options: CallOptions & { readonly address: string } = {
         address: member.apiAddress,
         signal: this.cli.io.signal,

@@ -1,9 +1,24 @@
 /** Advice that adds, removes or repairs nodes. */
 import { shellWord } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
+import type { Trouble } from './check.ts';
 import { BY_ITSELF } from './seal-advice.ts';
 
 type Member = messages.ClusterMember;
+
+export const RECONNECT =
+  'start the voters, or repair the network to them. To see who reaches whom: strongroom operator regions';
+
+/** Why a node cannot be checked, if that is so. A request to it would only be retried until its timeout. */
+export function whyUnchecked(member: Member): Trouble | undefined {
+  const { name, role, outage, sealState } = member;
+  if (outage) return { found: `Node ${name} is cut off or catching up`, mend: RECONNECT };
+  if (role === 'unreachable')
+    return { found: `Node ${name} is unreachable`, mend: repairNode(member) };
+  return sealState === 'sealed' || sealState === 'waiting'
+    ? { found: `Node ${name} is sealed`, mend: repairNode(member) }
+    : undefined;
+}
 
 /** The token has a name, so that custodians see which machine they admit. */
 export function addNode({ kind, region }: Pick<Member, 'kind' | 'region'>): string {

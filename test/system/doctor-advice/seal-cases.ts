@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PIN, type ProductionCluster } from '../../harness/production/production-cluster.ts';
@@ -32,6 +33,8 @@ export const sealCases: readonly Case<ProductionCluster>[] = [
         mend('restart', /hsm-west/, (ofRestart) =>
           mend('voters', /vault-4 is unhealthy/, async (ofNode) => {
             ofSlot.says(/^repair the connection/);
+            const tls = (await c.findings()).find(({ id }) => id === 'tls');
+            assert.match(tls?.troubles[0]?.found ?? '', /^Node vault-4 is sealed/);
             for (const advice of [ofRestart, ofNode]) advice.says(/fix the cause above/);
             putBack();
             await c.pass(HSM_RETRY_MS);
