@@ -82,7 +82,8 @@ export async function writeTarget(options: TargetOptions, console: ChaosConsole)
   const policy = `game-day-${name}`;
   await cli.call('policy.put', {
     name: policy,
-    policy: policyFor(allow.map(({ fault }) => fault)),
+    // Game days are months apart, so `doctor` must not report these rights as unused.
+    policy: `# standby\n${policyFor(allow.map(({ fault }) => fault))}`,
   });
   const { token, ttlMs } = await cli.call('token.create', {
     policies: [policy],
