@@ -12,7 +12,7 @@ export function identityOf(folder) {
   const files = readdirSync(folder, { recursive: true })
     .map((file) => file.replaceAll(sep, '/'))
     .filter((file) => file.endsWith('.js') && !file.startsWith('console/'))
-    .sort();
+    .sort((a, b) => (a < b ? -1 : 1));
   for (const file of files) {
     const content = readFileSync(join(folder, file));
     digest.update(`${file}\0${content.length}\0`).update(content);

@@ -15,7 +15,7 @@ const log = await open(join(folder, 'floor.log'), 'a');
 const audit = openSync(join(folder, 'floor.audit'), 'a');
 const values = new Map();
 
-const server = createServer({ key: pem, cert: pem }, async (request, response) => {
+async function respond(request, response) {
   const body = await text(request);
   if (body !== '') {
     await log.write(body);
@@ -24,7 +24,12 @@ const server = createServer({ key: pem, cert: pem }, async (request, response) =
   }
   writeSync(audit, JSON.stringify({ path: request.url, headers: request.headers }).padEnd(2_000));
   response.end(JSON.stringify({ data: values.get(request.url) }));
-});
+}
+
+const server = createServer(
+  { key: pem, cert: pem },
+  (request, response) => void respond(request, response),
+);
 server.listen(0, '127.0.0.1', () => console.log(server.address().port));
 // The parent process has ended.
 process.stdin.on('end', () => process.exit()).resume();

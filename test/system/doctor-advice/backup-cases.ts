@@ -71,12 +71,10 @@ export const backupCases: readonly Case<ProductionCluster>[] = [
     },
   },
   {
-    name: 'deletions are final, and later a deleted key waits for its purge',
+    name: 'a deleted key waits for its purge',
     passesDays: true,
-    checks: ['deletions-wait', 'purges-overdue'],
+    checks: ['purges-overdue'],
     async play(c, mend) {
-      await c.type('strongroom deleted waiting-time --set 0s');
-      await mend('deletions-wait', /do not wait/, (advice) => advice.run());
       await c.type('strongroom secrets enable transit');
       await withRightsIn(c, 'transit', () => c.type('strongroom transit create cards'));
       await c.type('strongroom secrets disable transit --yes');

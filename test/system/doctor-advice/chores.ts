@@ -56,7 +56,11 @@ export async function logInWith(c: ProductionCluster, ...policies: readonly stri
 /** Writes a policy that allows everything below a path. */
 export async function allow(c: ProductionCluster, policy: string, path: string): Promise<void> {
   const capabilities = '["create", "read", "update", "patch", "delete", "list", "sudo"]';
-  writeFileSync(join(c.folder, 'own.hcl'), `path "${path}*" { capabilities = ${capabilities} }`);
+  // Otherwise the administrators' rule for metadata would decide, because it is more specific.
+  const rules = ['*', 'metadata/*'].map(
+    (rest) => `path "${path}${rest}" { capabilities = ${capabilities} }\n`,
+  );
+  writeFileSync(join(c.folder, 'own.hcl'), rules.join(''));
   await c.type(`strongroom policy write ${policy} own.hcl`);
 }
 

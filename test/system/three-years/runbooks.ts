@@ -88,6 +88,10 @@ export const runbooks: Events = {
     await life.certify();
     await Promise.all(ALL.map((name) => cluster.node(name).start()));
     await cluster.logIn();
+    // Nobody has used a permission for 90 days, until the nodes' hourly report says otherwise.
+    await life.untilHealthy();
+    await life.programs.work();
+    await cluster.pass(3_600_000);
   },
 
   async 'no HSM works after a power cut'(life) {
