@@ -59,10 +59,10 @@ export function describeRegions(
     const serves = BEST_FIRST.find((level) => local.some((one) => one.serves === level));
     const best = local.filter((member) => member.serves === serves);
     const tokens = new Set(local.filter(({ kind }) => kind !== 'voter').flatMap(tokensOf));
-    // A leader has to reach the tokens of all regions. So voters share one only if there is no second.
+    // A leader has to reach the tokens of all regions. So voters share one only if they have no other.
     const sharing = members
       .filter((one) => one.region !== name && tokensOf(one).some((id) => tokens.has(id)))
-      .filter((one) => one.kind !== 'voter' || new Set([...tokens, ...tokensOf(one)]).size === 1);
+      .filter((one) => one.kind !== 'voter' || tokensOf(one).every((id) => tokens.has(id)));
     return {
       name,
       serves: serves ?? 'nothing',
