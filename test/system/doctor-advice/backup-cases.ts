@@ -121,7 +121,9 @@ export const backupCases: readonly Case<ProductionCluster>[] = [
       await c.type('strongroom operator backup');
       await mend('backups', /records that no key decrypts/, async (advice) => {
         advice.says(/^repair these records/);
-        await mend('records', /^policy "examiner"/, (ofRecord) => ofRecord.run());
+        // The write has stored a second record beside the policy.
+        for (const found of [/^policy "examiner"/, /./])
+          await mend('records', found, (ofRecord) => ofRecord.run());
         await advice.run();
       });
     },

@@ -121,5 +121,5 @@ async function addWestHsm(life: Life, excuse = ''): Promise<string> {
 /** Frees the path for the next CA. The custodians consent to the purge of its keys. */
 async function destroyPki(life: Life): Promise<void> {
   await life.cluster.type('strongroom secrets disable pki --yes');
-  await life.manual('operations/undelete.md', 'deleted purge', { 'ITEM...': 'pki' });
+  await life.purge('pki');
 }

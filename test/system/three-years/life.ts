@@ -134,7 +134,7 @@ export class Life {
     await this.cluster.join(name, file);
   }
 
-  /** Lets days pass while the cluster runs, with the routine that the page lists for certificates. */
+  /** Lets days pass while the cluster runs, with the routines that the page lists for certificates and deleted keys. */
   async wait(days: number): Promise<void> {
     this.#oldPassword = this.programs.passwords.at(-1) ?? '';
     await this.cluster.pass(days * DAY_MS);
@@ -142,6 +142,13 @@ export class Life {
     await this.cluster.logIn();
     await this.untilHealthy();
     await this.programs.work();
+    const { items } = JSON.parse(await this.cluster.type('strongroom deleted list --format json'));
+    for (const { id, purgeAtMs, needsConsent } of items)
+      if (needsConsent && purgeAtMs < Date.now() + this.cluster.passedMs) await this.purge(id);
+  }
+
+  async purge(item: string): Promise<void> {
+    await this.manual('operations/undelete.md', 'deleted purge', { 'ITEM...': item });
   }
 
   async certify(): Promise<void> {
