@@ -77,14 +77,18 @@ export class RegionalPinGuard {
     return this.#options.isCutOff();
   }
 
-  /** The attempts for this node's report. */
+  /**
+   * The attempts for this node's report. Successful ones of an earlier process are left out: they are no obstacle, and
+   * the node may no longer use their tokens.
+   */
   report(): ByToken<PinAttempt> {
-    return Object.fromEntries(
-      Object.entries(this.#attempts).map(([id, { state, refusedTag }]) => [
-        id,
-        { state: this.#claimed.has(id) ? 'claimed' : state, refusedTag },
-      ]),
-    );
+    const reported: Record<string, PinAttempt> = {};
+    for (const [id, attempt] of Object.entries(this.#attempts)) {
+      const state = this.#claimed.has(id) ? 'claimed' : attempt.state;
+      if (state !== 'idle' || attempt !== this.#options.stored[id])
+        reported[id] = { state, refusedTag: attempt.refusedTag };
+    }
+    return reported;
   }
 
   lastAttempt(token: TokenFacts): StoredAttempt {
