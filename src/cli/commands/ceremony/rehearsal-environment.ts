@@ -93,9 +93,10 @@ async function slotsFor(
     .filter((slot) => !['', ofShares].includes(slot) && !slot.startsWith(ENGINE_HSM));
   // Whether the rehearsal needs a second seal slot, because one can only be added or removed while another exists.
   const isBeside = kind === 'retire-hsm' || added.length > 0 || named.length === 0;
+  const beside = [...added, ...slotsOf('remove-slot')].includes('hsm') ? 'other-hsm' : 'hsm';
   const before: Slots = [];
   const others = named.filter((name) => !added.includes(name));
-  for (const name of new Set([...(isBeside ? ['hsm'] : []), ...others])) {
+  for (const name of new Set([...(isBeside ? [beside] : []), ...others])) {
     before.push(await tokenSlot(folder, name));
   }
   if (roles.some((role) => role.name === 'custodian')) {
