@@ -86,12 +86,11 @@ test.skipIf(!hasPostgres)(
     expect((await shop.send('POST kv/late', { lost: true })).status).toBe(503);
     // Neither cluster revokes while the namespace is between them.
     await eventually(async () => Date.now() > overdueMs, 'the short lease has expired');
-    expect(await database.accepts(short.data)).toBe(true);
+    // The database refuses the expired login by itself, so only the role shows a revocation.
+    const role = `SELECT 1 FROM pg_roles WHERE rolname = '${short.data.username}'`;
+    expect(await database.query(role)).toMatchObject({ rowCount: 1 });
     expect(await move()).toMatchObject({ status: 0 });
-    await eventually(
-      async () => !(await database.accepts(short.data)),
-      'the expired lease is revoked',
-    );
+    await expect.poll(() => database.query(role)).toMatchObject({ rowCount: 0 });
 
     const moved = there.in('shop');
     expect((await moved.ask('LIST kv/w')).data.keys.toSorted()).toEqual(written.toSorted());
