@@ -33,7 +33,9 @@ export class SmallCluster implements Site, AsyncDisposable {
 
   /** The custodians consent to what a command asks for, and it is repeated. */
   async run(command: string, { typed = PASSPHRASE } = {}): Promise<Outcome> {
-    const line = `STRONGROOM_ADDR=${this.#address}; declare -x STRONGROOM_ADDR; ${command}`;
+    // This flag needs a terminal.
+    const own = command.endsWith(' --confirm') ? `script -qec '${command}' /dev/null` : command;
+    const line = `STRONGROOM_ADDR=${this.#address}; declare -x STRONGROOM_ADDR; ${own}`;
     const first = await this.#terminal.run(line, { typed });
     const [, id] = /operator consent ([\w-]+) --/.exec(first.err) ?? [];
     if (id === undefined) return first;
