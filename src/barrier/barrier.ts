@@ -58,7 +58,7 @@ export interface Barrier extends Disposable {
   sealLocation(location: Location): Uint8Array;
   /** Like `sealLocation`, but without caching, so that a name that is only written displaces none that is read. */
   sealLocationOnce(location: Location): Uint8Array;
-  /** Removes the name of a record that is being deleted from the cache. It changes no result. */
+  /** Removes the name of an absent or deleted record from the cache. It changes no result. */
   forgetLocation(location: Location): void;
   /**
    * Returns a view of this barrier with its own small cache of names, for scans that see most names once, so that they

@@ -66,7 +66,7 @@ export class RunNamespace {
     } else
       await this.#admin.call('namespace.delete', { path }).catch(ignoring('namespace.not-found'));
     this.#undo.done(STEP);
-    // What cannot be purged now goes after the cluster's waiting time.
+    // If the purge fails, the cluster purges the namespace itself when its retention period ends.
     await this.#purge().catch(() => undefined);
   }
 

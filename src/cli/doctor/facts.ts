@@ -1,12 +1,22 @@
 import { hasCode, StrongroomError } from '../../lib/index.ts';
-import type { HandlerResponseOf, KnownName, RequestOf, ResponseOf } from '../../lib/wire/index.ts';
+import type {
+  HandlerResponseOf,
+  KnownName,
+  messages,
+  RequestOf,
+  ResponseOf,
+} from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CallOptions } from '../io.ts';
 import { bestView, seesLeader } from '../requests/cluster-status.ts';
-import { whyUnchecked } from './member-advice.ts';
 
 /** The operations that a node answers while it is cut off. */
 const ALWAYS_ANSWERED: readonly string[] = ['cluster.status', 'seal.status'];
+
+/** Whether a node answers requests. A request to any other would only be retried until its timeout. */
+export function canBeChecked({ role, outage, sealState }: messages.ClusterMember): boolean {
+  return !outage && role !== 'unreachable' && sealState !== 'sealed' && sealState !== 'waiting';
+}
 
 /** The response that `--show-policy` assumes, so that the other requests are made, too. */
 const assumed = {
@@ -95,7 +105,7 @@ export class Facts {
     const client = await this.cli.client();
     const responses = new Map<string, OfNode<Name>>();
     for (const member of members) {
-      if (whyUnchecked(member) !== undefined) continue;
+      if (!canBeChecked(member)) continue;
       const options: CallOptions & { readonly address: string } = {
         address: member.apiAddress,
         signal: this.cli.io.signal,

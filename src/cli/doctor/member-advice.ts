@@ -2,6 +2,7 @@
 import { shellWord } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import type { Trouble } from './check.ts';
+import { canBeChecked } from './facts.ts';
 import { BY_ITSELF } from './seal-advice.ts';
 
 type Member = messages.ClusterMember;
@@ -9,15 +10,13 @@ type Member = messages.ClusterMember;
 export const RECONNECT =
   'start the voters, or repair the network to them. To see who reaches whom: strongroom operator regions';
 
-/** Why a node cannot be checked, if that is so. A request to it would only be retried until its timeout. */
+/** Why a node cannot be checked, if that is so. */
 export function whyUnchecked(member: Member): Trouble | undefined {
-  const { name, role, outage, sealState } = member;
+  const { name, role, outage } = member;
+  if (canBeChecked(member)) return undefined;
   if (outage) return { found: `Node ${name} is cut off or catching up`, mend: RECONNECT };
-  if (role === 'unreachable')
-    return { found: `Node ${name} is unreachable`, mend: repairNode(member) };
-  return sealState === 'sealed' || sealState === 'waiting'
-    ? { found: `Node ${name} is sealed`, mend: repairNode(member) }
-    : undefined;
+  const state = role === 'unreachable' ? 'unreachable' : 'sealed';
+  return { found: `Node ${name} is ${state}`, mend: repairNode(member) };
 }
 
 /** The token has a name, so that custodians see which machine they admit. */

@@ -60,8 +60,8 @@ export async function withToken<T>(
 }
 
 /**
- * Runs a task for each HSM of a step. One that is being retired may be dead, erased or locked, which people then have
- * to sign as a deviation.
+ * Runs a task for each HSM of a step. If an HSM that is being retired is dead, erased or locked, the failure is
+ * recorded as a deviation, which the participants must sign.
  */
 export async function forEachToken(
   work: Work,

@@ -63,7 +63,7 @@ export function peopleOf({
 }
 
 /**
- * Who is responsible for an outlet after a write. An edit that leaves the recipient as it is changes nothing, so it
+ * Returns the owner of an outlet after a write. An edit that keeps the recipient changes nothing, so it
  * neither hides the person who chose that recipient, nor ends a pause.
  */
 export function setUpAfter(

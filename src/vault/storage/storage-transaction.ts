@@ -112,7 +112,11 @@ class SealedTransaction implements OpenTransaction {
   }
 
   has(area: RecordArea, path: readonly string[]): boolean {
-    return this.#read(this.#keyOf(locationIn(area, path))) !== undefined;
+    const location = locationIn(area, path);
+    if (this.#read(this.#barrier.sealLocation(location)) !== undefined) return true;
+    // No delete will ever remove this name from the cache.
+    this.#barrier.forgetLocation(location);
+    return false;
   }
 
   revisionOf(area: RecordArea, path: readonly string[]): number {
@@ -283,7 +287,7 @@ class SealedTransaction implements OpenTransaction {
     return key;
   }
 
-  /** The store key for a write or a check. It isn't cached unless the record was read, because it is hardly needed again. */
+  /** The store key for a write. It isn't cached unless the location was read, because it is hardly needed again. */
   #keyOf(location: Location): Uint8Array {
     return this.#known(location)?.key ?? this.#barrier.sealLocationOnce(location);
   }

@@ -170,7 +170,7 @@ export class Life {
       ?.replace(/proved$/, 'snapshot')}`;
   }
 
-  /** What must hold after every event. */
+  /** Checks the invariants of the cluster. It runs after every event. */
   async check(): Promise<void> {
     const { cluster, programs } = this;
     await this.untilHealthy();
