@@ -106,9 +106,8 @@ export class PhysicalView implements Disposable {
 
   /** Reads from the disk, and checks the record before it is cached. */
   #readData(key: Buffer, text: string): Uint8Array | undefined {
-    // Such a key is not cached, because the filter answers as quickly, and each new record would enter the cache.
-    if (this.#mayHold?.(key, this.revision) === false) return undefined;
-    const bytes = this.#reads.get(this.#snapshot, key);
+    const isAbsent = this.#mayHold?.(key, this.revision) === false;
+    const bytes = isAbsent ? undefined : this.#reads.get(this.#snapshot, key);
     if (bytes !== undefined) decodeData(key, bytes);
     if (this.#isUnchanged(text)) this.#values.cacheRead(text, this.revision, bytes);
     return bytes;
