@@ -2,6 +2,8 @@ import { globSync } from 'node:fs';
 
 /** The test files that take longest, in that order. Those of chaos mostly wait, so others run beside them. */
 const LONGEST = [
+  'test/system/doctor-advice.long.test.ts',
+  'test/system/three-years.long.test.ts',
   'chaos/test/day/alerts.long.test.ts',
   'test/promises/rolling-update.long.test.ts',
   'test/api/request-cost.long.test.ts',
