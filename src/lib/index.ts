@@ -81,6 +81,7 @@ export { inTurns } from './in-turns.ts';
 export { InvariantError, invariant, unreachable } from './invariant.ts';
 export { jsonFault } from './json-fault.ts';
 export { KeyedMutex } from './keyed-mutex.ts';
+export { lacksMostChanges } from './lacks-most-changes.ts';
 export { Late } from './late.ts';
 export { isInvalidToken, type Life, Lifetime, type LifetimePorts } from './lifetime.ts';
 export { type BudgetedCache, memoryBudget } from './memory-budget.ts';

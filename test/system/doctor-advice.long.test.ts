@@ -31,7 +31,7 @@ describe.runIf(softHsmInstalled)("on the production cluster, doctor's advice hel
       }
       isClean = false;
       expect(await play(one, cluster)).toEqual(new Set(one.checks));
-      // In a cluster this young, the changes of one case can outnumber those of the last backup.
+      // This is quicker than waiting for the extra backup that a case may cause.
       await cluster.type('strongroom operator backup');
       await cluster.untilClean();
       const chain = await cluster.run(

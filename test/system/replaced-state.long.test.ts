@@ -19,11 +19,11 @@ test('the next leader carries forward after the state was erased, even without w
   await ok('secrets enable transit --namespace team');
   const decrypts = await encrypt('files', 'transit', 'team');
 
-  const { members } = await client.call('cluster.status', {});
-  const leader = cluster.node(members.find(({ role }) => role === 'leader')?.node ?? 0);
+  const nodes = [1, 2, 3].map((node) => cluster.node(node));
+  const restoring = () => nodes.find((node) => node.log().includes('Erased the replaced state'));
   const first = succeeds(client.restoreSnapshot(Readable.from(chunks), { carryForward: true }));
-  await expect.poll(() => leader.log(), { interval: 5 }).toContain('Erased the replaced state');
-  await leader.stop('SIGKILL');
+  await expect.poll(() => restoring() !== undefined, { interval: 5 }).toBe(true);
+  await restoring()?.stop('SIGKILL');
   expect(await first).toBe(false);
   await insist(() => client.restoreSnapshot(Readable.from(chunks)), 'the restore ends');
   expect(await decrypts()).toBe(true);

@@ -1,4 +1,4 @@
-import { StrongroomError, shellWord } from '../../lib/index.ts';
+import { lacksMostChanges, StrongroomError, shellWord } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import { safeForTerminal, textOf } from '../output/table.ts';
 import { durationText } from '../output/times.ts';
@@ -19,8 +19,6 @@ const CERTIFICATE_LEFT_MS = 20 * DAY_MS;
 const NODE_RELEASE_MIN = 24;
 /** An audit target that is this many records behind probably receives nothing. */
 const BEHIND_MAX = 10_000;
-/** A new cluster makes fewer changes than this by itself, so more mean that users have stored something. */
-const CHANGES_OF_START = 100;
 
 /** The advice for the `dev` profile, which a Vault configuration gets by default if it only listens on this machine. */
 const STRICT =
@@ -356,13 +354,9 @@ export const clusterChecks: readonly Check[] = [
   },
 ];
 
-/**
- * Reports a backup that lacks most of the cluster's changes, such as the first one, made before anything was stored.
- */
 function outgrown(backupRevision: number, revision: number) {
-  const changes = revision - backupRevision;
-  if (changes <= Math.max(backupRevision, CHANGES_OF_START)) return [];
-  const found = `The last verified backup lacks most changes: ${changes} of ${revision}`;
+  if (!lacksMostChanges(backupRevision, revision)) return [];
+  const found = `The last verified backup lacks most changes: ${revision - backupRevision} of ${revision}`;
   return [{ found, mend: 'strongroom operator backup' }];
 }
 

@@ -53,7 +53,7 @@ export interface BackupJobOptions {
   readonly version: string;
   readonly recordsPerSecondMax: number;
   readonly store: Store;
-  readonly records: Pick<SystemRecords, 'get'>;
+  readonly records: Pick<SystemRecords, 'get' | 'revision'>;
   /** Returns the root key; undefined while this node is sealed or behind. Other nodes make the backups then. */
   readonly root: () => Root | undefined;
   /** Whether a working HSM opens the seal-wrapped mounts on this node. */

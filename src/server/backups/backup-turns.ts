@@ -18,7 +18,7 @@ const LEADER_WAITS_MS = 20_000;
 const WRITE_MS = 15_000;
 
 export interface BackupTurnsOptions {
-  readonly records: Pick<SystemRecords, 'get' | 'write'>;
+  readonly records: Pick<SystemRecords, 'get' | 'revision' | 'write'>;
   readonly isLeader: () => boolean;
   /** The id of this node. */
   readonly self: number;

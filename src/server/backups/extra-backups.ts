@@ -1,11 +1,12 @@
 /**
- * An extra backup is taken between the scheduled ones, when the last proved backup lacks a key or the present seal.
+ * An extra backup is taken between the scheduled ones, when the last proved backup lacks a key, the present seal, or
+ * most changes. The last happens only once each time that the number of changes doubles.
  *
  * That is decided by comparing revisions of replicated records, so a restart, a lost disk or a new leader forgets
  * nothing, and a key that is created during a backup causes another. The clock only spaces them out, and one that was
  * set back ends the pause. None begins during a restore, whose end counts as a new key.
  */
-import { backoffMs } from '../../lib/index.ts';
+import { backoffMs, lacksMostChanges } from '../../lib/index.ts';
 import { keyRecordsOfSeal } from '../../seal/index.ts';
 import { NEW_KEY_RECORD } from '../../vault/index.ts';
 import { RECOVERIES_RECORD } from '../cluster/lost-majority/recoveries.ts';
@@ -26,13 +27,20 @@ type Records = Pick<SystemRecords, 'get'>;
 /** Two minutes leave three of the promised five for a fail-over, the copy and its proof. */
 const PAUSE = { minMs: 120_000, maxMs: 3_600_000 };
 
-export function isExtraDue(records: Records, state: BackupState, nowMs: number): boolean {
+export function isExtraDue(
+  records: Records & Pick<SystemRecords, 'revision'>,
+  state: BackupState,
+  nowMs: number,
+): boolean {
   const last = lastAttempt(state);
   if (last === undefined || records.get(RESTORING_RECORD) !== undefined) return false;
   const sinceMs = nowMs - Math.min(last.takenAtMs || last.endedAtMs, last.endedAtMs);
   // The pause grows only with copies that were stored in vain, because trying an unreachable store costs nothing.
   const pauseMs = backoffMs(PAUSE, Math.max(1, state.extra?.unproved ?? 0));
-  return (sinceMs >= pauseMs || sinceMs < 0) && lacksKeys(records, state);
+  if (sinceMs >= 0 && sinceMs < pauseMs) return false;
+  const isOutgrown =
+    state.proved !== undefined && lacksMostChanges(state.proved.revision, records.revision);
+  return isOutgrown || lacksKeys(records, state);
 }
 
 /** Whether a key was stored, or the seal has changed, after the last proved backup. */

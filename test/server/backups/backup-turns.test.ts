@@ -149,6 +149,23 @@ it('a storm of keys causes a backup every two minutes under any leader, and does
   expect(minutes).toEqual({ scheduled: [0, 15, 30], extra: [2, 4, 6, 8] });
 });
 
+it('an import into a young cluster is in a backup after two minutes, and later changes wait for the schedule', async () => {
+  await using made = await cluster();
+  const { leader, time, outcome, set } = made;
+  const turns = leader(1);
+  const beginAfter = async (changes: number, ms: number) => {
+    for (let at = 0; at < changes; at++) await set('imported', Uint8Array.of(at));
+    time.nowMs += ms;
+    return turns.begin(2, EVERY_MS);
+  };
+  await turns.end(2, await beginAfter(0, 0), outcome('proved'));
+  expect(await beginAfter(200, 60_000)).toBe(0);
+  const turn = await beginAfter(0, 60_000);
+  expect(turns.isExtra).toBe(true);
+  await turns.end(2, turn, outcome('proved'));
+  expect(await beginAfter(150, HOUR_MS)).toBe(0);
+});
+
 it.each([NEW_KEY_RECORD, RESTORED_RECORD, SEAL_WRAP_RECORD])(
   'a backup stays due after a change of %s, until one is proved',
   async (record) => {

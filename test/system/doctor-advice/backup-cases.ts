@@ -5,19 +5,22 @@ import type { Case } from './case.ts';
 import { hide, passDays, REPLICA, removeMount, restart, VOTERS, withRightsIn } from './chores.ts';
 import { HSM_RETRY_MS } from './seal-cases.ts';
 
-export const backupCases: readonly Case<ProductionCluster>[] = [
-  {
-    name: 'most changes are newer than the backup',
-    checks: ['backups'],
-    async play(c, mend) {
-      const { revision } = JSON.parse(await c.type('strongroom status --format json'));
-      const url = `https://vault-1.example.org:8200/v1/cubbyhole/note-[0-${revision + 100}]`;
-      await c.type(
-        `curl -fsS --noproxy '*' --cacert company-ca.pem -H "X-Vault-Token: $(strongroom print token)" -d '{"a":1}' '${url}'`,
-      );
-      await mend('backups', /lacks most changes/, (advice) => advice.run());
-    },
+/** It comes first, when few writes are enough, because the cluster takes a backup itself after two minutes. */
+export const outgrownBackup: Case<ProductionCluster> = {
+  name: 'most changes are newer than the backup',
+  checks: ['backups'],
+  async play(c, mend) {
+    await c.type('strongroom operator backup');
+    const { revision } = JSON.parse(await c.type('strongroom status --format json'));
+    const url = `https://vault-1.example.org:8200/v1/cubbyhole/note-[0-${revision + 100}]`;
+    await c.type(
+      `curl -fsS --noproxy '*' --cacert company-ca.pem -H "X-Vault-Token: $(strongroom print token)" -d '{"a":1}' '${url}'`,
+    );
+    await mend('backups', /lacks most changes/, (advice) => advice.run());
   },
+};
+
+export const backupCases: readonly Case<ProductionCluster>[] = [
   {
     name: 'the latest backup is deleted, and then lacks a key',
     checks: ['backup-seal'],

@@ -1,5 +1,5 @@
 import { accessCases } from './access-cases.ts';
-import { backupCases } from './backup-cases.ts';
+import { backupCases, outgrownBackup } from './backup-cases.ts';
 import { engineCases } from './engine-cases.ts';
 import { lastingMemberCases, memberCases } from './member-cases.ts';
 import { nodeCases } from './node-cases.ts';
@@ -11,6 +11,7 @@ const undone = [...sealCases, ...memberCases, ...backupCases, ...nodeCases, ...a
 
 /** The cases for one production cluster. Pebble has the real time, so its case comes before days pass. */
 export const productionCases = [
+  outgrownBackup,
   ...engineCases,
   ...undone.filter(({ passesDays }) => passesDays),
   ...undone.filter(({ passesDays }) => !passesDays),

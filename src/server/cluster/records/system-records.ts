@@ -67,6 +67,11 @@ export class SystemRecords {
     this.#commit = commit;
   }
 
+  /** The revision of the whole state. */
+  get revision(): Revision {
+    return this.#store.revision;
+  }
+
   get(name: string): SystemRecord | undefined {
     using view = this.#store.view();
     return view.get(systemKey(name));
