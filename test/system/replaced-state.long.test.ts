@@ -20,10 +20,13 @@ test('the next leader carries forward after the state was erased, even without w
   const decrypts = await encrypt('files', 'transit', 'team');
 
   const nodes = [1, 2, 3].map((node) => cluster.node(node));
-  const restoring = () => nodes.find((node) => node.log().includes('Erased the replaced state'));
+  const restoring = async () => {
+    const logs = await Promise.all(nodes.map((node) => node.log()));
+    return nodes[logs.findIndex((log) => log.includes('Erased the replaced state'))];
+  };
   const first = succeeds(client.restoreSnapshot(Readable.from(chunks), { carryForward: true }));
-  await expect.poll(() => restoring() !== undefined, { interval: 5 }).toBe(true);
-  await restoring()?.stop('SIGKILL');
+  await expect.poll(restoring, { interval: 5 }).toBeDefined();
+  await (await restoring())?.stop('SIGKILL');
   expect(await first).toBe(false);
   await insist(() => client.restoreSnapshot(Readable.from(chunks)), 'the restore ends');
   expect(await decrypts()).toBe(true);

@@ -26,7 +26,6 @@ import { syncOutlets } from './sync-outlets.ts';
 import {
   areaOf,
   copiedIn,
-  type Destination,
   destinationAt,
   destinationsIn,
   putDestination,
