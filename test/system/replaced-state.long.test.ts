@@ -7,7 +7,9 @@ import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { askedBy, foundGuarded } from '../server/keys/dual-control/guarded-cluster.ts';
 
 test('the next leader carries forward after the state was erased, even without waiting time or flag', async () => {
-  await using cluster = await TestCluster.start({ voters: 3, config: { log: { level: 'info' } } });
+  // On a busy machine, the large values would otherwise cause an election before the state is erased.
+  const config = { log: { level: 'info' }, raft: { electionTicks: 100 } } as const;
+  await using cluster = await TestCluster.start({ voters: 3, config });
   const { client, ok, encrypt, states } = await restoringOperator(cluster);
   await ok('deleted waiting-time --set 0s');
   await client.call('namespace.create', { path: 'older' });
