@@ -185,7 +185,7 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
       'Requests: Approvals, Emergency access',
       'Access: People and access, Auth methods',
       'Audit log: Audit log',
-      'Operations: Nodes, Seal and HSM, Key register, Backups, Load and limits',
+      'Operations: Nodes, Seal and HSM, Key register, Backups, Deleted items, Load and limits',
     ]);
     expect(developer.complaints).toEqual([]);
     await developer.context.close();
