@@ -44,16 +44,18 @@ describe.skipIf(chromiumPath === undefined)('the charts of the console', { timeo
 
   it("remember a node's lag after it has caught up", async () => {
     const visitor = await fixture.visitor(fixture.tls.vault.rootToken);
-    const lagsMs = [3400];
+    let lagMs = 3400;
     const node = { node: 1, name: 'n1', region: 'fra', kind: 'voter', role: 'follower' };
     const state = { healthy: true, reason: '', version: '1', lagEntries: 0, certificateEndsMs: 0 };
     await visitor.page.route('**/cluster.status', (route) =>
       route.fulfill({
-        json: { node: 1, members: [{ ...node, ...state, lagMs: lagsMs.pop() ?? 0 }] },
+        json: { node: 1, regions: [], members: [{ ...node, ...state, lagMs }] },
       }),
     );
     await visitor.open('/ui/nodes');
     const line = visitor.page.getByRole('img', { name: 'Highest recent sample: 3.4 s' });
+    await line.waitFor();
+    lagMs = 0;
     await line.locator('path[d^="M0 0h0L"][d$=" 20"]').waitFor();
     expect([...(await visitor.faults()), ...visitor.complaints]).toEqual([]);
   });
