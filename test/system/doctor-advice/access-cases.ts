@@ -84,8 +84,8 @@ export const accessCases: readonly Case<ProductionCluster>[] = [
           rule('secret/data/mail') + rule('secret/data/fax'),
         );
         await c.type('strongroom policy write mailer mailer.hcl');
-        // The nodes renew their certificates in between.
-        for (const days of [23, 23, 23, 23]) {
+        // A new cluster begins to record uses after the first step. The nodes renew their certificates in between.
+        for (const days of [1, 23, 23, 23, 23]) {
           await passDays(c, days);
           await c.type(
             'STRONGROOM_TOKEN=$(strongroom token create --policy mailer --field token) strongroom kv get secret/mail',
