@@ -1,4 +1,4 @@
-/** What the operations on destinations and on associations share. */
+/** Helpers for the operations on sync destinations and associations. */
 import {
   pluginError,
   type ReadContext,
