@@ -39,7 +39,8 @@ export function reportLoopDelay(registry: Registry, clock: Clock = systemClock):
     const dueMs = clock.monotonicMs() + everyMs;
     clock.after(everyMs, () => {
       const lateNs = Math.round((clock.monotonicMs() - dueMs) * NS_PER_MS);
-      delays.record(Math.max(1, lateNs));
+      // The histogram throws above 104 days, which a machine that was suspended can reach.
+      delays.record(Math.min(Math.max(1, lateNs), Number.MAX_SAFE_INTEGER));
       const now = performance.eventLoopUtilization();
       const { utilization } = performance.eventLoopUtilization(now, before);
       before = now;

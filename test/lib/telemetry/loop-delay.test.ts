@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Clock } from '../../../src/lib/index.ts';
 import { reportLoopDelay } from '../../../src/lib/telemetry/loop-delay.ts';
 
-it('the delay of the event loop is exported once, in seconds', async () => {
+it('the delay of the event loop is exported once, in seconds, even after a year', async () => {
   let nowMs = 0;
   let run = () => {};
   const clock = {
@@ -30,4 +30,8 @@ it('the delay of the event loop is exported once, in seconds', async () => {
   expect(await shown('p50')).toBeLessThan(0.001);
   await registry.metrics();
   expect(await shown('max')).toBe(0);
+  nowMs += 365 * 86_400_000;
+  run();
+  await registry.metrics();
+  expect(await shown('max')).toBeGreaterThan(100 * 86_400);
 });
