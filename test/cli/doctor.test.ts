@@ -122,6 +122,18 @@ it('sends a cut-off node no request that would wait for the leader', async () =>
   expect(status).toBe(3);
 });
 
+it.each(['seal.sealed', 'raft.no-leader', 'replication.unreachable'] as const)(
+  'waits only once for a cluster that answers %s',
+  async (code) => {
+    const refuse = () => {
+      throw new StrongroomError(code, 'Cannot serve');
+    };
+    const { calls, status } = await run(['doctor'], { ...sound, 'cluster.status': refuse });
+    expect(calls.map(([operation]) => operation)).toEqual(['cluster.status', 'seal.status']);
+    expect(status).toBe(3);
+  },
+);
+
 it('recommends dual control without failing, and fails for a threshold of 1', async () => {
   expect(await doctor({ 'seal.getDualControl': {} })).toMatchObject({
     status: 0,

@@ -5,7 +5,7 @@ import { durationText } from '../output/times.ts';
 import type { Check } from './check.ts';
 import type { Facts, OfNode } from './facts.ts';
 import { addVoter, repairNode } from './member-advice.ts';
-import { addHsm, BY_ITSELF, newShares, repairSlot } from './seal-advice.ts';
+import { addHsm, newShares, repairSlot, toUnsealItself } from './seal-advice.ts';
 
 const DAY_MS = 86_400_000;
 const VOTERS_MIN = 3;
@@ -115,8 +115,8 @@ export const clusterChecks: readonly Check[] = [
     problem: 'A node is not ready to unseal itself after a restart',
     why: 'After a power cut, such a node may stay sealed until people unseal it',
     async look(facts) {
-      const { nodes, slots } = await sealOf(facts);
-      const mend = slots.every(({ kind }) => kind === 'shamir') ? await addHsm(facts) : BY_ITSELF;
+      const { nodes } = await sealOf(facts);
+      const mend = await toUnsealItself(facts);
       return nodes
         .filter(({ restartReady, state }) => restartReady !== true && state !== 'unreachable')
         .map(({ node, reason }) => ({

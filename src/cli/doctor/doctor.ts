@@ -21,6 +21,7 @@ import { recordsCheck } from './records-check.ts';
 import { regionChecks } from './region-checks.ts';
 import { renewalsCheck } from './renewals-check.ts';
 import { restoreChecks } from './restore-checks.ts';
+import { AFTER_MANUAL_SEAL } from './seal-advice.ts';
 import { upgradeCheck } from './upgrade-check.ts';
 
 export const checks: readonly Check[] = [
@@ -117,7 +118,9 @@ function mendOf(error: StrongroomError): string {
   if (hasCode(error, 'client.unreachable'))
     return 'run it from a machine that can reach every node';
   if (hasCode(error, 'barrier.tampered')) return 'repair the damaged records first';
-  if (hasCode(error, 'replication.unreachable')) return RECONNECT;
+  if (hasCode(error, 'replication.unreachable', 'raft.no-leader')) return RECONNECT;
+  if (hasCode(error, 'seal.sealed'))
+    return `to see what it waits for: strongroom status. ${AFTER_MANUAL_SEAL}`;
   // A usage error can only concern the address of Prometheus, because no other value comes from the arguments.
   return hasCode(error, 'cli.usage')
     ? 'check the --prometheus URL, such as http://prometheus:9090'

@@ -10,7 +10,7 @@ import type { Cli } from '../cli.ts';
 import type { CallOptions } from '../io.ts';
 import { bestView, seesLeader } from '../requests/cluster-status.ts';
 
-/** The operations that a node answers while it is cut off. */
+/** The operations that a node answers while it is cut off or sealed. */
 const ALWAYS_ANSWERED: readonly string[] = ['cluster.status', 'seal.status'];
 
 /** Whether a node answers requests. A request to any other would only be retried until its timeout. */
@@ -40,8 +40,8 @@ export class Facts {
   readonly cli: Cli;
   readonly nowMs: number;
   readonly #responses = new Map<string, Promise<unknown>>();
-  /** The name of the responding node, if it is in an outage and no address leads to a leader. */
-  #cutOff: string | undefined;
+  /** The reason why no address leads to a leader that serves, once that is known. */
+  #obstacle: StrongroomError | undefined;
   /** Whether any node has answered. */
   isReached = false;
 
@@ -64,7 +64,7 @@ export class Facts {
 
   /** Fails at once where a request would only be retried until its timeout. */
   requireLeader(): void {
-    if (this.#cutOff !== undefined) throw inOutage(this.#cutOff);
+    if (this.#obstacle !== undefined) throw this.#obstacle;
   }
 
   async #request<Name extends string>(
@@ -73,15 +73,17 @@ export class Facts {
   ): Promise<unknown> {
     const name: string = operation;
     if (!ALWAYS_ANSWERED.includes(name)) this.requireLeader();
-    const response: unknown = await this.cli.call(
-      operation,
-      request,
-      assumed as HandlerResponseOf<Name>,
-    );
+    const response: unknown = await this.cli
+      .call(operation, request, assumed as HandlerResponseOf<Name>)
+      .catch((error: unknown) => {
+        if (hasCode(error, 'seal.sealed', 'raft.no-leader', 'replication.unreachable'))
+          this.#obstacle = error;
+        throw error;
+      });
     if (name !== 'cluster.status') return response;
     const status = await bestView(this.cli, response as ResponseOf<'cluster.status'>);
     const own = status.members.find(({ node }) => node === status.node);
-    if (own?.outage === true && !seesLeader(status)) this.#cutOff = own.name;
+    if (own?.outage === true && !seesLeader(status)) this.#obstacle = inOutage(own.name);
     return status;
   }
 

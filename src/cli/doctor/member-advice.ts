@@ -3,7 +3,7 @@ import { shellWord } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import type { Trouble } from './check.ts';
 import { canBeChecked } from './facts.ts';
-import { BY_ITSELF } from './seal-advice.ts';
+import { AFTER_MANUAL_SEAL, BY_ITSELF } from './seal-advice.ts';
 
 type Member = messages.ClusterMember;
 
@@ -38,6 +38,6 @@ export function repairNode(member: Member): string {
   if (role === 'unreachable')
     return `start it. If its machine is lost: strongroom operator members remove ${shellWord(name)}, then: ${addNode(member)}`;
   return sealState === 'sealed'
-    ? `if it needs shares, enough custodians run: strongroom operator unseal --address ${shellWord(apiAddress)}. After a seal by hand: strongroom operator unseal --auto`
+    ? `if it needs shares, enough custodians run: strongroom operator unseal --address ${shellWord(apiAddress)}. ${AFTER_MANUAL_SEAL}`
     : BY_ITSELF;
 }

@@ -6,6 +6,17 @@ import type { Facts } from './facts.ts';
 export const BY_ITSELF =
   'fix the cause above; the nodes recover automatically. Check with: strongroom status';
 
+export const AFTER_MANUAL_SEAL = 'After a seal by hand: strongroom operator unseal --auto';
+
+/** The advice for a node that would not unseal itself. */
+export async function toUnsealItself(facts: Facts): Promise<string> {
+  const { slots, manuallySealed } = await facts.query('seal.status', {});
+  if (slots.every(({ kind }) => kind === 'shamir')) return await addHsm(facts);
+  return manuallySealed
+    ? 'with the token that has sealed it: strongroom operator unseal --auto'
+    : `if it needs shares, add an HSM slot of the cluster to its configuration (SIGHUP reloads it). Otherwise ${BY_ITSELF}`;
+}
+
 export async function addHsm(facts: Facts): Promise<string> {
   const add = (await hasCeremonies(facts))
     ? ceremony('add-hsm', 'NAME')

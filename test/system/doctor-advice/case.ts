@@ -77,6 +77,8 @@ async function until(
 /** A command begins with the program or an assignment, and ends at a comma or full stop. */
 const COMMANDS = /(?:text=\$\(|(?<=^|: )strongroom ).*?(?=[,.] |$)/g;
 const PLACEHOLDERS = /(?<=[ =/])[A-Z]{2,}(?=[ =]|$)/g;
+/** These commands need a terminal. */
+const PROMPTS = / --confirm$|unseal --address/;
 
 export class Advice {
   readonly #site: Site;
@@ -110,7 +112,8 @@ export class Advice {
         PLACEHOLDERS,
         (name) => values[name] ?? assert.fail(`${name} needs a value in: ${command}`),
       );
-      output = outputOf(filled, await this.#site.run(filled, options));
+      const line = PROMPTS.test(filled) ? `script -qec '${filled}' /dev/null` : filled;
+      output = outputOf(filled, await this.#site.run(line, options));
     }
     return output;
   }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PIN, type ProductionCluster } from '../../harness/production/production-cluster.ts';
 import type { Case } from './case.ts';
@@ -41,6 +41,38 @@ export const sealCases: readonly Case<ProductionCluster>[] = [
           }),
         ),
       );
+    },
+  },
+  {
+    name: 'a node has no HSM in its configuration, and needs shares',
+    checks: ['voters', 'restart'],
+    async play(c, mend) {
+      const { config } = c.node(REPLICA);
+      await restart(c, REPLICA, {
+        seal: { slots: [{ name: 'shares', kind: 'shamir' }] },
+      });
+      await mend('restart', /^Node/, async (ofRestart) => {
+        await mend('voters', /vault-4 is unhealthy/, async (advice) => {
+          for (const file of await c.people.openShares()) {
+            const typed = `${readFileSync(join(c.folder, file), 'utf8').trim()}\n`;
+            await advice.run({}, { only: /--address/, typed });
+          }
+        });
+        ofRestart.says(/add an HSM slot of the cluster to its configuration \(SIGHUP/);
+        c.node(REPLICA).configure(config);
+        await c.node(REPLICA).signal('SIGHUP');
+      });
+    },
+  },
+  {
+    name: 'the cluster was sealed by hand',
+    checks: ['voters', 'restart'],
+    async play(c, mend) {
+      const looking = { doctor: () => 'strongroom doctor --timeout 5s' };
+      for (const check of ['voters', 'restart']) {
+        await c.type('strongroom operator seal');
+        await mend(check, /sealed/, (advice) => advice.run({}, { only: /--auto/ }), looking);
+      }
     },
   },
 ];

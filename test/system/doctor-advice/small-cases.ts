@@ -1,14 +1,22 @@
 /** Findings that cannot arise on the production cluster. Each case says why, and starts the nearest cluster with one node. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LocalCluster, type LocalClusterOptions } from '../../../chaos/index.ts';
+import {
+  buildShim,
+  LocalCluster,
+  type LocalClusterOptions,
+  NodeShim,
+} from '../../../chaos/index.ts';
 import { eventually } from '../../../src/cli/local-cluster/index.ts';
 import { initSoftHsmToken } from '../../../src/hsm/index.ts';
+import { samplesIn } from '../../harness/production/manual.ts';
 import { PASSPHRASE, People, SO_PIN } from '../../harness/production/people.ts';
 import { PIN } from '../../harness/production/production-cluster.ts';
 import { type Outcome, outputOf, Terminal } from '../../harness/production/terminal.ts';
 import { buildRelease, programIn } from '../../promises/build-release.ts';
+import { tempDirectory } from '../../store/harness.ts';
 import type { Case, Site } from './case.ts';
+import { DAY_MS } from './chores.ts';
 
 const FIRST_RELEASE = 'e124c21';
 const RELEASE_BEFORE_020 = '7405ab97';
@@ -22,7 +30,7 @@ export class SmallCluster implements Site, AsyncDisposable {
   async start(options: Omit<LocalClusterOptions, 'voters'> = {}): Promise<void> {
     this.local = await LocalCluster.start({ voters: 1, ...options });
     const { folder, caFile, rootToken } = this.local;
-    const environment = { STRONGROOM_CACERT: caFile };
+    const environment = { ...options.environment, STRONGROOM_CACERT: caFile };
     this.#terminal = new Terminal(folder, 'ana', { ...environment, STRONGROOM_TOKEN: rootToken });
     this.people = await People.gather(folder, { ...environment, STRONGROOM_ADDR: this.#address });
   }
@@ -33,9 +41,7 @@ export class SmallCluster implements Site, AsyncDisposable {
 
   /** The custodians consent to what a command asks for, and it is repeated. */
   async run(command: string, { typed = PASSPHRASE } = {}): Promise<Outcome> {
-    // This flag needs a terminal.
-    const own = command.endsWith(' --confirm') ? `script -qec '${command}' /dev/null` : command;
-    const line = `STRONGROOM_ADDR=${this.#address}; declare -x STRONGROOM_ADDR; ${own}`;
+    const line = `STRONGROOM_ADDR=${this.#address}; declare -x STRONGROOM_ADDR; ${command}`;
     const first = await this.#terminal.run(line, { typed });
     const [, id] = /operator consent ([\w-]+) --/.exec(first.err) ?? [];
     if (id === undefined) return first;
@@ -196,6 +202,31 @@ export const smallCases: readonly Case<SmallCluster>[] = [
       await c.upgrade();
       await mend('ca-key', /cannot be decrypted/, async (advice) => {
         await advice.says(/give the new CA to clients/).run();
+      });
+    },
+  },
+  {
+    // The company's own CA would expire, too.
+    name: 'the default CA of KMIP is almost ten years old',
+    checks: ['kmip-expiry'],
+    async play(c, mend) {
+      await using folder = await tempDirectory();
+      const clock = await NodeShim.create(
+        buildShim(folder.path),
+        join(folder.path, 'clock'),
+        '/nowhere',
+      );
+      await c.start({ environment: clock.environment });
+      const connect = 'strongroom kmip connect mongodb orders --out orders --server kmip.example';
+      await c.type(connect);
+      await clock.setPassed(3_500 * DAY_MS);
+      await mend('kmip-expiry', /^KMIP CA/, async (advice) => {
+        advice.says(/kmip.md#replace-the-ca.*revoke their previous certificates/);
+        for (const sample of samplesIn('engines/kmip.md#Replace the CA', 'sh'))
+          await c.type(sample.text);
+        await mend('kmip-expiry', /^KMIP client/, (ofClient) =>
+          ofClient.run({ CLIENT: 'mongodb', FOLDER: 'orders' }),
+        );
       });
     },
   },
