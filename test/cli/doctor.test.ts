@@ -129,7 +129,11 @@ it.each(['seal.sealed', 'raft.no-leader', 'replication.unreachable'] as const)(
       throw new StrongroomError(code, 'Cannot serve');
     };
     const { calls, status } = await run(['doctor'], { ...sound, 'cluster.status': refuse });
-    expect(calls.map(([operation]) => operation)).toEqual(['cluster.status', 'seal.status']);
+    expect(calls.map(([operation]) => operation)).toEqual([
+      'cluster.status',
+      'seal.status',
+      ...(code === 'seal.sealed' ? ['seal.getDualControl'] : []),
+    ]);
     expect(status).toBe(3);
   },
 );

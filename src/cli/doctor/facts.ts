@@ -72,7 +72,9 @@ export class Facts {
     request: RequestOf<Name>,
   ): Promise<unknown> {
     const name: string = operation;
-    if (!ALWAYS_ANSWERED.includes(name)) this.requireLeader();
+    // A sealed node knows the thresholds of its shares, and whether dual control is on.
+    const isAnswered = name === 'seal.getDualControl' && hasCode(this.#obstacle, 'seal.sealed');
+    if (!isAnswered && !ALWAYS_ANSWERED.includes(name)) this.requireLeader();
     const response: unknown = await this.cli
       .call(operation, request, assumed as HandlerResponseOf<Name>)
       .catch((error: unknown) => {
