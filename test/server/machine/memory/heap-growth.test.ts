@@ -7,7 +7,13 @@ const module = new URL('../../../../src/server/machine/memory/heap-growth.ts', i
 
 function runTuned(script = '') {
   const tuned = `import * as heap from '${module}'; heap.tuneHeapGrowth(); heap.shrinkOnlyOnRequest(); ${script}`;
-  const flags = ['--max-semi-space-size=1', '--no-concurrent-recompilation', '--input-type=module'];
+  const flags = [
+    '--max-semi-space-size=1',
+    // No full collection may start, because V8 reports too large an old generation while one runs.
+    '--initial-old-space-size=256',
+    '--no-concurrent-recompilation',
+    '--input-type=module',
+  ];
   return promisify(execFile)(process.execPath, [...flags, '-e', tuned]);
 }
 
