@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Payload, StrongroomError } from '../../src/lib/index.ts';
 import { kmipEngine } from '../../src/plugins/engines/index.ts';
+import { CEREMONIES_RECORD } from '../../src/seal/index.ts';
 import { randomText } from '../formats/leak-scanner/samples.ts';
 import { json, startVault, type VaultFixture } from '../harness/vault.ts';
 import { startAcmeVault } from '../plugins/engines/acme/acme-vault.ts';
@@ -137,6 +138,24 @@ it.each(['seal.sealed', 'raft.no-leader', 'replication.unreachable'] as const)(
     expect(status).toBe(3);
   },
 );
+
+it.each([
+  [true, 'strongroom ceremony script retire-hsm'],
+  [false, 'strongroom operator slot remove'],
+])('on a sealed cluster with dual control %s, advises %s', async (enabled, advice) => {
+  const { calls, out } = await run(['doctor', '--format', 'json'], {
+    ...sound,
+    'cluster.status': () => {
+      throw new StrongroomError('seal.sealed', 'Cannot serve');
+    },
+    'seal.status': { slots: [{ ...slot, health: 'unreachable' }] },
+    'seal.getDualControl': { enabled },
+    'recovery.begin': { records: [{ name: CEREMONIES_RECORD }] },
+  });
+  expect(out).toContain(advice);
+  // Without dual control, a sealed node refuses this request, and the client would retry it until its timeout.
+  expect(calls.some(([operation]) => operation === 'recovery.begin')).toBe(enabled);
+});
 
 it('recommends dual control without failing, and fails for a threshold of 1', async () => {
   expect(await doctor({ 'seal.getDualControl': {} })).toMatchObject({

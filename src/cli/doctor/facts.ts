@@ -72,8 +72,8 @@ export class Facts {
     request: RequestOf<Name>,
   ): Promise<unknown> {
     const name: string = operation;
-    // A sealed node knows the thresholds of its shares, and whether dual control is on.
-    const isAnswered = name === 'seal.getDualControl' && hasCode(this.#obstacle, 'seal.sealed');
+    const isAnswered =
+      hasCode(this.#obstacle, 'seal.sealed') && (await this.#isAnsweredSealed(name));
     if (!isAnswered && !ALWAYS_ANSWERED.includes(name)) this.requireLeader();
     const response: unknown = await this.cli
       .call(operation, request, assumed as HandlerResponseOf<Name>)
@@ -87,6 +87,12 @@ export class Facts {
     const own = status.members.find(({ node }) => node === status.node);
     if (own?.outage === true && !seesLeader(status)) this.#obstacle = inOutage(own.name);
     return status;
+  }
+
+  /** A sealed node knows whether dual control is on. If so, it also lists the seal's records, which custodians need. */
+  async #isAnsweredSealed(name: string): Promise<boolean> {
+    if (name !== 'recovery.begin') return name === 'seal.getDualControl';
+    return (await this.query('seal.getDualControl', {})).enabled;
   }
 
   /**
