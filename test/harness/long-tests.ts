@@ -4,6 +4,7 @@ import { globSync } from 'node:fs';
 const LONGEST = [
   'test/system/doctor-advice.long.test.ts',
   'test/system/three-years.long.test.ts',
+  'chaos/test/evidence/processes.long.test.ts',
   'chaos/test/day/alerts.long.test.ts',
   'test/promises/rolling-update.long.test.ts',
   'test/api/request-cost.long.test.ts',
