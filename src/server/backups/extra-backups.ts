@@ -1,6 +1,6 @@
 /**
  * An extra backup is taken between the scheduled ones, when the last proved backup lacks a key, the present seal, or
- * most changes. The last happens only once each time that the number of changes doubles.
+ * most changes. The last adds one proved backup each time that the number of changes doubles.
  *
  * That is decided by comparing revisions of replicated records, so a restart, a lost disk or a new leader forgets
  * nothing, and a key that is created during a backup causes another. The clock only spaces them out, and one that was

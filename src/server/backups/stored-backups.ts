@@ -31,7 +31,7 @@ export interface StoredBackup extends BackupName {
   readonly bytes: number;
   /** "unproved": a restore could not be tried, so the backup may be good. */
   readonly state: 'proved' | 'unproved' | 'damaged';
-  /** Whether it was taken for a new key, outside the schedule. */
+  /** Whether it was taken outside the schedule. */
   readonly isExtra?: boolean;
 }
 

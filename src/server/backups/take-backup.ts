@@ -24,7 +24,7 @@ import { type BackupStorage, once } from './storage/backup-storage.ts';
 const TRIES_MAX = 20;
 const STEP_MS = 20;
 const CORE_SHARE = 1 / 2;
-const EXTRA_NOTE = 'This backup was taken for a new key or seal. Later backups replace it.\n';
+const EXTRA_NOTE = 'This backup was taken outside the schedule. Later backups replace it.\n';
 
 export interface TakeBackupOptions extends RootAccess {
   readonly store: Store;
