@@ -4,7 +4,13 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
+import {
+  type Browser,
+  type BrowserContext,
+  chromium,
+  type Locator,
+  type Page,
+} from 'playwright-core';
 import { userpass } from '../../src/plugins/auth/index.ts';
 import type { Plugin } from '../../src/vault/index.ts';
 import { chromiumPath } from '../harness/chromium.ts';
@@ -153,6 +159,18 @@ export async function visit(
       return violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join()}`);
     },
   };
+}
+
+/** Types into a field and clicks a suggestion. The list for the previous text may have it, too, but is about to change. */
+export async function choose(
+  within: Page | Locator,
+  field: string,
+  typed: string,
+  option: string | RegExp = typed,
+): Promise<void> {
+  await within.getByRole('combobox', { name: field }).fill(typed);
+  const list = within.locator('[role="listbox"][aria-busy="false"]');
+  await list.getByRole('option', { name: option }).first().click();
 }
 
 async function goTo(page: Page, title: string): Promise<void> {

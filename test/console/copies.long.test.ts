@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Networks } from '../../src/lib/index.ts';
 import { chromiumPath } from '../harness/chromium.ts';
 import { type GitlabVariables, startGitlabVariables } from '../harness/gitlab-variables.ts';
-import { type ConsoleFixture, startConsole, timeout, type Visitor } from './browser.ts';
+import { type ConsoleFixture, choose, startConsole, timeout, type Visitor } from './browser.ts';
 
 const PROJECT = 'projects/acme/shop';
 
@@ -84,8 +84,7 @@ describe.skipIf(chromiumPath === undefined)('the pages for copies', { timeout },
     });
     await page.getByRole('button', { name: 'Sync secrets' }).click();
     for (const path of ['secret/shop/ci', 'secret/shop/mail']) {
-      await page.getByRole('combobox', { name: 'Secrets' }).fill(path);
-      await page.getByRole('option', { name: path }).click();
+      await choose(page, 'Secrets', path);
     }
     await show('copies-choose');
     await page.getByRole('button', { name: 'Sync', exact: true }).click();

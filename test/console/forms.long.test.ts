@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { Browser, Locator, Page } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { chromiumPath } from '../harness/chromium.ts';
 import {
@@ -14,7 +14,7 @@ import {
 } from '../harness/development-node.ts';
 import { hasPostgres, startPostgres } from '../harness/servers/postgres.ts';
 import { systemProgram } from '../harness/system-files.ts';
-import { startBrowser, timeout, type Visitor, visit } from './browser.ts';
+import { choose, startBrowser, timeout, type Visitor, visit } from './browser.ts';
 
 const MAIN = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 const PASSWORD = 'a horse in the rain';
@@ -52,11 +52,6 @@ async function newVisitor(): Promise<Visitor> {
   const visitor = await visit(browser, { origin, token: undefined });
   visitors.push(visitor);
   return visitor;
-}
-
-async function choose(within: Page | Locator, field: string, typed: string, option = typed) {
-  await within.getByRole('combobox', { name: field }).fill(typed);
-  await within.getByRole('option', { name: option }).first().click();
 }
 
 /** Sends the form "Add a person", and lets the person choose a password. */
@@ -176,9 +171,14 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
     await page.getByLabel('Name', { exact: true }).fill('ben');
     await page.getByRole('button', { name: 'Add ben' }).click();
     await page.getByText('Choose at least one').waitFor();
+    // Not even one frame may count the members of the teams that were chosen before.
+    await page.evaluate(`window.texts = [];
+      new MutationObserver(() => texts.push(document.body.textContent))
+        .observe(document.body, { subtree: true, childList: true })`);
     await choose(page, 'Approved by', 'leads');
     await page.getByLabel('Approvals needed').selectOption('2');
     await page.getByText('because leads has 1 member').waitFor();
+    expect(await page.evaluate('texts.join()')).not.toContain('has 0 members');
     await page.getByLabel('Approvals needed').selectOption('1');
     expect(await ada.faults()).toEqual([]);
     ben = await welcome(ada, 'ben');

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { approle, userpass } from '../../src/plugins/auth/index.ts';
 import { chromiumPath } from '../harness/chromium.ts';
-import { type ConsoleFixture, startConsole, timeout, type Visitor } from './browser.ts';
+import { type ConsoleFixture, choose, startConsole, timeout, type Visitor } from './browser.ts';
 
 let fixture: ConsoleFixture;
 let root: Visitor;
@@ -25,8 +25,7 @@ describe.skipIf(chromiumPath === undefined)('people in the console', { timeout }
     await root.goTo('People and access');
     await page.getByRole('link', { name: 'Add a person' }).click();
     await page.getByLabel('Name', { exact: true }).fill('ana');
-    await page.getByRole('combobox', { name: 'Access to secrets' }).fill('team');
-    await page.getByRole('option', { name: 'secret/team/' }).click();
+    await choose(page, 'Access to secrets', 'team', 'secret/team/');
     await page.getByText('Resulting policy').click();
     await page.getByText('deny update on secret/data/team/example').last().waitFor();
     expect(await root.faults()).toEqual([]);
@@ -76,8 +75,7 @@ describe.skipIf(chromiumPath === undefined)('people in the console', { timeout }
     const { ask } = fixture.tls;
     await root.move('/ui/add/program');
     await page.getByLabel('Name', { exact: true }).fill('shop');
-    await page.getByRole('combobox', { name: 'Access to secrets' }).fill('secret/new');
-    await page.getByRole('option', { name: 'secret/new/' }).click();
+    await choose(page, 'Access to secrets', 'secret/new', 'secret/new/');
     await page.getByLabel('Permission for secret/new/').selectOption('change');
     await page.getByRole('button', { name: 'Add shop' }).click();
     await page.getByRole('button', { name: 'Copy a new secret ID' }).click();
@@ -94,8 +92,7 @@ describe.skipIf(chromiumPath === undefined)('people in the console', { timeout }
     await ask('POST identity/group', { name: 'web', policies: ['team-web'] });
     await root.move('/ui/access/secret/new/');
     await page.getByRole('button', { name: 'Grant access' }).click();
-    await page.getByRole('combobox', { name: 'Person or team' }).fill('we');
-    await page.getByRole('option', { name: 'web' }).click();
+    await choose(page, 'Person or team', 'we', 'web');
     await page.getByRole('button', { name: 'Grant web access' }).click();
     await page.getByRole('link', { name: 'web', exact: true }).click();
     await page.getByRole('rowheader', { name: 'secret/ops/root' }).waitFor();
@@ -111,8 +108,7 @@ describe.skipIf(chromiumPath === undefined)('people in the console', { timeout }
     await ask('POST auth/userpass/login/mira', { password: 'ink' });
     await root.move('/ui/add/team');
     await page.getByLabel('Name', { exact: true }).fill('ops');
-    await page.getByRole('combobox', { name: 'Members' }).fill('mira');
-    await page.getByRole('option', { name: 'mira' }).click();
+    await choose(page, 'Members', 'mira');
     await page.getByRole('button', { name: 'Add ops' }).click();
     await page.getByRole('link', { name: 'mira' }).click();
     await page.getByRole('row', { name: 'secret/ Read login mira, policy all' }).waitFor();

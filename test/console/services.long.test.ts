@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { utf8Bytes } from '../../src/lib/index.ts';
 import { chromiumPath } from '../harness/chromium.ts';
-import { type ConsoleFixture, startConsole, timeout } from './browser.ts';
+import { type ConsoleFixture, choose, startConsole, timeout } from './browser.ts';
 
 let fixture: ConsoleFixture;
 
@@ -35,8 +35,7 @@ describe.skipIf(chromiumPath === undefined)('services in the console', { timeout
     await admin.open('/ui/services');
     await page.getByRole('button', { name: 'Add a service' }).click();
     expect(await admin.faults()).toEqual([]);
-    await page.getByLabel('Find the secret').fill('github');
-    await page.getByRole('option', { name: /secret\/team\/github/ }).click();
+    await choose(page, 'Find the secret', 'github', /secret\/team\/github/);
     await page.getByRole('button', { name: 'Add', exact: true }).click();
     await page.getByRole('rowheader', { name: 'github' }).waitFor();
     expect(await admin.faults()).toEqual([]);

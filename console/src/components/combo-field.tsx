@@ -133,6 +133,7 @@ export function ComboField(props: {
         id={`${id}-list`}
         role="listbox"
         aria-label="Suggestions"
+        aria-busy={isListed && of !== typed}
         hidden={!isListed}
         // The field keeps the focus.
         onPointerDown={(event) => event.preventDefault()}

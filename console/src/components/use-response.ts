@@ -30,6 +30,7 @@ export function useResponse<Value>(
   const [loaded, setLoaded] = useState<Loaded<Value>>({ kind: 'waiting' });
   const [times, setTimes] = useState(0);
   const latest = useRef(0);
+  const askedOf = useRef(of);
   const isUnderWay = useRef(false);
   const failures = useRef(0);
   useEffect(() => {
@@ -40,7 +41,8 @@ export function useResponse<Value>(
       setLoaded(next);
     };
     isUnderWay.current = true;
-    setLoaded((now) => (now.kind === 'here' ? { kind: 'waiting', value: now.value } : now));
+    askedOf.current = of;
+    setLoaded(reloading);
     load().then(
       (value) => {
         failures.current = 0;
@@ -78,7 +80,13 @@ export function useResponse<Value>(
     outdated.set(new Map([...outdated.value, [part, problem]]));
     return () => outdated.set(new Map([...outdated.value].filter(([one]) => one !== part)));
   }, [problem]);
-  return [loaded, again];
+  // Effects run after the page is drawn, which must not present the answer to an earlier question.
+  const isAsked = of.every((value, at) => Object.is(value, askedOf.current[at]));
+  return [isAsked ? loaded : reloading(loaded), again];
+}
+
+function reloading<Value>(loaded: Loaded<Value>): Loaded<Value> {
+  return loaded.kind === 'here' ? { kind: 'waiting', value: loaded.value } : loaded;
 }
 
 function retryMs({ current }: { readonly current: number }): number {
