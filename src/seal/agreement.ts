@@ -1,7 +1,5 @@
-import { type Clock, equalBytes, type SecretBytes, StrongroomError, sha256 } from '../lib/index.ts';
-import { corrupt, type Envelope } from './envelope.ts';
-import type { SealRecords } from './records.ts';
-import { readEnvelope, readLayout } from './root.ts';
+import { type Clock, type SecretBytes, StrongroomError } from '../lib/index.ts';
+import type { Envelope } from './envelope.ts';
 import { ShareCollector } from './share-collector.ts';
 import type { ShareSet } from './shares.ts';
 import { shareSetOf } from './slots/shamir-slot.ts';
@@ -76,17 +74,4 @@ export function noShamirSlot(): StrongroomError {
     'seal.slot-unknown',
     'This cluster has no shamir slot, so it accepts no shares',
   );
-}
-
-export function shamirEnvelopes(records: SealRecords, clusterId: string): readonly Envelope[] {
-  const layout = readLayout(records, clusterId);
-  return layout.slots
-    .filter(({ kind }) => kind === 'shamir')
-    .map(({ name }) => {
-      const envelope = readEnvelope(records, layout, name, 'shamir');
-      // Consents name a set by this fingerprint.
-      const { kekFingerprint, parameters } = envelope.context;
-      if (equalBytes(kekFingerprint, sha256(parameters))) return envelope;
-      throw corrupt(name, 'its share set was changed');
-    });
 }

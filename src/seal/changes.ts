@@ -179,7 +179,11 @@ export async function prepareKek(
     envelope,
     async adopt(current) {
       const since = deps.records.read(slotRecord(name));
-      const isSame = previous !== undefined && since !== undefined && equalBytes(previous, since);
+      // A slot whose envelope is missing gets a new one, unless the slot itself was removed meanwhile.
+      const isSame =
+        previous === undefined || since === undefined
+          ? previous === since && current.revision === layout.revision
+          : equalBytes(previous, since);
       if (!isSame || current.rootId !== root.id) throw changedMeanwhile();
       const slots = current.slots.map((slot) =>
         slot.name === name ? { ...changedSlot(deps, slot), ...tag } : slot,

@@ -185,7 +185,7 @@ export function decodeEnvelope(bytes: Uint8Array, slot: string): Envelope {
 export function corrupt(slot: string, why: string, cause?: unknown): StrongroomError {
   return new StrongroomError(
     'seal.envelope-corrupt',
-    `The seal envelope of slot "${slot}" cannot be decrypted: ${why}; unseal through another slot, which repairs it`,
+    `The seal envelope of slot "${slot}" cannot be decrypted: ${why}; unseal through another slot, which repairs it; a shamir slot needs new shares instead`,
     { details: { slot }, cause },
   );
 }

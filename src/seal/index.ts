@@ -1,4 +1,4 @@
-export { type Agreed, type Agreement, shamirEnvelopes } from './agreement.ts';
+export type { Agreed, Agreement } from './agreement.ts';
 export { type Holder, requireHolders, sealBoxes } from './boxes.ts';
 export { changedSlots } from './changed-slots.ts';
 export type { MarkSecrets } from './cluster-pin-guard.ts';
@@ -33,6 +33,7 @@ export type {
 } from './seal.ts';
 export { sealKeysOf } from './seal-keys.ts';
 export { restoredSealWrap, SEAL_WRAP_RECORD, withKeptKeys } from './seal-wrap-record.ts';
+export { shamirEnvelopes, shareSetsOf } from './shamir-slots.ts';
 export { checkedShare } from './share-collector.ts';
 export type { NewShares, ShareCounts } from './shares.ts';
 export {

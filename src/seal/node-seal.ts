@@ -18,7 +18,7 @@ import {
   type SealLayout,
   type SealRecords,
 } from './records.ts';
-import { type Root, readEnvelope, readLayout } from './root.ts';
+import { type Root, readLayout } from './root.ts';
 import { rootByShares } from './root-by-shares.ts';
 import { RootKeyHolder } from './root-key-holder.ts';
 import type {
@@ -36,6 +36,7 @@ import type {
   UnsealOutcome,
 } from './seal.ts';
 import { SealWrap } from './seal-wrap.ts';
+import { usableEnvelopes } from './shamir-slots.ts';
 import { ShareCheck } from './share-check.ts';
 import { checkedShare, ShareCollector } from './share-collector.ts';
 import { ShareEvents } from './share-events.ts';
@@ -180,9 +181,7 @@ class NodeSeal implements Seal {
     // Does not wait for the attempts of the other slots, because people enter shares when a device fails.
     return this.#mutex.run('shares', async () => {
       const layout = this.#layout();
-      const envelopes = layout.slots
-        .filter((slot) => slot.kind === 'shamir')
-        .map(({ name }) => readEnvelope(this.#options.records, layout, name, 'shamir'));
+      const envelopes = usableEnvelopes(this.#options.records, layout);
       if (envelopes.length === 0) {
         throw new StrongroomError(
           'seal.slot-unknown',

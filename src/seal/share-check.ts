@@ -10,11 +10,12 @@
  * records. The clock only limits how long shares stay in memory.
  */
 import { equalBytes, hex, rethrowUnless, type SecretBytes, StrongroomError } from '../lib/index.ts';
-import { Agreement, noShamirSlot, shamirEnvelopes } from './agreement.ts';
+import { Agreement, noShamirSlot } from './agreement.ts';
 import { type Envelope, openEnvelope } from './envelope.ts';
 import { changedMeanwhile, type SealLayout, type SealRecords } from './records.ts';
 import { currentRoot, type Root, readEnvelope, readLayout } from './root.ts';
 import type { SealOptions } from './seal.ts';
+import { usableEnvelopes } from './shamir-slots.ts';
 import { checkedShare, ShareCollector } from './share-collector.ts';
 import { isSharesTag, sharesTag } from './share-tag.ts';
 import type { CheckedShare } from './shares.ts';
@@ -39,10 +40,10 @@ export class ShareCheck {
   }
 
   /** See `Seal.newAgreement`. */
-  newAgreement(counts: (set: Uint8Array) => boolean = () => true): Agreement {
+  newAgreement(counts?: (set: Uint8Array) => boolean): Agreement {
     const { records, clusterId, clock } = this.#deps;
     return new Agreement(
-      () => shamirEnvelopes(records, clusterId).filter(({ context }) => counts(context.parameters)),
+      () => usableEnvelopes(records, readLayout(records, clusterId), counts),
       (envelope, secret) => this.#requireOpensRoot(envelope, secret),
       clock,
     );
@@ -51,7 +52,7 @@ export class ShareCheck {
   /** See `Seal.checkShare`. */
   async check(text: string): Promise<CheckedShare> {
     const { records, clusterId } = this.#deps;
-    const envelopes = shamirEnvelopes(records, clusterId);
+    const envelopes = usableEnvelopes(records, readLayout(records, clusterId));
     const sets = envelopes.map(shareSetOf);
     const { share, set } = checkedShare(text, sets);
     share.value[Symbol.dispose]();

@@ -3,8 +3,8 @@ import { LAYOUT_RECORD, MANUAL_RECORD, type SealLayout } from './records.ts';
 import { readEnvelope, readLayout, requireCatchUps } from './root.ts';
 import type { SealOptions, SealStatus, SlotStatus } from './seal.ts';
 import type { SealWrap } from './seal-wrap.ts';
+import { checkedShareSet, readShamirSlots } from './shamir-slots.ts';
 import type { SlotSet } from './slot-set.ts';
-import { shareSetOf } from './slots/shamir-slot.ts';
 
 interface Facts {
   readonly options: SealOptions;
@@ -90,7 +90,7 @@ function describeSlot(
     if (kind === 'shamir') {
       // Catch-up records are the normal way for shares, because they are in safes when the root key is rotated.
       requireCatchUps(options.records, layout, envelope);
-      const { id, threshold, digests } = shareSetOf(envelope);
+      const { id, threshold, digests } = checkedShareSet(envelope);
       const since = slot.sharesMadeAtMs;
       const createdAt = since === undefined ? '' : `, created ${new Date(since).toISOString()}`;
       const reason = `${threshold} of ${digests.length} shares of set ${id} unseal it${createdAt}`;
@@ -128,21 +128,20 @@ function warningFor(mechanism: string, configured = mechanism): string {
 }
 
 function sharesOf(options: SealOptions, layout: SealLayout): typeof noShares {
-  const slot = layout.slots.find((each) => each.kind === 'shamir');
-  const none = noShares;
-  if (slot === undefined) return none;
   try {
-    const set = shareSetOf(readEnvelope(options.records, layout, slot.name, 'shamir'));
-    return {
-      sharesNeeded: set.threshold,
-      sharesMade: set.digests.length,
-      shareSet: set.id,
-      sharesMadeAtMs: slot.sharesMadeAtMs ?? 0,
-    };
+    for (const { slot, intact } of readShamirSlots(options.records, layout)) {
+      if (intact === undefined) continue;
+      return {
+        sharesNeeded: intact.set.threshold,
+        sharesMade: intact.set.digests.length,
+        shareSet: intact.set.id,
+        sharesMadeAtMs: slot.sharesMadeAtMs ?? 0,
+      };
+    }
   } catch {
-    // The error is ignored here, because the slot's own status reports the damage.
-    return none;
+    // The error is ignored here, because the slot's own status reports it.
   }
+  return noShares;
 }
 
 function problemOf({ name, kind, health, reason }: SlotStatus, slots: SlotSet): string | undefined {

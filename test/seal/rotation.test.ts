@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { hex, utf8Bytes, utf8Text } from '../../src/lib/index.ts';
+import { decodeEnvelope, encodeEnvelope } from '../../src/seal/envelope.ts';
 import type { DevSlotConfig, Seal, SealOptions, SlotConfig } from '../../src/seal/index.ts';
 import { DevSlot } from '../../src/seal/slots/dev-slot.ts';
 import { nodeSeal, recordingLogger } from '../harness/seal.ts';
@@ -284,5 +285,52 @@ describe('a change by the leader while a slow device works', () => {
     await successor.prove();
     expect(records.contents).toEqual(changed);
     expect(successor.status().slots.filter(({ health }) => health !== 'ok')).toEqual([]);
+  });
+});
+
+describe.each([
+  ['unreadable', (name: string) => records.tamper(name, () => Uint8Array.of(0))],
+  ['missing', (name: string) => records.contents.delete(name)],
+  [
+    'for other shares than its fingerprint names',
+    (name: string) =>
+      records.tamper(name, (bytes) => {
+        const envelope = decodeEnvelope(bytes, name);
+        const context = { ...envelope.context, kekFingerprint: new Uint8Array(32) };
+        return encodeEnvelope({ ...envelope, context });
+      }),
+  ],
+])('a shamir slot whose envelope is %s', (_, damage) => {
+  async function unsealedBy(shares: readonly string[]) {
+    const seal = node([people]);
+    for (const share of shares.slice(0, 2)) await seal.submitShare(share);
+    return seal;
+  }
+
+  it('does not stop the shares of another slot, and gets new ones', async () => {
+    const first = node([people]);
+    const own = await first.initialize(SHARES);
+    const other = await first.addSlot({ kind: 'shamir', name: 'others' }, SHARES);
+    damage('seal/slots/people');
+    await expect(unsealedBy(own.shares)).rejects.toMatchObject({ code: 'seal.share-foreign' });
+
+    const seal = await unsealedBy(other.shares);
+    expect(heldRoot(seal)).toBe(heldRoot(first));
+    expect(seal.status()).toMatchObject({
+      sharesNeeded: 2,
+      slots: [{ health: 'tampered' }, { health: 'ok' }],
+    });
+    using agreement = seal.newAgreement();
+    await agreement.submit(other.shares[0] ?? '');
+    expect(await agreement.submit(other.shares[1] ?? '')).toMatchObject({ isReached: true });
+
+    const renewed = await seal.rotateKek('people', SHARES);
+    expect(heldRoot(await unsealedBy(renewed.shares))).toBe(heldRoot(first));
+  });
+
+  it('is named if it is the only one', async () => {
+    const { shares } = await node([people]).initialize(SHARES);
+    damage('seal/slots/people');
+    await expect(unsealedBy(shares)).rejects.toMatchObject({ code: 'seal.envelope-corrupt' });
   });
 });

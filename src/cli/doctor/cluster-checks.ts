@@ -5,7 +5,7 @@ import { durationText } from '../output/times.ts';
 import type { Check } from './check.ts';
 import type { Facts, OfNode } from './facts.ts';
 import { addVoter, repairNode } from './member-advice.ts';
-import { addHsm, newShares, repairSlot, toUnsealItself } from './seal-advice.ts';
+import { addHsm, repairShares, repairSlot, toUnsealItself } from './seal-advice.ts';
 
 const DAY_MS = 86_400_000;
 const VOTERS_MIN = 3;
@@ -99,7 +99,7 @@ export const clusterChecks: readonly Check[] = [
           found: `Slot ${safeForTerminal(name)} is ${health}: ${safeForTerminal(reason)}`,
           mend:
             kind === 'shamir'
-              ? `create new shares: ${await newShares(facts, name)}`
+              ? await repairShares(facts, name)
               : await repairSlot(facts, { name, health }),
         })),
       );

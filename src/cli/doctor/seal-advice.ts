@@ -31,7 +31,32 @@ async function removeSlot(facts: Facts, slot: string): Promise<string> {
 }
 
 export async function newShares(facts: Facts, slot: string): Promise<string> {
-  if (await hasCeremonies(facts)) return ceremony('replace-custodian', slot);
+  return (await hasCeremonies(facts))
+    ? ceremony('replace-custodian', slot)
+    : await rotateShares(facts, slot);
+}
+
+export async function repairShares(facts: Facts, slot: string): Promise<string> {
+  const create = 'find out who changed it, then create new shares';
+  if (!(await hasCeremonies(facts)) || (await canHoldCeremony(facts)))
+    return `${create}: ${await newShares(facts, slot)}`;
+  return `${create}: ${await rotateShares(facts, slot)}. No ceremony runs before that, so start a new chain afterwards (docs/guides/operations/ceremonies.md#start-a-new-chain)`;
+}
+
+/** A ceremony records the key of every slot, so it needs each envelope to be readable. */
+async function canHoldCeremony(facts: Facts): Promise<boolean> {
+  const { sealFactsOf } = await import('../../seal/index.ts');
+  const { records } = await facts.query('recovery.begin', {});
+  try {
+    sealFactsOf({ read: (wanted) => records.find(({ name }) => name === wanted)?.value });
+    return true;
+  } catch (error) {
+    rethrowUnless(error, ['seal.envelope-corrupt']);
+    return false;
+  }
+}
+
+async function rotateShares(facts: Facts, slot: string): Promise<string> {
   const { enabled } = await facts.query('seal.getDualControl', {}).catch(unknown);
   const holders =
     enabled === true ? '--holder ROSTER --key-threshold COUNT' : '--key-shares 5 --key-threshold 3';

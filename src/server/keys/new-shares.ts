@@ -1,6 +1,6 @@
 import { type Clock, StrongroomError, utf8Text } from '../../lib/index.ts';
 import type { CeremonyRecord } from '../../seal/ceremony/transcript/index.ts';
-import { CEREMONIES_RECORD, sealFactsOf } from '../../seal/index.ts';
+import { CEREMONIES_RECORD, type Seal, shareSetsOf } from '../../seal/index.ts';
 import type { SystemRecords } from '../cluster/records/system-records.ts';
 
 /** Maximum age of a ceremony's signatures. People who sign on their own machines may take a while. */
@@ -16,21 +16,25 @@ interface NewSharesRequest {
 
 interface NewSharesDeps {
   readonly records: Pick<SystemRecords, 'get'>;
+  readonly seal: Pick<Seal, 'status'>;
   readonly clock: Pick<Clock, 'wallMs'>;
 }
 
 /**
  * Requires the holders' agreement or a ceremony's signatures for new shares, which invalidate all present ones. A token
- * alone is only enough if one share opens the vault, as one person could always do this then.
+ * alone is only enough if one share opens the vault, as one person could always do this then. It is also enough
+ * for a `tampered` slot, whose holders could not agree. The same token could present a ceremony of made-up people, so
+ * damage that only one leader sees gives it no more power.
  * @throws StrongroomError `seal.shares-needed`
  */
 export async function requirePeople(
-  { records, clock }: NewSharesDeps,
+  { records, seal, clock }: NewSharesDeps,
   request: NewSharesRequest,
 ): Promise<void> {
   const read = (name: string) => records.get(name)?.value;
-  const present = sealFactsOf({ read })?.slots.find(({ name }) => name === request.slot)?.shares;
-  if (present === undefined || present.threshold === 1) return;
+  const present = shareSetsOf({ read }).get(request.slot);
+  const health = seal.status().slots.find(({ name }) => name === request.slot)?.health;
+  if (present === undefined || present.threshold === 1 || health === 'tampered') return;
   const held = read(CEREMONIES_RECORD);
   const ended = held === undefined ? [] : (JSON.parse(utf8Text(held)) as readonly Ceremony[]);
   const fault =

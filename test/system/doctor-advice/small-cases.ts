@@ -1,6 +1,8 @@
 /** Findings that cannot arise on the production cluster. Each case says why, and starts the nearest cluster with one node. */
+import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ClassicLevel } from 'classic-level';
 import {
   buildShim,
   LocalCluster,
@@ -9,6 +11,8 @@ import {
 } from '../../../chaos/index.ts';
 import { eventually } from '../../../src/cli/local-cluster/index.ts';
 import { initSoftHsmToken } from '../../../src/hsm/index.ts';
+import { slotRecord } from '../../../src/seal/records.ts';
+import { decodeData, encodeData } from '../../../src/store/codec/records.ts';
 import { samplesIn } from '../../harness/production/manual.ts';
 import { PASSPHRASE, People, SO_PIN } from '../../harness/production/people.ts';
 import { PIN } from '../../harness/production/production-cluster.ts';
@@ -80,6 +84,24 @@ export class SmallCluster implements Site, AsyncDisposable {
   }
 }
 
+/** Empties a slot's record in the node's state, with a matching checksum. */
+async function damageSlot({ local }: SmallCluster, slot: string): Promise<void> {
+  const node = local.node(1);
+  await node.stop();
+  {
+    await using db = new ClassicLevel<Buffer, Buffer>(join(node.dataDir, 'state', 'state-1'), {
+      keyEncoding: 'buffer',
+      valueEncoding: 'buffer',
+    });
+    const records = await db.iterator({ gte: Buffer.of(2), lt: Buffer.of(3) }).all();
+    const [key, value] = records.find(([at]) => at.includes(slotRecord(slot))) ?? assert.fail(slot);
+    const damaged = { ...decodeData(key, value), value: Uint8Array.of(0) };
+    await db.put(key, Buffer.from(encodeData(key, damaged)), { sync: true });
+  }
+  await node.start();
+  await local.untilSettled();
+}
+
 export const smallCases: readonly Case<SmallCluster>[] = [
   {
     // Dual control refuses a dev slot and a threshold of 1, and turning it off breaks the chain of ceremonies.
@@ -116,6 +138,38 @@ export const smallCases: readonly Case<SmallCluster>[] = [
       await mend('dual-control', /A token is enough/, (advice) =>
         advice.run({ ROSTER: 'roster', COUNT: '2' }),
       );
+    },
+  },
+  {
+    // A voter whose state differs from that of a majority is rebuilt. A restore keeps the slots.
+    name: 'a slot of shares is damaged',
+    checks: ['hsm'],
+    async play(c, mend) {
+      await c.start();
+      await c.configureHsm('first');
+      await c.type('strongroom operator slot add first --kind pkcs11');
+      await c.type('strongroom operator slot remove dev');
+      await c.type(
+        'for name in cleo dirk eva; do strongroom ceremony card $name.json; done > roster',
+      );
+      const holders = '--holder roster --key-threshold 2';
+      for (const slot of ['glass', 'shares'])
+        await c.type(`strongroom operator slot add ${slot} --kind shamir ${holders}`);
+
+      await damageSlot(c, 'glass');
+      await mend('hsm', /Slot glass is tampered/, async (advice) => {
+        const ofIntactSlot = await c.run(`strongroom operator rotate kek shares ${holders}`);
+        assert.match(ofIntactSlot.err, /a token alone is not enough/);
+        await advice.run();
+      });
+
+      await c.type('strongroom operator dual-control enable --slot shares');
+      for (const slot of ['glass', 'shares']) {
+        await damageSlot(c, slot);
+        await mend('hsm', new RegExp(`Slot ${slot} is tampered`), (advice) =>
+          advice.run({ ROSTER: 'roster', COUNT: '2' }),
+        );
+      }
     },
   },
   {

@@ -37,12 +37,13 @@ export function explainBoxes({ io }: Cli, boxes: readonly messages.SealBox[] = [
 /** The boxes that the cluster stores for the present shares of its slots. */
 export async function storedBoxes(cli: Cli): Promise<readonly messages.SealBox[]> {
   const { records } = await cli.call('recovery.begin', {});
-  const { boxesRecord, sealFactsOf } = await import('../../../seal/index.ts');
+  const { boxesRecord, shareSetsOf } = await import('../../../seal/index.ts');
   const read = (wanted: string) => records.find(({ name }) => name === wanted)?.value;
-  return (sealFactsOf({ read })?.slots ?? []).flatMap(({ name, shares }) => {
+  return [...shareSetsOf({ read })].flatMap(([name, shares]) => {
     const stored = read(boxesRecord(name));
     const boxes = stored === undefined ? [] : (JSON.parse(utf8Text(stored)) as messages.SealBox[]);
-    return boxes.filter(({ set }) => set === shares?.id);
+    // The shares of a damaged slot still give the consent to replace them.
+    return boxes.filter(({ set }) => shares === undefined || set === shares.id);
   });
 }
 

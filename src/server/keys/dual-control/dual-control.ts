@@ -11,12 +11,12 @@ import type { Logger } from '../../../lib/telemetry/index.ts';
 import {
   checkedShare,
   decodeShareSet,
-  LAYOUT_RECORD,
   type NewShares,
   type Seal,
   type SealRecords,
   type ShareSet,
   shamirEnvelopes,
+  shareSetsOf,
 } from '../../../seal/index.ts';
 import {
   type Custodians,
@@ -94,10 +94,10 @@ export class DualControl implements Custodians, Disposable {
       const activationId = hex(sha256(this.#pinned()?.nonce ?? '')).slice(0, 32);
       return { enabled: true, ...this.quorum(), activationId };
     }
-    const slots = this.#deps.records.get(LAYOUT_RECORD) === undefined ? [] : this.shamirSlots();
+    const sets = [...shareSetsOf(this.#deps.sealRecords)];
     return {
       enabled: false,
-      singleShareSlots: slots.filter(({ threshold }) => threshold === 1).map(({ slot }) => slot),
+      singleShareSlots: sets.filter(([, set]) => set?.threshold === 1).map(([slot]) => slot),
     };
   }
 
