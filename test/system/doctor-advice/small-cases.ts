@@ -1,6 +1,6 @@
 /** Findings that cannot arise on the production cluster. Each case says why, and starts the nearest cluster with one node. */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import {
@@ -11,7 +11,7 @@ import {
 } from '../../../chaos/index.ts';
 import { eventually } from '../../../src/cli/local-cluster/index.ts';
 import { initSoftHsmToken } from '../../../src/hsm/index.ts';
-import { slotRecord } from '../../../src/seal/records.ts';
+import { catchUpRecord, slotRecord } from '../../../src/seal/records.ts';
 import { decodeData, encodeData } from '../../../src/store/codec/records.ts';
 import { samplesIn } from '../../harness/production/manual.ts';
 import { PASSPHRASE, People, SO_PIN } from '../../harness/production/people.ts';
@@ -45,6 +45,9 @@ export class SmallCluster implements Site, AsyncDisposable {
 
   /** The custodians consent to what a command asks for, and it is repeated. */
   async run(command: string, { typed = PASSPHRASE } = {}): Promise<Outcome> {
+    const [, script] = /ceremony (?:run|rehearse) (\S+)/.exec(command) ?? [];
+    if (script !== undefined)
+      this.people.seat(readFileSync(join(this.local.folder, script), 'utf8'));
     const line = `STRONGROOM_ADDR=${this.#address}; declare -x STRONGROOM_ADDR; ${command}`;
     const first = await this.#terminal.run(line, { typed });
     const [, id] = /operator consent ([\w-]+) --/.exec(first.err) ?? [];
@@ -84,8 +87,8 @@ export class SmallCluster implements Site, AsyncDisposable {
   }
 }
 
-/** Empties a slot's record in the node's state, with a matching checksum. */
-async function damageSlot({ local }: SmallCluster, slot: string): Promise<void> {
+/** Empties a record in the node's state, with a matching checksum. */
+async function damage({ local }: SmallCluster, record: string): Promise<void> {
   const node = local.node(1);
   await node.stop();
   {
@@ -94,7 +97,7 @@ async function damageSlot({ local }: SmallCluster, slot: string): Promise<void> 
       valueEncoding: 'buffer',
     });
     const records = await db.iterator({ gte: Buffer.of(2), lt: Buffer.of(3) }).all();
-    const [key, value] = records.find(([at]) => at.includes(slotRecord(slot))) ?? assert.fail(slot);
+    const [key, value] = records.find(([at]) => at.includes(record)) ?? assert.fail(record);
     const damaged = { ...decodeData(key, value), value: Uint8Array.of(0) };
     await db.put(key, Buffer.from(encodeData(key, damaged)), { sync: true });
   }
@@ -156,7 +159,7 @@ export const smallCases: readonly Case<SmallCluster>[] = [
       for (const slot of ['glass', 'shares'])
         await c.type(`strongroom operator slot add ${slot} --kind shamir ${holders}`);
 
-      await damageSlot(c, 'glass');
+      await damage(c, slotRecord('glass'));
       await mend('hsm', /Slot glass is tampered/, async (advice) => {
         const ofIntactSlot = await c.run(`strongroom operator rotate kek shares ${holders}`);
         assert.match(ofIntactSlot.err, /a token alone is not enough/);
@@ -165,11 +168,41 @@ export const smallCases: readonly Case<SmallCluster>[] = [
 
       await c.type('strongroom operator dual-control enable --slot shares');
       for (const slot of ['glass', 'shares']) {
-        await damageSlot(c, slot);
+        await damage(c, slotRecord(slot));
         await mend('hsm', new RegExp(`Slot ${slot} is tampered`), (advice) =>
           advice.run({ ROSTER: 'roster', COUNT: '2' }),
         );
       }
+    },
+  },
+  {
+    // As above.
+    name: 'a slot of shares is damaged after a ceremony',
+    checks: ['hsm'],
+    async play(c, mend) {
+      await c.start();
+      await c.configureHsm('first');
+      await c.type('strongroom operator slot add first --kind pkcs11');
+      await c.type('strongroom operator slot remove dev');
+      await c.type(
+        'strongroom operator slot add shares --kind shamir --key-shares 1 --key-threshold 1',
+      );
+      const CONFIG = c.local.node(1).configFile;
+      await c.type('strongroom ceremony script replace-custodian > first.yaml');
+      await c.type(
+        `strongroom ceremony rehearse first.yaml && strongroom ceremony run first.yaml -c ${CONFIG}`,
+      );
+
+      await c.type('strongroom operator rotate root');
+      await damage(c, catchUpRecord(2));
+      await mend('hsm', /Slot shares is tampered/, (advice) =>
+        advice.says(/ceremony run/).run({ CONFIG }),
+      );
+
+      await damage(c, slotRecord('shares'));
+      await mend('hsm', /Slot shares is tampered/, (advice) =>
+        advice.says(/start a new chain/).run(),
+      );
     },
   },
   {
