@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Loopback, type NodeProcess } from '../../chaos/index.ts';
+import { rethrowUnless } from '../../src/lib/index.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { hasHvac, PYTHON } from '../harness/python-modules.ts';
@@ -220,9 +221,15 @@ test('quiet watches stay open, and report the age', async () => {
 
 test('replicas that are killed serve again after key rotations, and their state is no younger', async () => {
   await using client = await cluster.client({ addresses: [east.ready.apiAddress] });
-  await client.call('seal.rotateKeyring', {});
-  await client.call('seal.rotateRoot', {});
-  await client.call('seal.rotateKek', { slot: 'hsm' });
+  // A node drops its link to a leader that is silent for three seconds, and no client repeats a rotation by itself.
+  const rotate = (call: () => Promise<unknown>) =>
+    call().catch((error: unknown) => {
+      rethrowUnless(error, ['replication.outcome-unknown', 'raft.outcome-unknown']);
+      return call();
+    });
+  await rotate(() => client.call('seal.rotateKeyring', {}));
+  await rotate(() => client.call('seal.rotateRoot', {}));
+  await rotate(() => client.call('seal.rotateKek', { slot: 'hsm' }));
   await ok(east, 'POST secret/data/rotated', { data: { n: 8 } });
   await Promise.all(west.map((node) => node.stop('SIGKILL')));
   await Promise.all(west.map((node) => node.start()));
