@@ -63,7 +63,7 @@ test.runIf(hasModules).each(releases)('Python recovers the backups of release %s
   for (const file of files) {
     const { status, stdout, stderr, lines } = recover(join(folder, file), shares.slice(1));
     expect(status).toBe(hasSealWrap ? 3 : 0);
-    expect(stderr).not.toMatch(/^Cannot(?!.*'bank\/db.*seal-wrapped)/m);
+    expect(stderr).not.toMatch(/^Cannot(?!.*'(?:bank|safe)\/db.*seal-wrapped)/m);
     const hasMac = readFileSync(join(folder, file)).includes('authentication');
     expect(stderr).toContain(hasMac ? 'is authentic.' : 'is not authenticated');
     for (const secret of secrets) expect(lines).toContainEqual(expect.objectContaining(secret));

@@ -20,8 +20,8 @@ const present = programIn('.');
 const BEFORE_KEY_RECORDS = '7405ab97';
 /** The last release with an older data format, so that an upgrade from it has something to finish. */
 const BEFORE_THIS_FORMAT = '322c15bc7';
-/** The oldest release that a cluster can go back to. */
-const OLDEST_ROLLBACK = '0b370333e';
+/** The releases that a cluster can go back to: 0.2.0 and all later ones. */
+const ROLLBACKS = releases.slice(releases.indexOf('0b370333e'));
 
 /** Starts a cluster of a release, with a load from its client and this one. */
 async function startRelease(release: string, config: Partial<NodeConfigInput> = {}) {
@@ -93,9 +93,7 @@ async function expectUpdate(running: Running): Promise<void> {
     .toEqual([]);
 }
 
-test.each(
-  releases.filter((release) => release !== BEFORE_THIS_FORMAT && release !== OLDEST_ROLLBACK),
-)(
+test.each(releases.filter((release) => !ROLLBACKS.includes(release)))(
   'a cluster of release %s is updated node by node under load, without a failed request or a lost write',
   async (release) => expectUpdate(await startRelease(release)),
 );
@@ -132,9 +130,13 @@ async function expectUpdateAndRollback(release: string) {
   return { running, operator };
 }
 
-test('a cluster of 0.2.0 goes up and down under load, and loses nothing that a new leader did', async () => {
-  await expectUpdateAndRollback(OLDEST_ROLLBACK);
-}, 1_200_000);
+test.each(ROLLBACKS.filter((release) => release !== BEFORE_THIS_FORMAT))(
+  'a cluster of release %s goes up and down under load, and loses nothing that a new leader did',
+  async (release) => {
+    await expectUpdateAndRollback(release);
+  },
+  1_200_000,
+);
 
 test('a cluster of the previous data format goes up, down and up again under load, and finishes its upgrade', async () => {
   const { running, operator } = await expectUpdateAndRollback(BEFORE_THIS_FORMAT);

@@ -10,11 +10,12 @@ import { runWithConsent } from './recording/dual-control.ts';
 import { readKmipObjects } from './recording/kmip-objects.ts';
 import { RecordedNode, type RecordedNodeOptions } from './recording/recorded-node.ts';
 import { LAST_WRITE, recordingOf, replay } from './recording/recording.ts';
-import { command, nameOf } from './recording/steps.ts';
+import { command, hasSucceeded, nameOf } from './recording/steps.ts';
 import { releases, unpacked } from './releases.ts';
 
 describe.each(releases)('what a node of release %s stored', (release) => {
-  const { atMs, kept, hsm, shares, backups, read, kmip, hasDualControl } = recordingOf(release);
+  const { deleted = [], replaced, ...recording } = recordingOf(release);
+  const { atMs, kept, hsm, shares, backups, read, kmip, hasDualControl } = recording;
   const lastWrite = command(`kv get -f a ${LAST_WRITE}`);
 
   async function open(use: RecordedNodeOptions['hsm']): Promise<RecordedNode> {
@@ -28,6 +29,14 @@ describe.each(releases)('what a node of release %s stored', (release) => {
   async function restore(node: RecordedNode, backup: string | undefined): Promise<void> {
     const step = command(`operator snapshot restore --yes {folder}/${backup}`);
     await (hasDualControl ? runWithConsent(node, shares, step) : node.must(step));
+  }
+
+  async function expectUndeleted(node: RecordedNode): Promise<void> {
+    for (const item of deleted) {
+      for (const { step } of item.read) expect(await node.run(step)).not.toSatisfy(hasSucceeded);
+      await node.must(item.undo);
+      expect(withoutExceptions(release, await replay(item.read, node))).toEqual([]);
+    }
   }
 
   test('is unsealed by its key shares', async () => {
@@ -63,6 +72,8 @@ describe.each(releases)('what a node of release %s stored', (release) => {
       expect(withoutExceptions(release, await found())).toEqual([]);
     });
 
+    test.runIf(deleted.length > 0)('has deleted items that come back', () => expectUndeleted(node));
+
     test('has an audit log whose chain goes on', async () => {
       const verify = command('audit verify --node voter-1 {folder}/audit.log');
       expect(await node.run(verify)).toMatchObject({ status: 0 });
@@ -94,6 +105,18 @@ describe.each(releases)('what a node of release %s stored', (release) => {
     },
   );
 
+  test.runIf(softHsmInstalled).each(replaced ? [replaced] : [])(
+    'has a restore that can be taken back',
+    async (state) => {
+      await using node = await open(hsm);
+      await node.untilUnsealed();
+      for (const { step } of state.read) expect(await node.run(step)).not.toSatisfy(hasSucceeded);
+      await runWithConsent(node, shares, state.undo);
+      expect(withoutExceptions(release, await replay(state.read, node))).toEqual([]);
+      expect(await node.run(lastWrite)).not.toSatisfy(hasSucceeded);
+    },
+  );
+
   test.runIf(softHsmInstalled).each(backups)('comes back from its backup in %s', async (backup) => {
     await using node = await open(hsm);
     await node.untilUnsealed();
@@ -111,8 +134,11 @@ describe.each(releases)('what a node of release %s stored', (release) => {
     expect(await node.run(lastWrite)).not.toMatchObject({ status: 0 });
     // This secret id has a number of uses. A restore drops it, because it may have been used up since.
     const dropped = /^approle\.(?:list|lookup)SecretId|approle\/role\/mine\/secret-id\//;
-    const lasting = read.filter(({ step }) => !dropped.test(nameOf(step)));
+    // The restore has also added a replaced state to the deleted items.
+    const changed = [dropped, /^deleted\.list$|sys\/deleted\/items/];
+    const lasting = read.filter(({ step }) => !changed.some((one) => one.test(nameOf(step))));
     expect(withoutExceptions(release, await replay(lasting, node))).toEqual([]);
     expect(kmip && (await readKmipObjects(node))).toEqual(kmip);
+    await expectUndeleted(node);
   });
 });

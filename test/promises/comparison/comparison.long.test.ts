@@ -24,7 +24,7 @@ function baseline(release: string, from: number) {
 }
 
 describe.runIf(softHsmInstalled)('random policies, roles, settings and commands', () => {
-  test.each(releases.slice(-2))(
+  test.each(releases.slice(releases.indexOf('0b370333e')))(
     `mean what they did in release %s, after the upgrade and after going back (seed ${seed})`,
     async (release) => {
       const found = await compare(await baseline(release, seed), {

@@ -13,11 +13,12 @@ import { readKmipObjects, storeKmipObjects } from './kmip-objects.ts';
 import { installPlugin, storeMarkedFeatures } from './marked-features.ts';
 import { storeObjects } from './objects.ts';
 import { RecordedNode } from './recorded-node.ts';
-import { type Exchange, LAST_WRITE, type Recording } from './recording.ts';
+import { LAST_WRITE, type Recording } from './recording.ts';
 import { fillingRequests, fillingRequestsWithServers, usingRequests } from './requests.ts';
 import { recordStatuses, type Statuses } from './statuses.ts';
-import { type Answer, command, hasSucceeded, nameOf, type Step } from './steps.ts';
+import { type Answer, command, type Exchange, hasSucceeded, nameOf, type Step } from './steps.ts';
 import { inCommon } from './still-fits.ts';
+import { storeDeletedItems, storeReplacedState } from './undoable.ts';
 
 export interface Recorded {
   readonly recording: Recording;
@@ -62,6 +63,9 @@ export async function record(root: string, offered: Facts): Promise<Recorded> {
     return exchanges;
   };
   const filled = await fill(...fillingCommands, ...fillingRequests);
+  // The restore comes first, because it would drop the objects that have a number of uses.
+  const replaced = await storeReplacedState(node);
+  const deleted = await storeDeletedItems(node);
   const reads = await storeObjects(new Map(outside.places), node.kept, fill);
   await fill(...fillingRequestsWithServers);
   const marked = await storeMarkedFeatures(node, shares, { options, knot, pebble });
@@ -105,6 +109,8 @@ export async function record(root: string, offered: Facts): Promise<Recorded> {
     read: exchanges,
     kmip,
     hasDualControl: true,
+    deleted,
+    replaced,
   } as const;
   const statuses = await recordStatuses({ ...options, hsm: 'seal' }, filled, first.facts);
   return { recording, statuses, files, facts: first.facts, refused };

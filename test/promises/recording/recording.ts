@@ -1,12 +1,8 @@
 import { unpacked } from '../releases.ts';
 import type { RecordedNode, RecordedNodeOptions } from './recorded-node.ts';
-import { type Answer, nameOf, type Step } from './steps.ts';
+import { type Exchange, nameOf } from './steps.ts';
 import { misfits } from './still-fits.ts';
-
-export interface Exchange {
-  readonly step: Step;
-  readonly answer: Answer;
-}
+import type { Undoable } from './undoable.ts';
 
 /** What a release was asked and answered. It contains its steps, so the lists of steps may change for later releases. */
 export interface Recording {
@@ -25,6 +21,10 @@ export interface Recording {
   /** What `readKmipObjects` returned, if the release serves KMIP. */
   readonly kmip?: Readonly<Record<string, string>>;
   readonly hasDualControl?: boolean;
+  /** Deleted items that wait for their purge. */
+  readonly deleted?: readonly Undoable[];
+  /** The state that a restore has replaced. */
+  readonly replaced?: Undoable;
 }
 
 /** The secret that was written after the backups, just before the node was killed. No step reads its mount. */

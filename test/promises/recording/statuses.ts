@@ -6,8 +6,8 @@ import { existsSync } from 'node:fs';
 import type { Facts } from '../interfaces/index.ts';
 import { recordedFile, unpacked } from '../releases.ts';
 import { RecordedNode, type RecordedNodeOptions } from './recorded-node.ts';
-import { type Exchange, replay } from './recording.ts';
-import { type Answer, http, nameOf, type Step } from './steps.ts';
+import { replay } from './recording.ts';
+import { type Answer, type Exchange, http, nameOf, type Step } from './steps.ts';
 
 export type Statuses = readonly (readonly [Step, Answer['status']])[];
 

@@ -30,6 +30,11 @@ export interface Answer {
   readonly out: unknown;
 }
 
+export interface Exchange {
+  readonly step: Step;
+  readonly answer: Answer;
+}
+
 /** The ways in which programs reach a node. */
 export interface Ways {
   readonly address: string;
