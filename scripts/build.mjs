@@ -15,7 +15,7 @@
 // folder can't be written (`src/cli/compile-cache.ts`). Code that a start doesn't need, such as the clients for
 // databases, is imported where it is used, and the message types of the protocol are created on first use.
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -25,6 +25,7 @@ import { buildEveryday } from './build-everyday.mjs';
 import { commitOf, identityOf, sourceDateOf } from './build-identity.mjs';
 import { packageIn, packagesOf, sbomOf, textOf } from './licences.mjs';
 import { LIBRARIES } from './native-code.mjs';
+import { isCurrent } from './native-modules.mjs';
 
 const project = fileURLToPath(new URL('..', import.meta.url));
 const { values: flags } = parseArgs({
@@ -157,7 +158,7 @@ async function buildRelease() {
   inputs.push(...(await buildConsole(join(dist, 'console'))));
   for (const [name, file] of Object.entries(LIBRARIES)) {
     const target = join(dist, `native/${process.platform}-${process.arch}/${name}.node`);
-    if (existsSync(join(project, file))) cpSync(join(project, file), target);
+    if (isCurrent(join(project, file))) cpSync(join(project, file), target);
   }
   listComponents(dist, inputs);
 }

@@ -3,5 +3,4 @@ export function compileLibrary(
   name: string,
   file: string,
   compiler?: readonly string[],
-  arch?: string,
 ): Promise<void>;

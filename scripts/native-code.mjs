@@ -36,14 +36,14 @@ const COMMON = [
 /**
  * @param name a key of `LIBRARIES`.
  * @param file the library's absolute path. Its folder must exist.
- * @param compiler the compiler's command, and `arch` the processor for which it compiles.
+ * @param compiler the compiler's command.
  * @throws Error with the compiler's output.
  */
-export async function compileLibrary(name, file, compiler = ['c++'], arch = process.arch) {
+export async function compileLibrary(name, file, compiler = ['c++']) {
   const folder = mkdtempSync(join(dirname(file), 'compiling-'));
   const compile = (...args) => run([...compiler, ...args]);
   try {
-    const units = await UNITS[name](folder, arch);
+    const units = await UNITS[name](folder);
     const compiled = await Promise.allSettled(
       // Many sources are compiled as one, which is much faster.
       units.map(async ({ files, flags }, at) => {
@@ -91,22 +91,20 @@ function pkcs11Units() {
   return ['dl', 'common', 'main'].map((name) => ({ files: [`${PKCS11}/src/${name}.cpp`], flags }));
 }
 
-/** Writes the patched sources into the folder, where the compiler looks first. */
-async function levelDbUnits(folder, arch) {
-  for (const name of ['db/db_impl.cc', 'db/version_set.cc'])
-    cpSync(join(project, LEVELDB, name), join(folder, name));
+/** Writes the patched sources into the folder. */
+async function levelDbUnits(folder) {
+  cpSync(join(project, LEVELDB), folder, { recursive: true });
+  cpSync(join(project, LEVEL, 'binding.cc'), join(folder, 'binding.cc'));
   const patch = join(project, 'scripts/leveldb.patch');
   await run(['patch', '--force', '--fuzz=0', '-p1', `--directory=${folder}`, `--input=${patch}`]);
   const flags = [
     ...'-DLEVELDB_PLATFORM_POSIX -DOS_LINUX -DSNAPPY -DHAVE_CONFIG_H'.split(' '),
-    ...[LEVELDB, `${LEVELDB}/include`, `${SNAPPY}/linux`, `${SNAPPY}/snappy`].map(
+    ...[folder, `${folder}/include`, `${SNAPPY}/linux`, `${SNAPPY}/snappy`].map(
       (one) => `-I${one}`,
     ),
     '-Inode_modules/napi-macros',
   ];
-  // This file first checks that the processor has the instruction for CRC-32C.
   const checksums = 'port/port_posix_sse.cc';
-  const sse = arch === 'x64' ? ['-msse4.2', '-DLEVELDB_PLATFORM_POSIX_SSE'] : [];
   // It can't be compiled together with the other files of its folder, because both define `once`.
   const systemCalls = 'util/env_posix.cc';
   const gyp = readFileSync(join(project, LEVEL, 'deps/leveldb/leveldb.gyp'), 'utf8');
@@ -118,9 +116,9 @@ async function levelDbUnits(folder, arch) {
   return [
     { files: ['db/db_impl.cc', ...below('db'), systemCalls], flags },
     { files: below('table', 'util', 'port'), flags },
-    { files: [`${LEVEL}/binding.cc`], flags },
+    { files: ['binding.cc'], flags },
     { files: snappy, flags },
-    { files: [checksums], flags: [...flags, ...sse] },
+    { files: ['scripts/leveldb-crc32c.cc'], flags },
   ];
 }
 

@@ -13,7 +13,8 @@ const tools = [
 /** The packages whose install scripts may run. */
 const ownScripts = ['@bufbuild/buf', '@swc/core', 'esbuild'];
 const WITHOUT = {
-  leveldb: 'nodes with many secrets are slower, and an overwritten value may come back',
+  leveldb:
+    'nodes with many secrets are slower, and a damaged disk or a compaction may bring an old value back',
   pkcs11: 'no HSM can be used',
   allocator: 'nodes return less memory to the system',
 };
@@ -55,12 +56,16 @@ export async function compileNativeCode(say) {
   }
 }
 
-function isCurrent(file) {
-  return existsSync(`${file}.recipe`) && readFileSync(`${file}.recipe`, 'utf8') === recipe();
+/** Whether a library was compiled from the present sources. */
+export function isCurrent(file) {
+  return (
+    [file, `${file}.recipe`].every(existsSync) &&
+    readFileSync(`${file}.recipe`, 'utf8') === recipe()
+  );
 }
 
 function recipe() {
-  const files = ['native-code.mjs', 'leveldb.patch', 'allocator.cc'];
+  const files = ['native-code.mjs', 'leveldb.patch', 'leveldb-crc32c.cc', 'allocator.cc'];
   const texts = files.map((file) => readFileSync(new URL(file, import.meta.url), 'utf8'));
   return createHash('sha256').update(texts.join()).digest('hex');
 }

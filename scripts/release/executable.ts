@@ -27,7 +27,7 @@ export async function compileFor({ arch, gnu }: NonNullable<Platform['linux']>):
     '-UNDEBUG',
   ];
   for (const name of Object.keys(LIBRARIES))
-    await compileLibrary(name, join(folder, `${name}.node`), zig, arch);
+    await compileLibrary(name, join(folder, `${name}.node`), zig);
   // The library with which game days disturb the clocks and disks of local nodes.
   const shim = `dist-chaos/native/linux-${arch}/node-faults.so`;
   mkdirSync(dirname(shim), { recursive: true });

@@ -86,7 +86,13 @@ export { Late } from './late.ts';
 export { isInvalidToken, type Life, Lifetime, type LifetimePorts } from './lifetime.ts';
 export { type BudgetedCache, memoryBudget } from './memory-budget.ts';
 export { namedSome } from './named-some.ts';
-export { allowUnpackingIn, loadLevelDb, loadNative, nativeFault } from './native-code.ts';
+export {
+  allowUnpackingIn,
+  levelDbPatch,
+  loadLevelDb,
+  loadNative,
+  nativeFault,
+} from './native-code.ts';
 export { nearestWord, unknownWord } from './nearest-word.ts';
 export { addressOfPeer, isNetwork, Networks, type Reach } from './networks.ts';
 export { type Notice, noticeIn, type OnNotice, outageAgeMs, reportNotice } from './notice.ts';

@@ -18,6 +18,16 @@ type Library = keyof typeof LIBRARIES;
 /** The variable in which a process tells its children where native code can be unpacked. */
 export const UNPACK_VARIABLE = 'STRONGROOM_UNPACK_DIR';
 
+/** What `scripts/leveldb.patch` makes the library report. */
+const PATCH_LEVEL = 2;
+
+export interface LevelDbPatch {
+  /** The level that the running library reports, or 0 if it reports none. */
+  readonly level: number;
+  /** Why it lacks fixes that this program relies on; undefined if it has them all. */
+  readonly fault: string | undefined;
+}
+
 const loaded = new Map<Library, object>();
 
 /**
@@ -41,10 +51,19 @@ export function nativeFault(name: Library): string | undefined {
   }
 }
 
-/** Loads our LevelDB, or else the one of `classic-level`, which uses the same files but is slower with a large state. */
+/** Loads our LevelDB, or else the one of `classic-level`, which uses the same files but lacks our fixes. */
 export function loadLevelDb(): object {
   if (isExecutable || nativeFault('leveldb') === undefined) return loadNative('leveldb');
   return createRequire(import.meta.url)('classic-level/binding.js') as object;
+}
+
+/** Queries the library itself, because a file in the right location may be another build. */
+export function levelDbPatch(): LevelDbPatch {
+  const fault = nativeFault('leveldb');
+  if (fault !== undefined) return { level: 0, fault };
+  const { patchLevel: level = 0 }: { readonly patchLevel?: number } = loadNative('leveldb');
+  if (level >= PATCH_LEVEL) return { level, fault: undefined };
+  return { level, fault: `its library has patch level ${level} instead of ${PATCH_LEVEL}` };
 }
 
 /** Names the last resort for machines whose temporary folders are read-only, or mounted with `noexec`. */

@@ -1,3 +1,4 @@
+export { levelDbPatch } from '../lib/index.ts';
 export type { KeyRange } from './codec/records.ts';
 export { decodeTransaction, encodeTransaction } from './codec/transaction-codec.ts';
 export { lockDirectory } from './disk/directory-lock.ts';

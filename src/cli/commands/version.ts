@@ -1,4 +1,5 @@
 import {
+  levelDbPatch,
   listProgramFolder,
   nativeFault,
   packageFolder,
@@ -51,9 +52,10 @@ export const versionCommand: CommandTable = {
 function printVersion(cli: Cli): void {
   const [version, commit, node] = [programVersion(), sourceCommit(), process.versions.node];
   const hasConsole = listProgramFolder(new URL('dist/console/', packageFolder)).length > 0;
+  const levelDb = levelDbPatch();
   const faults = Object.entries({
     console: hasConsole ? undefined : 'it was not built',
-    'patched LevelDB': nativeFault('leveldb'),
+    'patched LevelDB': levelDb.fault,
     'PKCS#11': nativeFault('pkcs11'),
   });
   const builtIn = faults.filter(([, fault]) => fault === undefined).map(([part]) => part);
@@ -65,7 +67,14 @@ function printVersion(cli: Cli): void {
     ...missing.map((part) => `Missing: ${part}`),
   ];
   cli.print({
-    document: { version, node, commit: commit ?? '', builtIn, missing },
+    document: {
+      version,
+      node,
+      commit: commit ?? '',
+      builtIn,
+      missing,
+      levelDbPatchLevel: levelDb.level,
+    },
     table: () => `${lines.join('\n')}\n`,
   });
 }

@@ -1,6 +1,6 @@
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { diskRefused, failureOf } from './disk-failure.ts';
+import { diskRefused, failureOf, reasonOf } from './disk-failure.ts';
 import { LevelDb } from './level.ts';
 
 /** LevelDB options with small buffers, because nothing is ever stored in the lock's database. */
@@ -23,10 +23,11 @@ export async function lockDirectory(directory: string): Promise<AsyncDisposable 
       await db.open();
       return { [Symbol.asyncDispose]: () => db.close() };
     } catch (error) {
-      const failure = failureOf(error);
-      if (failure === 'held') return undefined;
-      if (failure === 'refused' || tries > 0) throw diskRefused(`lock ${directory}`, error);
-      await empty(directory);
+      if (failureOf(error) === 'held') return undefined;
+      const refusal = diskRefused(`lock ${directory}`, error);
+      // LevelDB takes the lock first. Any later failure concerns files that hold nothing and that nobody uses.
+      if (tries > 0 || reasonOf(error).includes('/LOCK: ')) throw refusal;
+      await empty(directory).catch(() => Promise.reject(refusal));
     }
   }
 }

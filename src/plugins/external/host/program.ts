@@ -1,7 +1,7 @@
 // Checks a plug-in's file, and starts it with as little of the node as possible.
 import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { constants, createReadStream } from 'node:fs';
+import { constants, createReadStream, existsSync } from 'node:fs';
 import { access, realpath, stat } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import type { Writable } from 'node:stream';
@@ -93,6 +93,15 @@ const WATCHDOG = `exec 3<&0
 (read -r _ <&3; rm -rf "$0"; kill -KILL 0) >/dev/null 2>&1 &
 exec "$@" </dev/null 3<&-`;
 
+/**
+ * Bubblewrap passes on what it inherits, and LevelDB without our patch leaves its files open across exec. The child
+ * lists its own descriptors, because a thread of the node may open another at any time. Dash can't close those above 9,
+ * and then starts nothing.
+ */
+const CLOSE_INHERITED = `for fd in /proc/self/fd/*; do
+  [ "\${fd##*/}" -gt 4 ] && [ -L "$fd" ] && eval "exec \${fd##*/}>&-"
+done`;
+
 const BACKEND = {
   VAULT_BACKEND_PLUGIN: '6669da05-b1c8-4f49-97d9-c8e5bed98e20',
   PLUGIN_PROTOCOL_VERSIONS: '5',
@@ -125,22 +134,22 @@ export function launch(how: Launch): ChildProcessWithoutNullStreams {
   };
   // Before 1.5, go-plugin ignores PLUGIN_UNIX_SOCKET_DIR, and creates its socket in the temporary folder.
   const env = { TMPDIR: sockets, ...Object.fromEntries(own), ...protocol };
-  const watched = (...before: string[]) => [
-    '-c',
-    WATCHDOG,
-    sockets,
-    ...before,
-    path,
-    ...plugin.args,
-  ];
+  const command = [path, ...plugin.args];
   const options = { cwd: sockets, detached: true };
-  if (readable === undefined) return spawn('/bin/sh', watched(), { ...options, env });
+  if (readable === undefined)
+    return spawn('/bin/sh', ['-c', WATCHDOG, sockets, ...command], { ...options, env });
   // The shell and bubblewrap run outside the sandbox, so variables such as PATH or LD_LIBRARY_PATH must not apply to
   // them. The values may be secrets, so bubblewrap reads them from a pipe, and not from its command line.
   const files = [...readOnly([...READABLE, ...readable, path]), '--bind', sockets, sockets];
-  const child = spawn('/bin/sh', watched(...SANDBOX, ...files, '--args', '4'), {
+  const sandbox = [...SANDBOX, ...files, ...'--unsetenv PATH --unsetenv SHLVL --args 4'.split(' ')];
+  const shell = existsSync('/bin/bash') ? '/bin/bash' : '/bin/sh';
+  const script = `${CLOSE_INHERITED}\n${WATCHDOG}`;
+  const child = spawn(shell, ['-c', script, sockets, ...sandbox, ...command], {
     ...options,
-    env: {},
+    // Under this name, Bash reads no start-up file.
+    argv0: '/bin/sh',
+    // Bash's default includes the current folder.
+    env: { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' },
     stdio: ['pipe', 'pipe', 'pipe', 'ignore', 'pipe'],
   });
   const variables = Object.entries(env).map(([name, value]) => `--setenv\0${name}\0${value}\0`);

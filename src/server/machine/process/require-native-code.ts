@@ -9,6 +9,7 @@ import {
   StrongroomError,
 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
+import { levelDbPatch } from '../../../store/index.ts';
 import { makeNamedFolder, type NodeConfig } from '../../config/index.ts';
 
 /**
@@ -47,10 +48,10 @@ function requireLevelDb(log: Logger): void {
     const message = `Cannot start: a node needs LevelDB, but ${errorMessage(error)}`;
     throw new StrongroomError('build.incomplete', message, { cause: error });
   }
-  const fault = nativeFault('leveldb');
+  const { level, fault } = levelDbPatch();
   if (fault === undefined) return;
   log.warn(
-    { fault },
-    "LevelDB lacks Strongroom's patch, so a node with many secrets writes up to 12 times as much, and an overwritten value may come back; install a release for this system",
+    { fault, patchLevel: level },
+    "LevelDB lacks Strongroom's patch, so a node with many secrets writes up to 12 times as much, and a damaged disk or a compaction may bring an old value back; install a release for this system",
   );
 }
