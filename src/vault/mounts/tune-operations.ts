@@ -107,6 +107,7 @@ function tuneOperation(
     pathTemplate: `${policyPaths[base]}/{path}/tune`,
     alsoAt: otherPathsOf(base, '/tune'),
     capability: 'update',
+    limitsGrowth: true,
     // Permission to change engines doesn't include auth methods.
     needsSudo: ({ path }) => namedMount(base, path).kind === 'auth',
     request: messages.tuneRequest,

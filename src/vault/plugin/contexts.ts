@@ -85,6 +85,8 @@ export interface ReadContext extends AuthorisedContext<StorageView> {
 }
 
 export interface WriteContext extends AuthorisedContext<StorageTransaction> {
+  /** How much the write may add to the state while a disk is nearly full; otherwise undefined. */
+  readonly growthBytesMax?: number | undefined;
   /** Runs on this node after the commit and before the response, for example to wake a duty. */
   afterCommit(task: () => void): void;
 }

@@ -141,6 +141,11 @@ export interface OperationOptions<
    * free space, change existing data or take permissions away.
    */
   readonly addsData?: boolean;
+  /**
+   * Whether such another write may add only a little (`GrowthGuard`). By default true, except for deletes, and for
+   * procedures, which may have changed another server before they store the result. Revocations declare false.
+   */
+  readonly limitsGrowth?: boolean;
   /** Each request creates something new, such as a certificate, so those with one path needn't queue. */
   readonly makesNew?: boolean;
   /**
@@ -233,6 +238,7 @@ export interface Operation extends OperationFace {
   /** The path of the engine's mount, from the value of the field `mount`. */
   mountPath(request: Payload): string;
   readonly addsData: boolean;
+  readonly limitsGrowth: boolean;
   readonly makesNew: boolean;
   readonly takesUse: boolean;
   readonly local: LocalUse<Payload> | undefined;
@@ -334,6 +340,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     mountPath: ({ mount }) =>
       options.auth === undefined ? String(mount) : authMountPath(String(mount)),
     addsData: options.addsData ?? (effect === 'write' && ADDING.has(options.capability)),
+    limitsGrowth: options.limitsGrowth ?? (options.capability !== 'delete' && !isProcedure(run)),
     makesNew: options.makesNew ?? false,
     takesUse: options.takesUse ?? false,
     local:
@@ -384,6 +391,10 @@ const ADDING: ReadonlySet<string> = new Set<OperationFace['capability']>([
   'create-or-update',
   'patch',
 ]);
+
+function isProcedure(run: Operation['run']): boolean {
+  return run.kind === 'procedure' || (run.kind === 'read' && run.procedure !== undefined);
+}
 
 function onlyReads(options: {
   readonly capability: OperationFace['capability'];

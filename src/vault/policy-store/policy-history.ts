@@ -84,7 +84,15 @@ export function addVersion(
   }: Pick<PolicyVersion, 'releases' | 'writtenBy'> & { readonly text: string | undefined },
   bytesMax = HISTORY_BYTES_MAX,
 ): void {
-  const isTooLarge = encodeRecord({ text, releases }).length > bytesMax;
+  // On a nearly full disk, old versions give way, so that the history can't keep a policy from being narrowed.
+  const limitBytes =
+    c.growthBytesMax === undefined
+      ? bytesMax
+      : Math.min(
+          bytesMax,
+          encodeRecord({ versions: storedVersions(c, name) }).length + c.growthBytesMax / 2,
+        );
+  const isTooLarge = encodeRecord({ text, releases }).length > limitBytes;
   const added: PolicyVersion = {
     version: (before.at(-1)?.version ?? 0) + 1,
     ...(text !== undefined && (isTooLarge ? { digest: hash('sha256', text) } : { text, releases })),
@@ -95,7 +103,7 @@ export function addVersion(
   let bytes = encodeRecord(added).length;
   for (const older of before.slice(1 - VERSIONS_MAX).reverse()) {
     bytes += encodeRecord(older).length;
-    if (bytes > Math.min(bytesMax, HISTORY_BYTES_MAX)) break;
+    if (bytes > Math.min(limitBytes, HISTORY_BYTES_MAX)) break;
     versions.unshift(older);
   }
   const deadline = text === undefined ? { expiresAtMs: c.nowMs + AFTER_DELETION_MS } : {};

@@ -122,7 +122,7 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
           about: 'Whether this write and later ones must have `cas`; absent: as before',
         },
       },
-      // Changing a policy can also take permissions away, so it must work while a disk is nearly full.
+      // Changing a policy can also take permissions away, so a nearly full disk only limits its growth.
       addsData: false,
       changed(c, { policy: text, cas, casRequired: required }, before, own) {
         if (own === ROOT_POLICY_NAME) throw isProtected('written');

@@ -99,6 +99,7 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
 
 /** The context of a handler in a transaction, with tasks that run after the commit. */
 export class WritingContext extends HandlerContext<StorageTransaction> {
+  growthBytesMax: number | undefined;
   #followUps: (() => void)[] | undefined;
 
   afterCommit(task: () => void): void {

@@ -19,6 +19,7 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { RunOutcome, TransactionRunner } from '../storage/transaction-runner.ts';
 import { issueToken, type LoginIssuer } from '../tokens/issue-token.ts';
 import { authorise, storedPaths } from './authorise.ts';
+import { GrowthGuard, type GrowthLimit } from './growth-guard.ts';
 import { HandlerContext, WritingContext } from './handler-context.ts';
 import { Proofs, type Proven } from './proofs.ts';
 import { openReceipt, type ReceiptOwner, scopedRequestId, sealReceipt } from './receipts.ts';
@@ -55,6 +56,7 @@ export class WriteRunner {
   readonly #latches = new KeyedMutex();
   readonly #quotas: QuotaGate | undefined;
   readonly #ids: StoredIds;
+  readonly #growth: GrowthGuard;
   readonly #proofs: Proofs;
   readonly #renewals: Renewals;
   readonly #handle: (request: VaultRequest) => Promise<VaultResponse>;
@@ -72,6 +74,7 @@ export class WriteRunner {
     this.#quotas = quotas;
     this.#handle = handle;
     this.#ids = new StoredIds(deps);
+    this.#growth = new GrowthGuard(deps.backend);
     this.#proofs = new Proofs(deps);
     this.#renewals = new Renewals(deps);
     this.#deps = deps;
@@ -110,8 +113,8 @@ export class WriteRunner {
       }
       if (requestId !== undefined && store.mayHaveForgotten(requestId, requestAgeMs))
         throw forgotten(resolved.operation.name);
-      const { run, name, addsData } = resolved.operation;
-      if (addsData) this.#deps.backend.requireDiskSpace?.();
+      const { run, name } = resolved.operation;
+      const limit = this.#growth.limitOf(resolved);
       if ('beforeCommit' in resolved) return await this.#login(resolved, requestId);
       switch (run.kind) {
         case 'write': {
@@ -121,6 +124,7 @@ export class WriteRunner {
             if (isAuthorised(resolved) && resolved.dependsOnStored)
               this.#reauthorise(resolved, storage);
             const known = new WritingContext(this.#deps, resolved, storage);
+            known.growthBytesMax = limit?.bytesMax;
             context = known;
             if (proven === undefined) return run.handle(known, resolved.payload);
             return proven.requireSame(storage).then(() => {
@@ -130,12 +134,13 @@ export class WriteRunner {
           };
           const { signal } = resolved.request;
           const receipt = this.#receiptMaker(resolved, requestId);
-          const outcome = await this.#runner.run<Payload>(work, { signal, requestId, receipt });
+          const options = { signal, requestId, receipt, admit: limit?.admit };
+          const outcome = await this.#runner.run<Payload>(work, options);
           context?.followUp();
           return this.#responseOf(outcome, resolved, requestId);
         }
         case 'procedure':
-          return await this.#runProcedure(resolved, run, requestId);
+          return await this.#runProcedure(resolved, run, requestId, limit);
         case 'read':
         case 'login':
         case 'node':
@@ -221,6 +226,7 @@ export class WriteRunner {
       signal: request.signal,
       requestId,
       receipt: this.#receiptMaker(resolved, requestId),
+      admit: resolved.issuing === undefined ? this.#growth.limitOf(resolved)?.admit : undefined,
     });
     return this.#responseOf(outcome, resolved, requestId);
   }
@@ -229,6 +235,7 @@ export class WriteRunner {
     resolved: AllowedRequest,
     run: Extract<BoundRun, { readonly kind: 'procedure' }>,
     requestId: Uint8Array | undefined,
+    limit: GrowthLimit | undefined,
   ): Promise<Payload> {
     const { request, operation } = resolved;
     const makeReceipt = this.#receiptMaker(resolved, requestId);
@@ -237,6 +244,7 @@ export class WriteRunner {
       const responseOf = options?.answer;
       const outcome = await this.#runner.run(work, {
         signal: request.signal,
+        admit: limit?.admit,
         ...(responseOf === undefined || makeReceipt === undefined
           ? {}
           : { requestId, receipt: (result) => makeReceipt(responseOf(result)) }),

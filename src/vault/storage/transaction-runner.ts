@@ -13,6 +13,8 @@ export interface RunOptions<T> {
   readonly requestId?: Uint8Array | undefined;
   /** The stored answer for retries with this request id. */
   readonly receipt?: ((result: T) => Uint8Array) | undefined;
+  /** Checks the finished transaction before it is proposed, and throws to refuse it. */
+  readonly admit?: ((transaction: Transaction) => void) | undefined;
 }
 
 export type RunOutcome<T> =
@@ -99,6 +101,7 @@ export class TransactionRunner {
     if (transaction.writes.length === 0 && transaction.requestId === undefined) {
       return { kind: 'done', result, revision: readAt };
     }
+    options.admit?.(transaction);
     const outcome = await this.#commit(transaction, options.signal);
     switch (outcome.kind) {
       case 'committed':

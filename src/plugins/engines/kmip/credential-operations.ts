@@ -127,6 +127,7 @@ export function credentialOperations(): readonly Operation[] {
       engine: 'kmip',
       pathTemplate: `${PATH}/revoke`,
       capability: 'update',
+      limitsGrowth: false,
       request: {
         ...inRole,
         serialNumber,

@@ -43,6 +43,7 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
           : 'Revokes a token; its children become orphans',
       ...byTokenOrAccessor(path),
       capability: 'update',
+      limitsGrowth: false,
       needsSudo: () => sudo,
       // If the token has already ended by itself, a script that revokes it has what it wants, as in Vault.
       doneWhen: { code: 'auth.bad-token', answer: { hadEnded: true } },
@@ -81,6 +82,7 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
       // A batch token is refused, which needs no leader.
       local: { by: 'caller', when: (_, { token = '' }) => isBatchToken(token) },
       capability: 'update',
+      limitsGrowth: false,
       http: { responseForm: 'nothing' },
       request: messages.selfRequest,
       response: messages.changeResponse,

@@ -7,6 +7,7 @@ export const deleteVersions = defineOperation({
   summary: 'Soft-deletes versions; they can be undeleted',
   pathTemplate: '{mount}/delete/{path}',
   capability: 'update',
+  limitsGrowth: false,
   engine: 'kv',
   request: messages.versionsRequest,
   response: messages.changeResponse,

@@ -58,6 +58,8 @@ export function acmeOperations(memory: Memory): readonly Operation[] {
       name: `pki.${name}`,
       summary,
       capability: 'update',
+      // All other requests continue with what these have created.
+      limitsGrowth: below === 'new-account' || below === 'new-order',
       makesNew: !below.includes('{'),
       request: { mount, ...directoryFields, ...named, jws },
       run: {
