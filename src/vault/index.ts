@@ -214,6 +214,11 @@ export type {
 } from './plugin/restored-secrets.ts';
 export type { PlainRequest, SecretGuard, SecretRef } from './plugin/secret-guard.ts';
 export type { Synced } from './plugin/synced.ts';
+export {
+  isOutsideOnlyAfter,
+  mayUseNodeIdentity,
+  requireNodeIdentity,
+} from './plugin/tenant-guards.ts';
 export { testedParameters } from './plugin/tested-parameters.ts';
 export type { TokenGrant } from './plugin/token-grant.ts';
 export { failedCheck, withCheck, wrongCredentials } from './plugin/wrong-credentials.ts';

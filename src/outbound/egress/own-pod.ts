@@ -1,12 +1,18 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { POD_ACCOUNT, savedText } from '../../lib/index.ts';
+import { POD_ACCOUNT, podApiServer, savedText } from '../../lib/index.ts';
 
-/** Whether a host is the API server of this pod's own cluster. Only that server may get the pod's token. */
-export function isOwnCluster(host: string): boolean {
-  const own = process.env['KUBERNETES_SERVICE_HOST'];
-  const name = host.replace(/^\[|\]$/g, '');
-  return name === own || /^kubernetes(?:\.default(?:\.svc(?:\.cluster\.local)?)?)?$/.test(name);
+const SERVICE_NAME = /^kubernetes(?:\.default(?:\.svc(?:\.cluster\.local)?)?)?$/;
+
+/**
+ * Whether an address is exactly the API server of this pod's own cluster. Only that server may get the pod's token.
+ * Another port may belong to another program, and a path or query would choose what is requested with the token.
+ */
+export function isOwnCluster(address: string): boolean {
+  const { href, host, hostname, port } = new URL(address);
+  if (href !== `https://${host}/`) return false;
+  const own = URL.parse(podApiServer() ?? '');
+  return host === own?.host || (SERVICE_NAME.test(hostname) && (port === '' || port === own?.port));
 }
 
 /**

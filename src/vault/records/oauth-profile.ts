@@ -21,7 +21,7 @@ export interface OAuthProfile {
   readonly jwtType: string;
   readonly clockSkewLeewayMs: number;
   readonly enabled: boolean;
-  /** Set if a tenant wrote the profile, so that its keys must not be fetched from the node's own machine. */
+  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly?: boolean;
 }
 

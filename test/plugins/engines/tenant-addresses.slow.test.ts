@@ -1,5 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Networks, type Payload } from '../../../src/lib/index.ts';
 import { aws, azure, cert, gcp, jwt, kubernetes, ldap } from '../../../src/plugins/auth/index.ts';
@@ -16,10 +18,10 @@ import { hasDirectory, startDirectory } from '../../harness/directory.ts';
 import { freePort } from '../../harness/free-port.ts';
 import { hasPostgres, startPostgres } from '../../harness/servers/postgres.ts';
 import { ISSUER } from '../../harness/signed-agents.ts';
+import { tenant, tenantOf } from '../../harness/tenant-of.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
 const nowMs = Date.now();
-const tenant = { namespace: 'tenant' };
 const login = { username: 'any', password: 'any' };
 const database = (pluginName: string, more: object) => ({
   operation: 'database.putConnection',
@@ -59,22 +61,6 @@ const servers: Readonly<
     request: { mount: 'ldap', url: `ldap://${host}:${port}`, binddn: 'cn=a', bindpass: 'b' },
   }),
 };
-
-/**
- * Creates the tenant with these mounts.
- * @returns a token of its administrator.
- */
-async function tenantOf(
-  v: VaultFixture,
-  mounts: readonly (readonly [path: string, type: string])[],
-): Promise<string> {
-  await v.call('namespace.create', { path: 'tenant' });
-  for (const [path, type] of mounts) await v.call('namespace.mount', { path, type }, tenant);
-  const policy =
-    'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
-  await v.call('policy.put', { name: 'all', policy }, tenant);
-  return (await v.call('token.create', { policies: ['all'] }, tenant)).token;
-}
 
 type Ask = (operation: string, request: Payload, more?: object) => Promise<unknown>;
 const part = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
@@ -142,13 +128,20 @@ const uses: Readonly<Record<string, (ask: Ask, address: string) => Promise<unkno
   },
 };
 
+/** A request without the fields that contain a text. */
+function without(text: string, request: Payload): Payload {
+  return Object.fromEntries(
+    Object.entries(request).filter(([, value]) => !JSON.stringify(value).includes(text)),
+  );
+}
+
 /** A server on this machine that only counts its connections. */
-async function startCounter() {
+async function startCounter(socketPath?: string) {
   const server = createServer((socket) => {
     counter.connections++;
     socket.destroy();
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await once(server.listen(socketPath ?? { port: 0, host: '127.0.0.1' }), 'listening');
   const { port } = server.address() as AddressInfo;
   const counter = { port, connections: 0, [Symbol.dispose]: () => void server.close() };
   return counter;
@@ -191,6 +184,23 @@ describe.each([
     counter.connections = 0;
     await use(by(v.rootToken), `https://127.0.0.1:${counter.port}`);
     expect(counter.connections).toBeGreaterThan(0);
+  });
+
+  const stored = Object.entries(uses).filter(([name]) => !/test of|revocation list/.test(name));
+  it.each(stored)('by %s, whoever changes other fields afterwards', async (_, use) => {
+    /** Repeats each write of the address as `editor`, without the address. */
+    const connects = async (author: string, editor: string) => {
+      using counter = await startCounter();
+      const address = `https://127.0.0.1:${counter.port}`;
+      await use(async (operation, request, more) => {
+        await v.codeOf(operation, request, { ...tenant, token: author, ...more });
+        if (JSON.stringify(request).includes(address))
+          await v.call(operation, without(address, request), { ...tenant, token: editor });
+      }, address);
+      return counter.connections > 0;
+    };
+    expect(await connects(v.rootToken, token)).toBe(true);
+    expect(await connects(token, v.rootToken)).toBe(networks.length > 0);
   });
 });
 
@@ -245,6 +255,64 @@ describe('an administrator of a tenant', () => {
     expect(counter.connections).toBeGreaterThan(before);
   });
 
+  // RabbitMQ takes no request without its address.
+  const merging = Object.entries(servers).filter(([name]) => name !== 'RabbitMQ');
+  it.each(merging)(
+    'has an exception for %s only at an address that the operator has sent',
+    async (name, to) => {
+      using granted = await startCounter();
+      using other = await startCounter();
+      const write = async (port: number, author: string, editor: string) => {
+        const { operation, request } = to('127.0.0.1', port);
+        const named = 'name' in request ? { ...request, name: name.toLowerCase() } : request;
+        const unverified = name === 'AWS' ? named : { ...named, verifyConnection: false };
+        await v.call(operation, unverified, { ...tenant, token: author });
+        granted.connections = 0;
+        await v.codeOf(operation, without('127.0.0.1', named), { ...tenant, token: editor });
+      };
+      await write(granted.port, v.rootToken, token);
+      expect(granted.connections).toBeGreaterThan(0);
+      await write(other.port, token, v.rootToken);
+      expect(other.connections).toBe(0);
+    },
+  );
+
+  it('cannot use an exception as another user of the database', async () => {
+    using own = await startCounter();
+    const connectionUrl = `postgresql://{{username}}:{{password}}@127.0.0.1:${own.port}/any`;
+    const { operation, request } = database('postgresql-database-plugin', {
+      name: 'bound',
+      connectionUrl,
+    });
+    await v.call(operation, { ...request, verifyConnection: false }, tenant);
+    const changed = v.call(operation, { ...request, username: 'postgres' }, { ...tenant, token });
+    await expect(changed).rejects.toThrow('may not connect');
+    expect(own.connections).toBe(0);
+  });
+
+  it('reaches no socket by MySQL, however it is spelled', async () => {
+    const path = `${tmpdir()}/mysql-${process.pid}.sock`;
+    using socket = await startCounter(path);
+    using port = await startCounter();
+    const put = (target: string | number, as: string) => {
+      const connectionUrl = `{{username}}:{{password}}@unix(${target})/`;
+      const { operation, request } = database('mysql-database-plugin', { connectionUrl });
+      return v.call(operation, request, { ...tenant, token: as });
+    };
+    for (const target of [path, relative('.', path), relative('.', `${path}.absent`), port.port])
+      await expect(put(target, token)).rejects.toThrow('may not connect');
+    expect(socket.connections + port.connections).toBe(0);
+    await expect(put(relative('.', path), v.rootToken)).rejects.toThrow('error verifying');
+    expect(socket.connections).toBeGreaterThan(0);
+  });
+
+  it('cannot hide the host of a directory behind a backslash', async () => {
+    using own = await startCounter();
+    const message = await ask('an LDAP directory', 'localhost\\@127.0.0.1', own.port);
+    expect(own.connections).toBe(0);
+    expect(message).toContain('may not connect');
+  });
+
   it.runIf(hasPostgres)('uses a server here once the node allows its address', async () => {
     await using db = await startPostgres();
     const allowAddresses = new Networks(['127.0.0.1/32']);
@@ -276,6 +344,7 @@ describe('an administrator of a tenant', () => {
       );
     await v.call('namespace.enableAuth', { path: 'people', type: 'ldap' }, tenant);
     expect((await configure(token)).warnings).toEqual([expect.stringContaining('may not connect')]);
+    await v.call('ldap.configure', { mount: 'people', userattr: 'cn' }, tenant);
     expect(await enter()).toBe('ldap.unavailable');
     expect((await configure(v.rootToken)).warnings).toEqual([]);
     expect(await enter()).toBe('auth.wrong-credentials');

@@ -3,6 +3,7 @@ import {
   changedFields,
   changeOf,
   eachAlone,
+  isOutsideOnlyAfter,
   type MessageOf,
   type MessageSpec,
   NamedRecords,
@@ -78,15 +79,25 @@ export function roleOperations(reader: CertificateReader): readonly Operation[] 
     roles.put({
       summary: 'Creates a role for certificates, or changes the given settings',
       requestFields: { ...changeOf(fields), ...tokenSettings, leaseMs: tokenSettings.ttlMs },
-      async changed({ caller }, request, before, name) {
+      async changed(c, request, before, name) {
         const own = changedFields(fields, request, before);
         await requireReachable(reader, own.certificate, own);
+        // Without an override, the certificates of this CA name the responders.
+        const addresses = [
+          own.ocspServersOverride.length > 0 ? 'ocspServersOverride' : 'certificate',
+        ] as const;
         // Clients send every setting back, with "" for a display name that they did not set.
         return {
           ...settingsFrom(request, before),
           ...own,
           displayName: own.displayName || name,
-          isOutsideOnly: caller.namespace.path !== '',
+          isOutsideOnly: isOutsideOnlyAfter(c, {
+            addresses,
+            boundTo: ['ocspEnabled', 'ocspServersOverride'],
+            request,
+            before,
+            after: own,
+          }),
         };
       },
       warnings: async ({ nowMs }, { certificate }) =>

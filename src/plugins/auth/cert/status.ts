@@ -28,7 +28,7 @@ export interface OcspSettings {
   readonly ocspThisUpdateMaxAgeMs?: number;
   /** PEM: certificates that may sign responses besides the certificate's own CA. */
   readonly ocspCaCertificates?: string;
-  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
+  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly?: boolean;
 }
 

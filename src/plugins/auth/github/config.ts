@@ -5,10 +5,12 @@ import {
   changedFields,
   changeOf,
   defineOperation,
+  isOutsideOnlyAfter,
   type MessageOf,
   type MessageSpec,
   MountRecords,
   type Operation,
+  type ProcedureContext,
   type ReadsMount,
   revision,
 } from '../../../vault/index.ts';
@@ -38,7 +40,7 @@ const fields = {
 const request = { mount: mountField, ...changeOf(fields), ...tokenSettings } as const;
 
 export interface LoginConfig extends MessageOf<typeof fields>, TokenSettings {
-  /** Whether a tenant's administrator wrote the configuration. It may then not lead to the node's own machine. */
+  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly: boolean;
 }
 
@@ -68,9 +70,8 @@ export function configOperations(outside: Reach): readonly Operation[] {
       run: {
         kind: 'procedure',
         async handle(c, input) {
-          const isOutsideOnly = c.caller.namespace.path !== '';
           const wantedIn = (storage: ReadsMount['storage']) =>
-            changedConfig(input, configOf({ storage, mount: c.mount }), isOutsideOnly);
+            changedConfig(c, input, configOf({ storage, mount: c.mount }));
           const { result: first } = await c.transact(wantedIn);
           const api = new GithubApi(
             { log: c.log, signal: asAbortSignal(c.signal) },
@@ -120,9 +121,9 @@ export function configOperations(outside: Reach): readonly Operation[] {
 
 /** Returns the configuration after a request. Its id is 0 if GitHub has to be asked. @throws StrongroomError */
 function changedConfig(
+  c: ProcedureContext,
   input: MessageOf<typeof request>,
   before: LoginConfig | undefined,
-  isOutsideOnly: boolean,
 ): LoginConfig {
   const own = changedFields(fields, input, before);
   if (!/^[\w-]+$/.test(own.organization))
@@ -136,5 +137,11 @@ function changedConfig(
     ? own.organizationId === before?.organizationId
     : baseUrl !== before?.baseUrl && !input.organizationId;
   const organizationId = isIdOutdated ? 0 : own.organizationId;
+  const isOutsideOnly = isOutsideOnlyAfter(c, {
+    addresses: ['baseUrl'],
+    request: input,
+    before,
+    after: { baseUrl },
+  });
   return { ...settingsFrom(input, before), ...own, baseUrl, organizationId, isOutsideOnly };
 }

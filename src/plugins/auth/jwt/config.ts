@@ -1,7 +1,7 @@
 import { createPublicKey } from 'node:crypto';
 import { invalidRequest } from '../../../lib/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
-import type { MessageSpec, Operation } from '../../../vault/index.ts';
+import { isOutsideOnlyAfter, type MessageSpec, type Operation } from '../../../vault/index.ts';
 import { mountConfig } from '../mount-config.ts';
 
 /** The kinds of records. They are stored on disk, so never renumber them. */
@@ -26,7 +26,7 @@ export interface JwtConfig {
   readonly oidcResponseTypes: readonly string[];
   /** The key that encrypts the login state, which the browser carries. */
   readonly stateKey: string;
-  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
+  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly: boolean;
 }
 
@@ -93,12 +93,17 @@ const configOfType = (auth: string) =>
     fields,
     http: { fixed },
     usual: USUAL,
-    checked(stored, { random, caller }) {
+    checked(stored, c, request, before) {
       requireValid(stored);
       return {
         ...stored,
-        stateKey: stored.stateKey || Buffer.from(random.bytes(32)).toString('base64'),
-        isOutsideOnly: caller.namespace.path !== '',
+        stateKey: stored.stateKey || Buffer.from(c.random.bytes(32)).toString('base64'),
+        isOutsideOnly: isOutsideOnlyAfter(c, {
+          addresses: ['oidcDiscoveryUrl', 'jwksUrl'],
+          request,
+          before,
+          after: stored,
+        }),
       };
     },
   });

@@ -1,7 +1,12 @@
 import { createPublicKey } from 'node:crypto';
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, type Payload } from '../../../lib/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
-import { type MessageSpec, pluginError, type WriteContext } from '../../../vault/index.ts';
+import {
+  isOutsideOnlyAfter,
+  type MessageSpec,
+  pluginError,
+  type WriteContext,
+} from '../../../vault/index.ts';
 import { mountConfig } from '../mount-config.ts';
 
 /** The kinds of records. They are stored on disk, so never renumber them. */
@@ -15,7 +20,7 @@ export interface KubernetesConfig {
   readonly issuer: string;
   readonly disableLocalCaJwt: boolean;
   readonly disableIssValidation: boolean;
-  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
+  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly: boolean;
 }
 
@@ -67,16 +72,23 @@ export const { read: configOf, operations: configOperations } = mountConfig<Kube
 /** @throws StrongroomError `request.invalid`, `kubernetes.bad-reviewer` */
 export function validConfig(
   input: KubernetesConfig,
-  { caller }: Pick<WriteContext, 'caller'>,
+  c: Pick<WriteContext, 'namespace' | 'caller'>,
+  request: Payload,
+  before?: KubernetesConfig,
 ): KubernetesConfig {
   const config = {
     ...input,
     kubernetesHost: withScheme(input.kubernetesHost),
     tokenReviewerJwt: input.tokenReviewerJwt.trim(),
-    isOutsideOnly: caller.namespace.path !== '',
   };
   check(config);
-  return config;
+  const isOutsideOnly = isOutsideOnlyAfter(c, {
+    addresses: ['kubernetesHost'],
+    request,
+    before,
+    after: config,
+  });
+  return { ...config, isOutsideOnly };
 }
 
 /** Adds "https://" to a host, because clients may leave out the scheme. */

@@ -168,7 +168,7 @@ async function requestApi(
   const address = safeAddress(`${config.kubernetesHost.replace(/\/$/, '')}/${path}`);
   if (address === undefined) throw new Error('The address does not use TLS');
   // The node's own token only goes to its own cluster, or whoever writes the configuration could steal it.
-  const isOwn = !config.disableLocalCaJwt && isOwnCluster(address.hostname);
+  const isOwn = !config.disableLocalCaJwt && isOwnCluster(config.kubernetesHost);
   const [ca, own] = isOwn ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file))) : [];
   const askAs = async (reviewer: string) => ({
     isOwnReviewer: reviewer === token,

@@ -32,6 +32,7 @@ export function testOperation(outside: Reach): Operation {
         const config = validConfig(
           { ...USUAL, ...changedFields(fields, request, undefined, USUAL) },
           c,
+          request,
         );
         const { kubernetesHost: host } = config;
         if (host === '') return { reviews: false };

@@ -10,7 +10,12 @@ import {
   urlsOf,
   warningsOfSettings,
 } from '../../../outbound/ldap/index.ts';
-import { isSameSecret, type MessageSpec, type Operation } from '../../../vault/index.ts';
+import {
+  isOutsideOnlyAfter,
+  isSameSecret,
+  type MessageSpec,
+  type Operation,
+} from '../../../vault/index.ts';
 import { mountConfig } from '../mount-config.ts';
 import {
   type RequestedSettings,
@@ -67,7 +72,7 @@ export interface LdapConfig extends Texts, Flags, DirectorySettings, TokenSettin
   readonly writtenBindpass: string;
   /** The next password while the vault changes it. It may already be valid. */
   readonly nextBindpass: string;
-  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
+  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly: boolean;
 }
 
@@ -156,7 +161,13 @@ const configFor = ({ isLenient, outside }: DirectoryRules) =>
         ...settingsFrom(request as RequestedSettings, before),
         // Attributes have no letter case, and clients compare what they read back with Vault's spelling.
         userattr: wanted.userattr.toLowerCase(),
-        isOutsideOnly: c.caller.namespace.path !== '',
+        isOutsideOnly: isOutsideOnlyAfter(c, {
+          addresses: ['url'],
+          boundTo: ['binddn'],
+          request,
+          before,
+          after: wanted,
+        }),
       };
       await requireValid(stored, isLenient);
       return stored;

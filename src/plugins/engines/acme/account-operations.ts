@@ -5,6 +5,7 @@ import {
   changedFields,
   changeOf,
   defineOperation,
+  isOutsideOnlyAfter,
   type MessageOf,
   type Operation,
   type ProcedureContext,
@@ -129,11 +130,17 @@ async function configure(
     throw invalidRequest('ca_cert must be a certificate in PEM');
   if ((id === '') !== (key === '') || !/^(?:[\w+/-]{2}[\w+/=-]*)?$/.test(key))
     throw invalidRequest('eab_kid and eab_hmac_key must be set together, the key in base64url');
+  const isOutsideOnly = isOutsideOnlyAfter(c, {
+    addresses: ['directoryUrl'],
+    request,
+    before,
+    after: config,
+  });
   await deps.prepareUse('acme', c.signal);
   const { openAccount } = await import('./authority.ts');
   const account = await openAccount(
     deps,
-    { ...config, isOutsideOnly: c.caller.namespace.path !== '' },
+    { ...config, isOutsideOnly },
     {
       known: isSameCa && id === '' ? before : undefined,
       binding: id === '' ? undefined : { id, key },

@@ -41,7 +41,7 @@ export interface AcmeDeps {
   readonly prepareUse: PrepareUse;
 }
 
-/** Whether a tenant's administrator wrote the settings. They may then not lead to the node's own machine. */
+/** Whether a tenant chose the addresses. They may then not lead to the node's own machine. */
 interface Limited {
   readonly isOutsideOnly: boolean;
 }

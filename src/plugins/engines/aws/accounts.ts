@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import type { AwsCredentials } from '../../../outbound/aws/index.ts';
-import { MountRecords, type ReadsMount } from '../../../vault/index.ts';
+import { MountRecords, type ReadsMount, requireNodeIdentity } from '../../../vault/index.ts';
 import type { KeyRotator, RotatingKey } from '../../account-rotation/index.ts';
 import { mountTokens } from '../../features/index.ts';
 import { ownKey } from '../own-key.ts';
@@ -22,6 +22,14 @@ export interface KnownRoot {
 
 /** @throws StrongroomError `request.invalid` */
 export function knownRoot(c: ReadsMount): KnownRoot {
+  const known = knownRootToRevoke(c);
+  if (known.key === undefined && known.tokens === undefined)
+    requireNodeIdentity(c.mount, 'access_key and secret_key');
+  return known;
+}
+
+/** Allows the node's identity in any namespace, so that leases which an earlier release issued with it are revoked. */
+export function knownRootToRevoke(c: ReadsMount): KnownRoot {
   const root = rootOf(c);
   if (root === undefined)
     throw invalidRequest('AWS is not configured: write config/root of this mount first');

@@ -1,4 +1,4 @@
-import { type Clock, invalidRequest, type Reach, StrongroomError } from '../../../lib/index.ts';
+import { type Clock, type Reach, StrongroomError } from '../../../lib/index.ts';
 import {
   type AwsCredentials,
   type AwsEndpoint,
@@ -56,10 +56,6 @@ export class AwsAccount {
   constructor(deps: AwsDeps, root: AwsRoot, key: AwsCredentials | undefined, tokens?: MountTokens) {
     this.#deps = deps;
     this.#root = root;
-    if (key === undefined && tokens === undefined && root.isOutsideOnly)
-      throw invalidRequest(
-        'Set access_key and secret_key: only the root namespace may use the identity of the node',
-      );
     let session: Promise<AwsCredentials> | undefined;
     this.#own = () => {
       if (key !== undefined) return Promise.resolve(key);

@@ -5,9 +5,11 @@ import {
   changedFields,
   changeOf,
   defineOperation,
+  isOutsideOnlyAfter,
   type MessageOf,
   type Operation,
   type ProcedureContext,
+  requireNodeIdentity,
   revision,
 } from '../../../vault/index.ts';
 import { checkPlan, orphanedKeyWarnings, planOf, wakeOfKey } from '../../account-rotation/index.ts';
@@ -106,6 +108,8 @@ async function putRoot(
   if (accessKey !== '' && settings.roleArn !== '')
     throw invalidRequest('Set either role_arn or access_key, not both');
   const key = accessKey === '' ? undefined : { id: accessKey, secret };
+  if (key === undefined && settings.roleArn === '')
+    requireNodeIdentity(mount, 'access_key and secret_key');
   const federation =
     settings.roleArn === ''
       ? undefined
@@ -121,7 +125,12 @@ async function putRoot(
     usernameTemplate:
       settings.usernameTemplate === DEFAULT_TEMPLATE ? '' : settings.usernameTemplate,
     account: '',
-    isOutsideOnly: c.caller.namespace.path !== '',
+    isOutsideOnly: isOutsideOnlyAfter(c, {
+      addresses: ['iamEndpoint', 'stsEndpoint'],
+      request: input,
+      before: before.root,
+      after: settings,
+    }),
     ...(federation && { identity: federation.identity }),
   };
   const credentials = key && { accessKey: key.id, secretKey: key.secret };

@@ -27,7 +27,7 @@ export const ONLY = 'config';
 export interface AwsRoot extends Omit<MessageOf<typeof rootFields>, 'accessKey'> {
   /** The number of the AWS account; "" if it is unknown. */
   readonly account: string;
-  /** Whether a tenant wrote the settings. They may then use neither the node's own machine nor its identity. */
+  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly: boolean;
   /** The identity in the tokens with which the vault assumes `roleArn`. */
   readonly identity?: MountIdentity;

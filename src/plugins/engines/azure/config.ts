@@ -15,6 +15,7 @@ import {
   MountRecords,
   type Operation,
   type ReadsMount,
+  requireNodeIdentity,
   revision,
 } from '../../../vault/index.ts';
 import {
@@ -98,6 +99,13 @@ export interface KnownAzure {
 
 /** @throws StrongroomError `request.invalid` */
 export function knownAzure(c: ReadsMount): KnownAzure {
+  const known = knownAzureToRevoke(c);
+  if (known.secret === undefined) requireNodeIdentity(c.mount, 'client_secret');
+  return known;
+}
+
+/** Allows the node's identity in any namespace, so that leases which an earlier release issued with it are revoked. */
+export function knownAzureToRevoke(c: ReadsMount): KnownAzure {
   const config = configs.read(c, ONLY);
   const secret = ownSecretAt(c)?.key;
   if (config === undefined || (secret === undefined && !config.useManagedIdentity))
@@ -164,6 +172,8 @@ export function configOperations(): readonly Operation[] {
               ? undefined
               : { id: `hint:${clientSecret.slice(0, 3)}`, secret: clientSecret };
           const key = providedKey ?? stored?.key;
+          if (config.useManagedIdentity)
+            requireNodeIdentity(c.mount, 'client_secret instead of use_managed_identity');
           check(config, key !== undefined, c.caller.namespace.path !== '');
           const isUnusable = key === undefined && !config.useManagedIdentity;
           // After a rotation only the vault knows its secret, and leases need it, so it is never dropped without another.
@@ -213,10 +223,10 @@ export function configOperations(): readonly Operation[] {
   ];
 }
 
-/** Validates the Azure configuration. A tenant may use neither the node's identity nor custom endpoints. */
+/** Validates the Azure configuration. A tenant may not name custom endpoints. */
 function check(config: AzureConfig, hasSecret: boolean, isTenant: boolean): void {
   const { tenantId, clientId, useManagedIdentity, customEndpoint } = config;
-  if (useManagedIdentity && (hasSecret || isTenant))
+  if (useManagedIdentity && hasSecret)
     throw invalidRequest(
       'use_managed_identity is allowed only in mounts of the root namespace that have no client_secret',
     );

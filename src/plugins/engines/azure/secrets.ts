@@ -21,7 +21,7 @@ import {
 import { issueForRole, slowCloud } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { type AzureDeps, AzureDirectory } from './azure-account.ts';
-import { kinds, knownAzure, secretIds } from './config.ts';
+import { kinds, knownAzure, knownAzureToRevoke, secretIds } from './config.ts';
 import {
   makePrincipal,
   type NewPrincipal,
@@ -100,7 +100,7 @@ function leaseOf<Data extends { readonly name: string }>(
     },
     async revoke({ mount, nowMs, transact }, { data }) {
       const { known, assigned } = await transact((storage) => ({
-        known: knownAzure({ storage, mount }),
+        known: knownAzureToRevoke({ storage, mount }),
         assigned: secretIds.read({ storage, mount }, data.name)?.id ?? '',
       }));
       const signal = AbortSignal.timeout(TIMEOUT_MS);

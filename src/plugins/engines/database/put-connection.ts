@@ -3,6 +3,7 @@ import {
   changedFields,
   changeOf,
   defineOperation,
+  isOutsideOnlyAfter,
   type MessageOf,
   type MessageSpec,
   type Operation,
@@ -157,7 +158,13 @@ async function put(
   const rotation = { ...planOf(wanted), isOff: wanted.disableAutomatedRotation };
   await checkPlan(rotation);
   const verifyConnection = request.verifyConnection ?? true;
-  const isOutsideOnly = c.caller.namespace.path !== '';
+  const isOutsideOnly = isOutsideOnlyAfter(c, {
+    addresses: ['connectionUrl', 'host', 'port'],
+    boundTo: ['plugin', 'external', 'username'],
+    request,
+    before: before && { ...before, ...before.details, username: known.root?.login.username },
+    after: { ...target, ...read.details, username: wantedLogin.username },
+  });
   const check = (one: Login) =>
     databases.check(kind, name, { details: read.details, isOutsideOnly }, one);
   checkNames(wanted.rootRotationStatements);

@@ -5,6 +5,7 @@ import {
   changedFields,
   changeOf,
   defineOperation,
+  isOutsideOnlyAfter,
   type MessageOf,
   type MessageSpec,
   MountRecords,
@@ -42,7 +43,7 @@ const fields = {
 } as const satisfies MessageSpec;
 
 export interface GithubConfig extends MessageOf<typeof fields> {
-  /** Whether a tenant's administrator wrote the configuration. It may then not lead to the node's own machine. */
+  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly: boolean;
 }
 
@@ -71,9 +72,15 @@ export function configOperations(): readonly Operation[] {
       run: {
         kind: 'write',
         handle(c, request) {
-          const config = changedFields(fields, request, configs.read(c, ONLY));
+          const before = configs.read(c, ONLY);
+          const config = changedFields(fields, request, before);
           check(config);
-          const isOutsideOnly = c.caller.namespace.path !== '';
+          const isOutsideOnly = isOutsideOnlyAfter(c, {
+            addresses: ['baseUrl'],
+            request,
+            before,
+            after: config,
+          });
           configs.write(c, [ONLY], { ...config, isOutsideOnly });
           return {};
         },

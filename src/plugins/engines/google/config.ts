@@ -16,6 +16,7 @@ import {
   MountRecords,
   type Operation,
   type ReadsMount,
+  requireNodeIdentity,
   revision,
 } from '../../../vault/index.ts';
 import {
@@ -91,6 +92,13 @@ export interface KnownGoogle {
 
 /** @throws StrongroomError `request.invalid` */
 export function knownGoogle(c: ReadsMount): KnownGoogle {
+  const known = knownGoogleToRevoke(c);
+  if (known.key === undefined) requireNodeIdentity(c.mount, 'credentials');
+  return known;
+}
+
+/** Allows the node's identity in any namespace, so that leases which an earlier release issued with it are revoked. */
+export function knownGoogleToRevoke(c: ReadsMount): KnownGoogle {
   const config = configs.read(c, ONLY);
   const key = ownKeyAt(c)?.key;
   if (config === undefined || (key === undefined && !config.useInstanceIdentity))
@@ -129,6 +137,8 @@ export function configOperations(): readonly Operation[] {
           const config = changedFields(readableFields, request, configs.read(c, ONLY));
           const stored = ownKeyAt(c);
           const key = credentials === '' ? stored?.key : issuedKeyIn(credentials);
+          if (config.useInstanceIdentity)
+            requireNodeIdentity(c.mount, 'credentials instead of use_instance_identity');
           check(config, key, c.caller.namespace.path !== '');
           await checkPlan(planOf(config));
           const dueAtMs = key === undefined ? 0 : await ownKeyDueMs(config, c.nowMs);
@@ -162,10 +172,10 @@ export function issuedKeyIn(json: string): IssuedKey {
   return { id: keyId, secret: json };
 }
 
-/** Validates the Google configuration. A tenant may use neither the node's identity nor other servers. */
+/** Validates the Google configuration. A tenant may not name other servers. */
 function check(config: GoogleConfig, key: IssuedKey | undefined, isTenant: boolean): void {
   const { useInstanceIdentity, customEndpoint } = config;
-  if (useInstanceIdentity && (key !== undefined || isTenant))
+  if (useInstanceIdentity && key !== undefined)
     throw invalidRequest(
       'use_instance_identity is allowed only in mounts of the root namespace that have no credentials',
     );

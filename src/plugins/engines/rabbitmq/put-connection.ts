@@ -1,6 +1,7 @@
 import { invalidRequest, randomLetters } from '../../../lib/index.ts';
 import {
   defineOperation,
+  isOutsideOnlyAfter,
   type MessageOf,
   type MessageSpec,
   type Operation,
@@ -113,7 +114,13 @@ async function put(connected: Brokers, c: ProcedureContext, input: MessageOf<typ
     usernameTemplate: input.usernameTemplate,
     passwordPolicy: input.passwordPolicy,
     rotation,
-    isOutsideOnly: c.caller.namespace.path !== '',
+    isOutsideOnly: isOutsideOnlyAfter(c, {
+      addresses: ['uri'],
+      boundTo: ['username'],
+      request: { uri },
+      before: before && { ...before.broker, username: before.root.login.username },
+      after: { uri, username: input.username },
+    }),
   };
   const own = isSame ? before.root : undefined;
   const check = (login: Login) => connected.check(broker, login);

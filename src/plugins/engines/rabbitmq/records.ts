@@ -30,7 +30,7 @@ export interface Broker {
   readonly passwordPolicy: string;
   /** The schedule for rotating the password of the vault's own login. */
   readonly rotation: Required<RotationPlan>;
-  /** Whether a tenant's administrator wrote the connection. It may then not lead to the node's own machine. */
+  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly?: boolean;
 }
 

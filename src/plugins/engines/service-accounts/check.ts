@@ -1,6 +1,11 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { ofPod } from '../../../outbound/egress/index.ts';
-import { defineOperation, type Operation, revision } from '../../../vault/index.ts';
+import {
+  defineOperation,
+  type Operation,
+  requireNodeIdentity,
+  revision,
+} from '../../../vault/index.ts';
 import { mountField } from '../common-fields.ts';
 
 const HOST = 'KUBERNETES_SERVICE_HOST';
@@ -21,7 +26,8 @@ export function checkEnvironment(): Operation {
     response: { revision },
     run: {
       kind: 'procedure',
-      async handle() {
+      async handle({ mount }) {
+        requireNodeIdentity(mount, 'service_account_jwt');
         const fault = await faultOfPod(process.env);
         if (fault !== undefined) throw invalidRequest(fault);
         return {};

@@ -45,7 +45,7 @@ export class ClusterApi {
       );
     // The pod's own token is only sent to its own cluster, because a user with the right to configure the mount could
     // otherwise steal it.
-    const isOwn = !config.disableLocalCaJwt && isOwnCluster(new URL(host).hostname);
+    const isOwn = !config.disableLocalCaJwt && isOwnCluster(host);
     const [ca, token] = isOwn
       ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file)))
       : [];

@@ -7,6 +7,11 @@ const RBAC = 'rbac.authorization.k8s.io';
 export interface CreatedObjects {
   /** The cluster's id. Leases of older releases have none. */
   readonly cluster?: string;
+  /**
+   * The pod's token must not delete these objects, because a tenant chose their names. Absent in leases of earlier
+   * releases, whose objects that token may have created.
+   */
+  readonly isOfTenant?: boolean;
   readonly namespace: string;
   readonly name: string;
   /** The kinds of the objects, in the order in which they are created. They are deleted in reverse. */

@@ -4,6 +4,7 @@ import {
   type MessageOf,
   MountRecords,
   type ReadsMount,
+  requireNodeIdentity,
   type WritesMount,
 } from '../../../vault/index.ts';
 import type { CreatedObjects } from './cluster-objects.ts';
@@ -11,7 +12,7 @@ import type { fields } from './config-fields.ts';
 import { kinds } from './records.ts';
 
 export type ClusterConfig = MessageOf<typeof fields> & {
-  /** Whether a tenant's administrator wrote the configuration. It may then not lead to the node's own machine. */
+  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly?: boolean;
 };
 
@@ -44,6 +45,11 @@ export function clusterOf(c: ReadsMount, id?: string): ClusterConfig {
   const current = configOf(c) ?? NOTHING_SET;
   if (id === undefined || idOf(current) === id) return current;
   return clusters.read(c, id) ?? current;
+}
+
+/** Checks that a mount has a token of its own, or may use the pod's. @throws StrongroomError `request.invalid` */
+export function requireToken(mount: ReadsMount['mount'], config: ClusterConfig): void {
+  if (config.serviceAccountJwt === '') requireNodeIdentity(mount, 'service_account_jwt');
 }
 
 /**

@@ -3,6 +3,7 @@ import {
   changedFields,
   changeOf,
   defineOperation,
+  isOutsideOnlyAfter,
   type Operation,
   revision,
 } from '../../../vault/index.ts';
@@ -26,9 +27,16 @@ export function configOperations(): readonly Operation[] {
       run: {
         kind: 'write',
         async handle(c, request) {
-          const config = changedFields(fields, request, configOf(c));
+          const before = configOf(c);
+          const config = changedFields(fields, request, before);
           check(config);
-          await replaceConfig(c, { ...config, isOutsideOnly: c.caller.namespace.path !== '' });
+          const isOutsideOnly = isOutsideOnlyAfter(c, {
+            addresses: ['kubernetesHost'],
+            request,
+            before,
+            after: config,
+          });
+          await replaceConfig(c, { ...config, isOutsideOnly });
           return {};
         },
       },

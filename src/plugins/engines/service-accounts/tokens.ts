@@ -6,6 +6,7 @@ import {
   leaseImporter,
   leaseResponse,
   lifeTimes,
+  mayUseNodeIdentity,
   type Operation,
   type ProcedureContext,
   revision,
@@ -15,7 +16,15 @@ import { mountField, warningsField } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { ClusterApi } from './cluster-api.ts';
 import { type CreatedObjects, folderOf, type ObjectKind, objectOf } from './cluster-objects.ts';
-import { clusterOf, configOf, forgetObjects, idOf, recordObjects, taken } from './clusters.ts';
+import {
+  clusterOf,
+  configOf,
+  forgetObjects,
+  idOf,
+  recordObjects,
+  requireToken,
+  taken,
+} from './clusters.ts';
 import { roleField } from './names.ts';
 import { kinds as recordKinds } from './records.ts';
 import { namesOf, type Role, roles, rulesOf } from './roles.ts';
@@ -34,10 +43,9 @@ export const tokenLease = (outside: Reach): TypedLeaseKind<CreatedObjects> => ({
     const { cluster, namespace, name, kinds } = data;
     if (kinds.length === 0) return;
     const { mount } = c;
-    const api = await ClusterApi.of(
-      await c.transact((storage) => clusterOf({ storage, mount }, cluster)),
-      outside,
-    );
+    const config = await c.transact((storage) => clusterOf({ storage, mount }, cluster));
+    if (data.isOfTenant === true) requireToken(mount, config);
+    const api = await ClusterApi.of(config, outside);
     const remove = (kind: ObjectKind) => {
       const path = `${folderOf(kind, namespace)}/${encodeURIComponent(name)}`;
       return api.remove(`Cannot remove the ${kind}`, path, AbortSignal.timeout(TIMEOUT_MS));
@@ -57,7 +65,7 @@ export function tokenImporter(outside: Reach) {
     const config = configOf(c);
     // The default is the node's own cluster, where missing objects would count as revoked.
     if (config === undefined) throw invalidRequest('the Kubernetes cluster is not configured');
-    const objects = { ...old, cluster: idOf(config) };
+    const objects = { ...old, cluster: idOf(config), isOfTenant: !mayUseNodeIdentity(c.mount) };
     recordObjects(c, objects);
     return objects;
   });
@@ -104,11 +112,13 @@ export function makeToken(random: Random, outside: Reach): Operation {
           throw invalidRequest('kubernetes_namespace is not a valid name for a namespace');
         if (request.clusterRoleBinding && role.kubernetesRoleRefType === 'Role')
           throw invalidRequest('a ClusterRoleBinding cannot ref a Role');
+        requireToken(mount, config);
         const api = await ClusterApi.of(config, outside);
         await requireAllowed(api, role, namespace);
         const { displayName } = c.caller.record;
         const objects: CreatedObjects = {
           cluster: idOf(config),
+          isOfTenant: !mayUseNodeIdentity(mount),
           namespace,
           name:
             role.serviceAccountName ||

@@ -5,6 +5,7 @@ import { changedFields, changeOf } from '../../plugin/changed-fields.ts';
 import type { Operation } from '../../plugin/define-operation.ts';
 import { NamedRecords } from '../../plugin/named-records.ts';
 import { eachAlone } from '../../plugin/record-store.ts';
+import { isOutsideOnlyAfter } from '../../plugin/tenant-guards.ts';
 import { type OAuthProfile, trustedIssuer } from '../../records/oauth-profile.ts';
 import { checkProfile, warningsOfProfile } from './check-profile.ts';
 import { dropIssuer, putIssuer } from './issuer-index.ts';
@@ -52,7 +53,12 @@ export function profileOperations(
           configId: before?.configId ?? newUuid(c.random),
           profileName,
           changes: (before?.changes ?? 0) + 1,
-          isOutsideOnly: c.caller.namespace.path !== '',
+          isOutsideOnly: isOutsideOnlyAfter(c, {
+            addresses: ['jwksUri'],
+            request,
+            before,
+            after: settings,
+          }),
         };
         checkProfile(profile, before);
         if (verifier === undefined) throw invalidRequest('this node cannot verify signed tokens');

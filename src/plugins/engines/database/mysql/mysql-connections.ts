@@ -1,6 +1,7 @@
 import { connect, isIP, type Socket } from 'node:net';
 import type { ConnectionOptions, Pool, PoolConnection, SslOptions } from 'mysql2/promise';
 import { Semaphore } from '../../../../lib/index.ts';
+import { notAllowed } from '../../../../outbound/egress/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import { firstWorking } from '../addresses.ts';
 import { busy } from '../busy.ts';
@@ -267,7 +268,8 @@ export class MysqlConnections implements AsyncDisposable {
     };
     const { reach } = this.#settings;
     if ('socketPath' in target) {
-      reach?.require(target.socketPath);
+      // Every spelling leads to this machine: a relative path does, and Node takes a number for a local port.
+      if (reach !== undefined) throw notAllowed();
       return { ...common, socketPath: target.socketPath };
     }
     const { host, port } = target;

@@ -73,7 +73,7 @@ export const secretFields = {
 export type ConfigFields = MessageOf<typeof configFields> & MessageOf<typeof secretFields>;
 
 export interface ReachedConfig extends ConfigFields {
-  /** Whether a tenant's administrator wrote the configuration. It may then not lead to the node's own machine. */
+  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly?: boolean;
 }
 

@@ -4,6 +4,7 @@ import {
   changedFields,
   changeOf,
   defineOperation,
+  isOutsideOnlyAfter,
   isSameSecret,
   type MessageOf,
   type MessageSpec,
@@ -85,14 +86,19 @@ async function put(directories: Directories, c: ProcedureContext, request: Confi
     before: readConfig({ storage, mount }),
     own: readRoot({ storage, mount }),
   }));
-  const wanted = {
-    ...withNameAttribute(
-      changedFields(fields, request, beforeNewPlan(known.before, request), CONFIG_DEFAULTS),
-      request,
-      known.before,
-    ),
-    isOutsideOnly: c.caller.namespace.path !== '',
-  };
+  const after = withNameAttribute(
+    changedFields(fields, request, beforeNewPlan(known.before, request), CONFIG_DEFAULTS),
+    request,
+    known.before,
+  );
+  const isOutsideOnly = isOutsideOnlyAfter(c, {
+    addresses: ['url'],
+    boundTo: ['binddn'],
+    request,
+    before: known.before,
+    after,
+  });
+  const wanted = { ...after, isOutsideOnly };
   const login = {
     username: wanted.binddn,
     password: request.bindpass ?? known.own?.login.password ?? '',

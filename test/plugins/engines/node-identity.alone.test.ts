@@ -1,0 +1,175 @@
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { Networks, type Payload, POD_ACCOUNT } from '../../../src/lib/index.ts';
+import { isOwnCluster } from '../../../src/outbound/egress/index.ts';
+import { kubernetes } from '../../../src/plugins/auth/index.ts';
+import { knownRoot, knownRootToRevoke } from '../../../src/plugins/engines/aws/accounts.ts';
+import { kinds as awsKinds } from '../../../src/plugins/engines/aws/records.ts';
+import {
+  kinds as azureKinds,
+  knownAzure,
+  knownAzureToRevoke,
+} from '../../../src/plugins/engines/azure/config.ts';
+import {
+  kinds as googleKinds,
+  knownGoogle,
+  knownGoogleToRevoke,
+} from '../../../src/plugins/engines/google/config.ts';
+import {
+  awsEngine,
+  azureEngine,
+  googleEngine,
+  serviceAccountEngine,
+} from '../../../src/plugins/engines/index.ts';
+import { defineOperation, MountRecords, revision } from '../../../src/vault/index.ts';
+import { type ApiServer, startApiServer } from '../../harness/kubernetes/api-server.ts';
+import { tenant, tenantOf } from '../../harness/tenant-of.ts';
+import { startVault, type VaultFixture } from '../../harness/vault.ts';
+
+// Kubernetes mounts the pod's token at a fixed path, where a test must not write.
+vi.mock('../../../src/lib/pod-account.ts', async (importOriginal) => ({
+  ...(await importOriginal<object>()),
+  POD_ACCOUNT: `${process.getBuiltinModule('node:os').tmpdir()}/pod-account-${process.pid}`,
+}));
+
+const REFUSAL = 'only the root namespace may use the identity of the node';
+
+describe('in a pod', () => {
+  const mount = 'kubernetes';
+  const role = {
+    mount,
+    name: 'app',
+    allowedKubernetesNamespaces: { items: ['shop'] },
+    generatedRoleRules: '{"rules":[{"apiGroups":[""],"resources":["secrets"],"verbs":["get"]}]}',
+  };
+  let cluster: ApiServer;
+  let v: VaultFixture;
+  let asTenant: { readonly namespace: string; readonly token: string };
+  const makeToken = (as: object) => v.call('serviceaccount.makeToken', { mount, name: 'app' }, as);
+
+  beforeEach(async ({ onTestFinished }) => {
+    if (!POD_ACCOUNT.includes('pod-account-')) throw new Error('The path was not replaced');
+    cluster = await startApiServer();
+    mkdirSync(POD_ACCOUNT);
+    onTestFinished(() => rmSync(POD_ACCOUNT, { recursive: true }));
+    writeFileSync(`${POD_ACCOUNT}/token`, cluster.token);
+    writeFileSync(`${POD_ACCOUNT}/ca.crt`, cluster.ca);
+    vi.stubEnv('KUBERNETES_SERVICE_HOST', new URL(cluster.host).hostname);
+    vi.stubEnv('KUBERNETES_SERVICE_PORT', new URL(cluster.host).port);
+    const allowed = new Networks(['127.0.0.1/32']);
+    v = await startVault({ plugins: [serviceAccountEngine(allowed), kubernetes(false, allowed)] });
+    asTenant = { ...tenant, token: await tenantOf(v, [[mount, 'kubernetes']]) };
+    await v.call('serviceaccount.putRole', role, asTenant);
+  });
+  afterEach(async () => {
+    vi.unstubAllEnvs();
+    await v[Symbol.asyncDispose]();
+    await cluster[Symbol.asyncDispose]();
+  });
+
+  it("only mounts of the root namespace issue tokens with the pod's account", async () => {
+    await expect(makeToken(asTenant)).rejects.toThrow(REFUSAL);
+    await expect(v.call('serviceaccount.check', { mount }, asTenant)).rejects.toThrow(REFUSAL);
+    for (const author of [asTenant, tenant]) {
+      await v.call('serviceaccount.configure', { mount, kubernetesHost: cluster.host }, author);
+      await expect(makeToken(asTenant)).rejects.toThrow(REFUSAL);
+    }
+    expect(cluster.requests).toEqual([]);
+    await v.call('namespace.mount', { path: mount, type: 'kubernetes' });
+    await v.call('serviceaccount.putRole', role);
+    expect((await makeToken({})).serviceAccountToken).not.toBe('');
+  });
+
+  it("a tenant's lease is revoked with the tenant's token, never with the pod's", async () => {
+    const config = { mount, serviceAccountJwt: cluster.token };
+    await v.call('serviceaccount.configure', config, asTenant);
+    const { leaseId, serviceAccountName } = await makeToken(asTenant);
+    const account = `/api/v1/namespaces/shop/serviceaccounts/${serviceAccountName}`;
+    await v.call('serviceaccount.deleteConfig', { mount }, asTenant);
+    await v.codeOf('lease.revoke', { leaseId }, asTenant);
+    expect(cluster.get(account)).toBeDefined();
+    await v.call('serviceaccount.configure', config, asTenant);
+    await v.call('lease.revoke', { leaseId }, asTenant);
+    expect(cluster.get(account)).toBeUndefined();
+  });
+
+  it("the pod reviews a tenant's logins, but only at the API server's own port", async () => {
+    const config = { kubernetesHost: cluster.host, kubernetesCaCert: cluster.ca };
+    expect(await v.call('kubernetes.test', config, asTenant)).toMatchObject({ reviews: true });
+    vi.stubEnv('KUBERNETES_SERVICE_PORT', '443');
+    expect(await v.call('kubernetes.test', config, asTenant)).toMatchObject({ reviews: false });
+  });
+
+  it("an address with another scheme, port, path or query is not the pod's cluster", () => {
+    const name = 'https://kubernetes.default.svc';
+    const own = [name, `${name}:443/`, `${name}.cluster.local`, `${cluster.host}/`];
+    const others = [
+      `${name}:444`,
+      `${name}/api`,
+      `${name}?`,
+      `${name}#`,
+      cluster.host.replace('https', 'http'),
+    ];
+    expect([...own, ...others].filter(isOwnCluster)).toEqual(own);
+  });
+});
+
+describe.each([
+  {
+    engine: awsEngine({ environment: {} }),
+    put: 'putRoot',
+    config: {},
+    kind: awsKinds.root,
+    toIssue: knownRoot,
+    toRevoke: knownRootToRevoke,
+  },
+  {
+    engine: googleEngine(),
+    put: 'configure',
+    config: { useInstanceIdentity: true },
+    kind: googleKinds.config,
+    toIssue: knownGoogle,
+    toRevoke: knownGoogleToRevoke,
+  },
+  {
+    engine: azureEngine(),
+    put: 'configure',
+    config: { useManagedIdentity: true },
+    kind: azureKinds.config,
+    toIssue: knownAzure,
+    toRevoke: knownAzureToRevoke,
+  },
+])("a tenant's mount of $engine.type", ({ engine, put, config, kind, toIssue, toRevoke }) => {
+  it("gets the node's identity from nobody", async () => {
+    await using v = await startVault({ plugins: [engine] });
+    const request: Payload = { mount: 'cloud', ...config };
+    for (const token of [await tenantOf(v, [['cloud', engine.type]]), v.rootToken])
+      await expect(v.call(`${engine.type}.${put}`, request, { ...tenant, token })).rejects.toThrow(
+        REFUSAL,
+      );
+  });
+
+  it('can only revoke with it if an earlier release has stored that setting', async () => {
+    const useStored = defineOperation({
+      name: `${engine.type}.useStored`,
+      summary: 'Stores the setting unchecked, and reads it as requests do',
+      pathTemplate: '{mount}/use-stored',
+      capability: 'update',
+      engine: engine.type,
+      request: { mount: { type: 'string', max: 64, about: 'The mount' } },
+      response: { revision },
+      run: {
+        kind: 'write',
+        handle(c) {
+          new MountRecords(kind).write(c, ['config'], { ...config, isOutsideOnly: false });
+          expect(() => toIssue(c)).toThrow(REFUSAL);
+          expect(toRevoke(c)).toBeDefined();
+          return {};
+        },
+      },
+    });
+    await using v = await startVault({ plugins: [{ ...engine, operations: [useStored] }] });
+    const token = await tenantOf(v, [['cloud', engine.type]]);
+    expect(await v.codeOf(useStored.name, { mount: 'cloud' }, { ...tenant, token })).toBe('ok');
+  });
+});
