@@ -3,11 +3,13 @@ import { dataKey, dataText, expiryKey, tombstoneKey } from './disk/key-spaces.ts
 import { keyText } from './disk/layer.ts';
 import type { Tables } from './disk/tables.ts';
 import type { FolderCounts } from './folder-counts.ts';
-import { ABSENT, deadlineIn, type Head, type HeadCache, headOf, revisionIn } from './head-cache.ts';
+import { ABSENT, type Head, type HeadCache, headOf } from './head-cache.ts';
 import type { History } from './history.ts';
 import type { KnownKeys } from './known-keys.ts';
 import type { RangeDeletes } from './range-deletes.ts';
+import { checksumOf } from './record-sums.ts';
 import { type Put, type Rewrap, settleWrites } from './settle-writes.ts';
+import type { StateReference } from './state-reference.ts';
 import type { Revision, Transaction, TransactionResult } from './transaction.ts';
 
 /** The state that transactions are applied to. */
@@ -18,6 +20,7 @@ export interface ApplyState {
   readonly heads: HeadCache;
   readonly counts: FolderCounts;
   readonly knownKeys: KnownKeys;
+  readonly reference: StateReference;
 }
 
 export interface Applied {
@@ -110,14 +113,13 @@ function findHead(state: ApplyState, key: Uint8Array, text?: string): Head {
   if (known !== undefined) return known;
   if (!state.knownKeys.mayHold(key)) return ABSENT;
   const bytes = state.tables.get(text ?? dataText(key));
-  const head = bytes === undefined ? ABSENT : headOf(decodeData(dataKey(key), bytes));
+  const head = bytes === undefined ? ABSENT : headOf(decodeData(dataKey(key), bytes), bytes);
   state.heads.set(key, head);
   return head;
 }
 
 /** The revision of a record as readers see it; 0 if it is absent. */
-function visibleRevision(state: ApplyState, head: Head, key: Uint8Array): number {
-  const revision = revisionIn(head);
+function visibleRevision(state: ApplyState, { revision }: Head, key: Uint8Array): number {
   return state.rangeDeletes.tombstones.hides(key, revision) ? 0 : revision;
 }
 
@@ -141,16 +143,19 @@ function replace(
   revision: number,
   put: Put | undefined,
 ): { readonly present: boolean; readonly revision: number } {
-  const { tables, heads } = state;
+  const { tables, heads, reference } = state;
   const previous = findHead(state, key, text);
   const present = previous !== ABSENT;
-  const deadline = deadlineIn(previous);
+  const deadline = previous.expiresAtMs;
   if (deadline !== undefined) tables.put(keyText(expiryKey(deadline, key)), revision, undefined);
   if (put !== undefined) {
     const { value, expiresAtMs } = put;
     const record = { revision: revision as Revision, expiresAtMs, value };
-    tables.put(text, revision, encodeDataOf(key, record));
-    heads.set(key, headOf(record));
+    const bytes = encodeDataOf(key, record);
+    const head = headOf(record, bytes);
+    tables.put(text, revision, bytes);
+    heads.set(key, head);
+    reference.records.add(key, head.checksum - previous.checksum);
     if (!present) {
       state.knownKeys.add(key);
       state.counts.add(key, 1);
@@ -161,6 +166,7 @@ function replace(
   } else if (present) {
     tables.put(text, revision, undefined);
     heads.delete(key);
+    reference.records.add(key, -previous.checksum);
     state.counts.add(key, -1);
   }
   return { present, revision: visibleRevision(state, previous, key) };
@@ -172,8 +178,11 @@ function rewrap(state: ApplyState, text: string, write: Rewrap, revision: number
   if (bytes === undefined) return 0;
   const previous = decodeData(dataKey(write.key), bytes);
   if (state.rangeDeletes.tombstones.hides(write.key, previous.revision)) return 0;
-  const record = { ...previous, value: write.value };
-  state.tables.put(text, revision, encodeDataOf(write.key, record));
+  const rewrapped = encodeDataOf(write.key, { ...previous, value: write.value });
+  const head = headOf(previous, rewrapped);
+  state.reference.records.add(write.key, head.checksum - checksumOf(bytes));
+  state.tables.put(text, revision, rewrapped);
+  state.heads.set(write.key, head);
   return previous.revision;
 }
 

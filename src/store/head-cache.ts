@@ -1,31 +1,20 @@
 import type { KeyHash } from './key-hash.ts';
 import { type HashWords, KeyTable } from './key-table.ts';
+import { checksumOf } from './record-sums.ts';
 
-/** The head of a record with a deadline. */
-interface Expiring {
-  readonly revision: number;
-  readonly expiresAtMs: number;
-}
-
-/** The head of one data key: the revision of its record, 0 if there is none, and its deadline if any. */
-export type Head = number | Expiring;
-
-export const ABSENT: Head = 0;
-
-export function headOf(record: {
+/** What applying needs to know about the record of one data key. */
+export interface Head {
+  /** 0 if there is no record. */
   readonly revision: number;
   readonly expiresAtMs: number | undefined;
-}): Head {
-  const { revision, expiresAtMs } = record;
-  return expiresAtMs === undefined ? revision : { revision, expiresAtMs };
+  readonly checksum: number;
 }
 
-export function revisionIn(head: Head): number {
-  return typeof head === 'number' ? head : head.revision;
-}
+export const ABSENT: Head = { revision: 0, expiresAtMs: undefined, checksum: 0 };
 
-export function deadlineIn(head: Head): number | undefined {
-  return typeof head === 'number' ? undefined : head.expiresAtMs;
+/** @param bytes the record as it is stored. */
+export function headOf({ revision, expiresAtMs }: Omit<Head, 'checksum'>, bytes: Uint8Array): Head {
+  return { revision, expiresAtMs, checksum: checksumOf(bytes) };
 }
 
 /** The cache stops filling from a view once more keys than this have changed since the view was opened. */
@@ -40,7 +29,7 @@ const CHANGED_MAX = 1_000_000;
  */
 export class HeadCache {
   readonly #hash: KeyHash;
-  /** For each key its revision and its deadline, NaN for none. */
+  /** For each key its revision, its deadline or NaN, and its checksum. */
   readonly #table: KeyTable;
   /** Short hashes of the keys that changed since learning began. */
   #changed: Set<number> | undefined;
@@ -64,14 +53,15 @@ export class HeadCache {
     if (this.#table.isNone) return undefined;
     this.#hash.take(key);
     if (!this.#table.find(this.#hash)) return undefined;
-    const { first: revision, second: expiresAtMs } = this.#table;
-    return Number.isNaN(expiresAtMs) ? revision : { revision, expiresAtMs };
+    const { first: revision, second: deadline, word: checksum } = this.#table;
+    if (revision === 0) return ABSENT;
+    return { revision, expiresAtMs: Number.isNaN(deadline) ? undefined : deadline, checksum };
   }
 
   set(key: Uint8Array, head: Head): void {
     if (this.#table.isNone) return;
     this.#hash.take(key);
-    this.#table.set(this.#hash, revisionIn(head), deadlineIn(head) ?? Number.NaN);
+    this.#table.set(this.#hash, head.revision, head.expiresAtMs ?? Number.NaN, head.checksum);
     this.#noteChange();
   }
 
@@ -99,7 +89,7 @@ export class HeadCache {
     if (this.#changed === undefined) return;
     this.#hash.take(key);
     if (this.#changed.has(shortName(this.#hash))) return;
-    this.#table.add(this.#hash, revisionIn(head), deadlineIn(head) ?? Number.NaN);
+    this.#table.add(this.#hash, head.revision, head.expiresAtMs ?? Number.NaN, head.checksum);
   }
 
   #noteChange(): void {

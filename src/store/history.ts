@@ -8,9 +8,11 @@ import {
 } from './codec/history-block.ts';
 import type { KeyRange } from './codec/records.ts';
 import { keySpaces, numberIn, wholeKeySpace } from './disk/key-spaces.ts';
+import { keyText } from './disk/layer.ts';
 import type { PhysicalView } from './disk/physical-view.ts';
 import { HistoryBlocks, isPast, openBlock, type SealedBlock } from './history-blocks.ts';
 import type { HistoryLimits } from './limits.ts';
+import type { HistorySum } from './record-sums.ts';
 import { RequestIds } from './request-ids.ts';
 import type { SpentIds } from './spent-ids.ts';
 
@@ -72,6 +74,7 @@ export class History {
     view: PhysicalView,
     { index, changeFloor }: { readonly index: number; readonly changeFloor: number },
     spent: SpentIds,
+    sum: HistorySum,
   ): Promise<History> {
     const history = new History(limits, index, spent);
     history.#changeFloor = changeFloor;
@@ -81,6 +84,7 @@ export class History {
       for (const { key, bytes } of page) {
         if (isPast(numberIn(key), changeFloor)) history.#restorePastBlock(key, bytes, oldest);
         else history.#restoreBlock(key, bytes, oldest);
+        sum.set(keyText(key), bytes);
       }
     }
     return history;

@@ -6,8 +6,8 @@ const words = new Int32Array(transactionLimits.keyBytesMax / 4 + 4);
 const bytes = Buffer.from(words.buffer);
 
 /**
- * A 128-bit hash that represents a key, which has up to 200 bytes. The chance that two of a billion keys collide is 1
- * in 10^20, and then only on one node, whose digest would show the difference.
+ * A 128-bit hash that represents a key, which has up to 200 bytes. Caches compare 105 of the bits. The chance that
+ * two of a billion keys collide is 1 in 10^14, and then only on one node, whose digest would show the difference.
  *
  * The mixing is that of MurmurHash3 (x86, 128 bits), but its factors are random, too. With the well-known factors,
  * there are keys that collide for every seed.

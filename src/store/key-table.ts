@@ -6,7 +6,7 @@ export interface HashWords {
   readonly d: number;
 }
 
-/** The size of one entry: the four words of its key's hash, and two numbers. */
+/** The size of one entry: three words of its key's hash, two numbers and a word. The fourth word selects the shard. */
 const ENTRY_BYTES = 32;
 /** The number of adjacent slots in which a key can be. */
 const WAYS = 8;
@@ -14,7 +14,7 @@ const WAYS = 8;
 const SHARDS = 512;
 
 /**
- * A hash table with two numbers for each key, in 32 bytes and without objects for the garbage collector. When it is
+ * A hash table with two numbers and a 32-bit word for each key, without objects for the garbage collector. When it is
  * full, a new entry evicts an arbitrary one.
  */
 export class KeyTable {
@@ -23,6 +23,7 @@ export class KeyTable {
   /** The numbers of the last key that `find` found. */
   first = 0;
   second = 0;
+  word = 0;
   readonly #size = { bytes: 0 };
 
   constructor(bytesMax: number) {
@@ -42,24 +43,25 @@ export class KeyTable {
     return this.#shards.length === 0;
   }
 
-  /** Looks a key up; if found, its numbers are in `first` and `second`. */
+  /** Looks a key up; if found, its numbers are in `first`, `second` and `word`. */
   find(key: HashWords): boolean {
     const shard = this.#shardOf(key);
     const at = shard?.find(key) ?? -1;
     if (shard === undefined || at < 0) return false;
     this.first = shard.firstAt(at);
     this.second = shard.secondAt(at);
+    this.word = shard.wordAt(at);
     return true;
   }
 
-  /** Stores two numbers for a key. @param first must not be negative */
-  set(key: HashWords, first: number, second: number): void {
-    this.#shardOf(key)?.set(key, first, second);
+  /** Stores the numbers for a key. @param first must not be negative */
+  set(key: HashWords, first: number, second: number, word = 0): void {
+    this.#shardOf(key)?.set(key, first, second, word);
   }
 
   /** Adds a missing entry if a slot is free. */
-  add(key: HashWords, first: number, second: number): void {
-    this.#shardOf(key)?.add(key, first, second);
+  add(key: HashWords, first: number, second: number, word = 0): void {
+    this.#shardOf(key)?.add(key, first, second, word);
   }
 
   delete(key: HashWords): void {
@@ -77,6 +79,7 @@ class Shard {
   readonly #size: { bytes: number };
   #buckets = 1;
   #count = 0;
+  /** For each entry three words of its hash, and its own word. */
   #marks = new Int32Array(WAYS * 4);
   /** For each entry its first number plus one, 0 for an empty slot; then its second number. */
   #numbers = new Float64Array(WAYS * 2);
@@ -88,13 +91,12 @@ class Shard {
   }
 
   /** Looks up a key in this shard. @returns the slot of the entry, -1 if there is none */
-  find({ a, b, c, d }: HashWords): number {
+  find({ a, b, c }: HashWords): number {
     const marks = this.#marks;
     const first = (a & (this.#buckets - 1)) * WAYS;
     for (let at = first; at < first + WAYS; at++) {
       const mark = at * 4;
-      if (marks[mark] !== a || marks[mark + 1] !== b) continue;
-      if (marks[mark + 2] !== c || marks[mark + 3] !== d) continue;
+      if (marks[mark] !== a || marks[mark + 1] !== b || marks[mark + 2] !== c) continue;
       if (this.#numbers[at * 2] !== 0) return at;
     }
     return -1;
@@ -104,20 +106,24 @@ class Shard {
     return (this.#numbers[at * 2] ?? 0) - 1;
   }
 
+  wordAt(at: number): number {
+    return (this.#marks[at * 4 + 3] ?? 0) >>> 0;
+  }
+
   secondAt(at: number): number {
     return this.#numbers[at * 2 + 1] ?? 0;
   }
 
-  set(key: HashWords, first: number, second: number): void {
+  set(key: HashWords, first: number, second: number, word: number): void {
     const found = this.find(key);
-    this.#write(found < 0 ? this.#slotFor(key.a, key.c) : found, key, first, second);
+    this.#write(found < 0 ? this.#slotFor(key.a, key.c) : found, key, first, second, word);
   }
 
-  add(key: HashWords, first: number, second: number): void {
+  add(key: HashWords, first: number, second: number, word: number): void {
     if (this.find(key) >= 0) return;
     this.#growWhenFull();
     const at = this.#freeSlot(key.a);
-    if (at >= 0) this.#write(at, key, first, second);
+    if (at >= 0) this.#write(at, key, first, second, word);
   }
 
   delete(key: HashWords): void {
@@ -127,11 +133,11 @@ class Shard {
     this.#count -= 1;
   }
 
-  #write(at: number, { a, b, c, d }: HashWords, first: number, second: number): void {
+  #write(at: number, { a, b, c }: HashWords, first: number, second: number, word: number): void {
     this.#marks[at * 4] = a;
     this.#marks[at * 4 + 1] = b;
     this.#marks[at * 4 + 2] = c;
-    this.#marks[at * 4 + 3] = d;
+    this.#marks[at * 4 + 3] = word;
     this.#numbers[at * 2] = first + 1;
     this.#numbers[at * 2 + 1] = second;
   }

@@ -119,7 +119,7 @@ export class KnownKeys {
 
   #learn(key: Uint8Array, entry: PhysicalEntry): void {
     try {
-      this.#options.heads.learn(key, headOf(decodeData(entry.key, entry.bytes)));
+      this.#options.heads.learn(key, headOf(decodeData(entry.key, entry.bytes), entry.bytes));
     } catch {
       // The error is ignored here, because the next reader of the damaged record reports it.
     }

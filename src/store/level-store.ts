@@ -1,6 +1,7 @@
 import {
   type Cancellation,
   deferred,
+  hasCode,
   invariant,
   NumberMap,
   StrongroomError,
@@ -37,9 +38,14 @@ import { snapshotChunks } from './snapshot/write-snapshot.ts';
 import type { AppliedListener, Store } from './store.ts';
 import type { StoreMetrics } from './store-metrics.ts';
 import { StoreView } from './store-view.ts';
-import { Tombstones } from './tombstones.ts';
 import type { Revision, Transaction, TransactionResult } from './transaction.ts';
-import { type StateContent, verifyState } from './verify-state.ts';
+import {
+  contentHasher,
+  type Pause,
+  type StateContent,
+  type VerifyOptions,
+  verifyState,
+} from './verify-state.ts';
 import type { ExpiredKey, ExpiredSearch, KeyTest, View, WatchEvent, WatchNeeds } from './view.ts';
 import type { WatchHub } from './watch-hub.ts';
 
@@ -62,6 +68,7 @@ const EVERYTHING: readonly KeyRange[] = [
 
 export class LevelStore implements Store {
   readonly scans: ScanPace;
+  checkedAtMs: number | undefined;
   readonly #options: LevelStoreOptions;
   #state: LiveState;
   readonly #listeners = new Set<AppliedListener>();
@@ -88,6 +95,14 @@ export class LevelStore implements Store {
 
   get revision(): Revision {
     return this.#state.progress.index as Revision;
+  }
+
+  get recordCount(): number {
+    return this.#state.progress.records;
+  }
+
+  get adoptsSums(): boolean {
+    return this.#state.reference.origin !== 'log';
   }
 
   applied(): { index: LogIndex; term: Term; membership: Membership } {
@@ -157,7 +172,7 @@ export class LevelStore implements Store {
     return new StoreView(
       tables.view(progress.index),
       rangeDeletes.tombstones,
-      this.#options.onCorrupt,
+      this.#fail,
       (range, revision) => knownKeys.isEmptyAt(range, revision),
     );
   }
@@ -237,7 +252,9 @@ export class LevelStore implements Store {
   ): Promise<readonly ExpiredKey[]> {
     const { tables, rangeDeletes, progress } = this.#state;
     using view = tables.view(progress.index);
-    return await expiredKeys(view, rangeDeletes.tombstones, { nowMs, limit, ...search });
+    return await expiredKeys(view, rangeDeletes.tombstones, { nowMs, limit, ...search }).catch(
+      this.#fail,
+    );
   }
 
   countedFolders(): CountedFolders | undefined {
@@ -251,7 +268,7 @@ export class LevelStore implements Store {
   }
 
   expireReceipts(upTo: number): Promise<void> {
-    return expireReceipts(() => this.#state, upTo);
+    return expireReceipts(() => this.#state, upTo).catch(this.#fail);
   }
 
   async scrub(signal: Cancellation): Promise<void> {
@@ -277,48 +294,38 @@ export class LevelStore implements Store {
     return this.#state.digests.at(revision);
   }
 
-  async verify(signal: Cancellation): Promise<{ readonly records: number }> {
-    const { tables, progress, rangeDeletes } = this.#state;
-    await rangeDeletes.settled();
-    const { index, records } = progress;
-    tables.settle();
-    using view = tables.view(index);
-    await verifyState(view, {
-      signal,
-      tombstones: Tombstones.none,
-      expectedRecords: records,
-      checkDeadlines: true,
-    });
+  async verify(signal: Cancellation, pause?: Pause): Promise<{ readonly records: number }> {
+    while (!this.#state.rangeDeletes.isSettled) await this.#state.rangeDeletes.settled();
+    const records = this.recordCount;
+    await this.#scan(this.revision, { signal, pause }).catch(this.#fail);
     return { records };
   }
 
   async contentAt(
     revision: Revision,
     signal: Cancellation,
-    pause?: (records: number) => Promise<void>,
+    pause?: Pause,
     omits?: KeyTest,
   ): Promise<StateContent> {
-    const { tables, rangeDeletes } = this.#state;
     if (revision > this.revision || revision < this.#batchFirst) {
       throw new StrongroomError(
         'store.compacted',
         `Cannot read the state as of revision ${revision}: it is at ${this.revision}, and older ones are gone`,
       );
     }
-    using view = tables.view(revision);
-    return await verifyState(view, {
-      signal,
-      tombstones: rangeDeletes.tombstones.upTo(revision),
+    const { visit, content } = contentHasher(
+      this.#state.rangeDeletes.tombstones.upTo(revision),
       omits,
-      checkDeadlines: rangeDeletes.backlog === 0,
-      ...(pause === undefined ? {} : { pause }),
-    });
+    );
+    const isChecked = await this.#scan(revision, { signal, pause, visit }).catch(this.#fail);
+    // A later check covers this revision, because a difference from the sums never goes away.
+    if (!isChecked) await this.verify(signal, pause);
+    return content();
   }
 
   async openSnapshot(omits?: KeyTest): Promise<SnapshotSource> {
-    const { tables, rangeDeletes, progress, history, digests } = this.#state;
-    // Waits for the range deletes, so that the number of records matches this view.
-    await rangeDeletes.settled();
+    while (!this.#state.rangeDeletes.isSettled) await this.#state.rangeDeletes.settled();
+    const { tables, rangeDeletes, progress, history, digests, reference } = this.#state;
     tables.checkHealthy();
     const { index, term, membership } = this.applied();
     tables.settle();
@@ -326,9 +333,17 @@ export class LevelStore implements Store {
     const { tombstones } = rangeDeletes;
     const changeFloor = omits === undefined ? history.changeFloor : index;
     const meta = { ...progress, digest: digests.latest(), changeFloor };
+    const compare = reference.capture();
+    const fail = this.#fail;
     return {
       meta: { index, term, membership },
-      chunks: () => snapshotChunks({ view, tombstones, meta, omits }),
+      async *chunks() {
+        try {
+          yield* snapshotChunks({ view, tombstones, meta, compare, omits });
+        } catch (error) {
+          fail(error);
+        }
+      },
       async [Symbol.asyncDispose]() {
         view[Symbol.dispose]();
       },
@@ -368,6 +383,31 @@ export class LevelStore implements Store {
     await rangeDeletes.stop();
     await tables[Symbol.asyncDispose]();
     await Promise.all(this.#closing);
+  }
+
+  /** Rethrows the error of a read. Damage first takes the node out of service, whatever the reader does with it. */
+  readonly #fail = (error: unknown): never => {
+    if (hasCode(error, 'store.corrupt', 'store.disk-failed')) this.#options.onCorrupt(error);
+    throw error;
+  };
+
+  /** Reads all records. @returns whether they were compared with the sums, which fit only the newest, settled state */
+  async #scan(
+    revision: number,
+    options: Pick<VerifyOptions, 'signal' | 'pause' | 'visit'>,
+  ): Promise<boolean> {
+    const { tables, rangeDeletes, progress, reference } = this.#state;
+    const checkDeadlines = rangeDeletes.isSettled;
+    const compare = checkDeadlines && revision === progress.index ? reference.capture() : undefined;
+    const expectedRecords = compare && progress.records;
+    using view = tables.view(revision);
+    const found = await verifyState(view, { ...options, checkDeadlines, expectedRecords });
+    if (compare === undefined) return false;
+    const adopts = reference.origin === 'unknown';
+    compare(found);
+    if (adopts) tables.applied();
+    this.checkedAtMs = this.#options.stateOptions.clock.wallMs();
+    return true;
   }
 
   #applyEntry(entry: Entry): Applied | undefined {

@@ -1,11 +1,12 @@
 import { type Clock, memoryBudget, type StrongroomError } from '../lib/index.ts';
 import type { Membership } from '../raft/index.ts';
-import { decodeRange, type MetaRecord } from './codec/records.ts';
+import { decodeRange, type MetaRecord, stateDamaged } from './codec/records.ts';
 import { firstDigest } from './digest.ts';
 import { DigestRing } from './digest-ring.ts';
 import { keySpaces, numberIn, wholeKeySpace } from './disk/key-spaces.ts';
 import { keyText } from './disk/layer.ts';
 import type { Disk, OpenDisk } from './disk/level-disk.ts';
+import type { PhysicalView } from './disk/physical-view.ts';
 import { type FlushLimits, Tables } from './disk/tables.ts';
 import { FolderCounts } from './folder-counts.ts';
 import type { FolderRules } from './folder-rules.ts';
@@ -16,8 +17,11 @@ import { KeyScan } from './key-scan.ts';
 import { KnownKeys } from './known-keys.ts';
 import type { CacheLimits, HistoryLimits } from './limits.ts';
 import { RangeDeletes } from './range-deletes.ts';
+import { checksumOf } from './record-sums.ts';
 import { type ScanPace, urgentRestMs } from './scan-pace.ts';
 import type { SpentIds } from './spent-ids.ts';
+import { StateReference } from './state-reference.ts';
+import type { Tombstone } from './tombstones.ts';
 
 /** Everything that is replaced together: one database and the in-memory data for it. */
 export interface LiveState {
@@ -30,6 +34,7 @@ export interface LiveState {
   readonly counts: FolderCounts;
   readonly knownKeys: KnownKeys;
   readonly digests: DigestRing;
+  readonly reference: StateReference;
   readonly progress: Progress;
 }
 
@@ -71,6 +76,7 @@ export async function loadState(
     records: meta?.records ?? 0,
   };
   const digests = new DigestRing(progress.index, meta?.digest ?? firstDigest);
+  const reference = new StateReference(meta);
   let history: History | undefined;
   let knownKeys: KnownKeys | undefined;
   const changeFloor = meta?.changeFloor ?? 0;
@@ -81,6 +87,7 @@ export async function loadState(
     cacheBytes: options.cache.valueBytes,
     onFlushed: options.onFlushed,
     onFailed: options.onFailed,
+    historySum: reference.history,
     late: {
       bytes: () => history?.unsettledBytes ?? 0,
       put() {
@@ -95,11 +102,15 @@ export async function loadState(
       ...progress,
       digest: digests.latest(),
       changeFloor: history?.changeFloor ?? changeFloor,
+      sums: reference.stored(),
     }),
   });
   using view = tables.view(progress.index);
   const since = { index: progress.index, changeFloor };
-  history = await History.load(options.history, view, since, options.spent);
+  history = await History.load(options.history, view, since, options.spent, reference.history);
+  const tombstones = await loadTombstones(view, reference);
+  if (meta?.sums !== undefined && meta.sums.history !== reference.history.value)
+    throw stateDamaged('its list of recent transactions is old or incomplete');
   const hash = new KeyHash();
   const heads = new HeadCache(options.cache.headBytes, hash);
   memoryBudget.add('heads', heads);
@@ -130,22 +141,34 @@ export async function loadState(
     heads,
     counts,
     revision: () => progress.index,
-    onRemoved: (count) => {
-      progress.records -= count;
+    onRemoved: (key, bytes) => {
+      progress.records--;
+      reference.records.add(key, -checksumOf(bytes));
     },
     onFailed,
   });
+  for (const tombstone of tombstones)
+    rangeDeletes.add(tombstone, tables.view(progress.index), undefined);
+  const caches = { heads, counts, knownKeys };
+  return { name, disk, tables, history, rangeDeletes, ...caches, digests, reference, progress };
+}
+
+async function loadTombstones(
+  view: PhysicalView,
+  reference: StateReference,
+): Promise<readonly Tombstone[]> {
+  const tombstones: Tombstone[] = [];
   for await (const page of view.pages({ ...wholeKeySpace(keySpaces.tombstone), pageSize: 100 })) {
     for (const { key, bytes } of page) {
       const { start, end } = decodeRange(key, bytes);
-      const tombstone = {
+      reference.history.set(keyText(key), bytes);
+      tombstones.push({
         start: start.slice(),
         end: end.slice(),
         revision: numberIn(key),
         ordinal: key.readUInt32BE(9),
-      };
-      rangeDeletes.add(tombstone, tables.view(progress.index), undefined);
+      });
     }
   }
-  return { name, disk, tables, history, rangeDeletes, heads, counts, knownKeys, digests, progress };
+  return tombstones;
 }

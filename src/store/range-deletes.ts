@@ -14,7 +14,7 @@ interface RangeDeletesOptions {
   readonly counts: FolderCounts;
   /** Returns the present revision. */
   readonly revision: () => number;
-  readonly onRemoved: (count: number) => void;
+  readonly onRemoved: (key: Uint8Array, bytes: Uint8Array) => void;
   readonly onFailed: (error: unknown, facts: LogFields) => void;
 }
 
@@ -62,9 +62,13 @@ export class RangeDeletes {
     return this.#pending.length;
   }
 
-  /** Resolves when no range deletes are left, or the worker has stopped. */
+  /** Whether no range deletes are left, or the worker has stopped. Otherwise records vanish from the newest view. */
+  get isSettled(): boolean {
+    return this.#pending.length === 0 || this.#stopped;
+  }
+
   async settled(): Promise<void> {
-    while (this.#pending.length > 0 && !this.#stopped) await this.#worker;
+    while (!this.isSettled) await this.#worker;
   }
 
   async stop(): Promise<void> {
@@ -131,12 +135,12 @@ export class RangeDeletes {
     if (bytes === undefined) return;
     const record = decodeData(key, bytes);
     if (record.revision >= tombstone.revision) return;
+    onRemoved(name, bytes);
     tables.put(text, revision(), undefined);
     heads.delete(name);
     counts.add(name, -1);
     if (record.expiresAtMs !== undefined) {
       tables.put(keyText(expiryKey(record.expiresAtMs, name)), revision(), undefined);
     }
-    onRemoved(1);
   }
 }

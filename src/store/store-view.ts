@@ -1,4 +1,4 @@
-import { hasCode, invariant, type StrongroomError } from '../lib/index.ts';
+import { invariant } from '../lib/index.ts';
 import { decodeData, type KeyRange } from './codec/records.ts';
 import { dataKey, userKey } from './disk/key-spaces.ts';
 import type { PhysicalView } from './disk/physical-view.ts';
@@ -14,24 +14,23 @@ const PAGE_MAX = 512;
 export class StoreView implements View {
   readonly #view: PhysicalView;
   readonly #tombstones: Tombstones;
-  readonly #onCorrupt: (error: StrongroomError) => void;
+  readonly #fail: (error: unknown) => never;
   readonly #isEmpty: (range: KeyRange, revision: number) => boolean;
 
   /**
-   * @param onCorrupt called for each record that is damaged, or that the disk cannot read, before the reader gets the
-   *   error.
+   * @param fail reports and rethrows the error of a read.
    * @param isEmpty whether a range is known to be empty without reading the disk.
    */
   constructor(
     view: PhysicalView,
     tombstones: Tombstones,
-    onCorrupt: (error: StrongroomError) => void,
+    fail: (error: unknown) => never,
     isEmpty: (range: KeyRange, revision: number) => boolean,
   ) {
     this.#isEmpty = isEmpty;
     this.#view = view;
     this.#tombstones = tombstones;
-    this.#onCorrupt = onCorrupt;
+    this.#fail = fail;
   }
 
   get revision(): Revision {
@@ -44,7 +43,7 @@ export class StoreView implements View {
       if (record === undefined || this.#tombstones.hides(key, record.revision)) return undefined;
       return { value: record.value, revision: record.revision };
     } catch (error) {
-      throw this.#met(error);
+      return this.#fail(error);
     }
   }
 
@@ -64,7 +63,7 @@ export class StoreView implements View {
     try {
       return await this.#range(options);
     } catch (error) {
-      throw this.#met(error);
+      return this.#fail(error);
     }
   }
 
@@ -98,11 +97,6 @@ export class StoreView implements View {
       }
     }
     return found;
-  }
-
-  #met(error: unknown): unknown {
-    if (hasCode(error, 'store.corrupt', 'store.disk-failed')) this.#onCorrupt(error);
-    return error;
   }
 
   [Symbol.dispose](): void {

@@ -5,7 +5,7 @@ import type { KeyRange } from './codec/records.ts';
 import type { CountedFolders } from './folder-counts.ts';
 import type { ScanPace } from './scan-pace.ts';
 import type { Revision } from './transaction.ts';
-import type { StateContent } from './verify-state.ts';
+import type { Pause, StateContent } from './verify-state.ts';
 import type { ExpiredKey, ExpiredSearch, KeyTest, View, WatchEvent, WatchNeeds } from './view.ts';
 
 /**
@@ -102,19 +102,28 @@ export interface Store extends StateMachine, AsyncDisposable {
   digest(): { readonly revision: Revision; readonly digest: Uint8Array };
   /** The digest at an earlier revision, while it is remembered. */
   digestAt(revision: Revision): Uint8Array | undefined;
-  /** Reads every record and checks it, the counts, and the expiry index. @throws StrongroomError `store.corrupt` */
-  verify(signal: Cancellation): Promise<{ readonly records: number }>;
+  /**
+   * Reads every record, and checks that the state is the one that the log has produced. Snapshots and `contentAt` do
+   * so, too. Each of them reports damage to `onFailed`.
+   * @throws StrongroomError `store.corrupt`
+   */
+  verify(signal: Cancellation, pause?: Pause): Promise<{ readonly records: number }>;
+  /** The number of data records. */
+  readonly recordCount: number;
+  /** When `verify` or `contentAt` last passed, in wall time; undefined if neither has since the store was opened. */
+  readonly checkedAtMs: number | undefined;
+  /** Whether an earlier release wrote the state, so that its first check has no reference. */
+  readonly adoptsSums: boolean;
   /**
    * Reads and checks every record as it was at `revision`, which must be in the last applied batch. Call it in an
    * `onApplied` listener, so that all nodes read exactly the same state.
-   * @param pause awaited after each page, with its number of records.
    * @param omits the records that the result does not cover.
    * @throws StrongroomError `store.corrupt`; `store.compacted` for any other revision.
    */
   contentAt(
     revision: Revision,
     signal: Cancellation,
-    pause?: (records: number) => Promise<void>,
+    pause?: Pause,
     omits?: KeyTest,
   ): Promise<StateContent>;
 }

@@ -4,10 +4,11 @@ import { corrupt, decodeData, decodeRange } from './codec/records.ts';
 import { expiryKey, keySpaces, metaKey, userKey, wholeKeySpace } from './disk/key-spaces.ts';
 import type { PhysicalEntry, PhysicalView } from './disk/physical-view.ts';
 import { openBlock } from './history-blocks.ts';
+import { checksumOf, RecordSums } from './record-sums.ts';
 import type { Tombstones } from './tombstones.ts';
 import type { KeyTest } from './view.ts';
 
-const PAGE = 256;
+const PAGE = { pageSize: 256, pageBytes: 256 * 1024 };
 
 /** The result of reading the whole state. */
 export interface StateContent {
@@ -20,41 +21,39 @@ export interface StateContent {
   readonly digest: Uint8Array;
 }
 
+/** Awaited after each page, with its number of records, to limit the speed of reading. */
+export type Pause = (records: number) => Promise<void>;
+
 export interface VerifyOptions {
   readonly signal: Cancellation;
-  readonly tombstones: Tombstones;
-  /** The records that are checked, but left out of the result. */
-  readonly omits?: KeyTest | undefined;
+  /** Called for each data record. */
+  readonly visit?: (entry: PhysicalEntry, revision: number) => void;
   /** The expected number of records, including hidden ones; not checked if undefined. */
-  readonly expectedRecords?: number;
+  readonly expectedRecords: number | undefined;
   /** Whether to check the expiry index. Off during range deletes, which remove records before deadlines. */
   readonly checkDeadlines: boolean;
-  /** Awaited after each page, to limit the speed of reading. */
-  readonly pause?: (records: number) => Promise<void>;
+  readonly pause: Pause | undefined;
 }
 
 /**
- * Reads everything, because LevelDB does not check what it reads, and a record with a damaged key is simply not found.
- * Works in slices, so that other work can continue.
+ * Reads every record, and checks its checksum and its entry in the expiry index. Works in slices, so that other work can
+ * continue.
  *
+ * @returns the sums of all data records, including hidden ones.
  * @throws StrongroomError `store.corrupt`
  */
-export async function verifyState(
-  view: PhysicalView,
-  options: VerifyOptions,
-): Promise<StateContent> {
+export async function verifyState(view: PhysicalView, options: VerifyOptions): Promise<RecordSums> {
   const { expectedRecords, checkDeadlines } = options;
-  const content = createHash('sha256');
-  let [records, all, deadlines] = [0, 0, 0];
+  const sums = new RecordSums();
+  let all = 0;
+  let deadlines = 0;
   await eachPage(view, keySpaces.data, options, (page) => {
-    for (const { key, bytes } of page) {
+    for (const entry of page) {
+      const { key, bytes } = entry;
       const record = decodeData(key, bytes);
       all++;
-      const name = userKey(key);
-      if (!options.tombstones.hides(name, record.revision) && options.omits?.(name) !== true) {
-        records++;
-        addTo(content, key, bytes);
-      }
+      sums.add(key.subarray(1), checksumOf(bytes));
+      options.visit?.(entry, record.revision);
       if (record.expiresAtMs === undefined) continue;
       deadlines++;
       if (!checkDeadlines) continue;
@@ -79,7 +78,22 @@ export async function verifyState(
   await eachPage(view, keySpaces.tombstone, options, (page) => {
     for (const { key, bytes } of page) decodeRange(key, bytes);
   });
-  return { records, digest: content.digest() };
+  return sums;
+}
+
+/** Computes the content from the records that `verifyState` visits. @param omits the records that it does not cover. */
+export function contentHasher(tombstones: Tombstones, omits: KeyTest | undefined) {
+  const hash = createHash('sha256');
+  let records = 0;
+  return {
+    visit({ key, bytes }: PhysicalEntry, revision: number): void {
+      const name = key.subarray(1);
+      if (tombstones.hides(name, revision) || omits?.(name) === true) return;
+      records++;
+      addTo(hash, key, bytes);
+    },
+    content: (): StateContent => ({ records, digest: hash.digest() }),
+  };
 }
 
 async function eachPage(
@@ -88,7 +102,7 @@ async function eachPage(
   { signal, pause }: VerifyOptions,
   visit: (page: readonly PhysicalEntry[]) => void,
 ): Promise<void> {
-  for await (const page of view.pages({ ...wholeKeySpace(space), pageSize: PAGE })) {
+  for await (const page of view.pages({ ...wholeKeySpace(space), ...PAGE })) {
     signal.throwIfAborted();
     visit(page);
     await pause?.(page.length);

@@ -10,12 +10,22 @@ const MIB = 1024 * 1024;
 /** Long keys with the same prefix, like the hidden names of one mount. */
 const key = (number: number) => utf8Bytes(`${'*'.repeat(180)}secret ${number}`);
 
+const headAt = (revision: number): Head => ({
+  revision,
+  expiresAtMs: undefined,
+  checksum: revision,
+});
+
 describe('the cache of heads', () => {
   test('returns the last head of a key, or nothing, whatever its size', () => {
     const head: fc.Arbitrary<Head> = fc.oneof(
-      fc.nat().map((revision) => revision + 1),
+      fc.nat().map((revision) => headAt(revision + 1)),
       fc.constant(ABSENT),
-      fc.record({ revision: fc.integer({ min: 1 }), expiresAtMs: fc.nat() }),
+      fc.record({
+        revision: fc.integer({ min: 1 }),
+        expiresAtMs: fc.nat(),
+        checksum: fc.nat(2 ** 32 - 1),
+      }),
     );
     const step = fc.tuple(fc.nat(40), fc.option(head, { nil: undefined }));
     const bytesMax = fc.constantFrom(0, 256, 1024, MIB);
@@ -56,16 +66,16 @@ describe('the cache of heads', () => {
         cache.beginLearning();
         for (const [at, { kind, key: number }] of changes.entries()) {
           if (kind === 'set') {
-            cache.set(key(number), 100 + at);
+            cache.set(key(number), headAt(100 + at));
             model.set(number, 100 + at);
           } else if (kind === 'delete') {
             cache.delete(key(number));
             model.delete(number);
           } else {
-            cache.learn(key(number), seen.get(number) ?? ABSENT);
+            cache.learn(key(number), headAt(seen.get(number) ?? 0));
           }
           for (const one of seen.keys()) {
-            expect([model.get(one), undefined]).toContain(cache.get(key(one)));
+            expect([model.get(one), undefined]).toContain(cache.get(key(one))?.revision);
           }
         }
       }),
@@ -75,9 +85,9 @@ describe('the cache of heads', () => {
   test('learns a whole view if it has space, and nothing once that view is closed', () => {
     const cache = new HeadCache(MIB, new KeyHash());
     cache.beginLearning();
-    for (let number = 0; number < 1000; number++) cache.learn(key(number), number + 1);
+    for (let number = 0; number < 1000; number++) cache.learn(key(number), headAt(number + 1));
     cache.endLearning();
-    cache.learn(key(1000), 1001);
+    cache.learn(key(1000), headAt(1001));
     const known = Array.from({ length: 1001 }, (_, number) => cache.get(key(number)));
     expect(known.filter((head) => head !== undefined)).toHaveLength(1000);
   });
@@ -85,11 +95,12 @@ describe('the cache of heads', () => {
   test('keeps nearly all keys if they fill half its capacity, however often they alternate', () => {
     const keys = MIB / 32 / 2;
     const cache = new HeadCache(MIB, new KeyHash());
-    for (let number = 0; number < keys; number++) cache.set(key(number), number + 1);
+    for (let number = 0; number < keys; number++) cache.set(key(number), headAt(number + 1));
     const found = () =>
-      Array.from({ length: keys }, (_, number) => cache.get(key(number)) === number + 1).filter(
-        Boolean,
-      ).length;
+      Array.from(
+        { length: keys },
+        (_, number) => cache.get(key(number))?.revision === number + 1,
+      ).filter(Boolean).length;
     expect(found()).toBeGreaterThan(keys * 0.95);
     expect(found()).toBeGreaterThan(keys * 0.95);
   });

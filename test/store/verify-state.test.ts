@@ -3,28 +3,12 @@ import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { describe, expect, it } from 'vitest';
 import { hex } from '../../src/lib/index.ts';
-import { decodeData, encodeData } from '../../src/store/codec/records.ts';
 import { dataKey } from '../../src/store/disk/key-spaces.ts';
 import type { Revision, StateContent, Store } from '../../src/store/index.ts';
 import { commandAt, commit, members, open, put, removeRange, tempDirectory } from './harness.ts';
 
 const never = new AbortController().signal;
 const contentNow = (store: Store) => store.contentAt(store.revision, never);
-
-/** Writes another value under a key, with a matching checksum, so that the record looks valid. */
-async function alter(directory: string, key: string): Promise<void> {
-  const live = (await readFile(join(directory, 'current'), 'utf8')).trim();
-  const db = new ClassicLevel<Buffer, Buffer>(join(directory, live), {
-    keyEncoding: 'buffer',
-    valueEncoding: 'buffer',
-  });
-  const place = dataKey(Buffer.from(key));
-  const bytes = await db.get(place);
-  if (bytes === undefined) throw new Error(`There is no record ${key}`);
-  const altered = encodeData(place, { ...decodeData(place, bytes), value: Buffer.from('altered') });
-  await db.put(place, Buffer.from(altered), { sync: true });
-  await db.close();
-}
 
 describe('the content of the state', () => {
   it('has one digest on all nodes at one revision, whatever batches and files they have', async () => {
@@ -62,25 +46,6 @@ describe('the content of the state', () => {
     });
     batched.apply(entries, members);
     expect(await found).toEqual(wanted);
-  });
-
-  it('differs when a record was altered together with its checksum, which nothing else detects', async () => {
-    await using directory = await tempDirectory();
-    let before: StateContent;
-    let running: string;
-    {
-      await using store = await open(directory.path);
-      commit(store, { writes: [put('a', '1'), put('b', '1')] });
-      before = await contentNow(store);
-      running = hex(store.digest().digest);
-    }
-    await alter(directory.path, 'a');
-    await using store = await open(directory.path);
-    await store.verify(never);
-    expect(hex(store.digest().digest)).toBe(running);
-    const after = await contentNow(store);
-    expect(after.records).toBe(before.records);
-    expect(hex(after.digest)).not.toBe(hex(before.digest));
   });
 
   it('is read in slices, with a pause after each', async () => {

@@ -323,7 +323,7 @@ export class FollowedSource {
     if (own === undefined || equalBytes(own, expected.digest)) return;
     throw new StrongroomError(
       'store.diverged',
-      `The state of node ${this.#options.self.node} differs from that of node ${node} at revision ${expected.revision}. It has stopped serving; remove its state and let it catch up from a snapshot`,
+      `The state of node ${this.#options.self.node} differs from that of node ${node} at revision ${expected.revision}. It stops serving until it has rebuilt its state`,
       { details: { node, revision: expected.revision } },
     );
   }

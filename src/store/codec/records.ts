@@ -3,6 +3,7 @@ import { ByteReader, ByteWriter, CodecError, readU32, StrongroomError } from '..
 import type { Membership, NodeId } from '../../raft/index.ts';
 import { keySpaces } from '../disk/key-spaces.ts';
 import { transactionLimits } from '../limits.ts';
+import { RECORD_SUMS } from '../record-sums.ts';
 import type { Revision } from '../transaction.ts';
 
 /** The record of a data key. */
@@ -29,6 +30,14 @@ export interface MetaRecord {
   readonly records: number;
   /** Range reads at or below this revision conflict. */
   readonly changeFloor: number;
+  /** Stored in a record of their own. Undefined if an earlier release wrote the state, and no check has run since. */
+  readonly sums?: StoredSums | undefined;
+}
+
+/** See `RecordSums` and `HistorySum`. */
+export interface StoredSums {
+  readonly records: Uint32Array;
+  readonly history: number;
 }
 
 const FORMAT = 1;
@@ -41,8 +50,8 @@ const DATA_CHECKSUM = crc32(Buffer.from([keySpaces.data]));
 const dataWriter = new ByteWriter();
 
 /**
- * LevelDB's own checks are off, so each record contains a checksum over its key and its bytes. Reading detects a
- * flipped bit in either, and a record under a wrong key.
+ * Each record ends with a checksum over its key and its bytes. Unlike LevelDB's own, it stays with the record in memory
+ * and in snapshots.
  */
 export function sealRecord(physicalKey: Uint8Array, out: ByteWriter): Buffer {
   return sealUnder(crc32(physicalKey), out);
@@ -141,6 +150,26 @@ export function decodeMeta(physicalKey: Uint8Array, bytes: Uint8Array): MetaReco
   });
 }
 
+export function encodeSums(physicalKey: Uint8Array, batch: number, sums: StoredSums): Buffer {
+  const out = new ByteWriter().u8(FORMAT).varint(batch).u32(sums.history);
+  for (const sum of sums.records) out.u32(sum);
+  return sealRecord(physicalKey, out);
+}
+
+export function decodeSums(
+  physicalKey: Uint8Array,
+  bytes: Uint8Array,
+): StoredSums & { readonly batch: number } {
+  return openRecord(physicalKey, bytes, (source) => {
+    checkFormat(source);
+    const batch = source.varint();
+    const history = readU32(source.raw(4), 0);
+    const records = Uint32Array.from({ length: RECORD_SUMS }, () => readU32(source.raw(4), 0));
+    source.end();
+    return { batch, history, records };
+  });
+}
+
 export function writeMembership(out: ByteWriter, membership: Membership): void {
   for (const nodes of [membership.voters, membership.learners, membership.removed]) {
     out.varint(nodes.length);
@@ -167,7 +196,16 @@ export function corrupt(
 ): StrongroomError {
   return new StrongroomError(
     'store.corrupt',
-    `Cannot read a record of kind ${physicalKey[0] ?? 0} (key of ${physicalKey.length} bytes) from the state: ${because}. Remove this node's state and let it catch up from a snapshot`,
+    `Cannot read a record of kind ${physicalKey[0] ?? 0} (key of ${physicalKey.length} bytes) from the state: ${because}`,
+    cause === undefined ? {} : { cause },
+  );
+}
+
+/** The error for damage that is not that of one known record. */
+export function stateDamaged(because: string, cause?: unknown): StrongroomError {
+  return new StrongroomError(
+    'store.corrupt',
+    `The state of this node is damaged: ${because}`,
     cause === undefined ? {} : { cause },
   );
 }

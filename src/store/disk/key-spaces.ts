@@ -14,6 +14,8 @@ export const keySpaces = {
 export type KeySpace = (typeof keySpaces)[keyof typeof keySpaces];
 
 export const metaKey = Buffer.from([keySpaces.meta]);
+/** Earlier releases never read this key. */
+export const sumsKey = Buffer.from([keySpaces.meta, 0x01]);
 
 const dataKeyBuffer = Buffer.alloc(1 + transactionLimits.keyBytesMax, keySpaces.data);
 

@@ -3,13 +3,15 @@ import { ByteWriter, invariant, memoryBudget, StrongroomError } from '../../lib/
 import {
   corrupt,
   decodeMeta,
+  decodeSums,
   encodeMeta,
+  encodeSums,
   type MetaRecord,
   openRecord,
   sealRecord,
 } from '../codec/records.ts';
 import { diskRefused, failureOf, isGone } from './disk-failure.ts';
-import { journalKey, keySpaces, metaKey, wholeKeySpace } from './key-spaces.ts';
+import { journalKey, keySpaces, metaKey, sumsKey, wholeKeySpace } from './key-spaces.ts';
 import type { Layer } from './layer.ts';
 import { LevelDb } from './level.ts';
 import { randomPart } from './random-part.ts';
@@ -52,6 +54,8 @@ export const tableOptions = {
 } as const;
 /** How many batch numbers the journal stores, to detect a lost batch. Stored states depend on this value. */
 const JOURNAL_SLOTS = 65_536;
+/** Follows the number of a batch that has sums, so that their loss shows. Earlier releases read only the number. */
+const HAS_SUMS = 1;
 /**
  * The most batches in one write-ahead file. It is well below the journal's size, because two files may be in use.
  * LevelDB itself starts a new file only when its buffer is full, which small batches may not achieve for days.
@@ -207,7 +211,12 @@ export class LevelDisk {
       }
       batch.put(metaKey, encodeMeta(metaKey, { ...meta, batch: number }));
       const slot = journalKey(number % JOURNAL_SLOTS);
-      batch.put(slot, sealRecord(slot, new ByteWriter(16).varint(number)));
+      const journaled = new ByteWriter(16).varint(number);
+      if (meta.sums !== undefined) {
+        batch.put(sumsKey, encodeSums(sumsKey, number, meta.sums));
+        journaled.u8(HAS_SUMS);
+      }
+      batch.put(slot, sealRecord(slot, journaled));
       await this.#inOrder(() => batch.write({ sync: true }));
       // Starts a new write-ahead file.
       if (number % this.#fileBatchesMax === 0) await this.sortWrites();
@@ -249,7 +258,9 @@ export class LevelDisk {
         const written =
           value === undefined ? db.del(key, { sync: true }) : db.put(key, value, { sync: true });
         return written.catch((error: unknown) => {
-          throw isLevelFailure(error) ? diskRefused('scrub the state', error) : error;
+          throw isLevelFailure(error)
+            ? diskRefused('scrub the state', error)
+            : readFailed(key, error);
         });
       });
     return scrubDisk({ db, watchReaders, touch, sortWrites: () => this.sortWrites() }, rest);
@@ -386,7 +397,21 @@ async function readMeta(db: Db, location: string): Promise<MetaRecord | undefine
   }
   const meta = decodeMeta(metaKey, bytes);
   await checkJournal(db, meta.batch, location);
-  return meta;
+  return hasSums(db, meta.batch) ? { ...meta, sums: readSums(db, meta.batch, location) } : meta;
+}
+
+function hasSums(db: Db, batch: number): boolean {
+  const slot = journalKey(batch % JOURNAL_SLOTS);
+  return openRecord(slot, db.getSync(slot) ?? NO_BYTES, (source) => {
+    source.varint();
+    return source.left > 0;
+  });
+}
+
+function readSums(db: Db, last: number, location: string): MetaRecord['sums'] {
+  const { batch, ...sums } = decodeSums(sumsKey, db.getSync(sumsKey) ?? NO_BYTES);
+  if (batch !== last) throw cannotOpen(location, 'its record sums are not those of its last batch');
+  return sums;
 }
 
 /**
@@ -467,7 +492,7 @@ function isLevelFailure(error: unknown): boolean {
 function cannotOpen(location: string, because: string, cause?: unknown): StrongroomError {
   return new StrongroomError(
     'store.corrupt',
-    `Cannot open the state in ${location}: ${because}. Remove it and let the node catch up from a snapshot`,
+    `Cannot open the state in ${location}: ${because}`,
     cause === undefined ? {} : { cause },
   );
 }

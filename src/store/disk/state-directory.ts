@@ -106,7 +106,7 @@ async function readPointer(directory: string): Promise<string | undefined> {
 function noPointer(directory: string): StrongroomError {
   return new StrongroomError(
     'store.corrupt',
-    `Cannot open the state in ${directory}: the file "${POINTER}" does not name one. Remove the directory and let the node catch up from a snapshot`,
+    `Cannot open the state in ${directory}: the file "${POINTER}" does not name one`,
   );
 }
 

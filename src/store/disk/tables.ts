@@ -1,6 +1,8 @@
 import { type Clock, memoryBudget, StrongroomError, type Timer } from '../../lib/index.ts';
-import type { MetaRecord } from '../codec/records.ts';
+import { type MetaRecord, stateDamaged } from '../codec/records.ts';
 import { KeyHash } from '../key-hash.ts';
+import type { HistorySum } from '../record-sums.ts';
+import { failureOf, reasonOf } from './disk-failure.ts';
 import { DiskReads } from './disk-reads.ts';
 import { dataText, keySpaces } from './key-spaces.ts';
 import { keyBytes, Layer, SpareBlocks } from './layer.ts';
@@ -44,6 +46,7 @@ interface TablesOptions {
   /** The size of the cache of the newest data records. */
   readonly cacheBytes: number;
   readonly mayHold?: MayHold;
+  readonly historySum?: HistorySum;
   /** Records whose writing is delayed, so that many of them can share one database record. */
   readonly late?: { readonly bytes: () => number; readonly put: () => void };
   /** Returns the meta record to write with the layer that is being sealed. */
@@ -112,7 +115,9 @@ export class Tables implements AsyncDisposable {
 
   put(text: string, revision: number, bytes: Uint8Array | undefined): void {
     this.#active.put(text, revision, bytes);
-    if (text.charCodeAt(0) === keySpaces.data) this.#values.write(text, revision, bytes);
+    const space = text.charCodeAt(0);
+    if (space === keySpaces.data) this.#values.write(text, revision, bytes);
+    else if (space !== keySpaces.expiry) this.#options.historySum?.set(text, bytes);
   }
 
   /** Puts the delayed records, because a view opened now would lack them. */
@@ -214,11 +219,7 @@ export class Tables implements AsyncDisposable {
     } catch (cause) {
       // After a failed flush the layers stay in memory, so reads are still right. New changes are rejected, and the
       // write is not retried.
-      this.#failure = new StrongroomError(
-        'store.disk-failed',
-        `Cannot write the state at index ${state.index} to disk; the node must stop. See the cause`,
-        { cause },
-      );
+      this.#failure = flushFailed(state.index, cause);
       this.#flushing = undefined;
       this.#options.onFailed(this.#failure);
       return;
@@ -230,4 +231,14 @@ export class Tables implements AsyncDisposable {
     this.#options.onFlushed(clock.monotonicMs() - startMs);
     if (this.#active.count > 0) this.applied();
   }
+}
+
+/** LevelDB reports damage that a compaction has found to the next write. */
+function flushFailed(index: number, cause: unknown): StrongroomError {
+  if (failureOf(cause) === 'damaged') return stateDamaged(reasonOf(cause), cause);
+  return new StrongroomError(
+    'store.disk-failed',
+    `Cannot write the state at index ${index} to disk; the node must stop. See the cause`,
+    { cause },
+  );
 }

@@ -13,6 +13,8 @@ import { keyText, Layer } from '../disk/layer.ts';
 import type { LevelDisk } from '../disk/level-disk.ts';
 import { openBlock } from '../history-blocks.ts';
 import { transactionLimits as limits } from '../limits.ts';
+import { checksumOf } from '../record-sums.ts';
+import { StateReference } from '../state-reference.ts';
 import {
   ChunkOpener,
   chunkKinds,
@@ -93,7 +95,7 @@ async function read(
   }
   if (header === undefined || !complete) throw new CodecError('its end is missing');
   await sink.end();
-  return { ...header, records: sink.dataRecords };
+  return { ...header, ...sink.totals };
 }
 
 /** Splits the stream into records and writes them in batches. */
@@ -101,7 +103,8 @@ class RecordSink {
   readonly #disk: Target;
   header: Header | undefined;
   records = 0;
-  dataRecords = 0;
+  #dataRecords = 0;
+  readonly #reference = new StateReference(undefined);
   #rest: Uint8Array = new Uint8Array();
   #layer = new Layer();
   #written: Promise<void> = Promise.resolve();
@@ -109,6 +112,10 @@ class RecordSink {
 
   constructor(disk: Target) {
     this.#disk = disk;
+  }
+
+  get totals(): Pick<MetaRecord, 'records' | 'sums'> {
+    return { records: this.#dataRecords, sums: this.#reference.stored() };
   }
 
   get restBytes(): number {
@@ -140,7 +147,7 @@ class RecordSink {
     if (this.header === undefined) return;
     const layer = this.#layer;
     this.#layer = new Layer();
-    this.#written = this.#disk.write(layer, { ...this.header, records: this.dataRecords });
+    this.#written = this.#disk.write(layer, { ...this.header, ...this.totals });
     // The next `await` of this promise gets the error.
     this.#written.catch(() => undefined);
   }
@@ -168,9 +175,11 @@ class RecordSink {
   #add(key: Buffer, value: Uint8Array, text: string): void {
     if (key[0] === keySpaces.history) {
       openBlock(key, value);
+      this.#reference.history.set(text, value);
     } else if (key[0] === keySpaces.data) {
       const record = decodeData(key, value);
-      this.dataRecords++;
+      this.#dataRecords++;
+      this.#reference.records.add(key.subarray(1), checksumOf(value));
       this.#disk.visit?.(key.subarray(1), record.value);
       if (record.expiresAtMs !== undefined) {
         const diskKey = expiryKey(record.expiresAtMs, userKey(key));

@@ -1,8 +1,10 @@
 import { ByteWriter } from '../../lib/index.ts';
 import { corrupt, decodeData, type MetaRecord, writeMembership } from '../codec/records.ts';
-import { keySpaces, metaKey, userKey, wholeKeySpace } from '../disk/key-spaces.ts';
+import { keySpaces, metaKey, wholeKeySpace } from '../disk/key-spaces.ts';
 import type { PhysicalEntry, PhysicalView } from '../disk/physical-view.ts';
 import { sealedAt } from '../history-blocks.ts';
+import { checksumOf, RecordSums } from '../record-sums.ts';
+import type { CompareSums } from '../state-reference.ts';
 import type { Tombstones } from '../tombstones.ts';
 import type { KeyTest } from '../view.ts';
 import { ChunkPacker, chunkKinds, PAYLOAD_BYTES_MAX, SNAPSHOT_FORMAT } from './snapshot-format.ts';
@@ -13,12 +15,13 @@ export interface SnapshotContent {
   readonly view: PhysicalView;
   readonly tombstones: Tombstones;
   readonly meta: Omit<MetaRecord, 'batch'>;
+  readonly compare: CompareSums;
   /** See `Store.openSnapshot`. */
   readonly omits?: KeyTest | undefined;
 }
 
 /**
- * The chunks of a snapshot. Every record is checked first, so that a damaged one is found here and not passed on.
+ * The chunks of a snapshot. A wrong state yields no trailer, without which no release installs the other chunks.
  *
  * @throws StrongroomError `store.corrupt`
  */
@@ -47,18 +50,22 @@ export async function* snapshotChunks(content: SnapshotContent): AsyncGenerator<
 
 async function* recordPages(content: SnapshotContent): AsyncGenerator<readonly PhysicalEntry[]> {
   const { view, tombstones, meta, omits } = content;
+  const sums = new RecordSums();
   let found = 0;
   for await (const page of view.pages({ ...wholeKeySpace(keySpaces.data), pageSize: PAGE })) {
     found += page.length;
     yield page.filter(({ key, bytes }) => {
       const record = decodeData(key, bytes);
-      if (omits?.(key.subarray(1)) === true) return false;
-      return tombstones.isEmpty || !tombstones.hides(userKey(key), record.revision);
+      const name = key.subarray(1);
+      sums.add(name, checksumOf(bytes));
+      if (omits?.(name) === true) return false;
+      return tombstones.isEmpty || !tombstones.hides(name, record.revision);
     });
   }
   if (found !== meta.records) {
     throw corrupt(metaKey, `it has ${found} data records instead of ${meta.records}`);
   }
+  content.compare(sums);
   if (omits !== undefined) return;
   for await (const page of view.pages({ ...wholeKeySpace(keySpaces.history), pageSize: PAGE })) {
     yield page.map(({ key, bytes }) => ({ key, bytes: sealedAt(meta.changeFloor, key, bytes) }));
