@@ -387,7 +387,10 @@ export class LevelStore implements Store {
 
   /** Rethrows the error of a read. Damage first takes the node out of service, whatever the reader does with it. */
   readonly #fail = (error: unknown): never => {
-    if (hasCode(error, 'store.corrupt', 'store.disk-failed')) this.#options.onCorrupt(error);
+    if (hasCode(error, 'store.corrupt', 'store.disk-failed')) {
+      this.checkedAtMs = undefined;
+      this.#options.onCorrupt(error);
+    }
     throw error;
   };
 

@@ -110,7 +110,7 @@ export interface Store extends StateMachine, AsyncDisposable {
   verify(signal: Cancellation, pause?: Pause): Promise<{ readonly records: number }>;
   /** The number of data records. */
   readonly recordCount: number;
-  /** When `verify` or `contentAt` last passed, in wall time; undefined if neither has since the store was opened. */
+  /** When `verify` or `contentAt` last passed, in wall time; undefined before that, and after any damage. */
   readonly checkedAtMs: number | undefined;
   /** Whether an earlier release wrote the state, so that its first check has no reference. */
   readonly adoptsSums: boolean;

@@ -86,7 +86,7 @@ export function contentHasher(tombstones: Tombstones, omits: KeyTest | undefined
   const hash = createHash('sha256');
   let records = 0;
   return {
-    visit({ key, bytes }: PhysicalEntry, revision: number): void {
+    visit: ({ key, bytes }: PhysicalEntry, revision: number): void => {
       const name = key.subarray(1);
       if (tombstones.hides(name, revision) || omits?.(name) === true) return;
       records++;

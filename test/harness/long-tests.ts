@@ -53,7 +53,12 @@ export const ESSENTIAL = {
     'test/system/replaced-leader.',
     'test/system/survivors.',
   ],
-  storage: ['test/store/', 'test/system/data-directory.', 'test/system/integrity.'],
+  storage: [
+    'test/store/',
+    'test/system/data-directory.',
+    'test/system/integrity.',
+    'test/system/old-records.',
+  ],
   seals: [
     'test/hsm/failures.',
     'test/server/keys/dual-control/configuration.',

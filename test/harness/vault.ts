@@ -548,6 +548,7 @@ const clusterPort = {
   stepDown: done,
   finishUpgrade: done,
   scrub: done,
+  verify: done,
   preferRegion: done,
 } satisfies ClusterControls;
 

@@ -6,6 +6,8 @@ import type { NodeProcess } from '../../chaos/index.ts';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { decodeData, encodeData } from '../../src/store/codec/records.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
+import { SLOW_CHECKS, writeFiller } from '../harness/slow-checks.ts';
+import { writeWithoutSums } from '../store/state-files.ts';
 
 const LOG_KEEP_BYTES = 256 * 1024;
 const bytes = (value: unknown) => new TextEncoder().encode(JSON.stringify({ value }));
@@ -85,7 +87,7 @@ describe('a node with a damaged state', () => {
   });
 
   for (const who of ['leader', 'follower', 'replica'] as const) {
-    test(`whose record was altered with its checksum is detected and rebuilt: a ${who}`, async () => {
+    test(`whose record was wrong before an upgrade is detected and rebuilt: a ${who}`, async () => {
       await write(0, 5, 10);
       const { leader } = await client.call('cluster.status', {});
       const id =
@@ -93,6 +95,7 @@ describe('a node with a damaged state', () => {
       const node = cluster.node(id);
       await Promise.all(cluster.nodes.map((one) => one.stop()));
       await alterOneRecord(node);
+      await writeWithoutSums(join(node.dataDir, 'state'));
       await Promise.all(cluster.nodes.map((one) => one.start()));
       const rebuilds = (one: NodeProcess) => metric(one, 'strongroom_integrity_rebuilds_total');
       await eventually(async () => (await rebuilds(node)) === 1, `node ${id} makes its state anew`);
@@ -111,11 +114,12 @@ describe('a node with a damaged state', () => {
 test('a node that rebuilds its state keeps the key that it held', async () => {
   await using cluster = await TestCluster.start({
     voters: 3,
-    config: { integrity: { compareEveryMs: 200, verifyEveryMs: 6_000 } },
+    config: SLOW_CHECKS,
   });
   const client = await cluster.client();
   await client.call('kv.put', { mount: 'secret', path: 'item', data: bytes('kept') });
   const node = cluster.node(3);
+  await writeFiller(client);
   await node.stop();
   await alterOneRecord(node);
   await node.start();
@@ -126,6 +130,7 @@ test('a node that rebuilds its state keeps the key that it held', async () => {
   await eventually(unsealed, 'node 3 has opened the seal');
   // From now on, the node couldn't unseal itself after a restart, as if it needed people with shares.
   await rm(join(cluster.folder, 'dev-seal.key'));
+  await client.call('cluster.verify', {});
   await eventually(
     async () => (await metric(node, 'strongroom_integrity_rebuilds_total')) === 1,
     'node 3 makes its state anew',

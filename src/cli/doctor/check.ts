@@ -42,6 +42,8 @@ export interface Check {
   readonly why: string;
   /** Whether the cluster uses what is checked. If not, the check isn't listed. Absent: it always is. */
   applies?(facts: Facts): Promise<boolean>;
+  /** Facts that are printed with the result, whether or not there is a problem. */
+  notes?(facts: Facts): Promise<readonly string[]>;
   /** How to have a check made that was skipped. */
   readonly toInclude?: string;
   /**

@@ -22,6 +22,7 @@ import { regionChecks } from './region-checks.ts';
 import { renewalsCheck } from './renewals-check.ts';
 import { restoreChecks } from './restore-checks.ts';
 import { AFTER_MANUAL_SEAL } from './seal-advice.ts';
+import { storageChecks } from './storage-checks.ts';
 import { upgradeCheck } from './upgrade-check.ts';
 
 export const checks: readonly Check[] = [
@@ -31,6 +32,7 @@ export const checks: readonly Check[] = [
   sharesCheck,
   dualControlCheck,
   recordsCheck,
+  ...storageChecks,
   ...deletionChecks,
   ...restoreChecks,
   alertCheck,
@@ -50,6 +52,7 @@ interface Result extends Pick<Check, 'id' | 'fromDay' | 'about' | 'why'> {
   /** States the result. `about` states the goal, whether or not it is met. */
   readonly title: string;
   readonly troubles: readonly Trouble[];
+  readonly notes?: readonly string[];
 }
 
 const MARKS = {
@@ -72,7 +75,10 @@ export async function doctor(cli: Cli): Promise<number> {
       (isRoot || check.isOfCluster !== true) &&
       (await applies(check, facts))
     )
-      results.push(await resultOf(check, facts));
+      results.push({
+        ...(await resultOf(check, facts)),
+        ...(check.notes && { notes: await check.notes(facts) }),
+      });
   const isFine = results.every(({ result }) => result !== 'trouble' && result !== 'unknown');
   cli.print({
     document: { ok: isFine, checks: results },
@@ -127,14 +133,15 @@ function mendOf(error: StrongroomError): string {
     : 'strongroom status';
 }
 
-function lineOf({ result, title, why, troubles }: Result): string {
+function lineOf({ result, title, why, troubles, notes = [] }: Result): string {
   const head = `${MARKS[result].padEnd(8)} ${title}\n`;
-  if (troubles.length === 0) return head;
+  const tail = notes.map((note) => `         ${safeForTerminal(note)}\n`).join('');
+  if (troubles.length === 0) return `${head}${tail}`;
   const lines = troubles.map(
     ({ found, mend }) => `         - ${safeForTerminal(found)}\n           fix: ${mend}\n`,
   );
   const risk = result === 'unknown' ? '' : `         ${why}.\n`;
-  return `${head}${risk}${lines.join('')}`;
+  return `${head}${risk}${lines.join('')}${tail}`;
 }
 
 function summary(results: readonly Result[]): string {

@@ -2,6 +2,7 @@ import { systemKey } from '../../barrier/index.ts';
 import { type Cancellation, type Clock, sleep } from '../../lib/index.ts';
 import type { Gauge, Metrics } from '../../lib/telemetry/index.ts';
 import { type Census, isUnused, KEYRING_RECORD, rewrapSweeper } from '../../vault/index.ts';
+import { passPauses } from '../cluster/integrity/pass-pauses.ts';
 import type { ClusterParts } from '../cluster/needs.ts';
 import { unchanged } from '../cluster/records/system-records.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
@@ -14,6 +15,7 @@ const DAMAGED_REST_MS = 600_000;
 /** The longest wait for open views, so that a stalled download of a snapshot cannot preserve a leaked epoch. */
 const VIEWS_WAIT_MS = 300_000;
 const VIEWS_POLL_MS = 50;
+const CHECK_LIMITS = { recordsPerSecondMax: 50_000, yieldsForMs: 0 };
 const NOTHING: Census = new Map();
 
 type Parts = Pick<ClusterParts, 'participation' | 'store' | 'log'> & {
@@ -46,7 +48,7 @@ export class EpochSweep {
 
   /** Runs a sweep if one is needed. Cheap if not. */
   async run(signal: Cancellation): Promise<void> {
-    const { participation, clock } = this.#parts;
+    const { participation, store, clock } = this.#parts;
     if (!participation.isLeader()) {
       // The new leader reports these numbers now.
       if (this.#keyring.census.size > 0) this.#updateMetrics(NOTHING);
@@ -64,6 +66,8 @@ export class EpochSweep {
     }
     const unused = rested.filter((one) => isUnused(census, one));
     if (unused.length === 0) return;
+    // A record that only this node lacks would become unreadable on all others.
+    await store.verify(signal, passPauses({ clock, scans: store.scans }, CHECK_LIMITS, signal));
     await this.#outliveViews(signal);
     await this.#keyring.dropEpochs(unused);
   }

@@ -1,6 +1,7 @@
 import { type Cancellation, withTimeout } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { RegionalPinGuard, Seal } from '../../seal/index.ts';
+import { levelDbPatch } from '../../store/index.ts';
 import type { RunningVault } from '../../vault/index.ts';
 import { describeCertificate } from '../cluster/certificates/index.ts';
 import { noSpaceReason } from '../cluster/leadership/fitness.ts';
@@ -13,6 +14,9 @@ import type { NodeHealth } from './node-health.ts';
 
 const REPORT_MS = 1_000;
 const CONTACTS_MS = 5_000;
+
+/** Cached, because each query of a missing library would try to load it. */
+let levelDbFault: string | undefined;
 
 interface ReportParts {
   readonly seal: Seal;
@@ -76,6 +80,8 @@ export function reportOf(
       inOutage,
       serves: serving?.serves() ?? 'nothing',
       outageLeftMs: Math.round(serving?.outageLeftMs() ?? 0),
+      checkedAtMs: Math.round(parts.store.checkedAtMs ?? 0),
+      levelDbFault: (levelDbFault ??= levelDbPatch().fault ?? ''),
       pinAttempts: regionalPins.report(),
       ...(space.lack === undefined ? {} : { lacksRoom: space.lack }),
       ...(Number.isFinite(space.roomBytes) ? { roomBytes: space.roomBytes } : {}),

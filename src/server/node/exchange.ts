@@ -3,6 +3,7 @@ import { hasCode, type Payload, unreachable } from '../../lib/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import { HeadKeeper } from '../audit/heads/head-keeper.ts';
 import { BackupTurns } from '../backups/backup-turns.ts';
+import { testify } from '../cluster/integrity/witnesses.ts';
 import { handleNodes } from '../cluster/peers/handle-nodes.ts';
 import { peerChannelCredentials } from '../cluster/peers/peer-credentials.ts';
 import {
@@ -131,6 +132,10 @@ function workOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers['work'
         return foundation.integrity.digests(request, AbortSignal.timeout(LEADER_MS));
       case 'scrub':
         return deps.scrubber.progress(request);
+      case 'verify':
+        return foundation.integrity.checks.progress(request);
+      case 'witness':
+        return testify(foundation.store, request);
       case 'audit-head':
         return heads.accept(from, request.head);
       case 'rule-uses':

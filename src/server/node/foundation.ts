@@ -20,6 +20,7 @@ import { IntegrityWatch } from '../cluster/integrity/integrity-watch.ts';
 import { openState } from '../cluster/integrity/open-state.ts';
 import { RebuildEnd } from '../cluster/integrity/rebuild-end.ts';
 import { openRebuildResponder } from '../cluster/integrity/rebuild-responder.ts';
+import { Witnesses } from '../cluster/integrity/witnesses.ts';
 import { KnownRecoveries } from '../cluster/lost-majority/known-recoveries.ts';
 import { NoticeExchange } from '../cluster/lost-majority/notice-exchange.ts';
 import { NoticeFile } from '../cluster/lost-majority/notice-file.ts';
@@ -46,13 +47,24 @@ type Platform = NodeProcess & { readonly identity: Identity; readonly tls: NodeT
 /** The base of a node: its state, its place in the cluster, and its connections to other nodes. */
 export type Foundation = Awaited<ReturnType<typeof openFoundation>>;
 
-/** @param signal cancels the rebuild of a damaged state. */
-export async function openFoundation(platform: Platform, signal: Cancellation) {
+/**
+ * @param signal cancels the rebuild of a damaged state.
+ * @param onStoreFailed is called also while the node starts, when nobody waits for `stopped` yet.
+ */
+export async function openFoundation(
+  platform: Platform,
+  signal: Cancellation,
+  onStoreFailed: (error: Error) => void,
+) {
   const { config, identity, clock, log, metrics, closers, late } = platform;
   const failed = deferred<{ readonly because: unknown }>();
   const end = (because: unknown) => failed.resolve({ because });
   const { dataDir } = config;
-  const opened = await openState({ dataDir, clock, log, metrics, onFailed: end });
+  const onFailed = (error: Error) => {
+    onStoreFailed(error);
+    end(error);
+  };
+  const opened = await openState({ ...platform, dataDir, settings: config.integrity, onFailed });
   const store = closers.own('store', opened.store);
   const records = new SystemRecords(store, (transaction, signal) => {
     const participation = late.participation.ifSet();
@@ -74,7 +86,7 @@ export async function openFoundation(platform: Platform, signal: Cancellation) {
   await recoveries.resume();
   const parts = { ...state, recoveries, keys, probes, ...consensusAccess(state) };
   const notices = new NoticeExchange(parts);
-  const options = { ...parts, notices };
+  const options = { ...parts, notices, openWitnesses: witnessesOf(state, integrity) };
   const rebuilding =
     opened.rebuilding ??
     (identity.kind === 'voter' ? await gapBeforeLog(dataDir, store.revision) : undefined);
@@ -105,14 +117,29 @@ function consensusAccess({ peers, members, identity, clock }: Needs<'peers' | 'm
   };
 }
 
+function witnessesOf(
+  { store, clock, log, late }: Platform & Needs<'store'>,
+  { checks }: IntegrityWatch,
+): ParticipationOptions['openWitnesses'] {
+  return (commit, raft) =>
+    new Witnesses(commit, {
+      store,
+      raft,
+      query: async (node, request, signal) =>
+        late.exchange.ifSet()?.calls.request(node, request, signal),
+      checkNow: () => checks.request(),
+      clock,
+      log: log.child({ part: 'integrity' }),
+    });
+}
+
 function watchIntegrity(parts: Needs<'store' | 'records' | 'end'>): IntegrityWatch {
   const { config, identity, log, metrics } = parts;
   return new IntegrityWatch({
     ...parts,
     node: identity.node,
     log: log.child({ part: 'integrity' }),
-    recordsPerSecondMax: config.integrity.verifyRecordsPerSecondMax,
-    yieldsForMs: config.integrity.verifyEveryMs / 2,
+    settings: config.integrity,
     outOfService(because) {
       integrityMetrics(metrics).outOfService.set(1);
       log.error({ code: because.code, error: because.message }, 'Out of service');

@@ -5,7 +5,7 @@ import { eraseReplacedState, replacedControls } from '../backups/replaced/replac
 import { backupOpener } from '../backups/secret-restore/open-backup.ts';
 import type { ControlKey } from '../cluster/lost-majority/control-key.ts';
 import { forgetCaKey, readCaKey } from '../cluster/records/ca-key.ts';
-import { scrubCluster } from '../cluster/scrub/scrub-cluster.ts';
+import { onEveryNode, scrubCluster } from '../cluster/scrub/on-every-node.ts';
 import {
   allowOwnFormat,
   allowsForeignMounts,
@@ -142,6 +142,9 @@ function openClusterControls(core: Core) {
     }),
     otherNodes: otherNodes(core, core.exchange),
     scrub: ({ signal }, { upTo }) => scrubCluster(core, upTo, signal),
+    verify: async ({ signal }, { progressOnly }) => ({
+      nodes: await onEveryNode(core, { kind: 'verify', start: !progressOnly }, signal),
+    }),
     upgradeKeyring: () => upgradeKeyring(core),
     self: core.identity,
     peerAddress: core.addresses.peer,

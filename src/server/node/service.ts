@@ -5,6 +5,7 @@ import { followDevices } from '../audit/audit-log.ts';
 import { NODE_SERVER_NAME, type NodeTls } from '../cluster/certificates/index.ts';
 import { ControlKey } from '../cluster/lost-majority/control-key.ts';
 import { prepareFormat } from '../cluster/upgrades/formats-in-use.ts';
+import { isStateFailure } from '../machine/data-directory/rebuild-note.ts';
 import { openMemberSearch } from '../members/addresses/member-search.ts';
 import { AuthorityFollower } from '../members/ca-rotation/authority-follower.ts';
 import { retireIfRemoved } from '../members/removal/removal-watch.ts';
@@ -110,9 +111,12 @@ async function openApiAndWorkers(
     api: () => api,
   });
   closers.own('workers', late.workers.set(workers));
-  closers.add('api', async () => {
-    await Promise.all([api.stop(API_GRACE_MS), workers.stop(API_GRACE_MS)]);
-  });
+  let stopping: Promise<unknown> | undefined;
+  const stop = () =>
+    (stopping ??= Promise.all([api.stop(API_GRACE_MS), workers.stop(API_GRACE_MS)]));
+  closers.add('api', async () => void (await stop()));
+  // Jobs are closed first, which may take seconds. A state that is known to be wrong must not serve that long.
+  core.stopped.then(({ because }) => isStateFailure(because) && stop()).catch(() => undefined);
   return api;
 }
 

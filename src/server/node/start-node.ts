@@ -7,6 +7,7 @@ import { clockFault } from '../cluster/clock/clock-fault.ts';
 import { bestOf } from '../cluster/leadership/fitness.ts';
 import { withdrawOutdatedRecovery } from '../cluster/lost-majority/sole-voter.ts';
 import type { LiveConfig } from '../config/index.ts';
+import { wantRebuild } from '../machine/data-directory/rebuild-note.ts';
 import { Closers } from '../machine/process/closers.ts';
 import { portGate } from '../machine/process/port-gate.ts';
 import { openIdentity } from '../members/joining/open-identity.ts';
@@ -47,11 +48,17 @@ export interface RunningNode {
  */
 export async function startNode(live: LiveConfig, options: StartOptions): Promise<RunningNode> {
   const closers = new Closers(options.log);
+  let storeFailure: Error | undefined;
   try {
-    return await start(await prepareProcess(live, options, closers), options);
+    return await start(await prepareProcess(live, options, closers), options, (error) => {
+      storeFailure = error;
+    });
   } catch (error) {
     await closers.closeAll();
     const { dataDir } = live.current;
+    // Damage in a record that the start needs would otherwise end every start.
+    const rebuilds = await wantRebuild(dataDir, storeFailure, systemClock);
+    if (rebuilds && !options.signal.aborted) return await startNode(live, options);
     // A file in the data directory is unusable, most often because root created it instead of the service's user.
     if (isFileTrouble(error, dataDir))
       throw diskRefused(`start from data directory ${dataDir}`, error);
@@ -65,7 +72,11 @@ function isFileTrouble(error: unknown, dataDir: string): boolean {
   return !within.startsWith('..') && !isAbsolute(within);
 }
 
-async function start(prepared: NodeProcess, { signal }: StartOptions): Promise<RunningNode> {
+async function start(
+  prepared: NodeProcess,
+  { signal }: StartOptions,
+  onStoreFailed: (error: Error) => void,
+): Promise<RunningNode> {
   const { config, addresses, closers, setUp } = prepared;
   const state = { ready: false, failed: false };
   // Opened early, so that a node that waits to join or to unseal can be monitored, too.
@@ -76,7 +87,11 @@ async function start(prepared: NodeProcess, { signal }: StartOptions): Promise<R
   const { identity, tls } = await openIdentity(config, addresses, { ...prepared, signal });
   if (prepared.tracing !== undefined) prepared.tracing.node = identity.node;
   const log = prepared.log.child({ node: identity.node });
-  const foundation = await openFoundation({ ...prepared, identity, tls, log }, signal);
+  const foundation = await openFoundation(
+    { ...prepared, identity, tls, log },
+    signal,
+    onStoreFailed,
+  );
   const service = await openService(foundation);
   await startBackgroundJobs(service);
   if (setUp !== undefined) {

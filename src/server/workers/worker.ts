@@ -22,6 +22,7 @@ import { ConsistencyGate, Freshness, ReplicaFollower } from '../../replication/i
 import { noHsms, type RunningVault } from '../../vault/index.ts';
 import { ClusterClock } from '../cluster/clock/cluster-clock.ts';
 import { openState } from '../cluster/integrity/open-state.ts';
+import { OwnChecks } from '../cluster/integrity/own-checks.ts';
 import { watchForks } from '../cluster/lost-majority/recoveries.ts';
 import { SystemRecords } from '../cluster/records/system-records.ts';
 import { Gate } from '../serving/gate.ts';
@@ -154,6 +155,7 @@ export class Worker {
     await store.whenApplied(revision as typeof store.revision, signal);
     await store.expireReceipts(receiptsUpTo);
     await store.scrub(signal);
+    await store.verify(signal);
     this.#deps.sendToMain({ kind: 'scrubbed' });
   }
 
@@ -195,7 +197,8 @@ async function openCopy(start: WorkerStart, deps: WorkerDeps) {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   // The copy has no metrics, because the main process already counts what is applied to the node's state.
   const ofCopy = { clock, log, metrics: quietMetrics, onFailed: deps.end };
-  const { store } = await openState({ ...ofCopy, dataDir: folder });
+  const { store } = await openState({ ...ofCopy, dataDir: folder, settings: config.integrity });
+  new OwnChecks({ ...ofCopy, store, settings: config.integrity, outOfService: deps.end });
   const link = new MainLink({ socket: start.socket, clock, onLost: () => deps.end('lost') });
   const follower = new ReplicaFollower({
     self: { clusterId, node: (FIRST_NUMBER + start.worker) as NodeId, incarnation: 1 },

@@ -1,7 +1,7 @@
 /** Findings that cannot arise on the production cluster. Each case says why, and starts the nearest cluster with one node. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import {
   buildShim,
@@ -17,8 +17,10 @@ import { samplesIn } from '../../harness/production/manual.ts';
 import { PASSPHRASE, People, SO_PIN } from '../../harness/production/people.ts';
 import { PIN } from '../../harness/production/production-cluster.ts';
 import { type Outcome, outputOf, Terminal } from '../../harness/production/terminal.ts';
+import { SLOW_CHECKS, writeFiller } from '../../harness/slow-checks.ts';
 import { buildRelease, programIn } from '../../promises/build-release.ts';
 import { tempDirectory } from '../../store/harness.ts';
+import { writeWithoutSums } from '../../store/state-files.ts';
 import type { Case, Site } from './case.ts';
 import { DAY_MS } from './chores.ts';
 
@@ -87,7 +89,7 @@ export class SmallCluster implements Site, AsyncDisposable {
   }
 }
 
-/** Empties a record in the node's state, with a matching checksum. */
+/** Empties a record in the node's state as if under an earlier release, so that the node does not repair it. */
 async function damage({ local }: SmallCluster, record: string): Promise<void> {
   const node = local.node(1);
   await node.stop();
@@ -101,6 +103,7 @@ async function damage({ local }: SmallCluster, record: string): Promise<void> {
     const damaged = { ...decodeData(key, value), value: Uint8Array.of(0) };
     await db.put(key, Buffer.from(encodeData(key, damaged)), { sync: true });
   }
+  await writeWithoutSums(join(node.dataDir, 'state'));
   await node.start();
   await local.untilSettled();
 }
@@ -203,6 +206,27 @@ export const smallCases: readonly Case<SmallCluster>[] = [
       await mend('hsm', /Slot shares is tampered/, (advice) =>
         advice.says(/start a new chain/).run(),
       );
+    },
+  },
+  {
+    // The production cluster's state is so small that its nodes check it before they serve.
+    name: 'a node has not checked its state yet, and lacks our LevelDB',
+    checks: ['state-checks', 'leveldb'],
+    async play(c, mend) {
+      await using copy = await tempDirectory();
+      cpSync('dist', join(copy.path, 'dist'), {
+        recursive: true,
+        filter: (file) => !file.endsWith('leveldb.node'),
+      });
+      for (const name of ['node_modules', 'package.json', 'proto'])
+        symlinkSync(resolve(name), join(copy.path, name));
+      await c.start({ program: programIn(copy.path), config: SLOW_CHECKS });
+      await writeFiller(await c.local.client());
+      await mend('leveldb', /n1 lacks the fixes/, async (advice) => {
+        advice.says(/^install a release/);
+        await c.upgrade();
+      });
+      await mend('state-checks', /n1 is still checking/, (advice) => advice.run());
     },
   },
   {

@@ -23,6 +23,7 @@ import { scrubCommand } from './scrub.ts';
 import { sealCommands } from './seal.ts';
 import { snapshotCommands } from './snapshot.ts';
 import { switchRegionCommand } from './switch-region.ts';
+import { verifyCommand } from './verify.ts';
 
 export const operatorCommands: CommandTable = {
   operator: { about: 'operate the cluster' },
@@ -32,6 +33,7 @@ export const operatorCommands: CommandTable = {
   ...backupCommand,
   ...damagedCommands,
   ...scrubCommand,
+  ...verifyCommand,
   ...consistencyCommands,
   ...rotateCommands,
   ...compromiseCommands,

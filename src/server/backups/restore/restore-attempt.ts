@@ -65,6 +65,8 @@ export class RestoreAttempt {
 
   /** @returns the revision afterwards. */
   static async run(deps: RestoreDeps, source: RestoreSource, request: RestoreRequest) {
+    // What a restore retains or carries forward comes from this node's state, and goes to all others.
+    if (request.dryRun !== true) await deps.store.verify(request.signal);
     const plan = await planRestore(deps, source, request);
     const attempt = new RestoreAttempt(deps, source, request, plan);
     return await (request.dryRun === true ? attempt.#dryRun() : attempt.#restore());

@@ -16,6 +16,7 @@ import {
   type NodeId,
   nextIncarnation,
   nodeDisk,
+  type RaftNode,
   startRaftNode,
 } from '../../../raft/index.ts';
 import { ConsistencyGate, Freshness, raftSource } from '../../../replication/index.ts';
@@ -64,6 +65,11 @@ export interface ParticipationOptions {
   readonly openFence: (
     deps: RestoreFenceDeps,
   ) => Pick<Participation, 'commit' | 'admitRestore'> & Disposable;
+  /** Builds the queue in which proposals wait, before the fence, while this node's state is not checked. */
+  readonly openWitnesses: (
+    commit: Participation['commit'],
+    raft: RaftNode,
+  ) => Pick<Participation, 'commit'> & Disposable;
   readonly clock: ClusterClock;
   readonly random: Random;
   readonly log: Logger;
@@ -84,6 +90,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     propose: (transaction, signal) => raft.propose(encodeTransaction(transaction), { signal }),
     readyTerm: () => (leadership.isReady ? raft.leadingTerm : undefined),
   });
+  const witnesses = options.openWitnesses(fence.commit, raft);
   const readIndex = async (signal: Cancellation) => (await raft.readIndex({ signal })) as number;
   const freshness = new Freshness({ store, clock, requestReadIndex: readIndex });
   raft.onConfirmed((index, asOfMs) => freshness.confirm(index, asOfMs));
@@ -118,7 +125,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     whenLeaderKnown: (signal, fallback) => leadership.whenKnown(signal, fallback),
     anotherWay: (tried) =>
       leadership.leader === 0 || tried.has(leadership.leader) ? undefined : leadership.leader,
-    commit: fence.commit,
+    commit: witnesses.commit,
     admitRestore: () => fence.admitRestore(),
     freshen: (consistency, signal) => gate.ready(consistency, signal),
     stateAge: () => age.state(),
@@ -133,6 +140,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
       age[Symbol.dispose]();
       position[Symbol.dispose]();
       await raft.stop();
+      witnesses[Symbol.dispose]();
       fence[Symbol.dispose]();
       transport.close();
       await freshness[Symbol.asyncDispose]();

@@ -47,6 +47,7 @@ export class DigestRounds {
   /** The last passes that all voters, and that a majority of them, have finished. */
   #settledScrub = 0;
   #readScrub: number | undefined;
+  #isPassWanted = false;
   /** The last records that were written, so that they are not repeated in each round. */
   readonly #lastWritten = new Map<string, string>();
 
@@ -78,7 +79,9 @@ export class DigestRounds {
         return [node, digests] as const;
       }),
     );
-    const of = (kind: keyof Digests) =>
+    // A voter without a digest is behind, and may not have seen the last pass begin.
+    this.#isPassWanted = responses.some(([, one]) => one?.wantsPass === true && one.history !== '');
+    const of = (kind: Verdict['of']) =>
       new Map(
         responses.flatMap(([node, digests]) => {
           const digest = digests?.[kind] ?? '';
@@ -94,7 +97,7 @@ export class DigestRounds {
   }
 
   async #settle(
-    of: keyof Digests,
+    of: Verdict['of'],
     revision: number,
     voters: number,
     digests: ReadonlyMap<number, string>,
@@ -133,7 +136,7 @@ export class DigestRounds {
     // whether the nodes have restarted meanwhile.
     const wasRead = (this.#readScrub ?? before?.revision) === before?.revision;
     const dueMs = wasRead ? verifyEveryMs : verifyEveryMs + Math.max(verifyEveryMs, PASS_MS);
-    if (verifyEveryMs > 0 && sinceMs >= dueMs) {
+    if (verifyEveryMs > 0 && (sinceMs >= dueMs || this.#isPassWanted)) {
       await this.#write(SCRUB_RECORD, { startedAtMs: clock.wallMs() });
       this.#readScrub ??= 0;
     }
@@ -165,5 +168,9 @@ function disputants(finding: Verdict | Dispute): string {
 export function digestsOf(response: Payload): Digests {
   const text = (value: unknown) =>
     typeof value === 'string' && /^[0-9a-f]{64}$/.test(value) ? value : '';
-  return { history: text(response['history']), content: text(response['content']) };
+  return {
+    history: text(response['history']),
+    content: text(response['content']),
+    wantsPass: response['wantsPass'] === true,
+  };
 }

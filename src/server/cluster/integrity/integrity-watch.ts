@@ -1,6 +1,5 @@
-import { type Clock, hasCode, hex, StrongroomError, withTimeout } from '../../../lib/index.ts';
-import type { Logger, Metrics } from '../../../lib/telemetry/index.ts';
-import type { Revision, Store } from '../../../store/index.ts';
+import { hex, StrongroomError, withTimeout } from '../../../lib/index.ts';
+import type { Revision } from '../../../store/index.ts';
 import type { SystemRecords } from '../records/system-records.ts';
 import { type IntegrityMetrics, integrityMetrics } from './integrity-metrics.ts';
 import {
@@ -14,26 +13,22 @@ import {
   VERDICT_RECORD,
   type Verdict,
 } from './integrity-records.ts';
-import { type PassLimits, passPauses } from './pass-pauses.ts';
+import { OwnChecks, type OwnChecksOptions } from './own-checks.ts';
 
 /** How long to wait for a revision to be applied. A node that is further behind is asked again in the next round. */
 const APPLIED_WAIT_MS = 2_000;
 
-export interface IntegrityWatchOptions extends PassLimits {
-  readonly store: Store;
+export interface IntegrityWatchOptions extends OwnChecksOptions {
   readonly records: SystemRecords;
   readonly node: number;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly metrics: Metrics;
-  /** Takes the node out of service. It must neither serve nor vote until its state is rebuilt. */
-  readonly outOfService: (because: StrongroomError) => void;
 }
 
 /** This node's digests at a revision, in hex; empty if it does not know them. */
 export interface Digests {
   readonly history: string;
   readonly content: string;
+  /** Whether the node's sums were adopted from an earlier release's state, and no comparison has begun since. */
+  readonly wantsPass?: boolean;
 }
 
 /**
@@ -41,6 +36,7 @@ export interface Digests {
  * of service if the state is damaged or differs from the majority's.
  */
 export class IntegrityWatch implements AsyncDisposable {
+  readonly checks: OwnChecks;
   readonly #options: IntegrityWatchOptions;
   readonly #metrics: IntegrityMetrics;
   readonly #stop = new AbortController();
@@ -49,15 +45,13 @@ export class IntegrityWatch implements AsyncDisposable {
   /** The result of the last pass, and the majority's verdict on it if that came first. */
   #content: { readonly revision: number; readonly digest: string } | undefined;
   #verdict: Verdict | undefined;
-  #reading: Promise<void> = Promise.resolve();
+  #reading: Promise<unknown> = Promise.resolve();
   #passes = 0;
 
   constructor(options: IntegrityWatchOptions) {
     this.#options = options;
     this.#metrics = integrityMetrics(options.metrics);
-    // No pass has read this state yet, so its condition is unknown.
-    this.#metrics.verifyOk.set(Number.NaN);
-    this.#metrics.verifyTime.set(Number.NaN);
+    this.checks = new OwnChecks(options);
     // Earlier records are about a state that this process has not seen.
     for (const name of [VERDICT_RECORD, DISPUTE_RECORD, SCRUB_RECORD]) this.#isNew(name);
     this.#unsubscribe = options.records.onChange(INTEGRITY_PREFIX, () => this.#check());
@@ -77,13 +71,14 @@ export class IntegrityWatch implements AsyncDisposable {
     return {
       history: history === undefined ? '' : hex(history),
       content: this.#content?.revision === request.scrub ? this.#content.digest : '',
+      wantsPass: store.adoptsSums && this.#passes === 0,
     };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#unsubscribe();
     this.#stop.abort();
-    await this.#reading;
+    await Promise.all([this.#reading, this.checks[Symbol.asyncDispose]()]);
   }
 
   #check(): void {
@@ -140,65 +135,31 @@ export class IntegrityWatch implements AsyncDisposable {
     );
   }
 
-  /** Handles a dispute without a majority: each node checks its own state, and the one that cannot read it is wrong. */
+  /** Handles a dispute without a majority: each node checks its own state. */
   #disputed(value: Uint8Array): void {
     const dispute = parseDispute(value);
-    const { node, log, store } = this.#options;
+    const { node, log } = this.#options;
     if (dispute.digests[String(node)] === undefined) return;
     log.error(
       { revision: dispute.revision, nodes: Object.keys(dispute.digests).join(' ') },
       'The states of voters differ, and no majority shows which is wrong: this node checks its own',
     );
-    this.#exclusively(async (signal) => {
-      await store.verify(signal);
-      log.error(
-        { revision: dispute.revision },
-        'The state of this node is intact, so that of another must be wrong',
-      );
-    });
+    this.checks.request();
   }
 
   #read(revision: number): void {
-    const { store, clock, log } = this.#options;
-    // The view is opened at once, while the log is being applied, because this revision cannot be read later.
     const { signal } = this.#stop;
-    const startMs = clock.monotonicMs();
-    const pause = passPauses({ clock, scans: store.scans }, this.#options, signal);
-    const content = store.contentAt(revision as Revision, signal, pause);
-    const pass = ++this.#passes;
-    this.#exclusively(async () => {
-      const { digest, records: found } = await content;
-      // A later pass has begun, and only its result counts.
-      if (pass !== this.#passes) return;
-      this.#content = { revision, digest: hex(digest) };
-      const durationMs = clock.monotonicMs() - startMs;
-      this.#metrics.verifyDuration.set(durationMs / 1000);
-      log.info({ revision, records: found, durationMs }, 'Read the whole state: it is intact');
-      this.#compareContent();
-    });
-  }
-
-  #exclusively(pass: (signal: AbortSignal) => Promise<void>): void {
-    const { clock, outOfService, log } = this.#options;
-    const run = async () => {
-      try {
-        await pass(this.#stop.signal);
-        this.#metrics.verifyOk.set(1);
-        this.#metrics.verifyTime.set(clock.wallMs() / 1000);
-      } catch (error) {
-        // A snapshot contains older records, about a state that was never on this node.
-        if (this.#stop.signal.aborted || hasCode(error, 'store.compacted')) return;
-        // A disk that refuses a read does not prove damage, but the node is not healthy either.
-        if (hasCode(error, 'store.disk-failed')) return outOfService(error);
-        if (!hasCode(error, 'store.corrupt')) {
-          log.error({ error: String(error) }, 'Could not finish a check of the whole state');
-          return;
-        }
-        this.#metrics.verifyOk.set(0);
-        this.#metrics.verifyTime.set(clock.wallMs() / 1000);
-        outOfService(error);
+    const number = ++this.#passes;
+    const pass = this.checks.pass(async (pause) => {
+      // The view is opened at once, while the log is being applied, because this revision cannot be read later.
+      const content = await this.#options.store.contentAt(revision as Revision, signal, pause);
+      // Only the result of the latest pass counts.
+      if (number === this.#passes) {
+        this.#content = { revision, digest: hex(content.digest) };
+        this.#compareContent();
       }
-    };
-    this.#reading = Promise.all([this.#reading, run()]).then(() => undefined);
+      return content;
+    }, signal);
+    this.#reading = this.#reading.then(() => pass);
   }
 }

@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../../lib/index.ts';
 import type { Logger, Metrics } from '../../../lib/telemetry/index.ts';
-import { openStore, type Store } from '../../../store/index.ts';
+import { type OpenStoreOptions, openStore, type Store } from '../../../store/index.ts';
 import { storedFolders } from '../../../vault/index.ts';
 import {
   quarantineState,
@@ -10,6 +10,11 @@ import {
   wantRebuild,
 } from '../../machine/data-directory/rebuild-note.ts';
 import { integrityMetrics } from './integrity-metrics.ts';
+
+/** A state is checked before it is used if that should take no longer than this: by default, 10,000 records. */
+const QUICK_CHECK_MS = 200;
+/** Large records or a slow disk leave the check to the background. */
+const QUICK_CHECK_MS_MAX = 1_000;
 
 export interface OpenedState {
   readonly store: Store;
@@ -26,6 +31,7 @@ export interface OpenedState {
  */
 export async function openState(options: {
   readonly dataDir: string;
+  readonly settings: { readonly verifyRecordsPerSecondMax: number };
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
@@ -36,7 +42,11 @@ export async function openState(options: {
     const directory = join(dataDir, 'state');
     await mkdir(directory, { recursive: true, mode: 0o700 });
     const part = log.child({ part: 'store' });
-    return openStore({ directory, clock, log: part, metrics, onFailed, folders: storedFolders });
+    const recordsMax = (options.settings.verifyRecordsPerSecondMax * QUICK_CHECK_MS) / 1000;
+    return openChecked(
+      { directory, clock, log: part, metrics, onFailed, folders: storedFolders },
+      recordsMax,
+    );
   };
   let note = await readRebuildNote(dataDir);
   if (note?.phase !== 'wanted') {
@@ -55,4 +65,23 @@ export async function openState(options: {
   instruments.rebuilds.add();
   await quarantineState(dataDir, note);
   return { store: await open(), rebuilding: note.because };
+}
+
+/** Opens a store, and checks it if it is small. A failure until then is thrown instead of being reported. */
+async function openChecked(options: OpenStoreOptions, recordsMax: number): Promise<Store> {
+  const failures: unknown[] = [];
+  let onFailed: OpenStoreOptions['onFailed'] = (error) => void failures.push(error);
+  const store = await openStore({ ...options, onFailed: (error) => onFailed?.(error) });
+  if (store.recordCount <= recordsMax) {
+    const limit = AbortSignal.timeout(QUICK_CHECK_MS_MAX);
+    await store.verify(limit).catch((error: unknown) => {
+      if (error !== limit.reason) failures.push(error);
+    });
+  }
+  if (failures.length > 0) {
+    await store[Symbol.asyncDispose]();
+    throw failures[0];
+  }
+  onFailed = options.onFailed;
+  return store;
 }

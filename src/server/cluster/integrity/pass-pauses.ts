@@ -1,7 +1,10 @@
 import { type Cancellation, type Clock, sleep } from '../../../lib/index.ts';
 import type { ScanPace } from '../../../store/index.ts';
 
-export interface PassLimits {
+/** How long a pass slows down in favour of requests if other work waits for its result. */
+export const SHORT_YIELD_MS = 300_000;
+
+interface PassLimits {
   /** The most records that a pass over the state reads in one second. */
   readonly recordsPerSecondMax: number;
   /** How long a pass slows down in favour of requests. Afterwards it doesn't, so that it ends before the next begins. */

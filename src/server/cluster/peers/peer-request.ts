@@ -44,6 +44,10 @@ const reportDetailsSchema = z.object({
   /** What the node serves now, and how much longer it could without a leader: see `RunningVault`. */
   serves: z.string().optional(),
   outageLeftMs: z.number().optional(),
+  /** When the last check of the node's state passed; 0 if none has since its start. */
+  checkedAtMs: z.number().optional(),
+  /** Why the node's LevelDB lacks our fixes; empty if it has them. */
+  levelDbFault: z.string().optional(),
   /** The last login to each HSM token. */
   pinAttempts: z.record(z.string(), pinAttemptSchema).optional(),
   /** The clock of the node's machine: see `ClockReading`. */
@@ -138,6 +142,9 @@ const deliverySchema = z.strictObject({
 /** Maximum number of traces in one request. */
 export const TRACES_AT_ONCE = 200;
 
+/** Maximum number of keys and ranges in one request to a witness. */
+export const READS_AT_ONCE = 500;
+
 /** The requests that nodes send to one another, except those that they forward for clients. */
 const peerRequestSchema = z.discriminatedUnion('kind', [
   /** A liveness check, which gets an empty response at once. */
@@ -156,6 +163,14 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
     kind: z.literal('scrub'),
     upTo: z.number().int().nonnegative(),
     start: z.boolean(),
+  }),
+  /** Starts a check of the node's state, or queries its progress. */
+  z.strictObject({ kind: z.literal('verify'), start: z.boolean() }),
+  /** Queries the revisions of records: see `Witnesses`. A read is a key in base64, or two with a space for a range. */
+  z.strictObject({
+    kind: z.literal('witness'),
+    revision: z.number().int().nonnegative(),
+    reads: z.array(z.string()).max(READS_AT_ONCE),
   }),
   z.strictObject({ kind: z.literal('audit-head'), head: headSchema }),
   /** Rules of policies that have allowed a request at this node. */
@@ -227,12 +242,18 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
   }),
 ]);
 
-/** The response to `scrub`. */
-export const scrubProgressSchema = z.object({
+/** The response to `witness`. */
+export const testimonySchema = z.object({
+  revision: z.number(),
+  fingerprints: z.array(z.number()),
+});
+
+/** The response to `scrub` and `verify`. */
+export const nodeProgressSchema = z.object({
   state: z.enum(['done', 'running', 'failed']),
   reason: z.string().max(4_096),
 });
-export type ScrubProgress = z.infer<typeof scrubProgressSchema>;
+export type NodeProgress = z.infer<typeof nodeProgressSchema>;
 
 /** The response to `here-i-am`. */
 export const contactsSchema = z.object({

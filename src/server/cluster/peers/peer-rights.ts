@@ -52,6 +52,10 @@ export const peerRights: Readonly<Record<PeerAccess, Right>> = {
   digests: rightOf('by-certificate', 'never'),
   /** The right to make a node scrub its files, as its leader. A sealed node could not check a proof of the keys. */
   scrub: rightOf('by-certificate', 'never'),
+  /** The right to make a node check its state, as its leader. */
+  verify: rightOf('by-certificate', 'never'),
+  /** The right to learn the revisions of records, which the log has anyway. */
+  witness: rightOf('by-certificate', 'never'),
   /** The right to submit heads of the member's own audit chains. */
   'audit-head': always,
   /** The right to report the member's own observations, for which it must be able to read the state. */

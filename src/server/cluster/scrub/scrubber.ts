@@ -5,8 +5,8 @@
  * while the node is sealed or cut off. It changes no record and no request id, so nodes that scrub at different times,
  * or never, still apply every entry alike. It is safe with
  *
- * - a lost disk, because a node that needs removed entries gets a snapshot. A log from which the whole state could be
- *   rebuilt is removed only after that state was verified.
+ * - a lost disk, because a node that needs removed entries gets a snapshot. The log, and the states that were set
+ *   aside, are removed only after the state has passed a check.
  * - a replaced leader, because only applied entries are removed. A confirmation names a revision, not a leader.
  * - a wrong clock, which decides only when a scrub runs (`scrub-schedule.ts`).
  * - a restore in progress, whose entries are ordinary writes. The scrub waits until its staged copy is gone.
@@ -22,8 +22,10 @@ import {
 } from '../../../lib/index.ts';
 import { BackgroundJob, runGuarded } from '../../../lib/jobs/index.ts';
 import { historyLimits } from '../../../store/index.ts';
+import type { IntegrityWatch } from '../integrity/integrity-watch.ts';
+import { passPauses, SHORT_YIELD_MS } from '../integrity/pass-pauses.ts';
 import type { Needs } from '../needs.ts';
-import type { ScrubProgress } from '../peers/peer-request.ts';
+import type { NodeProgress } from '../peers/peer-request.ts';
 import { deleteSetAside, deleteTemporaryCopies, hasFiles, temporaryCopies } from './leftovers.ts';
 import { RecentRevisions } from './recent-revisions.ts';
 import { ScrubSchedule } from './scrub-schedule.ts';
@@ -43,6 +45,7 @@ const RECALL_MS = 60_000;
 const SCRUB_MS_MAX = 6 * 3_600_000;
 
 type ScrubberDeps = Needs<'store' | 'participation' | 'end'> & {
+  readonly integrity: Pick<IntegrityWatch, 'checks'>;
   /** Scrubs the workers' copies of the state. */
   readonly scrubWorkers: (
     order: { revision: number; receiptsUpTo: number },
@@ -91,11 +94,13 @@ export class Scrubber implements AsyncDisposable {
   }
 
   /** Reports whether all that was destroyed up to a revision is gone. With `start`, it begins a scrub first. */
-  async progress({ upTo, start }: { upTo: number; start: boolean }): Promise<ScrubProgress> {
+  async progress({ upTo, start }: { upTo: number; start: boolean }): Promise<NodeProgress> {
     if (start) {
       this.#requested = Math.max(upTo, this.#requested ?? 0);
       this.#job.wake();
     }
+    // A scrub waits for the views of running checks.
+    this.#deps.integrity.checks.hurry();
     const isRunning = () => this.#requested !== undefined || this.#step !== undefined;
     if (await this.#waitWhile(isRunning, RESPONSE_MS, new CancelSource()))
       return { state: 'running', reason: this.#step ?? 'starting' };
@@ -154,6 +159,8 @@ export class Scrubber implements AsyncDisposable {
     const receiptsUpTo = this.#recent.note(store.revision);
     await store.expireReceipts(receiptsUpTo);
     await store.scrub(signal);
+    this.#step = 'checking the rewritten state';
+    await this.#verify(requested !== undefined, signal);
     this.#step = "rewriting the workers' copies";
     await scrubWorkers({ revision, receiptsUpTo }, signal);
     await deleteSetAside(config.dataDir, participation.raft?.status().role === 'recovering');
@@ -169,11 +176,23 @@ export class Scrubber implements AsyncDisposable {
     const { raft } = participation;
     if (raft === undefined) return store.revision;
     return await raft.scrubLog(async (isNeeded) => {
-      if (raft.status().firstIndex === 1) await store.verify(signal);
       const isBusy = store.revision - this.#recent.oldest > historyLimits.requestRevisions / 2;
       if (isBusy) await sleep(clock, RECALL_MS, signal);
       const waitMs = isRequested ? CATCH_UP_MS : this.#everyMs * WAIT_SHARE;
       await this.#waitWhile(() => isNeeded() && this.#requested === undefined, waitMs, signal);
+      await this.#verify(isRequested, signal);
+    });
+  }
+
+  async #verify(isRequested: boolean, signal: Cancellation): Promise<void> {
+    const { store, clock, config } = this.#deps;
+    const limits = {
+      recordsPerSecondMax: config.integrity.verifyRecordsPerSecondMax,
+      yieldsForMs: SHORT_YIELD_MS,
+    };
+    const pause = passPauses({ clock, scans: store.scans }, limits, signal);
+    await store.verify(signal, async (records) => {
+      if (!isRequested && this.#requested === undefined) await pause(records);
     });
   }
 

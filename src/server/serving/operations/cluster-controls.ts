@@ -42,6 +42,7 @@ export interface ClusterControlsDeps {
   readonly nodeItself: ClusterControls['nodeItself'];
   readonly otherNodes: ClusterControls['otherNodes'];
   readonly scrub: ClusterControls['scrub'];
+  readonly verify: ClusterControls['verify'];
   readonly issuer: Pick<CertificateIssuer, 'trusted'>;
   readonly hostGrants: Pick<HostGrants, 'allow'>;
   /** Where other nodes reach this one. */
@@ -67,6 +68,7 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
     nodeItself: deps.nodeItself,
     otherNodes: deps.otherNodes,
     scrub: deps.scrub,
+    verify: deps.verify,
     async status(context) {
       const reports = await deps.reports(context.signal);
       const own = deps.report();

@@ -17,7 +17,7 @@ export function describeMember(
 ) {
   const { node, name, region, kind, apiAddress, peerAddress, metricsAddress } = member;
   const last = report === undefined ? contact : { report, agoMs: 0 };
-  const stateAgeMs = report?.details.stateAgeMs;
+  const { stateAgeMs, checkedAtMs, levelDbFault } = report?.details ?? {};
   return {
     node,
     name,
@@ -40,6 +40,8 @@ export function describeMember(
     certificateEndsMs: report?.details.certificateEndsMs ?? 0,
     source: last?.report.details.source ?? 0,
     ...(stateAgeMs === undefined ? {} : { stateAgeMs }),
+    ...(checkedAtMs === undefined ? {} : { checkedAtMs }),
+    ...(levelDbFault === undefined ? {} : { levelDbFault }),
     outage: report?.details.inOutage === true,
     serves: report?.details.serves ?? 'unknown',
     outageLeftMs: Math.max(0, (last?.report.details.outageLeftMs ?? 0) - (last?.agoMs ?? 0)),

@@ -45,6 +45,10 @@ export interface ClusterControls {
     context: CallContext,
     request: MessageOf<typeof messages.scrubRequest>,
   ): ReplyOf<typeof messages.scrubResponse>;
+  verify(
+    context: CallContext,
+    request: MessageOf<typeof messages.verifyRequest>,
+  ): ReplyOf<typeof messages.verifyResponse>;
   preferRegion(
     context: CallContext,
     request: MessageOf<typeof messages.preferRegionRequest>,

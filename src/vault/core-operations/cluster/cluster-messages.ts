@@ -50,6 +50,16 @@ const member = message('ClusterMember', {
     about:
       'Time since the responding node last got its report; absent: not since that node started',
   },
+  checkedAtMs: {
+    type: 'uint64',
+    optional: true,
+    about: 'When its state last passed a check; 0: not since its start; absent: unknown',
+  },
+  levelDbFault: {
+    type: 'string',
+    optional: true,
+    about: "Why its LevelDB lacks Strongroom's fixes; empty: it has them; absent: unknown",
+  },
 });
 
 const treeNode = message('ClusterTreeNode', {
@@ -227,6 +237,18 @@ export const scrubResponse = {
   upTo: { type: 'uint64', about: 'The scrub removes all that was destroyed up to this revision' },
   nodes: { type: { list: { message: scrubbedNode } }, about: 'The progress of each member' },
   warnings,
+} as const satisfies MessageSpec;
+
+export const verifyRequest = {
+  progressOnly: {
+    type: 'bool',
+    about: 'Starts no check, and reports the progress of the last one',
+  },
+} as const satisfies MessageSpec;
+
+export const verifyResponse = {
+  revision,
+  nodes: scrubResponse.nodes,
 } as const satisfies MessageSpec;
 
 export const saveSnapshotRequest = {} as const satisfies MessageSpec;

@@ -100,6 +100,7 @@ function clusterOperations(cluster: ClusterControls): readonly Operation[] {
     hostOperation(cluster),
     upgradeOperation(cluster),
     scrubOperation(cluster),
+    verifyOperation(cluster),
     preferenceOperation(cluster),
     ...snapshotOperations(),
   ];
@@ -246,6 +247,24 @@ function scrubOperation(cluster: ClusterControls): Operation {
       kind: 'node',
       at: 'leader',
       handle: (context, request) => cluster.scrub(context, request),
+    },
+  });
+}
+
+function verifyOperation(cluster: ClusterControls): Operation {
+  return defineOperation({
+    name: 'cluster.verify',
+    summary: 'Makes every node check its whole state, and rebuild it if it is wrong',
+    pathTemplate: 'sys/cluster/verify',
+    capability: 'update',
+    needsSudo: always,
+    rootNamespaceOnly: true,
+    request: messages.verifyRequest,
+    response: messages.verifyResponse,
+    run: {
+      kind: 'node',
+      at: 'leader',
+      handle: (context, request) => cluster.verify(context, request),
     },
   });
 }

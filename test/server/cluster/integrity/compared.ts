@@ -1,6 +1,3 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { ClassicLevel } from 'classic-level';
 import { type Clock, type StrongroomError, systemClock } from '../../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
 import { DigestRounds } from '../../../../src/server/cluster/integrity/digest-rounds.ts';
@@ -10,6 +7,7 @@ import { type DataRecord, decodeData, encodeData } from '../../../../src/store/c
 import { dataKey } from '../../../../src/store/disk/key-spaces.ts';
 import type { Store, Transaction, TransactionResult } from '../../../../src/store/index.ts';
 import { commandAt, members, open, tempDirectory } from '../../../store/harness.ts';
+import { inDatabase } from '../../../store/state-files.ts';
 
 /** Stores with the same log. The first one compares them like a leader. */
 export interface Compared extends AsyncDisposable {
@@ -60,8 +58,7 @@ export async function compared(
           clock: systemClock,
           log: quietLogger,
           metrics: quietMetrics,
-          recordsPerSecondMax: 1_000_000,
-          yieldsForMs: 0,
+          settings: { verifyEveryMs: 0, verifyRecordsPerSecondMax: 1_000_000 },
           outOfService: (because) => void out.set(id, because),
         }),
       );
@@ -114,18 +111,14 @@ export async function alterRecord(
   key: Uint8Array,
   change: ((record: DataRecord) => DataRecord) | undefined,
 ): Promise<void> {
-  const live = (await readFile(join(directory, 'current'), 'utf8')).trim();
-  const db = new ClassicLevel<Buffer, Buffer>(join(directory, live), {
-    keyEncoding: 'buffer',
-    valueEncoding: 'buffer',
+  await inDatabase(directory, async (db) => {
+    const place = dataKey(key);
+    const bytes = await db.get(place);
+    if (bytes === undefined) throw new Error('There is no such record');
+    const altered =
+      change === undefined
+        ? Buffer.from('no record')
+        : Buffer.from(encodeData(place, change(decodeData(place, bytes))));
+    await db.put(place, altered, { sync: true });
   });
-  const place = dataKey(key);
-  const bytes = await db.get(place);
-  if (bytes === undefined) throw new Error('There is no such record');
-  const altered =
-    change === undefined
-      ? Buffer.from('no record')
-      : Buffer.from(encodeData(place, change(decodeData(place, bytes))));
-  await db.put(place, altered, { sync: true });
-  await db.close();
 }

@@ -2,13 +2,16 @@ import { describe, expect, it } from 'vitest';
 import { systemClock, utf8Bytes } from '../../../../src/lib/index.ts';
 import type { Revision } from '../../../../src/store/index.ts';
 import { put } from '../../../store/harness.ts';
+import { writeWithoutSums } from '../../../store/state-files.ts';
 import { alterRecord, compared } from './compared.ts';
 
 const poll = { interval: 5 };
 const key = utf8Bytes('a');
-/** Simulates a node that once applied something else. */
-const otherRevision = (directory: string) =>
-  alterRecord(directory, key, (record) => ({ ...record, revision: 1 as Revision }));
+/** Simulates a node that applied something else under an earlier release, so that only a comparison can find it. */
+async function otherRevision(directory: string) {
+  await alterRecord(directory, key, (record) => ({ ...record, revision: 1 as Revision }));
+  await writeWithoutSums(directory);
+}
 const otherValue = (directory: string) =>
   alterRecord(directory, key, (record) => ({ ...record, value: utf8Bytes('altered') }));
 
@@ -73,10 +76,26 @@ describe('comparing the states of voters', () => {
 });
 
 describe('reading the whole state on a schedule', () => {
-  it('finds a record that was altered with its checksum, which no write ever touches', async () => {
+  it('never lets two wrong voters outvote the right one', async () => {
     await using nodes = await compared(3, { verifyEveryMs: 1 });
     nodes.commit({ writes: [put('a', '1'), put('b', '1')] });
-    await nodes.restart((directoryOf) => otherValue(directoryOf(2)));
+    await nodes.restart(async (directoryOf) => {
+      for (const node of [1, 3]) await otherValue(directoryOf(node));
+    });
+    await nodes.rounds.round();
+    await expect.poll(() => nodes.out.size, poll).toBe(2);
+    await nodes.rounds.round();
+    expect(new Set(nodes.out.keys())).toEqual(new Set([1, 3]));
+  });
+
+  it('begins at once after an upgrade, and finds what the earlier release left wrong', async () => {
+    await using nodes = await compared(3, { verifyEveryMs: 3_600_000 });
+    nodes.commit({ writes: [put('a', '1'), put('b', '1')] });
+    await nodes.rounds.round();
+    await nodes.restart(async (directoryOf) => {
+      await otherValue(directoryOf(2));
+      await writeWithoutSums(directoryOf(2));
+    });
     await expect
       .poll(async () => {
         await nodes.rounds.round();

@@ -9,6 +9,7 @@ import { commit, put, read, tempDirectory } from '../../../store/harness.ts';
 const open = (dataDir: string) =>
   openState({
     dataDir,
+    settings: { verifyRecordsPerSecondMax: 50_000 },
     clock: systemClock,
     log: quietLogger,
     metrics: quietMetrics,

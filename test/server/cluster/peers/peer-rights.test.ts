@@ -6,7 +6,7 @@ import {
 } from '../../../../src/server/cluster/peers/peer-rights.ts';
 import type { Member } from '../../../../src/server/cluster/records/member.ts';
 
-const inRaft = ['raft', 'feed-others', 'confirm', 'digests', 'scrub'];
+const inRaft = ['raft', 'feed-others', 'confirm', 'digests', 'scrub', 'verify', 'witness'];
 
 /** Methods that a stolen disk of this kind of node gives access to. Anybody who adds one has to explain it here. */
 const byDisk = {
@@ -47,7 +47,9 @@ test.each(kinds)('the disk of a %s is enough for what it needs while it is seale
 test.each(kinds)('a %s that is unsealed does the work of its role', (kind) => {
   const refused = all.filter((access) => !hasRight({ kind }, access, true));
   expect(refused).toEqual(
-    kind === 'replica' ? ['raft', 'confirm', 'digests', 'scrub', 'try-envelope'] : [],
+    kind === 'replica'
+      ? ['raft', 'confirm', 'digests', 'scrub', 'verify', 'witness', 'try-envelope']
+      : [],
   );
 });
 

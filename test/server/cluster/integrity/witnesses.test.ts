@@ -1,0 +1,102 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { invalidRequest, systemClock, utf8Bytes } from '../../../../src/lib/index.ts';
+import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
+import type { RaftStatus } from '../../../../src/raft/index.ts';
+import {
+  testify,
+  Witnesses,
+  type WitnessesOptions,
+} from '../../../../src/server/cluster/integrity/witnesses.ts';
+import type { Transaction } from '../../../../src/store/index.ts';
+import { commit, open, put, rev, tempDirectory } from '../../../store/harness.ts';
+
+const never = new AbortController().signal;
+const readingKey: Transaction = { reads: [{ key: utf8Bytes('a'), revision: rev(1) }], writes: [] };
+const readingRange: Transaction = {
+  reads: [],
+  rangeReads: [{ start: utf8Bytes('a'), end: utf8Bytes('b'), revision: rev(2) }],
+  writes: [],
+};
+
+async function openVoter() {
+  const directory = await tempDirectory();
+  const store = await open(directory.path);
+  onTestFinished(async () => {
+    await store[Symbol.asyncDispose]();
+    await directory[Symbol.asyncDispose]();
+  });
+  commit(store, { writes: [put('a', 'old')] });
+  return store;
+}
+
+/** An unchecked leader and a follower. Further voters never answer. */
+async function group(query?: WitnessesOptions['query']) {
+  const leader = await openVoter();
+  const follower = await openVoter();
+  const proposed: Transaction[] = [];
+  const status = { node: 1, role: 'leader', membership: { voters: [1, 2] } };
+  const options = {
+    store: leader,
+    raft: { status: () => status as unknown as RaftStatus, transferLeadership: async () => {} },
+    query: vi.fn<WitnessesOptions['query']>(
+      query ??
+        ((node, request) => (node === 2 ? testify(follower, request) : new Promise(() => {}))),
+    ),
+    checkNow: vi.fn<() => void>(),
+    clock: systemClock,
+    log: quietLogger,
+  };
+  const witnesses = new Witnesses(async (transaction, signal) => {
+    signal.throwIfAborted();
+    proposed.push(transaction);
+    return { kind: 'conflict', key: new Uint8Array() };
+  }, options);
+  onTestFinished(() => witnesses[Symbol.dispose]());
+  return { ...options, leader, follower, proposed, status, propose: witnesses.commit };
+}
+
+test('one witness is enough although another voter hangs, and writes keep their order', async () => {
+  const { status, propose, proposed, query } = await group();
+  status.membership.voters.push(3);
+  const all = [readingKey, { reads: [], writes: [] }, readingRange];
+  await Promise.all(all.map((one) => propose(one, never)));
+  expect(proposed).toEqual(all);
+  expect(query).toHaveBeenCalledTimes(2);
+});
+
+test.each([
+  ['read', readingKey],
+  ['listed', readingRange],
+])(
+  'a write that has %s an old record is not proposed, even if the follower still had that record',
+  async (_, transaction) => {
+    const { leader, follower, propose, proposed, query, checkNow } = await group();
+    commit(leader, { writes: [] });
+    const caller = new AbortController();
+    const result = propose(transaction, caller.signal);
+    await vi.waitFor(() => expect(query).toHaveBeenCalled());
+    commit(follower, { writes: [put('a', 'new')] });
+    await vi.waitFor(() => expect(checkNow).toHaveBeenCalledOnce());
+    caller.abort();
+    await expect(result).rejects.toThrow('aborted');
+    expect(proposed).toEqual([]);
+  },
+);
+
+test('a leader without a witness proposes once its own check has passed, and asks nobody afterwards', async () => {
+  const { leader, propose, proposed, query } = await group(() => Promise.reject(new Error('down')));
+  const result = propose(readingKey, never);
+  await vi.waitFor(() => expect(query.mock.calls.length).toBeGreaterThan(1));
+  expect(proposed).toEqual([]);
+  await leader.verify(never);
+  await result;
+  query.mockClear();
+  await propose(readingKey, never);
+  expect(query).not.toHaveBeenCalled();
+});
+
+test('voters of an earlier release do not stop writes', async () => {
+  const { propose, proposed } = await group(() => Promise.reject(invalidRequest('unknown')));
+  await propose(readingKey, never);
+  expect(proposed).toHaveLength(1);
+});
