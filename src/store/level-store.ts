@@ -105,6 +105,13 @@ export class LevelStore implements Store {
     return this.#state.reference.origin !== 'log';
   }
 
+  trustSums(): void {
+    const { reference, tables } = this.#state;
+    if (reference.origin !== 'adopted') return;
+    reference.origin = 'log';
+    tables.applied();
+  }
+
   applied(): { index: LogIndex; term: Term; membership: Membership } {
     const { index, term, membership } = this.#state.progress;
     return { index: index as LogIndex, term: term as Term, membership };
@@ -295,7 +302,10 @@ export class LevelStore implements Store {
   }
 
   async verify(signal: Cancellation, pause?: Pause): Promise<{ readonly records: number }> {
-    while (!this.#state.rangeDeletes.isSettled) await this.#state.rangeDeletes.settled();
+    while (!this.#state.rangeDeletes.isSettled) {
+      signal.throwIfAborted();
+      await this.#state.rangeDeletes.settled(signal);
+    }
     const records = this.recordCount;
     await this.#scan(this.revision, { signal, pause }).catch(this.#fail);
     return { records };

@@ -1,6 +1,6 @@
 import { type Clock, memoryBudget, type StrongroomError } from '../lib/index.ts';
 import type { Membership } from '../raft/index.ts';
-import { decodeRange, type MetaRecord, stateDamaged } from './codec/records.ts';
+import { decodeRange, type MetaRecord } from './codec/records.ts';
 import { firstDigest } from './digest.ts';
 import { DigestRing } from './digest-ring.ts';
 import { keySpaces, numberIn, wholeKeySpace } from './disk/key-spaces.ts';
@@ -22,6 +22,7 @@ import { type ScanPace, urgentRestMs } from './scan-pace.ts';
 import type { SpentIds } from './spent-ids.ts';
 import { StateReference } from './state-reference.ts';
 import type { Tombstone } from './tombstones.ts';
+import { requireHistory } from './verify-state.ts';
 
 /** Everything that is replaced together: one database and the in-memory data for it. */
 export interface LiveState {
@@ -109,8 +110,7 @@ export async function loadState(
   const since = { index: progress.index, changeFloor };
   history = await History.load(options.history, view, since, options.spent, reference.history);
   const tombstones = await loadTombstones(view, reference);
-  if (meta?.sums !== undefined && meta.sums.history !== reference.history.value)
-    throw stateDamaged('its list of recent transactions is old or incomplete');
+  if (meta?.sums !== undefined) requireHistory(reference.history, meta.sums.history);
   const hash = new KeyHash();
   const heads = new HeadCache(options.cache.headBytes, hash);
   memoryBudget.add('heads', heads);

@@ -1,3 +1,4 @@
+import { type Cancellation, deferred } from '../lib/index.ts';
 import type { LogFields } from '../lib/telemetry/index.ts';
 import { decodeData } from './codec/records.ts';
 import { dataKey, expiryKey, tombstoneKey, userKey } from './disk/key-spaces.ts';
@@ -67,8 +68,14 @@ export class RangeDeletes {
     return this.#pending.length === 0 || this.#stopped;
   }
 
-  async settled(): Promise<void> {
-    while (!this.isSettled) await this.#worker;
+  /** Resolves when `isSettled`, or when the signal aborts. */
+  async settled(signal?: Cancellation): Promise<void> {
+    const aborted = deferred<void>();
+    const abort = () => aborted.resolve();
+    signal?.addEventListener('abort', abort, { once: true });
+    while (!this.isSettled && signal?.aborted !== true)
+      await Promise.race([this.#worker, aborted.promise]);
+    signal?.removeEventListener('abort', abort);
   }
 
   async stop(): Promise<void> {

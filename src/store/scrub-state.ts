@@ -22,7 +22,7 @@ export async function scrubState(
     });
   } catch (error) {
     // A flush stops the node at once if LevelDB can no longer write.
-    if (hasCode(error, 'store.disk-failed')) await tables.flushAll();
+    if (hasCode(error, 'store.disk-failed', 'store.corrupt')) await tables.flushAll();
     throw error;
   }
 }

@@ -16,11 +16,16 @@ export class StateReference {
   constructor(meta: { readonly sums?: StoredSums | undefined } | undefined) {
     this.records = new RecordSums(meta?.sums?.records);
     this.origin = meta !== undefined && meta.sums === undefined ? 'unknown' : 'log';
+    if (meta?.sums?.isAdopted === true) this.origin = 'adopted';
   }
 
   stored(): StoredSums | undefined {
     if (this.origin === 'unknown') return undefined;
-    return { records: this.records.values.slice(), history: this.history.value };
+    return {
+      records: this.records.values.slice(),
+      history: this.history.value,
+      isAdopted: this.origin === 'adopted',
+    };
   }
 
   /** Returns the comparison for a view that is opened now. */

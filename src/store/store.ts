@@ -112,8 +112,10 @@ export interface Store extends StateMachine, AsyncDisposable {
   readonly recordCount: number;
   /** When `verify` or `contentAt` last passed, in wall time; undefined before that, and after any damage. */
   readonly checkedAtMs: number | undefined;
-  /** Whether an earlier release wrote the state, so that its first check has no reference. */
+  /** Whether an earlier release wrote the state, so that its checks miss damage from that time. */
   readonly adoptsSums: boolean;
+  /** Ends `adoptsSums`, because a majority of the voters has the same content. */
+  trustSums(): void;
   /**
    * Reads and checks every record as it was at `revision`, which must be in the last applied batch. Call it in an
    * `onApplied` listener, so that all nodes read exactly the same state.

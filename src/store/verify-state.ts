@@ -1,10 +1,24 @@
 import { createHash, type Hash } from 'node:crypto';
 import type { Cancellation } from '../lib/index.ts';
-import { corrupt, decodeData, decodeRange } from './codec/records.ts';
-import { expiryKey, keySpaces, metaKey, userKey, wholeKeySpace } from './disk/key-spaces.ts';
+import {
+  corrupt,
+  decodeData,
+  decodeMeta,
+  decodeSums,
+  openRecord,
+  stateDamaged,
+} from './codec/records.ts';
+import {
+  expiryKey,
+  keySpaces,
+  metaKey,
+  sumsKey,
+  userKey,
+  wholeKeySpace,
+} from './disk/key-spaces.ts';
+import { keyText } from './disk/layer.ts';
 import type { PhysicalEntry, PhysicalView } from './disk/physical-view.ts';
-import { openBlock } from './history-blocks.ts';
-import { checksumOf, RecordSums } from './record-sums.ts';
+import { checksumOf, HistorySum, RecordSums } from './record-sums.ts';
 import type { Tombstones } from './tombstones.ts';
 import type { KeyTest } from './view.ts';
 
@@ -72,13 +86,36 @@ export async function verifyState(view: PhysicalView, options: VerifyOptions): P
   if (checkDeadlines && indexed !== deadlines) {
     throw corrupt(metaKey, `its expiry index has ${indexed} keys instead of ${deadlines}`);
   }
-  await eachPage(view, keySpaces.history, options, (page) => {
-    for (const { key, bytes } of page) openBlock(key, bytes);
-  });
-  await eachPage(view, keySpaces.tombstone, options, (page) => {
-    for (const { key, bytes } of page) decodeRange(key, bytes);
-  });
+  await verifyHistory(view, options.signal);
   return sums;
+}
+
+/**
+ * Compares the history blocks and tombstones with their sum. Both are read from the disk alone, where one batch wrote
+ * them, because blocks in memory change without a new revision.
+ *
+ * @throws StrongroomError `store.corrupt`
+ */
+export async function verifyHistory(view: PhysicalView, signal?: Cancellation): Promise<void> {
+  const found = new HistorySum();
+  for (const space of [keySpaces.history, keySpaces.tombstone]) {
+    for await (const page of view.pages({ ...wholeKeySpace(space), ...PAGE, onDisk: true })) {
+      signal?.throwIfAborted();
+      for (const { key, bytes } of page)
+        openRecord(key, bytes, () => found.set(keyText(key), bytes));
+    }
+  }
+  const meta = view.get(metaKey);
+  const stored = view.get(sumsKey);
+  if (meta === undefined || stored === undefined) return;
+  const { batch, history } = decodeSums(sumsKey, stored);
+  // An earlier release leaves outdated sums behind.
+  if (batch === decodeMeta(metaKey, meta).batch) requireHistory(found, history);
+}
+
+export function requireHistory(found: HistorySum, expected: number): void {
+  if (found.value !== expected)
+    throw stateDamaged('its list of recent transactions is old or incomplete');
 }
 
 /** Computes the content from the records that `verifyState` visits. @param omits the records that it does not cover. */

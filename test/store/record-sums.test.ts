@@ -1,12 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { utf8Bytes } from '../../src/lib/index.ts';
-import { dataKey } from '../../src/store/disk/key-spaces.ts';
+import { dataKey, historyKey } from '../../src/store/disk/key-spaces.ts';
+import { keyText } from '../../src/store/disk/layer.ts';
 import type { Store, Write } from '../../src/store/index.ts';
 import { RecordSums } from '../../src/store/record-sums.ts';
 import {
   commandAt,
   commit,
+  diskWith,
   members,
   open,
   put,
@@ -170,6 +172,23 @@ test('the snapshot of a wrong state is not installed, and takes its sender out o
   await expect(copy(source, target)).rejects.toMatchObject({ code: 'store.snapshot-invalid' });
   expect(read(target, 'a')).toBeUndefined();
   expect(failures).toMatchObject([CORRUPT]);
+});
+
+test('request ids that the disk loses under a running node fail its check and its snapshot', async () => {
+  await using directory = await tempDirectory();
+  await using other = await tempDirectory();
+  const openDisk = diskWith((disk) => ({
+    write(layer, meta) {
+      layer?.put(keyText(historyKey(1)), meta.index, undefined);
+      return disk.write(layer, meta);
+    },
+  }));
+  await using source = await open(directory.path, { openDisk });
+  await using target = await open(other.path);
+  commit(source, { writes: [put('a', '1')] });
+  await source.persist(source.applied().index);
+  await expect(source.verify(never)).rejects.toMatchObject(CORRUPT);
+  await expect(copy(source, target)).rejects.toMatchObject({ code: 'store.snapshot-invalid' });
 });
 
 test('the sums name five wrong records among ten thousand', () => {

@@ -7,7 +7,7 @@ const ANSWERED_MS = 100;
 
 /** Recovery by the nodes that are left after the loss of a majority. */
 export function openSurvivors(
-  { config, identity, store, members, recoveries, clock, log, end }: Foundation,
+  { config, identity, store, members, recoveries, integrity, clock, log, end }: Foundation,
   deps: Pick<SurvivorsOptions, 'key' | 'reports'>,
 ): Survivors {
   return new Survivors({
@@ -29,6 +29,7 @@ export function openSurvivors(
       // The caller gets the response before the API closes.
       clock.after(ANSWERED_MS, () => end(new PlannedRestart('it continues as the only voter')));
     },
+    whenChecked: (signal) => integrity.checks.whenChecked(signal),
     members,
     clock,
     log,

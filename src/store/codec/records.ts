@@ -38,6 +38,8 @@ export interface MetaRecord {
 export interface StoredSums {
   readonly records: Uint32Array;
   readonly history: number;
+  /** See `Store.adoptsSums`. */
+  readonly isAdopted?: boolean;
 }
 
 const FORMAT = 1;
@@ -153,6 +155,7 @@ export function decodeMeta(physicalKey: Uint8Array, bytes: Uint8Array): MetaReco
 export function encodeSums(physicalKey: Uint8Array, batch: number, sums: StoredSums): Buffer {
   const out = new ByteWriter().u8(FORMAT).varint(batch).u32(sums.history);
   for (const sum of sums.records) out.u32(sum);
+  out.u8(sums.isAdopted === true ? 1 : 0);
   return sealRecord(physicalKey, out);
 }
 
@@ -165,8 +168,9 @@ export function decodeSums(
     const batch = source.varint();
     const history = readU32(source.raw(4), 0);
     const records = Uint32Array.from({ length: RECORD_SUMS }, () => readU32(source.raw(4), 0));
+    const isAdopted = source.u8() === 1;
     source.end();
-    return { batch, history, records };
+    return { batch, history, records, isAdopted };
   });
 }
 

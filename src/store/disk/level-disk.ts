@@ -37,12 +37,12 @@ const UNSORTED_MAX = 2 * 1024 * 1024;
 /** A key after all others. Compacting at this key makes LevelDB sort its write buffer without touching any table. */
 const AFTER_ALL = Buffer.of(0xff);
 const NO_BYTES = Buffer.alloc(0);
-/** LevelDB only caches blocks of tables that it has not mapped, which are those beyond the first thousand. */
+/** Only a LevelDB without our patch caches blocks, and only those of tables beyond the first thousand. */
 const CACHE_BYTES = 32 * 1024 * 1024;
-/** LevelDB's block size, eight times the default: it writes each block separately, but can read a part. */
+/** The block size of a LevelDB without our patch, which writes each block separately. Ours writes blocks of 4 KiB. */
 const BLOCK_BYTES = 32 * 1024;
 /**
- * The size of LevelDB's tables, eight times the default. It keeps a thousand of them open and mapped, so a larger state
+ * The size of LevelDB's tables, eight times the default. It keeps a thousand of them open, so a larger state
  * has to open a file and read its index for many reads.
  */
 const TABLE_BYTES = 16 * 1024 * 1024;
@@ -415,8 +415,8 @@ function readSums(db: Db, last: number, location: string): MetaRecord['sums'] {
 }
 
 /**
- * LevelDB skips a damaged part of its write-ahead file and continues after it. Each batch stores its number, so a
- * skipped one leaves a gap.
+ * Without our patch, LevelDB skips a damaged part of its write-ahead file and continues after it. Each batch stores its
+ * number, so a skipped one leaves a gap.
  */
 async function checkJournal(db: Db, last: number, location: string): Promise<void> {
   const { start, end } = wholeKeySpace(keySpaces.journal);

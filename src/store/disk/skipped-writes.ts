@@ -2,9 +2,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /**
- * LevelDB opens successfully even if a part of its write-ahead file is damaged. It omits that part and everything
- * shortly after it, and reports this only in its own log file, which starts again at each opening. If nothing follows
- * the damaged part, the state is simply an older one, without any gap.
+ * LevelDB opens successfully if the end of its write-ahead file is damaged, so that the state is simply an older one. It
+ * reports this only in its own log file, which starts again at each opening.
  *
  * @returns how many bytes it omitted at the last opening
  */

@@ -6,6 +6,7 @@ import { sealedAt } from '../history-blocks.ts';
 import { checksumOf, RecordSums } from '../record-sums.ts';
 import type { CompareSums } from '../state-reference.ts';
 import type { Tombstones } from '../tombstones.ts';
+import { verifyHistory } from '../verify-state.ts';
 import type { KeyTest } from '../view.ts';
 import { ChunkPacker, chunkKinds, PAYLOAD_BYTES_MAX, SNAPSHOT_FORMAT } from './snapshot-format.ts';
 
@@ -67,6 +68,7 @@ async function* recordPages(content: SnapshotContent): AsyncGenerator<readonly P
   }
   content.compare(sums);
   if (omits !== undefined) return;
+  await verifyHistory(view);
   for await (const page of view.pages({ ...wholeKeySpace(keySpaces.history), pageSize: PAGE })) {
     yield page.map(({ key, bytes }) => ({ key, bytes: sealedAt(meta.changeFloor, key, bytes) }));
   }

@@ -99,6 +99,9 @@ export class NamespaceDeletion {
 
   /** Erases a namespace that has waited, unless a restore has brought it back under its id. @param uuid in hex */
   async eraseDeleted(uuid: string): Promise<void> {
+    const { store } = this.#backend;
+    // A record that only this node lacks would make every node erase a live namespace.
+    if (store.checkedAtMs === undefined) await store.verify(new AbortController().signal);
     {
       using storage = this.#storage.view();
       if (storage.has(systemArea(ROOT_NAMESPACE, systemKind.namespaceId), [uuid])) return;

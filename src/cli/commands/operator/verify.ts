@@ -13,8 +13,15 @@ export const verifyCommand: CommandTable = {
 async function verify(cli: Cli): Promise<number> {
   let response = await cli.call('cluster.verify', {});
   // The server delays its response while a node is running.
-  while (response.nodes.some(({ state }) => state === 'running'))
-    response = await cli.call('cluster.verify', { progressOnly: true });
+  while (response.nodes.some(({ state }) => state === 'running')) {
+    // A result is final, because a node that missed the start would later report an earlier check.
+    const before = response.nodes;
+    const next = await cli.call('cluster.verify', { progressOnly: true });
+    const nodes = next.nodes.map(
+      (one) => before.find(({ node, state }) => node === one.node && state !== 'running') ?? one,
+    );
+    response = { ...next, nodes };
+  }
   const lines = response.nodes.map(({ node, name, state, reason }) =>
     safeForTerminal(
       `Node ${node} (${name}): ${state === 'done' ? 'intact' : `not confirmed. ${reason}`}`,

@@ -136,7 +136,7 @@ export class DigestRounds {
     // whether the nodes have restarted meanwhile.
     const wasRead = (this.#readScrub ?? before?.revision) === before?.revision;
     const dueMs = wasRead ? verifyEveryMs : verifyEveryMs + Math.max(verifyEveryMs, PASS_MS);
-    if (verifyEveryMs > 0 && (sinceMs >= dueMs || this.#isPassWanted)) {
+    if ((verifyEveryMs > 0 && sinceMs >= dueMs) || this.#isPassWanted) {
       await this.#write(SCRUB_RECORD, { startedAtMs: clock.wallMs() });
       this.#readScrub ??= 0;
     }

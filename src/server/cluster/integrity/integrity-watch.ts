@@ -27,7 +27,7 @@ export interface IntegrityWatchOptions extends OwnChecksOptions {
 export interface Digests {
   readonly history: string;
   readonly content: string;
-  /** Whether the node's sums were adopted from an earlier release's state, and no comparison has begun since. */
+  /** Whether the node's sums were adopted from an earlier release's state, and it has begun no pass since its start. */
   readonly wantsPass?: boolean;
 }
 
@@ -121,7 +121,8 @@ export class IntegrityWatch implements AsyncDisposable {
   #compareContent(): void {
     const [verdict, own] = [this.#verdict, this.#content];
     if (verdict === undefined || own?.revision !== verdict.revision) return;
-    if (own.digest !== verdict.digest) this.#differs(verdict);
+    if (own.digest === verdict.digest) this.#options.store.trustSums();
+    else this.#differs(verdict);
   }
 
   #differs({ of, revision }: Verdict): void {

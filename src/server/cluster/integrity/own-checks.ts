@@ -75,6 +75,16 @@ export class OwnChecks implements AsyncDisposable {
     this.#job.wake();
   }
 
+  /** Hurries the first check, and resolves once it has passed. */
+  async whenChecked(signal: Cancellation): Promise<void> {
+    const { store, clock } = this.#options;
+    while (store.checkedAtMs === undefined) {
+      signal.throwIfAborted();
+      this.hurry();
+      await sleep(clock, POLL_MS, signal);
+    }
+  }
+
   /** Reports the result of the requested check. With `start`, it requests one first. */
   async progress({ start }: { readonly start: boolean }): Promise<NodeProgress> {
     if (start) this.request();

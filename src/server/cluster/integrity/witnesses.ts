@@ -3,6 +3,8 @@
  * reject. So it proposes a write only after another voter has the same records that the write has read.
  * `docs/design/state-checks.md` says why this is safe.
  */
+
+import { systemKey } from '../../../barrier/index.ts';
 import {
   type Cancellation,
   CancelSource,
@@ -10,14 +12,16 @@ import {
   type Deferred,
   deferred,
   hasCode,
+  StrongroomError,
   sleep,
   withTimeout,
 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { RaftNode } from '../../../raft/index.ts';
 import type { Revision, Store, Transaction } from '../../../store/index.ts';
+import { KEYRING_RECORD } from '../../../vault/index.ts';
 import { type PeerRequest, READS_AT_ONCE, testimonySchema } from '../peers/peer-request.ts';
-import type { SystemCommit } from '../records/system-records.ts';
+import { RESTORING_RECORD, type SystemCommit } from '../records/system-records.ts';
 
 const RESPONSE_MS = 2_000;
 const AGAIN_MS = 50;
@@ -25,6 +29,10 @@ const AGAIN_MS = 50;
 const RANGE_RECORDS_MAX = 1_000;
 /** Writes wait this long for a witness before the leader hurries its own check. */
 const STALL_MS = 1_000;
+/** If a voter of an earlier release has abstained, the others get this long to object. */
+const ABSTENTION_MS = 300;
+/** Every write depends on these records, although it doesn't list them yet. */
+const IMPLIED_KEYS = [RESTORING_RECORD, KEYRING_RECORD].map((name) => systemKey(name));
 
 type WitnessRequest = Extract<PeerRequest, { kind: 'witness' }>;
 type Testimony = Awaited<ReturnType<typeof testify>>;
@@ -40,7 +48,7 @@ export interface WitnessesOptions {
 }
 
 interface Waiting {
-  readonly transaction: Transaction;
+  readonly reads: readonly string[];
   readonly turn: Deferred<void>;
 }
 
@@ -69,13 +77,14 @@ export class Witnesses implements Disposable {
   /** The voters that can be witnesses; none if none is needed. Raft refuses the proposals of a node that doesn't lead. */
   #candidates(): readonly number[] {
     const { store, raft } = this.#options;
-    if (store.checkedAtMs !== undefined || this.#isStopped) return [];
+    if ((store.checkedAtMs !== undefined && !store.adoptsSums) || this.#isStopped) return [];
     const { node, role, membership } = raft.status();
     return role === 'leader' ? membership.voters.filter((voter) => voter !== node) : [];
   }
 
   async #commitLater(transaction: Transaction, signal: Cancellation): ReturnType<SystemCommit> {
-    const waiting = { transaction, turn: deferred<void>() };
+    const waiting = { reads: readsOf(transaction), turn: deferred<void>() };
+    const { term } = this.#options.raft.status();
     // Raft refuses a proposal that was cancelled.
     const leave = () => waiting.turn.resolve();
     signal.addEventListener('abort', leave, { once: true });
@@ -87,6 +96,8 @@ export class Witnesses implements Disposable {
       this.#waiting.delete(waiting);
       signal.removeEventListener('abort', leave);
     }
+    if (this.#options.raft.status().term !== term)
+      throw new StrongroomError('raft.not-leader', 'Cannot propose here: the leader has changed');
     return await this.#commit(transaction, signal);
   }
 
@@ -96,7 +107,7 @@ export class Witnesses implements Disposable {
       await new Promise((resolve) => setImmediate(resolve));
       const batch = [...this.#waiting];
       if (batch.length === 0) break;
-      await this.#confirm(new Set(batch.flatMap(({ transaction }) => readsOf(transaction)))).then(
+      await this.#confirm(batch).then(
         () => batch.map(({ turn }) => turn.resolve()),
         (error: unknown) => batch.map(({ turn }) => turn.reject(error)),
       );
@@ -105,66 +116,81 @@ export class Witnesses implements Disposable {
   }
 
   /** Resolves when each read has a witness, or needs none any more. */
-  async #confirm(open: Set<string>): Promise<void> {
-    const { raft, checkNow, clock, log } = this.#options;
-    let hurryAtMs = clock.monotonicMs() + STALL_MS;
-    while (open.size > 0 && this.#candidates().length > 0) {
-      const before = open.size;
-      const responses = await this.#round(open);
-      if (open.size < before) continue;
-      if (clock.monotonicMs() >= hurryAtMs) {
-        hurryAtMs = Number.POSITIVE_INFINITY;
-        log.warn(
-          { objections: responses },
-          'No voter confirms the records that a write has read, so this leader checks its state now',
-        );
-        checkNow();
-        // If this fails, the writes wait for the check.
-        if (responses > 1) await raft.transferLeadership().catch(() => undefined);
+  async #confirm(batch: readonly Waiting[]): Promise<void> {
+    const { store, clock } = this.#options;
+    const settled = new Set<string>();
+    let stallsAtMs = clock.monotonicMs() + STALL_MS;
+    while (this.#candidates().length > 0) {
+      const all = new Set(batch.flatMap((one) => (this.#waiting.has(one) ? one.reads : [])));
+      const reads = [...all].filter((read) => !settled.has(read)).slice(0, READS_AT_ONCE);
+      if (reads.length === 0) return;
+      const responses = await this.#round(reads, settled);
+      if (reads.some((read) => settled.has(read))) continue;
+      if (clock.monotonicMs() >= stallsAtMs) {
+        stallsAtMs = Number.POSITIVE_INFINITY;
+        await this.#stalled(responses);
       }
+      // Only a comparison can judge adopted sums, and it needs writes itself.
+      if (stallsAtMs === Number.POSITIVE_INFINITY && store.checkedAtMs !== undefined) return;
       await sleep(clock, AGAIN_MS);
     }
   }
 
-  /** Queries all candidates, and removes the reads that are settled. @returns the number of responses */
-  async #round(open: Set<string>): Promise<number> {
-    const { store } = this.#options;
-    const reads = [...open].slice(0, READS_AT_ONCE);
+  async #stalled(objections: number): Promise<void> {
+    const { store, raft, checkNow, log } = this.#options;
+    log.warn({ objections }, 'No voter confirms the records that a write has read');
+    if (store.checkedAtMs === undefined) checkNow();
+    // If this fails, the writes wait for the check.
+    if (objections > 1) await raft.transferLeadership().catch(() => undefined);
+  }
+
+  /** Queries all candidates, and adds to the reads that are settled. @returns the number of responses */
+  async #round(reads: string[], settled: Set<string>): Promise<number> {
+    const { store, clock } = this.#options;
     const own = await fingerprintsOf(store, reads);
     const request = { kind: 'witness', revision: own.revision, reads } as const;
-    const settled = deferred<void>();
-    let responses = 0;
+    const isDone = () => reads.every((read) => settled.has(read));
+    const done = deferred<void>();
+    const counts = { responses: 0, abstentions: 0 };
     const queries = this.#candidates().map(async (node) => {
-      const { fingerprints } = await this.#query(node, request, own);
-      responses++;
+      const testimony = await this.#query(node, request);
+      if (testimony === undefined) {
+        counts.abstentions++;
+        clock.after(ABSTENTION_MS, done.resolve);
+        return;
+      }
+      counts.responses++;
       for (const [at, read] of reads.entries())
-        if (fingerprints[at] === own.fingerprints[at]) open.delete(read);
-      if (reads.some((read) => open.has(read))) await this.#dropChanged(open, reads, own);
-      if (!reads.some((read) => open.has(read))) settled.resolve();
+        if (testimony.fingerprints[at] === own.fingerprints[at]) settled.add(read);
+      if (!isDone()) await this.#settleChanged(settled, reads, own);
+      if (isDone()) done.resolve();
     });
-    await Promise.race([settled.promise, Promise.allSettled(queries)]);
-    return responses;
+    await Promise.race([done.promise, Promise.allSettled(queries)]);
+    // Writes must not stop while only voters of an earlier release answer.
+    if (counts.responses === 0 && counts.abstentions > 0)
+      for (const read of reads) settled.add(read);
+    return counts.responses;
   }
 
   /** A read whose records have changed since needs no witness, because its write conflicts on every node. */
-  async #dropChanged(
-    open: Set<string>,
+  async #settleChanged(
+    settled: Set<string>,
     reads: readonly string[],
     before: Testimony,
   ): Promise<void> {
     const now = await fingerprintsOf(this.#options.store, reads);
     for (const [at, read] of reads.entries())
-      if (now.fingerprints[at] !== before.fingerprints[at]) open.delete(read);
+      if (now.fingerprints[at] !== before.fingerprints[at]) settled.add(read);
   }
 
-  async #query(node: number, request: WitnessRequest, own: Testimony): Promise<Testimony> {
+  /** @returns undefined if the voter runs an earlier release, which does not know the request. */
+  async #query(node: number, request: WitnessRequest): Promise<Testimony | undefined> {
     try {
       return testimonySchema.parse(
         await this.#options.query(node, request, AbortSignal.timeout(RESPONSE_MS)),
       );
     } catch (error) {
-      // An earlier release does not know the request, and must not stop writes during an upgrade.
-      if (hasCode(error, 'request.invalid')) return own;
+      if (hasCode(error, 'request.invalid')) return undefined;
       throw error;
     }
   }
@@ -180,6 +206,7 @@ export async function testify(store: Store, { revision, reads }: WitnessRequest)
 function readsOf({ reads, rangeReads = [] }: Transaction): readonly string[] {
   const text = (key: Uint8Array) => Buffer.from(key).toString('base64');
   return [
+    ...IMPLIED_KEYS.map(text),
     ...reads.map(({ key }) => text(key)),
     ...rangeReads.map(({ start, end }) => `${text(start)} ${text(end)}`),
   ];

@@ -15,6 +15,8 @@ export interface SurvivorsOptions {
   readonly cluster: () => KnownCluster;
   /** Restarts this node as the only voter, soon after the response. */
   readonly becomeSoleVoter: (gone: number[]) => Promise<void>;
+  /** Resolves once this node's state has passed a check. */
+  readonly whenChecked: (signal: Cancellation) => Promise<void>;
   readonly members: Members;
   readonly reports: (
     signal: Cancellation,
@@ -62,7 +64,10 @@ export class Survivors {
    * @throws StrongroomError `auth.permission-denied`, `cluster.change-refused`
    */
   async writeOff(controlKey: string, gone: readonly number[], signal: Cancellation): Promise<void> {
-    const { becomeSoleVoter, log } = this.#options;
+    const { key, whenChecked, becomeSoleVoter, log } = this.#options;
+    key.require(controlKey);
+    // Afterwards, neither its log nor another survivor could repair the state.
+    await whenChecked(signal);
     const { nodes, refusal } = await this.survey(controlKey, signal);
     if (refusal !== undefined) throw refused(refusal);
     const silent = nodes.filter(({ answers }) => !answers).map(({ node }) => node);

@@ -1,16 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import { systemClock, utf8Bytes } from '../../../../src/lib/index.ts';
 import type { Revision } from '../../../../src/store/index.ts';
-import { put } from '../../../store/harness.ts';
+import { open, put } from '../../../store/harness.ts';
 import { writeWithoutSums } from '../../../store/state-files.ts';
 import { alterRecord, compared } from './compared.ts';
 
 const poll = { interval: 5 };
 const key = utf8Bytes('a');
-/** Simulates a node that applied something else under an earlier release, so that only a comparison can find it. */
+/** Simulates a node that once applied something else, so that its sums fit and only a comparison can find it. */
 async function otherRevision(directory: string) {
   await alterRecord(directory, key, (record) => ({ ...record, revision: 1 as Revision }));
   await writeWithoutSums(directory);
+  await using store = await open(directory);
+  await store.verify(new AbortController().signal);
+  store.trustSums();
+  await store.scrub(new AbortController().signal);
 }
 const otherValue = (directory: string) =>
   alterRecord(directory, key, (record) => ({ ...record, value: utf8Bytes('altered') }));
@@ -94,7 +98,7 @@ describe('reading the whole state on a schedule', () => {
     await nodes.rounds.round();
     await nodes.restart(async (directoryOf) => {
       await otherValue(directoryOf(2));
-      await writeWithoutSums(directoryOf(2));
+      for (const node of [1, 2]) await writeWithoutSums(directoryOf(node));
     });
     await expect
       .poll(async () => {
@@ -106,6 +110,7 @@ describe('reading the whole state on a schedule', () => {
       code: 'store.diverged',
       details: { node: 2, of: 'content' },
     });
+    await expect.poll(() => nodes.store(1).adoptsSums, poll).toBe(false);
   });
 
   it('finds a damaged record that nobody ever reads', async () => {

@@ -34,7 +34,7 @@ async function group(query?: WitnessesOptions['query']) {
   const leader = await openVoter();
   const follower = await openVoter();
   const proposed: Transaction[] = [];
-  const status = { node: 1, role: 'leader', membership: { voters: [1, 2] } };
+  const status = { node: 1, term: 1, role: 'leader', membership: { voters: [1, 2] } };
   const options = {
     store: leader,
     raft: { status: () => status as unknown as RaftStatus, transferLeadership: async () => {} },
@@ -93,6 +93,30 @@ test('a leader without a witness proposes once its own check has passed, and ask
   query.mockClear();
   await propose(readingKey, never);
   expect(query).not.toHaveBeenCalled();
+});
+
+test('a voter of an earlier release does not overrule one that objects, and a cancelled write blocks no other', async () => {
+  const { leader, follower, status, propose, proposed, query } = await group();
+  status.membership.voters.push(3);
+  query.mockImplementation((node, request) =>
+    node === 2 ? testify(follower, request) : Promise.reject(invalidRequest('unknown')),
+  );
+  commit(leader, { writes: [] });
+  commit(follower, { writes: [put('a', 'new')] });
+  const caller = new AbortController();
+  const other = { reads: [], writes: [] };
+  const results = Promise.allSettled([propose(readingKey, caller.signal), propose(other, never)]);
+  await vi.waitFor(() => expect(query.mock.calls.length).toBeGreaterThan(4));
+  caller.abort();
+  await results;
+  expect(proposed).toEqual([other]);
+});
+
+test('a write is not proposed in a later term than that in which it was decided', async () => {
+  const { status, propose } = await group();
+  const result = propose(readingKey, never);
+  status.term++;
+  await expect(result).rejects.toMatchObject({ code: 'raft.not-leader' });
 });
 
 test('voters of an earlier release do not stop writes', async () => {
