@@ -114,7 +114,13 @@ export type UpgradeStep = {
  * The reason for each upgrade step from 0.3.0 on: the wrong result that earlier releases gave, or the security hole that
  * they had. Any other change must work without a step.
  */
-export const UPGRADE_STEPS: readonly UpgradeStep[] = [];
+export const UPGRADE_STEPS: readonly UpgradeStep[] = [
+  {
+    version: '0.4.0',
+    title: 'Give engines in namespaces their own credentials',
+    hole: "Tenants could issue credentials with the node's Kubernetes account or cloud identity, and send the pod's token to another port",
+  },
+];
 
 export function withoutExceptions(release: string, breaks: readonly string[]): readonly string[] {
   const known = [...EXCEPTIONS, ...CORRECTIONS].filter(({ releases }) =>

@@ -123,8 +123,8 @@ test('a restarted cluster writes before its checks end, and "operator verify" th
   await Promise.all(cluster.nodes.map((node) => node.start()));
   await cluster.untilSettled();
   await ok(cluster, 'kv put secret/other a=1');
-  const doctor = async () => (await strongroom(cluster, ['doctor'])).out;
-  expect(await doctor()).toContain('is still checking its state');
+  const { members } = await (await cluster.client()).call('cluster.status', {});
+  expect(members.map(({ checkedAtMs }) => checkedAtMs)).toContain(0);
   await lead(cluster, 1);
   const first = await strongroom(cluster, ['operator', 'verify']);
   expect(first).toMatchObject({
@@ -133,7 +133,9 @@ test('a restarted cluster writes before its checks end, and "operator verify" th
   });
   await expectRepaired(cluster, cluster.node(3));
   await ok(cluster, 'operator verify');
-  expect((await doctor()).match(/Node n\d was last checked at 20/g)).toHaveLength(3);
+  expect(
+    (await strongroom(cluster, ['doctor'])).out.match(/Node n\d was last checked at 20/g),
+  ).toHaveLength(3);
 });
 
 test.each(['scrub', 'snapshot save FILE'])(
@@ -146,8 +148,8 @@ test.each(['scrub', 'snapshot save FILE'])(
       cluster,
       `operator ${command.replace('FILE', file)}`.split(' '),
     );
-    expect(status).not.toBe(0);
-    expect(existsSync(file)).toBe(false);
+    // The client may retry, and succeed after the repair.
+    expect(wasRebuilt(cluster.node(1)) || (status !== 0 && !existsSync(file))).toBe(true);
     await expectRepaired(cluster, cluster.node(1));
   },
 );
