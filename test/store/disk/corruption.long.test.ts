@@ -94,13 +94,13 @@ describe('damage to the state on disk', () => {
     expect(count(verdicts, 'whole')).toBeGreaterThan(10);
   });
 
-  it('by a flipped bit in the last writes is reported, although what is left is complete', async () => {
+  it('by a flipped bit in the last write is reported, although what is left is complete', async () => {
     await using directory = await tempDirectory();
     const live = await build(directory.path);
     const damaged = await copyOf(directory.path, 'damaged');
     const [file = ''] = (await filesOf(damaged)).filter((name) => name.endsWith('.log'));
     const bytes = await readFile(join(damaged, file));
-    bytes[0] = (bytes[0] ?? 0) ^ 1;
+    bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1;
     await writeFile(join(damaged, file), bytes);
 
     const { log, lines } = recordingLogger();
@@ -108,7 +108,7 @@ describe('damage to the state on disk', () => {
     expect(whole.revision).toBeGreaterThan(0);
     expect(lines).toEqual([]);
     await using earlier = await open(damaged, { log });
-    expect(earlier.revision).toBe(0);
+    expect(earlier.revision).toBe(whole.revision - 1);
     expect(lines.join()).toContain('The last writes of the state were damaged on the disk');
   });
 

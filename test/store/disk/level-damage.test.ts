@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { failureOf } from '../../../src/store/disk/disk-failure.ts';
 import { LevelDb } from '../../../src/store/disk/level.ts';
+import { skippedWriteBytes } from '../../../src/store/disk/skipped-writes.ts';
 import { levelDbPatch, lockDirectory } from '../../../src/store/index.ts';
 import { STOCK_LEVELDB } from '../../harness/stock-leveldb.ts';
 import { tempDirectory } from '../harness.ts';
@@ -107,6 +108,67 @@ describe.runIf(process.platform === 'linux')('LevelDB', () => {
       await db.open();
       expect(await db.keys().all()).toEqual(['a', 'b']);
     });
+  });
+
+  describe.each([
+    ['a flipped bit', (bytes: Buffer, at: number) => flipped(bytes, at + 20)],
+    ['an excessive length', (bytes: Buffer, at: number) => bytes.fill(0x40, at + 5, at + 6)],
+    ['a zeroed header', (bytes: Buffer, at: number) => bytes.fill(0, at, at + 7)],
+  ])('with %s in one of many small writes', (_, damage) => {
+    async function damagedAt(write: number) {
+      const { db, change } = await database();
+      for (const key of KEYS) await db.put(key, 'value');
+      await db.close();
+      change('.log', (bytes) => damage(bytes, (write * bytes.length) / KEYS.length));
+      return db;
+    }
+
+    test.each([0, 1, KEYS.length - 2])('does not open if others follow write %i', async (write) => {
+      const db = await damagedAt(write);
+      expect(await db.open().catch(failureOf)).toBe('damaged');
+    });
+
+    test('opens if it is the last one', async () => {
+      const db = await damagedAt(KEYS.length - 1);
+      await db.open();
+      expect(await db.keys().all()).toEqual(KEYS.slice(0, -1));
+    });
+  });
+
+  test('reports the loss of its only write-ahead file', async () => {
+    const { db, newest } = await database();
+    await db.close();
+    await db.open();
+    expect(await skippedWriteBytes(db.location)).toBe(0);
+    await db.put('a', 'written');
+    await db.close();
+    rmSync(newest('.log'));
+    await db.open();
+    expect(await skippedWriteBytes(db.location)).toBeGreaterThan(0);
+  });
+
+  test('opens again after it could not sync the name of CURRENT', async () => {
+    const { db } = await database();
+    await db.put('a', 'written');
+    await db.close();
+    const library = `${db.location}.so`;
+    const input = `
+      #include <errno.h>
+      #include <fcntl.h>
+      #include <stdio.h>
+      #include <string.h>
+      static int failing;
+      int rename(const char *from, const char *to) {
+        failing = strstr(to, "CURRENT") != NULL;
+        return renameat(AT_FDCWD, from, AT_FDCWD, to);
+      }
+      int fsync(int fd) { errno = EIO; return -failing; }`;
+    execFileSync('c++', ['-shared', '-fPIC', '-o', library, '-xc', '-'], { input });
+    const args = ['-e', `new (require('level').Level)(process.argv[1]).open()`, db.location];
+    const options = { env: { LD_PRELOAD: library }, stdio: 'pipe' } as const;
+    expect(() => execFileSync(process.execPath, args, options)).toThrow('CURRENT: Input/output');
+    await db.open();
+    expect(await db.get('a')).toBe('written');
   });
 
   test('opens with a damaged end of its MANIFEST only if no write is lost', async () => {
