@@ -13,6 +13,8 @@ let v: VaultFixture;
 
 const OPERATIONS = [
   'namespace.mount',
+  'database.getConnection',
+  'database.getRole',
   'database.putConnection',
   'database.putRole',
   'database.rotateRoot',
@@ -20,11 +22,19 @@ const OPERATIONS = [
 ];
 
 /** Runs one command with the vault of the test. */
-function strongroom(args: readonly string[], world: World = {}) {
+function strongroom(args: readonly string[], world: World = {}, token = v.rootToken) {
   const answers: Answers = Object.fromEntries(
-    OPERATIONS.map((name) => [name, (payload: Payload) => v.call(name, payload)]),
+    OPERATIONS.map((name) => [name, (payload: Payload) => v.call(name, payload, { token })]),
   );
   return run(['database', ...args], answers, world);
+}
+
+const IN_USE = { status: 2, err: expect.stringContaining('is for another database') };
+
+async function expectOnlyRepeat(name: string, address: string, other: string): Promise<void> {
+  const connect = (to: string) => strongroom(['connect', name, to, '--known-account']);
+  expect(await connect(address)).toMatchObject({ status: 0 });
+  expect(await connect(other)).toMatchObject(IN_USE);
 }
 
 describe.runIf(hasPostgres)('PostgreSQL logins for a team', () => {
@@ -96,6 +106,47 @@ describe.runIf(hasPostgres)('PostgreSQL logins for a team', () => {
     }
   });
 
+  it('never lead to another database because its name was used again', async () => {
+    await using production = await startPostgres();
+    const connect = (server: Postgres, words: string, token?: string) => {
+      const line = words
+        .replace('@', `postgresql://${server.username}@`)
+        .replace('PORT', `${server.port}`);
+      return strongroom(
+        ['connect', ...line.split(' '), '--keep-password'],
+        { typed: server.password },
+        token,
+      );
+    };
+    const at = { mount: 'database', name: 'ledger' };
+    const details = async () => (await v.call('database.getConnection', at)).connectionDetails;
+    for (const same of [
+      '@127.0.0.1:PORT/postgres',
+      '@localhost:PORT/postgres?sslmode=disable --ttl 2h',
+    ])
+      expect(await connect(production, `ledger ${same}`)).toMatchObject({ status: 0, err: '' });
+    const before = await details();
+    expect(await connect(db, 'ledger @127.0.0.1:PORT/postgres')).toMatchObject(IN_USE);
+    expect(await connect(production, 'ledger @127.0.0.1:PORT/template1')).toMatchObject(IN_USE);
+    const role = {
+      name: 'books-write',
+      dbName: 'ledger',
+      creationStatements: { items: ['SELECT 1'] },
+    };
+    await v.call('database.putRole', { ...at, ...role });
+    expect(await connect(production, 'books @127.0.0.1:PORT/template1')).toMatchObject(IN_USE);
+    expect(await details()).toBe(before);
+
+    const moved = 'ledger @127.0.0.1:PORT/template1';
+    expect(await connect(production, `${moved} --replace`)).toMatchObject({ status: 0 });
+    expect(await details()).toContain('template1');
+    const writer = await v.tokenWith('path "*" { capabilities = ["create", "update"] }');
+    expect(await connect(production, moved, writer)).toMatchObject({
+      status: 0,
+      err: expect.stringContaining('Did not check'),
+    });
+  });
+
   it.runIf(hasMariadb)('have rights only in the database of the address with MariaDB', async () => {
     await using server = await startMariadb();
     for (const name of ['shop_eu', 'shopXeu']) {
@@ -104,6 +155,7 @@ describe.runIf(hasPostgres)('PostgreSQL logins for a team', () => {
     }
     const address = `mysql://${server.username}@127.0.0.1:${server.port}/shop_eu`;
     await strongroom(['connect', 'maria', address], { typed: server.password });
+    await expectOnlyRepeat('maria', address, address.replace('shop_eu', 'shopXeu'));
     for (const role of ['maria-read', 'maria-write']) {
       const login = JSON.parse((await strongroom(['login', role, '--format', 'json'])).out);
       expect(await server.queryAs(login, 'SELECT * FROM shop_eu.orders')).toEqual([]);
@@ -121,6 +173,7 @@ describe.runIf(hasPostgres)('PostgreSQL logins for a team', () => {
     await server.run('admin', { createUser: admin.username, pwd: admin.password, roles });
     const address = `mongodb://admin@${server.hosts}/orders`;
     await strongroom(['connect', 'orders', address], { typed: admin.password });
+    await expectOnlyRepeat('orders', address, `${address}2`);
     await expect(server.runAs(admin, 'admin', { ping: 1 })).rejects.toThrow('Authentication');
     const loginOf = async (role: string) =>
       JSON.parse((await strongroom(['login', role, '--format', 'json'])).out);
@@ -137,6 +190,7 @@ describe.runIf(hasPostgres)('PostgreSQL logins for a team', () => {
     await using server = await startRedis();
     const address = `redis://${server.username}@127.0.0.1:${server.port}`;
     await strongroom(['connect', 'cache', address], { typed: server.password });
+    await expectOnlyRepeat('cache', `${address}/0`, `${address}/1`);
     const loginOf = async (role: string) =>
       JSON.parse((await strongroom(['login', role, '--format', 'json'])).out);
     const [reader, writer] = [await loginOf('cache-read'), await loginOf('cache-write')];

@@ -163,5 +163,30 @@ describe.skipIf(chromiumPath === undefined)('the engines in the console', { time
       expect(await developer.faults()).toEqual([]);
       expect([...admin.complaints, ...developer.complaints]).toEqual([]);
     });
+
+    it('refuse to connect another database under a name that is taken', async () => {
+      await using other = await startPostgres();
+      const { page } = admin;
+      const { ask } = fixture.tls;
+      await ask('POST database/roles/books-read', {
+        db_name: 'shop',
+        creation_statements: 'SELECT 1',
+      });
+      await admin.open('/ui/databases');
+      await page.getByRole('button', { name: 'Connect a database' }).click();
+      const address = `postgresql://${other.username}:${other.password}@127.0.0.1:${other.port}/postgres`;
+      await page.getByLabel('Connection URL').fill(address);
+      for (const [name, result] of [
+        ['shop', 'A database called "shop" is already connected'],
+        ['books', 'The role "books-read" already exists'],
+        ['other', 'other is connected'],
+      ] as const) {
+        await page.locator('dialog input[name="name"]').fill(name);
+        await page.getByRole('button', { name: 'Connect', exact: true }).click();
+        await page.getByText(result).waitFor();
+      }
+      const { connection_details } = (await ask('GET database/config/shop')).json.data;
+      expect(connection_details.connection_url).toContain(`:${db.port}/`);
+    });
   });
 });

@@ -3,6 +3,7 @@ import {
   type DatabaseAddress,
   parseDatabaseAddress,
 } from '../../../src/formats/database-setup/index.ts';
+import { exists, taken } from '../access/logins.ts';
 import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { CheckField, TextField } from '../components/field.tsx';
@@ -25,6 +26,8 @@ export function ConnectDatabase(props: {
   const [password, setPassword] = useState('');
   const [name, setName] = useState<string | undefined>(undefined);
   const [isShared, setShared] = useState(false);
+  // The connection that this dialog has stored, which it may write again after a later step has failed.
+  const [stored, setStored] = useState('');
   const databaseName = name ?? nameIn(address);
   const read = parseDatabaseAddress(address.trim());
   const type = (text: string) => {
@@ -43,10 +46,12 @@ export function ConnectDatabase(props: {
         details: { field: 'address' },
       });
     if (props.mount === undefined) await mountEngine('database', 'Logins of databases');
+    if (stored !== databaseName) await requireFreeName(mount, databaseName);
     const { settings, username, roles } = read;
     const allowedRoles = { items: [`${databaseName}-read`, `${databaseName}-write`] };
     const connection = { mount, name: databaseName, username, password, allowedRoles, ...settings };
     await call('database.putConnection', connection);
+    setStored(databaseName);
     for (const kind of ['read', 'write'] as const)
       await call('database.putRole', {
         mount,
@@ -118,6 +123,15 @@ export function ConnectDatabase(props: {
       />
     </FormDialog>
   );
+}
+
+/** Policies name the roles, so replacing one would give its users another database. */
+async function requireFreeName(mount: string, name: string): Promise<void> {
+  if (await exists('database.getConnection', { mount, name }))
+    throw taken(`A database called "${name}" is already connected. Choose another name`);
+  for (const role of [`${name}-read`, `${name}-write`])
+    if (await exists('database.getRole', { mount, name: role }))
+      throw taken(`The role "${role}" already exists. Choose another name`);
 }
 
 /** Returns the connection as a body for the HTTP API, without the password. */

@@ -28,6 +28,8 @@ export const databaseCommands: CommandTable = {
       '--known-account':
         'reuse the account of another connection to this server, whose password only the vault knows',
       '--keep-password': 'do not rotate that password, because others use it too',
+      '--replace':
+        'use the name even if it is that of another database; its roles then lead to this one',
       '--tls-ca <file>': "the CA of the server's certificate, in PEM",
       '--ttl <duration>': flag.duration('TTL of a login (1h)', {
         preset: '1h',
@@ -72,6 +74,7 @@ async function connect(cli: Cli, name: string, address: string): Promise<void> {
       password,
       server,
       keepsPassword: options.flag('keep-password'),
+      replaces: options.flag('replace'),
       tlsCa: ca === undefined ? undefined : readRequiredLines(ca),
       ttlMs: options.number('ttl') ?? 0,
       maxTtlMs: options.number('max-ttl') ?? 0,

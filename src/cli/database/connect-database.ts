@@ -2,6 +2,7 @@ import { type DatabaseAddress, parseDatabaseAddress } from '../../formats/databa
 import { hasCode } from '../../lib/index.ts';
 import type { CallOperation } from '../../lib/wire/index.ts';
 import { usageError } from '../errors/usage.ts';
+import { checkName } from './check-name.ts';
 
 interface ConnectionSettings {
   readonly mount: string;
@@ -11,6 +12,8 @@ interface ConnectionSettings {
   readonly server: DatabaseAddress;
   /** Whether others use the account, too, so that its password must not change. */
   readonly keepsPassword: boolean;
+  /** Whether the name may be that of another database. */
+  readonly replaces: boolean;
   readonly tlsCa: string | undefined;
   readonly ttlMs: number;
   readonly maxTtlMs: number;
@@ -18,13 +21,24 @@ interface ConnectionSettings {
 
 /**
  * Creates an engine if there is none, a connection whose password only the vault knows, and one role each for reading
- * and writing. It can be repeated, and then updates all of them.
+ * and writing. It can be repeated for the same database, and then updates all of them.
  */
 export async function connectDatabase(
   call: CallOperation,
-  { mount, name, password, server, keepsPassword, tlsCa, ttlMs, maxTtlMs }: ConnectionSettings,
+  {
+    mount,
+    name,
+    password,
+    server,
+    keepsPassword,
+    replaces,
+    tlsCa,
+    ttlMs,
+    maxTtlMs,
+  }: ConnectionSettings,
 ): Promise<{ readonly roles: readonly string[]; readonly warnings: readonly string[] }> {
   await mounted(call, mount);
+  const unchecked = replaces ? [] : await checkName(call, { mount, name }, server);
   const roles = [`${name}-read`, `${name}-write`];
   const { warnings } = await call('database.putConnection', {
     mount,
@@ -46,7 +60,7 @@ export async function connectDatabase(
       maxTtlMs,
     });
   if (!keepsPassword) await call('database.rotateRoot', { mount, name });
-  return { roles, warnings: warnings };
+  return { roles, warnings: [...warnings, ...unchecked] };
 }
 
 /** @throws StrongroomError `cli.usage` */

@@ -32,6 +32,8 @@ export async function withPostgres(
       password: first.password,
       server: addressOf(`postgresql://${first.username}@${address}/${NAME}`),
       keepsPassword: false,
+      // A trial server that is created again has another port.
+      replaces: true,
       tlsCa: undefined,
       ttlMs: HOUR_MS,
       maxTtlMs: 24 * HOUR_MS,

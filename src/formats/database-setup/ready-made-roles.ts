@@ -101,3 +101,10 @@ export function mongoRoles(db: string): ReadyMadeRoles {
   const statement = (role: string) => [JSON.stringify({ db, roles: [{ role }] })];
   return { read: statement('read'), write: statement('readWrite') };
 }
+
+/** The database of a ready-made role for MySQL or Redis, whose connections name none; undefined for other roles. */
+export function databaseOfRole(statements: readonly string[]): string | undefined {
+  const text = statements.join('\n');
+  if (text.includes('"+client|setname"')) return /"\+select\|(\d+)"/.exec(text)?.[1] ?? '0';
+  return / ON `(.+?)`\.\* TO /.exec(text)?.[1]?.replaceAll('\\', '');
+}

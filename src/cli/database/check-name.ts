@@ -1,0 +1,74 @@
+import { type DatabaseAddress, databaseOfRole } from '../../formats/database-setup/index.ts';
+import { hasCode, invalidRequest, type Payload } from '../../lib/index.ts';
+import type { CallOperation } from '../../lib/wire/index.ts';
+
+const DEFAULT_PORTS: Readonly<Record<string, string>> = {
+  postgres: '5432',
+  mysql: '3306',
+  mongodb: '27017',
+  redis: '6379',
+};
+
+/**
+ * Rejects a name whose connection or roles are for another database, because the users of its roles would get logins for
+ * the new one. The account and options such as TLS may change.
+ *
+ * @returns a warning if the caller may not read them. A right to write has always been enough to connect a database.
+ * @throws StrongroomError `request.invalid`
+ */
+export async function checkName(
+  call: CallOperation,
+  { mount, name }: { readonly mount: string; readonly name: string },
+  { settings, username, roles }: DatabaseAddress,
+): Promise<readonly string[]> {
+  const warnings = new Set<string>();
+  const unlessUnknown = (error: unknown): undefined => {
+    if (hasCode(error, 'auth.permission-denied', 'auth.approval-needed'))
+      warnings.add(`Did not check whether "${name}" was in use: you may not read its settings`);
+    else if (!hasCode(error, 'database.not-found')) throw error;
+  };
+  const inUse = (what: string) =>
+    invalidRequest(
+      `Cannot connect "${name}": ${what} is for another database. Choose another name, or pass --replace if the database has moved`,
+    );
+  const stored = await call('database.getConnection', { mount, name }).catch(unlessUnknown);
+  if (stored !== undefined) {
+    const details = JSON.parse(stored.connectionDetails) as Payload;
+    const present = locationOf({ ...stored, ...details, connectionUrl: details['connection_url'] });
+    const wanted = locationOf({ ...settings, username });
+    // The members of a replica set may change.
+    if (!wanted.some((one) => present.includes(one))) throw inUse('the connection of that name');
+  }
+  for (const kind of ['read', 'write'] as const) {
+    const roleName = `${name}-${kind}`;
+    const role = await call('database.getRole', { mount, name: roleName }).catch(unlessUnknown);
+    if (role === undefined) continue;
+    const wanted = databaseOfRole(roles[kind]);
+    const present = (stored && databaseOfRole(role.creationStatements)) ?? wanted;
+    if (role.dbName !== name || present !== wanted) throw inUse(`the role "${roleName}"`);
+  }
+  return [...warnings];
+}
+
+/** The database of a connection, as a text for each of its servers that does not depend on the spelling. */
+function locationOf({
+  pluginName,
+  connectionUrl,
+  host,
+  port,
+  username,
+}: Payload): readonly string[] {
+  const kind = Object.keys(DEFAULT_PORTS).find((one) => `${pluginName}`.includes(one)) ?? '';
+  const url = `${connectionUrl ?? `@${host}:${port ?? ''}`}`;
+  const [, servers = '', path, query] = /@(?:tcp\()?([^/?)]*)\)?\/?([^?]*)(.*)/.exec(url) ?? [];
+  const options = new URLSearchParams(query);
+  // In MySQL and Redis, the roles name the database.
+  const database = ['mysql', 'redis'].includes(kind)
+    ? ''
+    : options.get('dbname') || path || username;
+  return (options.get('host') ?? servers).split(',').map((server) => {
+    const [, name = '', number] = /^(.*?)(?::(\d*))?$/.exec(server.toLowerCase()) ?? [];
+    const machine = ['127.0.0.1', '[::1]'].includes(name) ? 'localhost' : name;
+    return `${kind} ${machine} ${options.get('port') || number || DEFAULT_PORTS[kind]} ${database}`;
+  });
+}
