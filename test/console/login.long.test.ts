@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { systemClock } from '../../src/lib/index.ts';
 import { jwt, userpass } from '../../src/plugins/auth/index.ts';
 import { chromiumPath } from '../harness/chromium.ts';
 import { type IdentityProvider, startIdentityProvider } from '../harness/identity-provider.ts';
@@ -12,6 +13,7 @@ const GATED = `
     control_group = { factor "f" { identity { group_names = ["managers"] } } }
   }
   path "sys/control-group/authorize" { capabilities = ["update"] }`;
+const MINUTE_MS = 60_000;
 const KIB = 1024;
 let fixture: ConsoleFixture;
 let company: IdentityProvider;
@@ -190,6 +192,72 @@ describe.skipIf(chromiumPath === undefined)('logging in to the console', { timeo
     expect(await page.content()).not.toMatch(/canary|\bana\b/);
     await visitor.context.close();
   });
+
+  it('is needed again after 30 idle minutes, also if the page was closed', async () => {
+    const { vault, ask } = fixture.tls;
+    using _time = vi.spyOn(systemClock, 'wallMs').mockImplementation(() => vault.clock.nowMs);
+    const ana = await fixture.visitor();
+    const { page } = ana;
+    const pass = async (minutes: number) => {
+      vault.clock.nowMs += minutes * MINUTE_MS;
+      await page.clock.setFixedTime(vault.clock.nowMs);
+    };
+    await ana.open('/ui/secret/secret/db');
+    await logIn(ana, 'ana');
+    await page.getByRole('button', { name: 'Show password' }).waitFor();
+    for (const minutes of [20, 20]) {
+      await pass(minutes);
+      await Promise.all([page.waitForResponse('**/ui/api/active'), page.keyboard.press('Shift')]);
+    }
+    const { accessor } = await ownToken(ana);
+    expect((await ask('POST auth/token/lookup-accessor', { accessor })).status).toBe(200);
+    await page.goto('about:blank');
+    await pass(31);
+    await ana.open('/ui/secret/secret/db');
+    await page.getByRole('heading', { name: 'Log in to Strongroom' }).waitFor();
+    expect((await ask('POST auth/token/lookup-accessor', { accessor })).status).not.toBe(200);
+
+    // A machine that has slept may get a key press before any timer runs.
+    await logIn(ana, 'ana');
+    await page.getByRole('button', { name: 'Show password' }).waitFor();
+    await pass(31);
+    await page.keyboard.press('Shift');
+    await page.getByRole('dialog', { name: 'Log in again' }).waitFor();
+    await ana.context.close();
+  });
+
+  it.each(['another token of the same name', 'a weaker token of the same person'])(
+    'with %s shows no value or draft of the previous one',
+    async (kind) => {
+      const { ask, vault } = fixture.tls;
+      await ask('POST sys/policies/acl/parent', {
+        policy: 'path "auth/token/create" { capabilities = ["update"] }',
+      });
+      await ask('POST auth/people/users/eva', { password: 'ink', token_policies: 'team,parent' });
+      const { auth } = (await ask('POST auth/people/login/eva', { password: 'ink' })).json;
+      const parent = { token: kind.includes('person') ? auth.client_token : vault.rootToken };
+      const create = async (policy: string): Promise<string> =>
+        (await ask('POST auth/token/create', { policies: [policy] }, parent)).json.auth
+          .client_token;
+      const token = await create('team');
+      const visitor = await fixture.visitor(token);
+      const { page } = visitor;
+      page.on('dialog', (question) => void question.dismiss());
+      await visitor.open('/ui/secret/secret/db');
+      await page.getByRole('link', { name: 'Edit' }).click();
+      await page.getByLabel('Value of password').fill('canary draft');
+      await ask('POST auth/token/revoke', { token });
+      await page.keyboard.press('Control+Enter');
+      const dialog = page.getByRole('dialog', { name: 'Log in again' });
+      await dialog.getByRole('button', { name: /token/i }).click();
+      await dialog.getByLabel('Token').fill(await create('default'));
+      await Promise.all([page.waitForEvent('load'), page.keyboard.press('Enter')]);
+      await page.locator('h1').waitFor();
+      expect(await page.getByLabel('Value of password').count()).toBe(0);
+      expect(await page.content()).not.toContain('canary');
+      await visitor.context.close();
+    },
+  );
 });
 
 /** Looks up the token of the page's session. */

@@ -3,7 +3,7 @@ import { post } from '../components/post.ts';
 import { endSession, loadSession, session } from '../components/session.ts';
 
 const LOOK_MS = 15_000;
-/** A session ends if nobody has used the console for this long, in any tab. */
+/** A session ends if nobody has used the console for this long, in any tab. The node enforces the same limit. */
 const IDLE_MS = 30 * 60_000;
 const RENEW_BEFORE_MS = 5 * 60_000;
 /** The time of the last key press or click in any tab. It isn't secret. */
@@ -14,7 +14,14 @@ const ACTIVE_KEY = 'strongroom-active-ms';
  * @returns a function that stops this.
  */
 export function maintainSession(): () => void {
-  const noteActive = () => localStorage.setItem(ACTIVE_KEY, `${Date.now()}`);
+  let reportedMs = 0;
+  const noteActive = () => {
+    const nowMs = Date.now();
+    localStorage.setItem(ACTIVE_KEY, `${nowMs}`);
+    if (Math.abs(nowMs - reportedMs) < LOOK_MS) return;
+    reportedMs = nowMs;
+    void reportActivity().catch(() => {});
+  };
   noteActive();
   const events = ['keydown', 'pointerdown'] as const;
   for (const event of events) addEventListener(event, noteActive, { passive: true });
@@ -23,6 +30,13 @@ export function maintainSession(): () => void {
     clearInterval(timer);
     for (const event of events) removeEventListener(event, noteActive);
   };
+}
+
+async function reportActivity(): Promise<void> {
+  const before = session.value;
+  if (before.kind !== 'open' && before.kind !== 'asking') return;
+  const { isEnded } = await post<{ readonly isEnded: boolean }>('active', {});
+  if (isEnded && session.value === before) endSession();
 }
 
 async function check(): Promise<void> {

@@ -1,4 +1,4 @@
-import { enterNamespace } from './address.ts';
+import { enterNamespace, setUnsaved } from './address.ts';
 import type { ResponseFields } from './messages.ts';
 import { CallError, post } from './post.ts';
 import { Store } from './store.ts';
@@ -51,7 +51,9 @@ export async function loadSession(): Promise<void> {
       return;
     }
     // Another user must not see the previous one's data.
-    if (previous.kind === 'ended' && previous.person.displayName !== person.displayName) {
+    if (previous.kind === 'ended' && !mayContinue(previous.person, person)) {
+      // Unsaved input would let the user cancel the reload.
+      setUnsaved(false);
       location.reload();
       return;
     }
@@ -65,6 +67,18 @@ export async function loadSession(): Promise<void> {
     if (previous.kind === 'ended') throw error;
     session.set({ kind: 'failed', error });
   }
+}
+
+/** Whether a login is by the same entity or token, with all its policies. Display names prove nothing: many tokens share one. */
+function mayContinue(previous: Person, next: Person): boolean {
+  const owner = previous.entityId || previous.accessor;
+  const policiesOf = ({ policies, identityPolicies }: Person) => [...policies, ...identityPolicies];
+  return (
+    owner !== '' &&
+    owner === (next.entityId || next.accessor) &&
+    previous.namespace === next.namespace &&
+    policiesOf(previous).every((policy) => policiesOf(next).includes(policy))
+  );
 }
 
 export function endSession(): void {

@@ -182,7 +182,7 @@ export class HttpDispatcher implements HttpResponder {
     const content = new RequestContent(request, target.query);
     if (content.verb === 'options') return { status: 204, headers: { allow: METHODS } };
     const named = callerOf(request, peer, requestId, runner.parts);
-    const sender = consoleCaller(request, target.path, named);
+    const sender = consoleCaller(request, target.path, named, runner.parts.clock);
     const { location, found } = await this.#whereIs(target, content, sender, gone);
     if (location.movedTo !== undefined) return toOtherCluster(request, location.movedTo);
     if (found === undefined && !target.isOfApi) return this.#greeting(request);

@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { systemClock } from '../../../src/lib/index.ts';
 import { userpass } from '../../../src/plugins/auth/index.ts';
 import { codeAt, keyIn } from '../../harness/second-factor.ts';
 import { type HttpVault, type Shown, startHttpVault } from './http-vault.ts';
@@ -196,4 +197,23 @@ it('the console reports the operations that a user may call, and the rule that a
     needsCapabilities: 'read, sudo',
   });
   expect((await post('rights', { operations: 'all' }, session)).json).toEqual({ allowed: [] });
+});
+
+it('the console refuses an idle session whatever it requests, and leaves a pasted token valid', async () => {
+  const { clock, rootToken: token } = http.vault;
+  using _time = vi.spyOn(systemClock, 'wallMs').mockImplementation(() => clock.nowMs);
+  const cookie = cookieOf(await post('login/token', { token }));
+  const read = (cookies: string) =>
+    post('call/kv.get', { mount: 'secret', path: 'db' }, { cookie: cookies });
+  clock.nowMs += 29 * 60_000;
+  const polled = await read(cookie);
+  expect([polled.status, cookieOf(polled)]).toEqual([200, '']);
+  const active = cookieOf(await post('active', {}, { cookie }));
+  clock.nowMs += 2 * 60_000;
+  expect(await read(cookie)).toMatchObject({ status: 401, json: { isEnded: true } });
+  expect((await post('session', {}, { cookie })).json.session).toBeNull();
+  expect(cookieOf(await post('active', {}, { cookie }))).toBe('__Host-strongroom-session=');
+  expect((await read(`${cookie}; ${active}`)).status).toBe(200);
+  const again = await post('login/token', { token }, { cookie });
+  expect((await read(cookieOf(again))).status).toBe(200);
 });

@@ -44,7 +44,7 @@ export async function callOperation(call: HttpCall): Promise<HttpResponse> {
  */
 export async function logIn(call: HttpCall): Promise<HttpResponse> {
   return await reportingErrors(async () => {
-    const { request, caller } = call.parts;
+    const { request, caller, runner } = call.parts;
     const anonymous = { ...caller, token: undefined, requestId: undefined, wrapMs: undefined };
     const session =
       call.path['operation'] === 'token'
@@ -52,7 +52,7 @@ export async function logIn(call: HttpCall): Promise<HttpResponse> {
         : await sessionByLogin(call, anonymous);
     // The login still needs its second factor.
     if ('mfaRequestId' in session) return jsonResponse(200, session);
-    const response = withSession(jsonResponse(200, {}), request, session);
+    const response = withSession(jsonResponse(200, {}), request, session, runner.parts.clock);
     await endPreviousSession(call, anonymous);
     return response;
   });

@@ -7,7 +7,7 @@ import { ConsoleFiles } from './files.ts';
 import { NextResponses } from './next-responses.ts';
 import { otherOrigins, reportServing } from './other-nodes.ts';
 import { reportRights } from './rights.ts';
-import { logOut, reportSession } from './session.ts';
+import { endingIdleSession, logOut, recordActivity, reportSession } from './session.ts';
 import { comeBack, leave } from './single-sign-on.ts';
 
 /** The path to which identity providers redirect browsers, for logins to the console and to applications alike. */
@@ -52,6 +52,7 @@ export function consoleRoutes(
     },
     apiRoute('/ui/api/rights', reportRights),
     apiRoute('/ui/api/session', reportSession),
+    apiRoute('/ui/api/active', recordActivity),
     apiRoute('/ui/api/leave', leave),
     apiRoute('/ui/api/logout', logOut),
     {
@@ -69,7 +70,7 @@ export function consoleRoutes(
 export const TO_CONSOLE: HttpResponse = { status: 307, headers: { location: '/ui/' } };
 
 function apiRoute(template: string, respond: DirectRoute['respond']): DirectRoute {
-  return { verb: 'write', template, respond };
+  return { verb: 'write', template, respond: endingIdleSession(respond) };
 }
 
 /** Adds the headers that operators have configured for pages. The console's own headers take precedence. */

@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../../lib/index.ts';
+import { type Clock, StrongroomError } from '../../../lib/index.ts';
 import type { CallHeaders } from '../../calls/call-headers.ts';
 import { HttpFault, type HttpRequest, type HttpResponse, onlyHeader } from '../message.ts';
 
@@ -13,6 +13,7 @@ export interface Session {
 
 /** Browsers silently drop longer cookies. */
 const COOKIE_BYTES_MAX = 4000;
+const IDLE_MS_MAX = 30 * 60_000;
 
 /**
  * Reads the caller of a console page. Only there does the session's token count, and no other token does.
@@ -23,6 +24,7 @@ export function consoleCaller(
   request: HttpRequest,
   path: string,
   sender: CallHeaders,
+  clock: Clock,
 ): CallHeaders {
   if (!path.startsWith('/ui/api/')) return sender;
   // Browsers report which site caused a request, and pages can't change that (Fetch Metadata). They only do
@@ -35,7 +37,17 @@ export function consoleCaller(
   // A custom header protects against cross-site requests, because a form or link can't send one.
   if (!request.headers.has('x-strongroom-console'))
     throw new HttpFault(403, 'the header x-strongroom-console is missing');
-  return { ...sender, token: sessionOf(request)?.token };
+  return { ...sender, token: isIdle(request, clock) ? undefined : sessionOf(request)?.token };
+}
+
+/**
+ * Whether the session has expired because nobody used it. Both times were written by nodes, so a closed page or a
+ * browser's clock changes nothing. A session of a release before 0.4.0 has neither until a page reports activity.
+ */
+export function isIdle(request: HttpRequest, clock: Clock): boolean {
+  const timeIn = (name: Cookie) => Number(cookieOf(request, name)?.get('at')) || 0;
+  const activeMs = Math.max(timeIn('session'), timeIn('active'));
+  return activeMs > 0 && clock.wallMs() - activeMs > IDLE_MS_MAX;
 }
 
 export function sessionOf(request: HttpRequest): Session | undefined {
@@ -51,9 +63,15 @@ export function withSession(
   response: HttpResponse,
   request: HttpRequest,
   session: Session,
+  clock: Clock,
 ): HttpResponse {
   const { token, namespace, by } = session;
-  const value = new URLSearchParams({ by, in: namespace, token }).toString();
+  const value = new URLSearchParams({
+    by,
+    in: namespace,
+    at: `${clock.wallMs()}`,
+    token,
+  }).toString();
   if (value.length > COOKIE_BYTES_MAX)
     throw new StrongroomError(
       'request.too-large',
@@ -67,8 +85,11 @@ export function withoutSession(response: HttpResponse, request: HttpRequest): Ht
   return withCookie(response, request, 'session', { value: '', seconds: 0 });
 }
 
-/** The console's cookies. `visit` exists only during a login at an identity provider. */
-type Cookie = 'session' | 'visit';
+/**
+ * The console's cookies. `visit` exists only during a login at an identity provider. `active` is separate from `session`,
+ * so that a late response to a report of activity cannot undo a logout.
+ */
+type Cookie = 'session' | 'active' | 'visit';
 
 export function withCookie(
   response: HttpResponse,
@@ -81,7 +102,7 @@ export function withCookie(
     `${nameOf(name, isSafe)}=${value}`,
     'Path=/',
     'HttpOnly',
-    `SameSite=${name === 'session' ? 'Strict' : 'Lax'}`,
+    `SameSite=${name === 'visit' ? 'Lax' : 'Strict'}`,
     ...(isSafe ? ['Secure'] : []),
     ...(seconds === undefined ? [] : [`Max-Age=${seconds}`]),
   ];

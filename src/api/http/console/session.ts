@@ -1,11 +1,11 @@
 import { hasCode, StrongroomError } from '../../../lib/index.ts';
 import type { HandlerResponseOf } from '../../../lib/wire/index.ts';
 import type { Json } from '../fields/json.ts';
-import type { HttpCall } from '../http-call.ts';
+import type { DirectRoute, HttpCall } from '../http-call.ts';
 import type { HttpResponse } from '../message.ts';
 import { bodyOf, isSessionInvalid, jsonResponse, reportingErrors } from './calls.ts';
 import { declaredJson } from './declared-json.ts';
-import { cookieOf, sessionOf, withCookie, withoutSession } from './session-cookie.ts';
+import { cookieOf, isIdle, sessionOf, withCookie, withoutSession } from './session-cookie.ts';
 
 /**
  * Returns who is logged in, which each page requests first, and the result of a login at another site from
@@ -58,6 +58,31 @@ async function lookUp(
   }
 }
 
+/** Restarts the idle time. Other requests don't, because pages also send them while nobody is there. */
+export async function recordActivity({ parts, token }: HttpCall): Promise<HttpResponse> {
+  const response = jsonResponse(200, { isEnded: token === undefined });
+  if (token === undefined) return response;
+  const value = `at=${parts.runner.parts.clock.wallMs()}`;
+  return withCookie(response, parts.request, 'active', { value });
+}
+
+/** Logs an idle session out at its next request, which runs without its token. */
+export function endingIdleSession(respond: DirectRoute['respond']): DirectRoute['respond'] {
+  return async (call) => {
+    const { request, caller, runner } = call.parts;
+    const session = sessionOf(request);
+    if (session === undefined || !isIdle(request, runner.parts.clock)) return await respond(call);
+    const { token, namespace, by } = session;
+    const owner = { ...caller, token, namespace, requestId: undefined, wrapMs: undefined };
+    // Without a leader, the cookie stays for another attempt, and the request may still be a login that needs none.
+    const isSettled =
+      by === 'token' || (await end(call, owner).catch(() => undefined)) !== undefined;
+    const response = await respond(call);
+    const setsCookie = response.headers?.['set-cookie'] !== undefined;
+    return isSettled && !setsCookie ? withoutSession(response, request) : response;
+  };
+}
+
 /** Revokes the token of a login. If the user logged in with an existing token, it is only revoked at their request. */
 export async function logOut(call: HttpCall): Promise<HttpResponse> {
   return await reportingErrors(async () => {
@@ -65,7 +90,11 @@ export async function logOut(call: HttpCall): Promise<HttpResponse> {
     const session = sessionOf(request);
     let isRevoked = false;
     if (session?.by === 'login' || bodyOf(call)['revoke'] === true)
-      isRevoked = await end(call, { ...caller, namespace: session?.namespace ?? '' });
+      isRevoked = await end(call, {
+        ...caller,
+        token: session?.token,
+        namespace: session?.namespace ?? '',
+      });
     return withoutSession(jsonResponse(200, { isRevoked }), request);
   });
 }

@@ -48,7 +48,7 @@ export async function leave(call: HttpCall): Promise<HttpResponse> {
  * @returns undefined if it began somewhere else.
  */
 export async function comeBack(call: HttpCall): Promise<HttpResponse | undefined> {
-  const { request, caller } = call.parts;
+  const { request, caller, runner } = call.parts;
   const stored = cookieOf(request, 'visit');
   const brought = queryOf(request.target);
   const state = brought.get('state') ?? '';
@@ -71,7 +71,9 @@ export async function comeBack(call: HttpCall): Promise<HttpResponse | undefined
     const anonymous = { ...caller, namespace, token: undefined, requestId: undefined };
     const login = await call.invoke(`${type}.callback` as const, callback, anonymous);
     const session = sessionOrFactor(login, namespace);
-    return 'mfaRequestId' in session ? pageWith(session) : withSession(page, request, session);
+    return 'mfaRequestId' in session
+      ? pageWith(session)
+      : withSession(page, request, session, runner.parts.clock);
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
     return pageWith({ problem: error.message });
