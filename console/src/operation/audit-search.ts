@@ -31,7 +31,7 @@ export interface Found {
   readonly records: readonly AuditFound[];
   /** Whether results are missing, because a node did not answer or has not searched all its records. */
   readonly isPartial: boolean;
-  /** Older records were deleted or moved on some node; 0 if the search needed none of those. */
+  /** Older records were deleted, moved or damaged on some node; 0 if the search needed none of those. */
   readonly missingBeforeMs: number;
   /** Whether all nodes knew the names of all secrets. */
   readonly knowsNames: boolean;

@@ -6,7 +6,7 @@ export function MissingRecords({ beforeMs }: { readonly beforeMs: number }) {
   return (
     <p class="soft">
       Requests from before {exactly(beforeMs)} may be missing, because their records were deleted or
-      moved.
+      moved, or are damaged.
     </p>
   );
 }

@@ -120,7 +120,7 @@ function* gapsIn(
   { below }: RequestOf<'audit.search'>,
 ): Iterable<string> {
   if (missingBeforeMs > 0)
-    yield `lacks records from before ${timeText(missingBeforeMs)}: they were deleted or moved`;
+    yield `lacks records from before ${timeText(missingBeforeMs)}: they were deleted or moved, or are damaged`;
   const hasHash = records.some(({ path, secretPath }) => !secretPath && path.includes('hmac-'));
   if (!knowsNames && (below === true || hasHash))
     yield 'has not indexed the names of all secrets, so names and the contents of folders may be missing';

@@ -1,5 +1,5 @@
 import { type DatabaseAddress, databaseOfRole } from '../../formats/database-setup/index.ts';
-import { hasCode, invalidRequest, type Payload } from '../../lib/index.ts';
+import { hasCode, invalidRequest, type Payload, StrongroomError } from '../../lib/index.ts';
 import type { CallOperation } from '../../lib/wire/index.ts';
 
 const DEFAULT_PORTS: Readonly<Record<string, string>> = {
@@ -25,7 +25,7 @@ export async function checkName(
   const unlessUnknown = (error: unknown): undefined => {
     if (hasCode(error, 'auth.permission-denied', 'auth.approval-needed'))
       warnings.add(`Did not check whether "${name}" was in use: you may not read its settings`);
-    else if (!hasCode(error, 'database.not-found')) throw error;
+    else if (!(error instanceof StrongroomError && error.code.endsWith('.not-found'))) throw error;
   };
   const inUse = (what: string) =>
     invalidRequest(

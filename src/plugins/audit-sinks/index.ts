@@ -1,7 +1,7 @@
 export { compressRotated } from './file/compress-rotated.ts';
 export { type FileSink, type FileSinkOptions, openFileSink } from './file/file-sink.ts';
 export { rotatedFiles } from './file/rotated-files.ts';
-export { type FoundRecord, searchAudit } from './search/search-audit.ts';
+export { type AuditQuery, type FoundRecord, searchAudit } from './search/search-audit.ts';
 export { httpReceiver, sendByPost } from './ship/http-receiver.ts';
 export { type Receiver, type ReceiverAddress, undelivered } from './ship/receiver.ts';
 export { type SentMark, Shipper, type ShipperOptions } from './ship/shipper.ts';

@@ -1,5 +1,5 @@
 import type { Payload } from '../../lib/index.ts';
-import { type FoundRecord, searchAudit } from '../../plugins/audit-sinks/index.ts';
+import { type AuditQuery, type FoundRecord, searchAudit } from '../../plugins/audit-sinks/index.ts';
 import type { AuditControls, HashedFolder } from '../../vault/index.ts';
 import { mayHaveRun, secretsReadIn, touchedIn } from './secrets-read.ts';
 
@@ -28,6 +28,7 @@ export async function findRecords(
   request: SearchRequest,
   hash: Hash,
   isWanted: (operation: string) => boolean = () => true,
+  call: Pick<AuditQuery, 'signal' | 'newest'> = {},
 ): Promise<Answer> {
   const startedMs = performance.now();
   const exact = request.path === '' ? undefined : namesOf(request.path, hash);
@@ -47,6 +48,7 @@ export async function findRecords(
       (one) => ACCESSES[only]?.includes(one.access) !== false && fits(pathFromRoot(one)),
     );
   const { records, ...progress } = await searchAudit(file, {
+    ...call,
     fromMs: request.fromMs,
     untilMs: request.untilMs || Number.POSITIVE_INFINITY,
     before: request.before,

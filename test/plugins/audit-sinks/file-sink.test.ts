@@ -176,7 +176,7 @@ describe('the file sink', () => {
     expect(await verifyAuditFiles([path])).toMatchObject({ isIntact: true });
   });
 
-  test('does not continue after a last line that was changed', async () => {
+  test('continues after a last line that was changed, but not in a file with other content', async () => {
     using folder = temporaryFolder();
     const path = folder.path('audit.log');
     const sink = await openFileSink(sinkOptions(path));
@@ -184,10 +184,11 @@ describe('the file sink', () => {
     await sink.close();
     const text = readFileSync(path, 'utf8').replace('kv.put', 'kv.get');
     writeFileSync(path, text);
-    await expect(openFileSink(sinkOptions(path))).rejects.toMatchObject({
-      code: 'audit.chain-broken',
-    });
-    expect(readFileSync(path, 'utf8'), 'the evidence stays').toBe(text);
+    const next = await openFileSink(sinkOptions(path));
+    await next.append(recordOf(2));
+    await next.close();
+    expect(readFileSync(path, 'utf8'), 'the evidence stays').toContain(text);
+    expect(await verifyAuditFiles([path])).toMatchObject({ isIntact: false, records: 2 });
     writeFileSync(path, 'not an audit file\n');
     await expect(openFileSink(sinkOptions(path))).rejects.toMatchObject({
       code: 'audit.chain-broken',

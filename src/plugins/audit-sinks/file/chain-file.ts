@@ -3,10 +3,12 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { StrongroomError, SYNCED_WRITES, syncFolder } from '../../../lib/index.ts';
 import { type ChainHead, LINE_BYTES_MAX, readChainedLine, sha256 } from '../verify/chained-line.ts';
+import { intactRuns } from './intact-runs.ts';
 
 const NEWLINE = 0x0a;
 /** How much of a file's end is read: enough for the last whole line and the longest torn one after it. */
 const TAIL_BYTES = 2 * LINE_BYTES_MAX + 2;
+const CHAIN_FIELD = /\{"sequence":\d+,"previous":"|,"hash":"[0-9a-f]{64}"\}\n/;
 
 /** Opens a file, like `open` of `node:fs/promises`. */
 export type OpenFile = (path: string, flags: number, mode: number) => Promise<FileHandle>;
@@ -33,17 +35,18 @@ export interface ChainFile {
   wholeBytes: number;
   /** Identifies the file, even after a rename. */
   readonly inode: bigint;
-  /** The last record of the chain; `undefined` if the file has no line. */
+  /** The last intact record; `undefined` if the file has none. */
   readonly last: ChainHead | undefined;
+  /** The size of the whole lines after that record. */
+  readonly damagedBytes: number;
   readonly torn: TornEnd | undefined;
 }
 
 /**
  * Opens or creates an audit file and finds the end of its chain. Bytes after the last newline are cut off
- * and reported: their record was never acknowledged.
+ * and reported: their record was never acknowledged. Damaged lines stay as evidence.
  *
- * @throws StrongroomError `audit.chain-broken` if its last line is not an intact record, because the chain cannot
- *   continue after a changed one.
+ * @throws StrongroomError `audit.chain-broken` if it has other content, which must not be changed.
  */
 export async function openChainFile({
   path,
@@ -61,10 +64,13 @@ export async function openChainFile({
     const size = Number(stat.size);
     const tail = await readTail(handle, size);
     const end = tail.lastIndexOf(NEWLINE) + 1;
-    const torn = tail.subarray(end);
-    const wholeBytes = size - torn.length;
-    if (end === 0 && torn.length >= LINE_BYTES_MAX) throw broken(path);
-    const last = end === 0 ? undefined : readLast(tail.subarray(0, end - 1), path);
+    const isTooLong = tail.length - end > LINE_BYTES_MAX;
+    const torn = tail.subarray(isTooLong ? tail.length : end);
+    let wholeBytes = size - torn.length;
+    const { last, until } = await lastIntact(handle, wholeBytes);
+    if (last === undefined && wholeBytes > 0 && !CHAIN_FIELD.test(tail.toString('latin1')))
+      throw broken(path);
+    if (isTooLong) wholeBytes += (await handle.write('\n')).bytesWritten;
     if (torn.length > 0) await handle.truncate(wholeBytes);
     if (isSynced) {
       // A synced write does not cover the file's name, or earlier records, which may have been written without syncing.
@@ -76,6 +82,7 @@ export async function openChainFile({
       wholeBytes,
       inode: stat.ino,
       last,
+      damagedBytes: wholeBytes - until,
       torn: torn.length === 0 ? undefined : { bytes: torn.length, sha256: sha256(torn) },
     };
   } catch (error) {
@@ -96,15 +103,25 @@ async function readTail(handle: FileHandle, size: number): Promise<Buffer> {
   return tail.subarray(0, filled);
 }
 
-function readLast(lines: Buffer, path: string): ChainHead {
-  const last = readChainedLine(lines.subarray(lines.lastIndexOf(NEWLINE) + 1));
-  if (last === undefined || !last.isIntact) throw broken(path);
-  return { sequence: last.sequence, hash: last.hash };
+/** The last intact record of a file, and where it ends. */
+async function lastIntact(
+  handle: FileHandle,
+  size: number,
+): Promise<{ readonly last: ChainHead | undefined; readonly until: number }> {
+  for (let end = size; end > 0; end -= LINE_BYTES_MAX) {
+    const lines = await readTail(handle, end);
+    const run = intactRuns(lines).at(-1);
+    if (run === undefined) continue;
+    const from = lines.lastIndexOf(NEWLINE, run.until - 2) + 1;
+    const last = readChainedLine(lines.subarray(from, run.until - 1));
+    return { last, until: end - lines.length + run.until };
+  }
+  return { last: undefined, until: 0 };
 }
 
 function broken(path: string): StrongroomError {
   return new StrongroomError(
     'audit.chain-broken',
-    `Cannot continue the audit file ${path}: its last line is not an intact record, keep it as evidence and move it away`,
+    `Cannot continue the audit file ${path}: it has no audit records, keep it as evidence and move it away`,
   );
 }

@@ -8,10 +8,10 @@
 import { open, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type Cancellation, type Semaphore, syncFolder } from '../../../lib/index.ts';
+import { chainStartOf } from '../verify/chained-line.ts';
 import { type AuditFile, openAuditFile } from './audit-file.ts';
 import { inodeOf } from './chain-files.ts';
 import { compressBlock } from './gzip-blocks.ts';
-import { sequenceAt } from './record-offset.ts';
 import { compressedPath, rotatedFiles } from './rotated-files.ts';
 import { wholeLines } from './whole-lines.ts';
 
@@ -58,7 +58,7 @@ async function writeCopy(
   let first = 0;
   for await (const lines of wholeLines(file.bytes())) {
     signal.throwIfAborted();
-    first = sequenceAt(lines, 0) ?? first;
+    first = chainStartOf(lines) ?? first;
     await handle.appendFile(await compressBlock(lines, first));
     // One large sync at the end could hold up those of the Raft log on the same volume.
     await handle.datasync();

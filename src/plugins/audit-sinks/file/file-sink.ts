@@ -15,10 +15,12 @@ import {
   DELETION_EVENT,
   EMPTY_CHAIN,
   LINE_BYTES_MAX,
+  TORN_END_EVENT,
 } from '../verify/chained-line.ts';
 import { openAuditFile } from './audit-file.ts';
 import { type ChainFile, type OpenFile, openChainFile, type TornEnd } from './chain-file.ts';
 import { inodeOf } from './chain-files.ts';
+import { recordsMaxIn } from './intact-runs.ts';
 import { LineBuffer } from './line-buffer.ts';
 import { rotatedFiles, rotatedPath } from './rotated-files.ts';
 import { SinkHealth } from './sink-health.ts';
@@ -86,7 +88,8 @@ export async function openFileSink(options: FileSinkOptions): Promise<FileSink> 
   const file = await openNamed(options);
   const previous = file.last === undefined ? await endOfRotated(options) : undefined;
   const head = file.last ?? previous?.last ?? options.startAfter ?? EMPTY_CHAIN;
-  const sink = new ChainedFileSink(options, file, head);
+  const damagedBytes = file.damagedBytes + (previous?.damagedBytes ?? 0);
+  const sink = new ChainedFileSink(options, file, afterLost(options, head, damagedBytes));
   const torn = file.torn ?? previous?.torn;
   if (torn === undefined) return sink;
   // A full disk causes torn lines. It must not keep the node from starting, because the node has to run for an operator
@@ -106,19 +109,44 @@ export async function openFileSink(options: FileSinkOptions): Promise<FileSink> 
   return sink;
 }
 
+/**
+ * Where the chain continues. It skips every number that a lost record may have had, so that readers see the gap, and no
+ * target takes a new record for a duplicate.
+ */
+function afterLost(
+  { name, log, startAfter = EMPTY_CHAIN }: FileSinkOptions,
+  intact: ChainHead,
+  damagedBytes: number,
+): ChainHead {
+  const sequence = intact.sequence + recordsMaxIn(damagedBytes);
+  if (damagedBytes === 0 && sequence >= startAfter.sequence) return intact;
+  log.error(
+    { sink: name, lastIntact: intact.sequence, damagedBytes },
+    'The end of the audit file is damaged or missing, so its chain continues after a gap. Check it with "audit verify"',
+  );
+  return sequence > startAfter.sequence ? { ...intact, sequence } : startAfter;
+}
+
 /** The end of the newest rotated file. Just after a rotation, it is ahead of the committed heads. */
 async function endOfRotated({
   path,
   startAfter = EMPTY_CHAIN,
-}: FileSinkOptions): Promise<Partial<Pick<ChainFile, 'last' | 'torn'>>> {
+}: FileSinkOptions): Promise<Partial<Pick<ChainFile, 'last' | 'torn' | 'damagedBytes'>>> {
   const newest = (await rotatedFiles(path)).at(-1);
   if (newest === undefined || newest.last <= startAfter.sequence) return {};
   // The newest file is only a compressed one if somebody has removed its successor. The sink must not repair it.
   await using file = await openAuditFile(newest.path);
   if (file?.isCompressed !== false) return {};
-  const { handle, last, torn } = await openChainFile({ path: newest.path, isSynced: false });
+  const { handle, last, torn, damagedBytes } = await openChainFile({
+    path: newest.path,
+    isSynced: false,
+  });
   await handle.close();
-  return { last: (last?.sequence ?? 0) > startAfter.sequence ? last : undefined, torn };
+  return {
+    last: (last?.sequence ?? 0) > startAfter.sequence ? last : undefined,
+    torn,
+    damagedBytes,
+  };
 }
 
 class ChainedFileSink implements FileSink {
@@ -210,7 +238,7 @@ class ChainedFileSink implements FileSink {
       'Removed an incomplete record from the end of the audit file',
     );
     const { bytes: tornBytes, sha256: tornSha256 } = torn;
-    await this.#appendSinkEvent({ event: 'torn-end-removed', tornBytes, tornSha256 });
+    await this.#appendSinkEvent({ event: TORN_END_EVENT, tornBytes, tornSha256 });
   }
 
   recordDeletion(until: number): Promise<void> {
@@ -241,7 +269,7 @@ class ChainedFileSink implements FileSink {
       });
       const next = await openNamed(this.#options);
       const isSame = next.inode === this.#file.inode;
-      if (!isSame && next.last !== undefined && next.last.hash !== this.#head.hash) {
+      if (!isSame && next.wholeBytes > 0 && next.last?.hash !== this.#head.hash) {
         await next.handle.close();
         throw this.#failure('reopen', undefined, 'the file holds another chain, move it away');
       }

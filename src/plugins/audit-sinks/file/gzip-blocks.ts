@@ -6,6 +6,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { CHUNK_BYTES } from './whole-lines.ts';
 
 /** The header without optional fields, as zlib writes it. */
 const PLAIN_HEADER_BYTES = 10;
@@ -36,18 +37,44 @@ export async function compressBlock(lines: Buffer, first: number): Promise<Buffe
   return block;
 }
 
-/** The blocks of a gzip file whose first record is `start`. What another program has compressed is a single block. */
-export async function blocksOf(handle: FileHandle, start: number): Promise<readonly Block[]> {
+/**
+ * The blocks of a gzip file. What another program has compressed is a single block. No checksum covers the headers, so
+ * a size counts only if it leads to another header, and `first` is only a hint.
+ */
+export async function blocksOf(handle: FileHandle): Promise<readonly Block[]> {
   const { size } = await handle.stat();
   const blocks: Block[] = [];
-  const header = Buffer.alloc(HEADER_BYTES);
+  let header = await headerAt(handle, 0);
   for (let from = 0; from < size; ) {
-    await handle.read(header.fill(0), 0, HEADER_BYTES, from);
-    const bytes = header.readUInt32LE(SIZE_AT);
-    if (!header.subarray(0, MARK.length).equals(MARK) || bytes <= HEADER_BYTES)
-      return [...blocks.slice(0, -1), { from: 0, first: start, ...blocks.at(-1), until: size }];
-    blocks.push({ from, until: from + bytes, first: Number(header.readBigUInt64LE(FIRST_AT)) });
-    from += bytes;
+    const first = header?.first ?? 0;
+    let until = from + (header?.bytes ?? 1);
+    header = await headerAt(handle, until);
+    if (header === undefined && until !== size) {
+      until = (await nextMark(handle, from + 1)) ?? size;
+      header = await headerAt(handle, until);
+    }
+    blocks.push({ from, until, first });
+    from = until;
   }
   return blocks;
+}
+
+async function headerAt(
+  handle: FileHandle,
+  at: number,
+): Promise<{ readonly bytes: number; readonly first: number } | undefined> {
+  const { buffer } = await handle.read(Buffer.alloc(HEADER_BYTES), 0, HEADER_BYTES, at);
+  const bytes = buffer.readUInt32LE(SIZE_AT);
+  if (!buffer.subarray(0, MARK.length).equals(MARK) || bytes <= HEADER_BYTES) return undefined;
+  return { bytes, first: Number(buffer.readBigUInt64LE(FIRST_AT)) };
+}
+
+async function nextMark(handle: FileHandle, from: number): Promise<number | undefined> {
+  const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
+  for (let at = from; ; at += CHUNK_BYTES - MARK.length) {
+    const { bytesRead } = await handle.read(buffer, 0, CHUNK_BYTES, at);
+    const found = buffer.subarray(0, bytesRead).indexOf(MARK);
+    if (found >= 0) return at + found;
+    if (bytesRead < CHUNK_BYTES) return undefined;
+  }
 }

@@ -1,10 +1,8 @@
 import type { AuditFile } from '../file/audit-file.ts';
 import { type ChainFile, chainFiles, inodeOf, openListed } from '../file/chain-files.ts';
-import { sequenceAt } from '../file/record-offset.ts';
+import { intactRuns } from '../file/intact-runs.ts';
 
-const NEWLINE = 0x0a;
-
-/** Consecutive whole lines. */
+/** Consecutive intact records. */
 export interface ReadLines {
   /** The lines, each with its newline. The buffer is valid until the next read. */
   readonly bytes: Buffer;
@@ -17,17 +15,22 @@ interface Position {
   readonly file: AuditFile;
   readonly start: number;
   readonly lines: ReturnType<AuditFile['linesAfter']>;
+  /** The rest of the last chunk, if damage has split it. */
+  readonly waiting: ReadLines[];
 }
 
 /** Reads the records of a chain after a certain one, including those in files that were rotated or compressed. */
 export class ChainReader {
   readonly #path: string;
+  readonly #newest: () => number;
   #after: number;
   #position: Position | undefined;
   /** The last listing, which saves another one for each file of a backlog. */
   #files: readonly ChainFile[] = [];
 
-  constructor(path: string, after: number) {
+  /** @param newest the chain's last record. A stale block of another chain must not move the reader beyond it. */
+  constructor(path: string, after: number, newest = () => Number.POSITIVE_INFINITY) {
+    this.#newest = newest;
     this.#path = path;
     this.#after = after;
   }
@@ -51,7 +54,7 @@ export class ChainReader {
     if (rest !== undefined) return rest;
     await this.close();
     await this.#open(following);
-    return await this.#read();
+    return this.#position && (await this.next());
   }
 
   /** Continues after this record. */
@@ -75,15 +78,26 @@ export class ChainReader {
   async #open(listed: ChainFile | undefined): Promise<void> {
     if (listed === undefined) return;
     const file = await openListed(this.#path, listed);
-    this.#position = file && { file, start: listed.start, lines: file.linesAfter(this.#after) };
+    this.#position = file && {
+      file,
+      start: listed.start,
+      lines: file.linesAfter(this.#after),
+      waiting: [],
+    };
   }
 
   async #read(): Promise<ReadLines | undefined> {
-    const bytes = (await this.#position?.lines.next())?.value;
-    if (bytes === undefined) return undefined;
-    const first = sequenceAt(bytes, 0) ?? this.#after + 1;
-    const last = sequenceAt(bytes, bytes.lastIndexOf(NEWLINE, -2) + 1) ?? first;
-    this.#after = last;
-    return { bytes, first, last };
+    if (this.#position === undefined) return undefined;
+    const { lines, waiting } = this.#position;
+    while (waiting.length === 0) {
+      const { value: chunk } = await lines.next();
+      if (chunk === undefined) return undefined;
+      const firstMax = Math.max(this.#after, this.#newest()) + 1;
+      for (const { from, until, first, last } of intactRuns(chunk, this.#after, firstMax))
+        waiting.push({ bytes: chunk.subarray(from, until), first, last });
+    }
+    const next = waiting.shift();
+    this.#after = next?.last ?? this.#after;
+    return next;
   }
 }

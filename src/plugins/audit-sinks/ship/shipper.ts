@@ -112,7 +112,7 @@ export class Shipper {
     // If the chain started again, its sequence numbers are lower than the stored one.
     const marked = (await mark.read()) ?? newest;
     this.#certain = marked > newest ? 0 : marked;
-    const reader = new ChainReader(sink.target, this.#certain);
+    const reader = new ChainReader(sink.target, this.#certain, () => sink.head().sequence);
     this.#reader = reader;
     this.#job = new BackgroundJob(this.#options, {
       name: 'audit-shipping',

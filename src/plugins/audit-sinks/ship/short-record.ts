@@ -25,7 +25,6 @@ export function withShortRecords(lines: Buffer, bytesMax: number): Buffer {
 
 function shortRecord(line: Buffer, bytesMax: number): Buffer {
   const position = readChainedLine(line);
-  // Invalid lines are sent unchanged, so that a verification finds them.
   if (position === undefined) return line;
   const { type, ...record } = JSON.parse(line.toString()) as Payload;
   const fields = Object.entries(record)

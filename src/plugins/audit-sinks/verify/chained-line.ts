@@ -65,12 +65,25 @@ export function readChainedLine(line: Uint8Array): ChainedLine | undefined {
   return { sequence: Number(sequence), previous, hash: claimed, isIntact, isShortened };
 }
 
+const SEQUENCE_AT = '{"sequence":'.length;
+
+/** The sequence number of a line whose hash matches. Searches call it for every line, so it parses nothing else. */
+export function intactSequence(lines: Buffer, from: number, until: number): number | undefined {
+  const at = until - TAIL_BYTES;
+  if (at <= from) return undefined;
+  const hashed = new Uint8Array(lines.buffer, lines.byteOffset + from, at - from);
+  if (lines.toString('latin1', at, until) !== chainEnd(sha256(hashed))) return undefined;
+  return Number.parseInt(lines.toString('latin1', from + SEQUENCE_AT, from + SEQUENCE_AT + 16), 10);
+}
+
 /** The sequence number at the beginning of a line; undefined if it is not a chained record. */
 export function chainStartOf(beginning: Buffer): number | undefined {
-  const [, sequence] = HEAD.exec(beginning.toString('latin1')) ?? [];
+  const [, sequence] = HEAD.exec(beginning.toString('latin1', 0, CHAIN_BYTES_MAX)) ?? [];
   return sequence === undefined ? undefined : Number(sequence);
 }
 
+/** The event by which a sink records that it has removed an incomplete end of its file. */
+export const TORN_END_EVENT = 'torn-end-removed';
 /** The event by which a sink records that the node deletes its oldest records. */
 export const DELETION_EVENT = 'records-deleted';
 /** It begins at the start of the line, so no text in a request can imitate it. */

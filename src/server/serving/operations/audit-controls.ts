@@ -46,11 +46,12 @@ export function createAuditControls(deps: {
       if (request.sink !== '' && !isThere) throw invalidRequest('unknown audit backend');
       return { hash: deps.key.hashOf(request.value) };
     },
-    async search(_context, request, isWanted) {
+    async search({ signal, nowMs }, request, isWanted) {
       const [sink] = deps.sinks;
       if (sink === undefined) return { records: [], before: 0 };
       const hash = (value: string) => deps.key.hashOf(value);
-      return await findRecords(sink.target, request, hash, isWanted);
+      const newest = { sequence: sink.head().sequence, atMs: nowMs };
+      return await findRecords(sink.target, request, hash, isWanted, { signal, newest });
     },
     async heads(_context, { node }) {
       const { records } = deps;

@@ -165,7 +165,7 @@ export const auditSearchResponse = {
   missingBeforeMs: {
     type: 'uint64',
     about:
-      'Records before this time were not searched, because they were deleted or moved; 0: none are missing',
+      'Some records before this time were not searched, because they were deleted, moved or damaged; 0: none are missing',
   },
   knowsNames: {
     type: 'bool',
