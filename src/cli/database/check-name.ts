@@ -1,6 +1,8 @@
 import { type DatabaseAddress, databaseOfRole } from '../../formats/database-setup/index.ts';
-import { hasCode, invalidRequest, type Payload, StrongroomError } from '../../lib/index.ts';
+import { hasCode, invalidRequest, StrongroomError } from '../../lib/index.ts';
 import type { CallOperation } from '../../lib/wire/index.ts';
+
+type Settings = Partial<DatabaseAddress['settings']>;
 
 const DEFAULT_PORTS: Readonly<Record<string, string>> = {
   postgres: '5432',
@@ -33,8 +35,12 @@ export async function checkName(
     );
   const stored = await call('database.getConnection', { mount, name }).catch(unlessUnknown);
   if (stored !== undefined) {
-    const details = JSON.parse(stored.connectionDetails) as Payload;
-    const present = locationOf({ ...stored, ...details, connectionUrl: details['connection_url'] });
+    const details = JSON.parse(stored.connectionDetails) as Settings;
+    const present = locationOf({
+      ...details,
+      pluginName: stored.pluginName,
+      connectionUrl: details['connection_url'],
+    });
     const wanted = locationOf({ ...settings, username });
     // The members of a replica set may change.
     if (!wanted.some((one) => present.includes(one))) throw inUse('the connection of that name');
@@ -57,7 +63,7 @@ function locationOf({
   host,
   port,
   username,
-}: Payload): readonly string[] {
+}: Settings): readonly string[] {
   const kind = Object.keys(DEFAULT_PORTS).find((one) => `${pluginName}`.includes(one)) ?? '';
   const url = `${connectionUrl ?? `@${host}:${port ?? ''}`}`;
   const [, servers = '', path, query] = /@(?:tcp\()?([^/?)]*)\)?\/?([^?]*)(.*)/.exec(url) ?? [];

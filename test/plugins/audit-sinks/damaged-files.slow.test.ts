@@ -188,7 +188,8 @@ test('damage costs only the records near it, changes none, is reported, and does
       expect(missing.filter((one) => timeOf(one) >= missingBeforeMs)).toEqual([]);
 
       const reader = new ChainReader(path, after, () => sequence);
-      const sent = await forwarded(reader).finally(() => reader.close());
+      const sent = await forwarded(reader);
+      await reader.close();
       expect(missingFrom(sent, written.slice(after)).length).toBeLessThanOrEqual(lostMax(damage));
       if (!restarts) return;
       expect(sequenceOf(sent.at(-1) ?? '')).toBe(sequence);
