@@ -49,7 +49,10 @@ describe('the heads of an audit chain', () => {
     await writeFile(file, `${lines.slice(0, 4).join('\n')}\n`);
     await node.start();
     await writes();
-    // It also tries to commit one when it stops, and is refused.
+    const metrics = async () => (await fetch(`http://${node.ready.metricsAddress}/metrics`)).text();
+    await expect
+      .poll(metrics, { interval: 500, timeout: 60_000 })
+      .toMatch(/^strongroom_audit_heads_refused_total\S* [1-9]/m);
     await node.stop();
     expect(await node.log()).toContain('audit.head-refused');
     await node.start();
@@ -57,6 +60,6 @@ describe('the heads of an audit chain', () => {
     const after = await committed(client, clusterId);
     expect(Math.max(...after.heads.map((head) => head.sequence))).toBeGreaterThanOrEqual(newest);
     const verdict = await verifyAuditFiles([file], after);
-    expect(verdict.problems).toContainEqual(expect.objectContaining({ kind: 'cut' }));
+    expect(verdict.problems).toContainEqual(expect.objectContaining({ kind: 'dropped' }));
   });
 });

@@ -19,6 +19,8 @@ export interface AuditSink {
   readonly target: string;
   /** Whether a record that was written survives a power cut. */
   readonly isSynced?: boolean;
+  /** Whether the end of its chain was damaged or cut off when it was opened. */
+  readonly hasLostEnd?: boolean;
   /**
    * Resolves when the record was written; records of one turn of the event loop share a write.
    * @throws StrongroomError `audit.sink-failed`: the request is then refused.

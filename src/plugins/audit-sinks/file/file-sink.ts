@@ -89,7 +89,7 @@ export async function openFileSink(options: FileSinkOptions): Promise<FileSink> 
   const previous = file.last === undefined ? await endOfRotated(options) : undefined;
   const head = file.last ?? previous?.last ?? options.startAfter ?? EMPTY_CHAIN;
   const damagedBytes = file.damagedBytes + (previous?.damagedBytes ?? 0);
-  const sink = new ChainedFileSink(options, file, afterLost(options, head, damagedBytes));
+  const sink = new ChainedFileSink(options, file, head, damagedBytes);
   const torn = file.torn ?? previous?.torn;
   if (torn === undefined) return sink;
   // A full disk causes torn lines. It must not keep the node from starting, because the node has to run for an operator
@@ -121,7 +121,7 @@ function afterLost(
   const sequence = intact.sequence + recordsMaxIn(damagedBytes);
   if (damagedBytes === 0 && sequence >= startAfter.sequence) return intact;
   log.error(
-    { sink: name, lastIntact: intact.sequence, damagedBytes },
+    { sink: name, code: 'audit.head-refused', lastIntact: intact.sequence, damagedBytes },
     'The end of the audit file is damaged or missing, so its chain continues after a gap. Check it with "audit verify"',
   );
   return sequence > startAfter.sequence ? { ...intact, sequence } : startAfter;
@@ -151,6 +151,7 @@ async function endOfRotated({
 
 class ChainedFileSink implements FileSink {
   readonly kind = 'file';
+  readonly hasLostEnd: boolean;
   readonly #options: FileSinkOptions;
   readonly #records: Counter;
   readonly #failures: Counter;
@@ -170,10 +171,11 @@ class ChainedFileSink implements FileSink {
   #hanging = deferred<void>();
   #isHanging = false;
 
-  constructor(options: FileSinkOptions, file: ChainFile, head: ChainHead) {
+  constructor(options: FileSinkOptions, file: ChainFile, intact: ChainHead, damagedBytes: number) {
     this.#options = options;
     this.#file = file;
-    this.#head = head;
+    this.#head = afterLost(options, intact, damagedBytes);
+    this.hasLostEnd = this.#head !== intact;
     const { name, clock, log, metrics } = options;
     const probe = (refused: number) => this.#probe(refused);
     this.#health = new SinkHealth({ name, clock, log, metrics, probe });

@@ -17,6 +17,8 @@ import { auditSeedFile } from '../../machine/data-directory/audit-seed-file.ts';
 
 const INTERVAL_MS = 10_000;
 const LAST_MS = 1_000;
+/** A lost end counts in this many intervals, because Prometheus sees no increase before its first scrape. */
+const ALERT_INTERVALS = 30;
 
 /**
  * Signs the heads of this node's audit chains and has them committed, at intervals and at shutdown. Records up to a
@@ -32,6 +34,7 @@ export class HeadSigner implements AsyncDisposable {
   readonly #refused: Counter;
   readonly #committed = new Map<string, number>();
   readonly #job: BackgroundJob;
+  #intervals = 0;
 
   constructor(options: {
     readonly sinks: readonly AuditSink[];
@@ -50,7 +53,7 @@ export class HeadSigner implements AsyncDisposable {
     this.#log = options.log;
     this.#refused = options.metrics.counter({
       name: 'strongroom_audit_heads_refused_total',
-      help: "Heads of this node's audit chains that the leader refused",
+      help: "Heads of this node's audit chains that the leader refused, or that follow a lost end",
     });
     this.#job = new BackgroundJob(options, {
       name: 'audit-heads',
@@ -61,6 +64,9 @@ export class HeadSigner implements AsyncDisposable {
   }
 
   async commitNow(): Promise<void> {
+    // Such a sink continues after the committed head, so the leader has nothing to refuse.
+    if (this.#intervals++ < ALERT_INTERVALS && this.#sinks.some((sink) => sink.hasLostEnd === true))
+      this.#refused.add();
     for (const sink of this.#sinks) {
       const { sequence, hash } = sink.head();
       if (sequence === 0 || this.#committed.get(sink.name) === sequence) continue;
