@@ -278,7 +278,7 @@ const exceptions = [
   { from: '^src/cli/commands/operator/generate-root\\.ts$', to: '^src/server/index\\.ts$' },
   { from: '^src/cli/backups/open-backup\\.ts$', to: '^src/server/index\\.ts$' },
   // The node of this machine is found by its configuration and data directory.
-  { from: '^src/cli/commands/operator/own-node\\.ts$', to: '^src/server/index\\.ts$' },
+  { from: '^src/cli/commands/operator/(own-node|salvage)\\.ts$', to: '^src/server/index\\.ts$' },
   // A snapshot file is checked by the code that writes it.
   { from: '^src/cli/commands/operator/snapshot\\.ts$', to: '^src/server/index\\.ts$' },
   // The policy that a command needs is that of the operations, as a node declares them.
@@ -431,6 +431,7 @@ const serverFloors = [
   'cluster/integrity',
   'cluster/needs.ts',
   'cluster/scrub',
+  'salvage',
   'members',
   'keys',
   'regions',

@@ -72,6 +72,7 @@ export {
 export type { ErrorTraits } from './errors/traits.ts';
 export { parseExactly, plainNumber, stringifyExactly } from './exact-json.ts';
 export { isOpenToOthers } from './file-readers.ts';
+export { correctFlippedBit, crcPolynomials, isWithinOneBit } from './flipped-bit.ts';
 export { forkedPids, forkProgram } from './fork-program.ts';
 export { isLike } from './glob.ts';
 export { goDuration } from './go-duration.ts';
@@ -140,6 +141,7 @@ export { SharedLimit } from './shared-limit.ts';
 export { shellWord } from './shell-word.ts';
 export { signedClaims } from './signed-claims.ts';
 export { sleep, sleepAcrossSuspend } from './sleep.ts';
+export { decodeSnappyBlock } from './snappy-block.ts';
 export { isStoreAddress } from './store-address.ts';
 export { SYNCED_WRITES, SYNCS_BY_WRITE, syncFolder, writeAtomically } from './synced-files.ts';
 export { addressUnavailable, splitAddress, TcpPort } from './tcp-port.ts';

@@ -23,8 +23,10 @@ export { MemoryKeeper } from './machine/memory/memory-keeper.ts';
 export { surviveLostConnections } from './machine/process/lost-connections.ts';
 export { type RunningNode, startNode } from './node/start-node.ts';
 export { plugins } from './plugins.ts';
+export type { SalvageReport } from './salvage/salvage-node.ts';
 export { needsSudoAt, policyRuleFor, testedRequest } from './serving/policies/policy-rule-for.ts';
 export { policyWarnings } from './serving/policies/policy-warnings.ts';
 
-/** Loaded on demand, because no node needs it. */
+/** Loaded on demand, because no running node needs them. */
 export const loadHsmCheck = () => import('./keys/hsm-check/check-hsm.ts');
+export const loadSalvage = () => import('./salvage/salvage-node.ts');

@@ -9,6 +9,8 @@ export {
   type SelfIdentity,
 } from './hello.ts';
 export { nextIncarnation } from './log/high-water.ts';
+export { LAST_COPY_ADVICE } from './log/log-errors.ts';
+export { type SalvagedLog, salvageLog } from './log/salvage-log.ts';
 export { logBegins } from './log/segment-begins.ts';
 export type { LogHold } from './log-retention.ts';
 export { makeSoleVoter } from './make-sole-voter.ts';

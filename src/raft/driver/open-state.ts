@@ -11,6 +11,7 @@ import type {
 } from '../core/index.ts';
 import type { Disk } from './disk.ts';
 import { type HighWater, HighWaterFile, holdsPromises, NO_HIGH_WATER } from './log/high-water.ts';
+import { LAST_COPY_ADVICE, logUnusable } from './log/log-errors.ts';
 import { RaftLog } from './log/raft-log.ts';
 import type { LogIdentity } from './log/records.ts';
 import type { StateMachine } from './state-machine.ts';
@@ -87,7 +88,7 @@ async function open(options: OpenStateOptions): Promise<OpenState> {
   if (lost !== undefined && mark === undefined) throw bothLost(lost);
   if (lost !== undefined) {
     log.error(
-      { code: 'raft.log-corrupt', lost },
+      { code: 'raft.log-corrupt', lost, advice: LAST_COPY_ADVICE },
       'Part of the acknowledged Raft log is lost; this node does not vote until it has caught up',
     );
   }
@@ -185,8 +186,7 @@ function clamp(value: LogIndex, low: LogIndex, high: LogIndex): LogIndex {
 }
 
 function bothLost(lost: string): StrongroomError {
-  return new StrongroomError(
-    'raft.log-corrupt',
-    `Cannot start from the Raft log: ${lost}, and the high-water mark beside it is gone, so what this node promised is unknown; remove it from the cluster and add it under a new id with empty directories`,
+  return logUnusable(
+    `Cannot start from the Raft log: ${lost}, and the high-water mark beside it is gone, so what this node promised is unknown`,
   );
 }

@@ -6,10 +6,11 @@ import {
   ReachabilityProbes,
   StrongroomError,
 } from '../../lib/index.ts';
-import type { NodeId } from '../../raft/index.ts';
+import { LAST_COPY_ADVICE, type NodeId } from '../../raft/index.ts';
 import type { Store } from '../../store/index.ts';
 import { RestoreFence } from '../backups/restore/restore-fence.ts';
 import { hasExpired, type NodeTls } from '../cluster/certificates/index.ts';
+import { isolateSalvaged } from '../cluster/consensus/isolate-salvaged.ts';
 import type { RestoreFenceDeps } from '../cluster/consensus/participation.ts';
 import { startReplica } from '../cluster/consensus/replica.ts';
 import { restartPastFork } from '../cluster/consensus/restart-past-fork.ts';
@@ -93,7 +94,8 @@ export async function openFoundation(
   if (rebuilding !== undefined) await rebuild(options, rebuilding, peers.tls(), signal);
   integrityMetrics(metrics).outOfService.set(0);
   const start = identity.kind === 'replica' ? startReplica : startVoter;
-  const participation = closers.own('participation', late.participation.set(await start(options)));
+  const started = await start(await isolateSalvaged(options));
+  const participation = closers.own('participation', late.participation.set(started));
   closers.add('fork watch', restartPastFork(store, recoveries, end));
   // The port opens early, because the nodes that this one has called call back at once, and would pause if refused.
   // A learner must not catch up yet. The leader would give it a vote, and keep a dead voter if the start fails after all.
@@ -159,7 +161,7 @@ async function rebuild(
   if (hasExpired(tls.certificatePem, clock.wallMs())) {
     throw new StrongroomError(
       'cluster.certificate-invalid',
-      `Cannot rebuild the state (${because}): the certificate has expired, if the clock is right, and without a state the node cannot renew it; remove the node, empty its data directory and join it again`,
+      `Cannot rebuild the state (${because}): the certificate has expired, if the clock is right, and without a state the node cannot renew it. If the other voters have a leader, replace this node. ${LAST_COPY_ADVICE}`,
     );
   }
   if (identity.kind === 'voter') {

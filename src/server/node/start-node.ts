@@ -8,6 +8,7 @@ import { bestOf } from '../cluster/leadership/fitness.ts';
 import { withdrawOutdatedRecovery } from '../cluster/lost-majority/sole-voter.ts';
 import type { LiveConfig } from '../config/index.ts';
 import { wantRebuild } from '../machine/data-directory/rebuild-note.ts';
+import { finishSalvage } from '../machine/data-directory/salvage-folders.ts';
 import { Closers } from '../machine/process/closers.ts';
 import { portGate } from '../machine/process/port-gate.ts';
 import { openIdentity } from '../members/joining/open-identity.ts';
@@ -81,6 +82,7 @@ async function start(
   const state = { ready: false, failed: false };
   // Opened early, so that a node that waits to join or to unseal can be monitored, too.
   await listenForMetrics(prepared, state);
+  await finishSalvage(config.dataDir);
   await clearForRejoin(config, prepared.log);
   refuseRetired(config.dataDir);
   await withdrawOutdatedRecovery(config.dataDir);

@@ -1,4 +1,5 @@
 import { changeKindTo, PlannedRestart } from '../cluster/consensus/kind-change.ts';
+import { isSalvaged } from '../cluster/lost-majority/salvage-mark.ts';
 import { wantSoleVoter } from '../cluster/lost-majority/sole-voter.ts';
 import { Survivors, type SurvivorsOptions } from '../cluster/lost-majority/survivors.ts';
 import type { Foundation } from './foundation.ts';
@@ -7,7 +8,7 @@ const ANSWERED_MS = 100;
 
 /** Recovery by the nodes that are left after the loss of a majority. */
 export function openSurvivors(
-  { config, identity, store, members, recoveries, integrity, clock, log, end }: Foundation,
+  { config, identity, store, records, members, recoveries, integrity, clock, log, end }: Foundation,
   deps: Pick<SurvivorsOptions, 'key' | 'reports'>,
 ): Survivors {
   return new Survivors({
@@ -18,6 +19,7 @@ export function openSurvivors(
         ? members.all().flatMap(({ node, kind }) => (kind === 'voter' ? [node] : []))
         : store.applied().membership.voters,
       firstRevision: recoveries.firstRevision,
+      isSalvaged: isSalvaged(records),
     }),
     async becomeSoleVoter(gone) {
       await wantSoleVoter(config.dataDir, {

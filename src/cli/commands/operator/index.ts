@@ -19,6 +19,7 @@ import { recoverCommand } from './recover.ts';
 import { regionsCommands } from './regions.ts';
 import { rekeyCommands } from './rekey.ts';
 import { rotateCommands, slotCommands } from './rotate.ts';
+import { salvageCommand } from './salvage.ts';
 import { scrubCommand } from './scrub.ts';
 import { sealCommands } from './seal.ts';
 import { snapshotCommands } from './snapshot.ts';
@@ -42,6 +43,7 @@ export const operatorCommands: CommandTable = {
   ...dualControlCommands,
   ...consentCommand,
   ...recoverCommand,
+  ...salvageCommand,
   ...declareGoneCommand,
   ...regionsCommands,
   ...checkHsmCommand,

@@ -147,7 +147,7 @@ async function confirm(
   { io, options }: Cli,
   lost: readonly messages.RecoverySurveyed[],
 ): Promise<void> {
-  if (options.flag('yes')) return;
+  if (options.flag('yes') || lost.length === 0) return;
   const typed = await io.ask(`Type the names of the permanently lost nodes (${namesOf(lost)}): `);
   const named = new Set((typed ?? '').split(/[\s,]+/).filter((name) => name !== ''));
   if (named.size === lost.length && lost.every((voter) => named.has(voter.name))) return;
@@ -184,7 +184,7 @@ function whatIsAtStake(
       ? 'The remaining nodes have been restarted since, so it is unknown which writes may be lost.'
       : `All writes acknowledged before ${timeText(complete)} are safe, if the clocks of the remaining nodes are right. Later writes are lost if only the lost nodes had them.`;
   return [
-    `Cluster ${found.clusterId} has lost ${lost.length} of ${voters.length} voters: ${namesOf(lost)}.`,
+    `Cluster ${found.clusterId} has lost ${lost.length} of ${voters.length} voters: ${namesOf(lost) || 'none'}.`,
     stored,
     LOST_WRITES,
     'Continue only if these machines or their disks are lost permanently. If they are still running, but cut off from here,',

@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib';
+import { correctFlippedBit, crcPolynomials, isWithinOneBit } from '../../../lib/index.ts';
 import { FrameBuffer } from './frame-buffer.ts';
 import { type LogRecord, recordBytes, writeRecord } from './records.ts';
 
@@ -117,7 +118,32 @@ export function readFrame(bytes: Buffer, position: FramePosition): Buffer | unde
   return crc32(body, header.chainBefore) === header.chain ? body : undefined;
 }
 
-function readHeader(
+/** Like `readFrame`, but first corrects one flipped bit in the header and one in the body, in place. */
+export function correctFrame(bytes: Buffer, position: FramePosition): Buffer | undefined {
+  const checked = bytes.subarray(0, CHECKED_BYTES);
+  const stored = bytes.readUInt32BE(CHECKED_BYTES);
+  if (isWithinOneBit(stored, crc32(checked))) bytes.writeUInt32BE(crc32(checked), CHECKED_BYTES);
+  else correctFlippedBit(checked, stored ^ crc32(checked), crcPolynomials.zlib);
+  const header = readHeader(bytes, position, 0);
+  if (header === undefined) return undefined;
+  const body = bytes.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + header.bodyBytes);
+  correctFlippedBit(body, header.chain ^ crc32(body, header.chainBefore), crcPolynomials.zlib);
+  return readFrame(bytes, position);
+}
+
+/** The offset of the first valid header after this position in a segment. */
+export function nextFrameOffset(
+  bytes: Buffer,
+  { segment, offset }: FramePosition,
+): number | undefined {
+  for (let at = offset + 1; at + FRAME_HEADER_BYTES <= bytes.length; at++) {
+    if (bytes[at] === MAGIC >>> 24 && readHeader(bytes, { segment, offset: at }) !== undefined)
+      return at;
+  }
+  return undefined;
+}
+
+export function readHeader(
   bytes: Buffer,
   position: FramePosition,
   at = position.offset,
@@ -142,11 +168,8 @@ function readHeader(
  * so it is damage if a later write's header follows.
  */
 function judgeBadHeader(bytes: Buffer, segment: number, offset: number): ScanEnd {
-  for (let at = offset + 1; at + FRAME_HEADER_BYTES <= bytes.length; at++) {
-    if (bytes[at] !== MAGIC >>> 24) continue;
-    if (readHeader(bytes, { segment, offset: at }) !== undefined) {
-      return damaged(offset, 'a later write follows it');
-    }
+  if (nextFrameOffset(bytes, { segment, offset }) !== undefined) {
+    return damaged(offset, 'a later write follows it');
   }
   const end = Math.min(offset + FRAME_HEADER_BYTES, bytes.length);
   const cut = end - offset < FRAME_HEADER_BYTES;

@@ -15,3 +15,14 @@ export function compacted(from: LogIndex, first: LogIndex): StrongroomError {
     `Cannot read the log from entry ${from}: it begins at ${first}, start from a snapshot`,
   );
 }
+
+export const LAST_COPY_ADVICE =
+  'If no other node has the data, keep all files, stop this node, and run "strongroom operator salvage"';
+
+/** The error for a log from which the node cannot even start to recover. */
+export function logUnusable(because: string): StrongroomError {
+  return new StrongroomError(
+    'raft.log-corrupt',
+    `${because}. If the other voters have a leader, replace this node by one with a new id. ${LAST_COPY_ADVICE}`,
+  );
+}

@@ -1,9 +1,10 @@
-import { asBuffer, StrongroomError } from '../../../lib/index.ts';
+import { asBuffer, type StrongroomError } from '../../../lib/index.ts';
 import type { Entry, HardState, LogIndex, Term } from '../../core/index.ts';
 import type { Disk } from '../disk.ts';
 import { EntryWindow } from './entry-window.ts';
 import { type ScanEnd, type ScannedFrame, scanSegment } from './frames.ts';
 import { requireSameNode } from './high-water.ts';
+import { logUnusable } from './log-errors.ts';
 import { type LogBase, type LogIdentity, readRecords } from './records.ts';
 import { listSegments, segmentBegins, segmentName } from './segment-begins.ts';
 
@@ -315,8 +316,5 @@ export function noteRun(runs: Run[], run: Run): void {
 }
 
 function corrupt(what: string): StrongroomError {
-  return new StrongroomError(
-    'raft.log-corrupt',
-    `Cannot read the Raft log: ${what}, though every checksum is right; remove this node, and add it under a new id with an empty directory`,
-  );
+  return logUnusable(`Cannot read the Raft log: ${what}, though every checksum is right`);
 }

@@ -138,12 +138,12 @@ function positionOf(follower: ReplicaFollower): Position {
   };
 }
 
-function sourcesOf({ config, identity, members, records }: ParticipationOptions) {
+function sourcesOf({ config, identity, members, records, addressOf }: ParticipationOptions) {
   const { upstreams } = config.replica;
   return sourceOrder(identity, members.all(), upstreams, preferredRegion(records)).flatMap(
     ({ node, kind }) => {
       const isRelay = kind === 'replica';
-      const address = members.peerAddressOf(node);
+      const address = addressOf(node);
       return address === undefined ? [] : [{ node: node as NodeId, address, isRelay }];
     },
   );

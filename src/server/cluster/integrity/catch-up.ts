@@ -6,7 +6,13 @@ import {
   StrongroomError,
   sleep,
 } from '../../../lib/index.ts';
-import { logBegins, type NodeId, nextIncarnation, nodeDisk } from '../../../raft/index.ts';
+import {
+  LAST_COPY_ADVICE,
+  logBegins,
+  type NodeId,
+  nextIncarnation,
+  nodeDisk,
+} from '../../../raft/index.ts';
 import { ReplicaFollower, type ReplicaStatus } from '../../../replication/index.ts';
 import { readRebuildNote } from '../../machine/data-directory/rebuild-note.ts';
 import { openSidecar } from '../consensus/sidecar.ts';
@@ -45,7 +51,7 @@ export async function catchUp(options: ParticipationOptions, signal: Cancellatio
   if (!members.all().some(({ node }) => node !== identity.node)) {
     throw new StrongroomError(
       'store.corrupt',
-      `Cannot rebuild the state of node ${identity.node}: its log begins at entry ${begins ?? 0}, and it knows no other node that has the earlier ones. Restore a snapshot into a new cluster`,
+      `Cannot rebuild the state of node ${identity.node}: its log is not enough, and it knows no other node. Its data directory is the last copy, so keep all files, and run "strongroom operator salvage"`,
     );
   }
   const failed = deferred<never>();
@@ -129,7 +135,7 @@ async function caughtUp(
     if (hasCaughtUp(status, logBegins)) return;
     if (clock.monotonicMs() - loggedAtMs >= LOG_EVERY_MS) {
       loggedAtMs = clock.monotonicMs();
-      log.warn({ ...status, logBegins }, 'Still rebuilding the state');
+      log.warn({ ...status, logBegins, advice: LAST_COPY_ADVICE }, 'Still rebuilding the state');
     }
     await sleep(clock, LOOK_MS, signal);
   }

@@ -16,7 +16,14 @@ import {
   NEXT_NODE_RECORD,
 } from '../records/members.ts';
 import { encodeJson, type SystemRecords, systemWrites } from '../records/system-records.ts';
-import { firstRevisionOf, jumpFrom, RECOVERIES_RECORD, recoveriesSchema } from './recoveries.ts';
+import {
+  firstRevisionOf,
+  jumpFrom,
+  RECOVERIES_RECORD,
+  readRecoveries,
+  recoveriesSchema,
+} from './recoveries.ts';
+import { isSalvaged, readSalvageMark, SALVAGE_RECORD } from './salvage-mark.ts';
 
 /** Nodes that joined in the lost writes have valid certificates. Their ids are skipped, and so count as removed. */
 const NODE_IDS_SKIPPED = 100;
@@ -79,15 +86,30 @@ export async function forgetSoleVoter(dataDir: string): Promise<void> {
 /** Makes this node the only voter before Raft starts, if that was requested. @returns whether it was */
 export async function becomeSoleVoter(options: SoleVoterOptions): Promise<boolean> {
   const { dataDir, store, records } = options;
-  const note = await readNote(dataDir);
+  const note = await dueRecovery(dataDir, records);
   if (note === undefined) return false;
   const { removed } = store.applied().membership;
   const isOut = (node: number) =>
     removed.includes(node as NodeId) && records.get(noticeRecord(node)) !== undefined;
   // After a crash, the note may be there although the state has the recovery.
-  if (!note.gone.every(isOut)) await beginHistory(options, note);
+  if (isSalvaged(records) || !note.gone.every(isOut)) await beginHistory(options, note);
   await forgetSoleVoter(dataDir);
   return true;
+}
+
+export async function isRecoveryDue(
+  dataDir: string,
+  records: SoleVoterOptions['records'],
+): Promise<boolean> {
+  return (await dueRecovery(dataDir, records)) !== undefined;
+}
+
+async function dueRecovery(
+  dataDir: string,
+  records: SoleVoterOptions['records'],
+): Promise<Note | undefined> {
+  if (readSalvageMark(records)?.isAlone !== true) return await readNote(dataDir);
+  return { gone: [], earlier: readRecoveries(records) };
 }
 
 async function readNote(dataDir: string): Promise<Note | undefined> {
@@ -118,8 +140,10 @@ async function beginHistory(
   });
   const index = jumpFrom(Math.max(store.revision, firstRevisionOf(earlier)), node) as LogIndex;
   // An attempt that crashed may have applied entries that were never committed.
-  const recovery = { node, forkRevision: begunAt ?? committed, firstRevision: index, gone };
+  const forkRevision = readSalvageMark(records)?.forkRevision ?? begunAt ?? committed;
+  const recovery = { node, forkRevision, firstRevision: index, gone };
   const changes = new Map<string, Uint8Array | undefined>();
+  changes.set(SALVAGE_RECORD, undefined);
   changes.set(RECOVERIES_RECORD, encodeJson([...earlier, recovery]));
   if (self !== undefined) changes.set(memberRecord(node), encodeMember({ ...self, kind: 'voter' }));
   const nextNode = records.get(NEXT_NODE_RECORD);

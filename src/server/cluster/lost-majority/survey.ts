@@ -1,3 +1,4 @@
+import { LAST_COPY_ADVICE } from '../../../raft/index.ts';
 import type { NodeReport } from '../peers/peer-request.ts';
 import type { Member } from '../records/member.ts';
 
@@ -11,6 +12,8 @@ export interface KnownCluster {
   readonly voters: readonly number[];
   /** The first revision after the last recovery; 0 if there was none. */
   readonly firstRevision: number;
+  /** Whether this node's state comes from a salvage. */
+  readonly isSalvaged?: boolean;
 }
 
 /** One node, with what is known about it if it answers. */
@@ -60,9 +63,11 @@ export function survey(
   const others = rest.filter(({ answers }) => answers);
   const leader = [...reports.values()].find((report) => report?.role === 'leader')?.node ?? 0;
   const refusal =
-    leader === 0
-      ? whyNot(self, left, voters.length, others, reports)
-      : `node ${leader} is the leader: remove the others with strongroom operator members remove`;
+    cluster.isSalvaged === true
+      ? whyNotSalvaged(self, [...left, ...others])
+      : leader === 0
+        ? whyNot(self, left, voters.length, others, reports)
+        : `node ${leader} is the leader: remove the others with strongroom operator members remove`;
   const nodes =
     left.length === 0
       ? [...voters, ...others]
@@ -118,7 +123,7 @@ function whyNot(
   }
   const forgetful = left.find(({ node }) => reports.get(node)?.role === 'recovering');
   if (forgetful === own || voters === 0) {
-    return 'its own disk was lost or damaged, and it does not know what it lacks';
+    return `its own disk was lost or damaged, and it does not know what it lacks. ${LAST_COPY_ADVICE}`;
   }
   if (forgetful !== undefined) {
     return `${named(forgetful)} has lost its disk and cannot vote: stop it, and it counts as lost`;
@@ -130,6 +135,15 @@ function whyNot(
   const ahead = survivors.find((candidate) => knowsMore(candidate, own));
   if (ahead !== undefined) return `${named(ahead)} has more data: run this there`;
   return survivors.some(({ follows }) => follows) ? LEADER_IS_ALIVE : undefined;
+}
+
+/** A recovery replaces all other states, and a salvaged one must not replace one that is intact. */
+function whyNotSalvaged(self: number, reachable: readonly Surveyed[]): string | undefined {
+  const other = reachable.find(({ node }) => node !== self);
+  return (
+    other &&
+    `its state was salvaged, and ${named(other)} may have an intact one: stop this node, and continue there. If that one is damaged, too, stop it instead`
+  );
 }
 
 const named = ({ node, name, apiAddress }: Surveyed) => `node ${node} (${name}, ${apiAddress})`;

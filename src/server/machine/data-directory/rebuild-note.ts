@@ -1,4 +1,4 @@
-import { readFile, rename, rm, stat } from 'node:fs/promises';
+import { readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { type Clock, hasCode, type StrongroomError, writeAtomically } from '../../../lib/index.ts';
@@ -22,7 +22,7 @@ const noteFile = (dataDir: string) => join(dataDir, 'rebuild.json');
 const stateFolder = (dataDir: string) => join(dataDir, 'state');
 /** The folder of the damaged state. It stays until its successor has caught up and needs a rebuild itself. */
 const damagedFolder = (dataDir: string) => join(dataDir, 'state.damaged');
-/** The folder of the newest rebuilt state that was found damaged before it had caught up. */
+/** The folder of the largest rebuilt state that was found damaged before it had caught up. */
 const unfinishedFolder = (dataDir: string) => join(dataDir, 'state.damaged.unfinished');
 /** The folder of a state that is not needed any more, and is about to be removed. */
 const supersededFolder = (dataDir: string) => join(dataDir, 'state.superseded');
@@ -63,13 +63,16 @@ export async function wantRebuild(
   const lately = (previous?.atMs ?? []).filter(
     (atMs) => Math.abs(nowMs - atMs) < REBUILDS_WINDOW_MS,
   );
-  if (lately.length >= REBUILDS_MAX) return false;
   if (previous?.phase === 'done') {
     await rm(supersededFolder(dataDir), { recursive: true, force: true });
+    await rm(unfinishedFolder(dataDir), { recursive: true, force: true });
     await moveIfThere(damagedFolder(dataDir), supersededFolder(dataDir));
   }
-  await note(dataDir, { phase: 'wanted', because: because.message, atMs: [...lately, nowMs] });
-  return true;
+  const mayHelp = lately.length < REBUILDS_MAX;
+  // A node that gives up writes the note, too, or its next start would serve from the bad state.
+  const atMs = mayHelp ? [...lately, nowMs] : lately;
+  await note(dataDir, { phase: 'wanted', because: because.message, atMs });
+  return mayHelp;
 }
 
 /** Whether a new state, built from the log or by another node, solves this error. */
@@ -83,8 +86,10 @@ export function isStateFailure(error: unknown): error is StrongroomError {
  */
 export async function quarantineState(dataDir: string, wanted: RebuildNote): Promise<void> {
   await rm(supersededFolder(dataDir), { recursive: true, force: true });
-  await rm(unfinishedFolder(dataDir), { recursive: true, force: true });
   const aside = (await isThere(damagedFolder(dataDir))) ? unfinishedFolder : damagedFolder;
+  // An unfinished state may be complete, and newer than the first. An attempt that got less far must not replace it.
+  const isSmaller = (await bytesIn(stateFolder(dataDir))) < (await bytesIn(aside(dataDir)));
+  await rm((isSmaller ? stateFolder : aside)(dataDir), { recursive: true, force: true });
   // After a crash between this line and the next, the state has been moved already.
   await moveIfThere(stateFolder(dataDir), aside(dataDir));
   await note(dataDir, { ...wanted, phase: 'under-way' });
@@ -104,6 +109,14 @@ async function moveIfThere(from: string, to: string): Promise<void> {
   await rename(from, to).catch((error: unknown) => {
     if (!isMissing(error)) throw error;
   });
+}
+
+async function bytesIn(folder: string): Promise<number> {
+  if (!(await isThere(folder))) return 0;
+  let bytes = 0;
+  for (const name of await readdir(folder, { recursive: true }))
+    bytes += (await stat(join(folder, name))).size;
+  return bytes;
 }
 
 async function isThere(path: string): Promise<boolean> {

@@ -29,7 +29,9 @@ describe('rebuilding a state', () => {
     for (let minute = 0; minute < 5; minute++) {
       expect(await wantRebuild(directory.path, corrupt, at(minute * 60_000))).toBe(true);
     }
+    await rebuildDone(directory.path);
     expect(await wantRebuild(directory.path, corrupt, at(59 * 60_000))).toBe(false);
+    expect(await readRebuildNote(directory.path)).toMatchObject({ phase: 'wanted' });
     expect(await wantRebuild(directory.path, corrupt, at(61 * 60_000))).toBe(true);
   });
 
@@ -46,8 +48,13 @@ describe('rebuilding a state', () => {
       return readFile(join(path, 'state.damaged', 'content'), 'utf8');
     };
     expect(await putAside('all')).toBe('all');
-    expect(await putAside('some')).toBe('all');
+    expect(await putAside('all and more')).toBe('all');
     expect(await putAside('less')).toBe('all');
+    // A crash after the move repeats this step.
+    await quarantineState(path, { phase: 'wanted', because: '', atMs: [] });
+    expect(await readFile(join(path, 'state.damaged.unfinished', 'content'), 'utf8')).toBe(
+      'all and more',
+    );
     await rebuildDone(path);
     expect(await putAside('all again')).toBe('all again');
     expect((await readdir(path)).sort()).toEqual(['rebuild.json', 'state.damaged']);
