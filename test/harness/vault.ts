@@ -111,6 +111,7 @@ export interface VaultFixture extends AsyncDisposable {
     auditFails: boolean;
     /** Whether more data can be stored. */
     hasRoom: boolean;
+    isDiskCritical: boolean;
     /** The node can't prove that its state is fresh enough. */
     cutOff: boolean;
     stateAge: StateAge;
@@ -210,6 +211,7 @@ export async function startVault(
     leader: true,
     auditFails: false,
     hasRoom: true,
+    isDiskCritical: false,
     cutOff: false,
     stateAge: { ageMs: 0, inOutage: false },
     reconnects: false,
@@ -238,6 +240,7 @@ export async function startVault(
     },
     isLeader: () => set.leader,
     allowsManyNamespaces: () => !set.hasOlderNode,
+    isDiskCritical: () => set.isDiskCritical,
     requireDiskSpace() {
       if (!set.hasRoom) throw new StrongroomError('store.disk-full', 'The disk is nearly full');
     },

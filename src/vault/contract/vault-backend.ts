@@ -24,6 +24,8 @@ export interface VaultBackend {
   isLeader(): boolean;
   /** Checks the free disk space before a write that adds data. @throws StrongroomError `store.disk-full` */
   requireDiskSpace?(): void;
+  /** Whether half of the space that `requireDiskSpace` protects is gone, too. */
+  isDiskCritical?(): boolean;
   /** Commits through Raft and applies here. @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown` */
   commit(transaction: Transaction, signal: Cancellation): Promise<TransactionResult>;
   /** Waits until the local store is as fresh as requested. @throws StrongroomError if that takes too long */

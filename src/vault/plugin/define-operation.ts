@@ -144,6 +144,7 @@ export interface OperationOptions<
   /**
    * Whether such another write may add only a little (`GrowthGuard`). By default true, except for deletes, and for
    * procedures, which may have changed another server before they store the result. Revocations declare false.
+   * The procedures of mounts still have a budget, which is checked before they start.
    */
   readonly limitsGrowth?: boolean;
   /** Each request creates something new, such as a certificate, so those with one path needn't queue. */

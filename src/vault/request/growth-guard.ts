@@ -2,32 +2,45 @@
  * Limits the writes that still run while a disk is nearly full. They can't all be refused, because taking access away
  * may need a longer policy, and reading needs a login. So each tenant may add a little, and the guard measures the
  * transaction, whichever operation made it.
+ *
+ * Rewriting a record adds nothing to the state, but fills the Raft log, so written bytes have a budget, too. Small routine
+ * writes, such as logins and renewals, would use up any budget in time, so they count only once space is critical.
  */
 
 import { hasCode } from '../../lib/index.ts';
 import type { Store, Transaction } from '../../store/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { Caller } from '../records/caller.ts';
+import type { MountRef } from '../records/mount-record.ts';
 import type { ResolvedRequest } from './resolved-request.ts';
 
 const WRITE_BYTES_MAX = 16 * 1024;
-const BUDGET_BYTES = 1024 * 1024;
-/** Existing records may always grow by this much, which is enough for a counter, a time or a mark. */
-const UNCOUNTED_BYTES_MAX = 256;
+const ADDED_BYTES_MAX = 1024 * 1024;
+const WRITTEN_BYTES_MAX = 4 * 1024 * 1024;
+/** Existing records may grow by this much beyond the budget, which is enough for a counter, a time or a mark. */
+const MARK_BYTES_MAX = 256;
 
-type Write = ResolvedRequest & { readonly caller?: Caller | undefined };
+type Write = ResolvedRequest & {
+  readonly caller?: Caller | undefined;
+  readonly mount?: MountRef | undefined;
+};
+
+interface Usage {
+  addedBytes: number;
+  writtenBytes: number;
+}
 
 export interface GrowthLimit {
   /** How much the write may add to the state. */
-  readonly bytesMax: number;
-  /** @throws StrongroomError `store.disk-full` */
-  readonly admit: (transaction: Transaction) => void;
+  readonly bytesMax?: number;
+  /** Charges a transaction, and returns a function that refunds it. @throws StrongroomError `store.disk-full` */
+  readonly admit: (transaction: Transaction) => (() => void) | undefined;
 }
 
 export class GrowthGuard {
   readonly #backend: VaultBackend;
   /** By budget, since the disk became full. The map is bounded, because no namespace can be created meanwhile. */
-  readonly #addedBytes = new Map<string, number>();
+  readonly #usage = new Map<string, Usage>();
 
   constructor(backend: VaultBackend) {
     this.#backend = backend;
@@ -35,58 +48,103 @@ export class GrowthGuard {
 
   /**
    * Returns the limit for a write; undefined if it has none.
-   * @throws StrongroomError `store.disk-full` if the operation adds data.
+   * @throws StrongroomError `store.disk-full` if the operation adds data, or is a procedure that has used up its budget.
    */
   limitOf(write: Write): GrowthLimit | undefined {
     try {
       this.#backend.requireDiskSpace?.();
     } catch (error) {
-      const { addsData, limitsGrowth, run } = write.operation;
+      const { addsData, limitsGrowth, run, capability } = write.operation;
       if (addsData || !hasCode(error, 'store.disk-full')) throw error;
       // The operator must be able to log in, to free space.
-      const isOperatorLogin = run.kind === 'login' && write.namespace.path === '';
-      return limitsGrowth && !isOperatorLogin ? this.#limit(budgetOf(write), error) : undefined;
+      if (run.kind === 'login' && write.namespace.path === '') return undefined;
+      if (limitsGrowth) return this.#limit(write, error);
+      const isOfPlugin = run.kind === 'procedure' && write.mount !== undefined;
+      if (!isOfPlugin || capability === 'delete' || isByRoot(write)) return undefined;
+      return this.#procedureLimit(write, error);
     }
-    if (this.#addedBytes.size > 0) this.#addedBytes.clear();
+    if (this.#usage.size > 0) this.#usage.clear();
     return undefined;
   }
 
-  #limit(budget: string, refusal: Error): GrowthLimit {
-    const addedBytes = () => this.#addedBytes.get(budget) ?? 0;
-    const bytesMax = () => Math.min(WRITE_BYTES_MAX, BUDGET_BYTES - addedBytes());
+  #limit(write: Write, refusal: Error): GrowthLimit {
+    const isLogin = write.operation.run.kind === 'login';
+    const callers = write.caller === undefined ? 'open' : 'token';
+    const usage = this.#usageOf(write, isLogin ? 'login' : callers);
+    const bytesMax = () =>
+      Math.max(0, Math.min(WRITE_BYTES_MAX, ADDED_BYTES_MAX - usage.addedBytes));
     return {
       bytesMax: bytesMax(),
       admit: (transaction) => {
-        const bytes = countedGrowth(this.#backend.store, transaction);
-        if (bytes > bytesMax()) throw refusal;
-        this.#addedBytes.set(budget, addedBytes() + bytes);
+        const size = sizeOf(this.#backend.store, transaction);
+        const isRoutine = size.writtenBytes <= WRITE_BYTES_MAX && !this.#isCritical();
+        if (isLogin && !this.#isCritical() && size.addedBytes <= WRITE_BYTES_MAX) return undefined;
+        const isMark = size.addedRecords <= 0 && size.addedBytes <= MARK_BYTES_MAX;
+        if (size.addedBytes > bytesMax() && !isMark) throw refusal;
+        const writtenBytes = isRoutine || isByRoot(write) ? 0 : size.writtenBytes;
+        if (usage.writtenBytes + writtenBytes > WRITTEN_BYTES_MAX) throw refusal;
+        return charge(usage, Math.max(0, size.addedBytes), writtenBytes);
       },
     };
   }
+
+  /**
+   * A procedure may change another server before it stores the result, so it is refused only before it starts. Each has
+   * its own budget, so that no other request can stop revocations and rotations.
+   */
+  #procedureLimit(write: Write, refusal: Error): GrowthLimit {
+    const usage = this.#usageOf(write, write.operation.name);
+    if (usage.addedBytes > ADDED_BYTES_MAX || usage.writtenBytes > WRITTEN_BYTES_MAX) throw refusal;
+    return {
+      admit: (transaction) => {
+        const { addedBytes, writtenBytes } = sizeOf(this.#backend.store, transaction);
+        if (addedBytes < 0) return charge(usage, addedBytes, 0);
+        if (this.#isCritical()) return charge(usage, addedBytes, writtenBytes);
+        return addedBytes > WRITE_BYTES_MAX ? charge(usage, addedBytes, 0) : undefined;
+      },
+    };
+  }
+
+  #isCritical(): boolean {
+    return this.#backend.isDiskCritical?.() ?? true;
+  }
+
+  /** Each top-level namespace has one budget of each kind. Root tokens have their own. */
+  #usageOf(write: Write, kind: string): Usage {
+    const [tenant] = (write.caller?.namespace ?? write.namespace).path.split('/');
+    const budget = isByRoot(write) ? 'root' : `${kind}:${tenant}`;
+    const usage = this.#usage.get(budget) ?? { addedBytes: 0, writtenBytes: 0 };
+    this.#usage.set(budget, usage);
+    return usage;
+  }
 }
 
-/** Names the budget of a write. Root tokens have their own, and so do a tenant's logins and other open requests. */
-function budgetOf({ caller, namespace }: Write): string {
-  if (caller?.acl.isRoot === true) return 'root';
-  const [tenant] = (caller?.namespace ?? namespace).path.split('/');
-  return `${caller === undefined ? 'open' : 'token'}:${tenant}`;
+function isByRoot({ caller }: Write): boolean {
+  return caller?.acl.isRoot === true;
 }
 
-function countedGrowth(store: Store, { writes }: Transaction): number {
+function charge(usage: Usage, addedBytes: number, writtenBytes: number): () => void {
+  usage.addedBytes += addedBytes;
+  usage.writtenBytes += writtenBytes;
+  return () => void charge(usage, -addedBytes, -writtenBytes);
+}
+
+function sizeOf(store: Store, { writes }: Transaction): Usage & { readonly addedRecords: number } {
   using view = store.view();
-  let bytes = 0;
-  let records = 0;
+  let writtenBytes = 0;
+  let replacedBytes = 0;
+  let addedRecords = 0;
   for (const write of writes) {
     if (write.kind !== 'put' && write.kind !== 'delete') continue;
     const stored = view.get(write.key);
     if (stored !== undefined) {
-      bytes -= write.key.length + stored.value.length;
-      records--;
+      replacedBytes += write.key.length + stored.value.length;
+      addedRecords--;
     }
     if (write.kind === 'put') {
-      bytes += write.key.length + write.value.length;
-      records++;
+      writtenBytes += write.key.length + write.value.length;
+      addedRecords++;
     }
   }
-  return bytes > (records > 0 ? 0 : UNCOUNTED_BYTES_MAX) ? bytes : 0;
+  return { addedBytes: writtenBytes - replacedBytes, writtenBytes, addedRecords };
 }

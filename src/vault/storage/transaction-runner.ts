@@ -13,8 +13,8 @@ export interface RunOptions<T> {
   readonly requestId?: Uint8Array | undefined;
   /** The stored answer for retries with this request id. */
   readonly receipt?: ((result: T) => Uint8Array) | undefined;
-  /** Checks the finished transaction before it is proposed, and throws to refuse it. */
-  readonly admit?: ((transaction: Transaction) => void) | undefined;
+  /** Checks the finished transaction before it is proposed, and throws to refuse it. Its result runs after a conflict. */
+  readonly admit?: ((transaction: Transaction) => (() => void) | undefined) | undefined;
 }
 
 export type RunOutcome<T> =
@@ -101,7 +101,7 @@ export class TransactionRunner {
     if (transaction.writes.length === 0 && transaction.requestId === undefined) {
       return { kind: 'done', result, revision: readAt };
     }
-    options.admit?.(transaction);
+    const refund = options.admit?.(transaction);
     const outcome = await this.#commit(transaction, options.signal);
     switch (outcome.kind) {
       case 'committed':
@@ -109,6 +109,7 @@ export class TransactionRunner {
           ? { kind: 'replayed', revision: outcome.revision, receipt: outcome.receipt }
           : { kind: 'done', result, revision: outcome.revision };
       case 'conflict':
+        refund?.();
         return outcome;
       default:
         return unreachable(outcome);

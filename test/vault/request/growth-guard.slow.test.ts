@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { approle } from '../../../src/plugins/auth/index.ts';
-import { transitEngine } from '../../../src/plugins/engines/index.ts';
+import { pkiEngine, transitEngine } from '../../../src/plugins/engines/index.ts';
 import { managedKeys, noHsms } from '../../../src/vault/index.ts';
 import { tenant, tenantOf } from '../../harness/tenant-of.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
@@ -28,7 +28,9 @@ async function useUpBudget(as: object = asTenant): Promise<void> {
 }
 
 beforeEach(async () => {
-  v = await startVault({ plugins: [approle(), transitEngine(managedKeys(noHsms))] });
+  v = await startVault({
+    plugins: [approle(), pkiEngine(managedKeys(noHsms)), transitEngine(managedKeys(noHsms))],
+  });
   asTenant = { ...tenant, token: await tenantOf(v, [['transit', 'transit']]) };
   await put('large', policyOf(2_000));
 });
@@ -84,7 +86,7 @@ it('keys that an encryption creates, and the tuning of mounts, count for the sam
   expect(await v.codeOf('namespace.tuneMount', tuning, asTenant)).toBe(FULL);
 });
 
-it("a tenant's logins have their own budget, and don't stop those of the root namespace", async () => {
+it("a tenant's logins are limited only once space is critical, and don't stop those of the root namespace", async () => {
   const loginTo = async (as: object) => {
     const role = { mount: 'approle', role: 'app' };
     await v.call('namespace.enableAuth', { path: 'approle', type: 'approle' }, as);
@@ -102,7 +104,47 @@ it("a tenant's logins have their own budget, and don't stop those of the root na
   const ofOperator = await loginTo({});
   v.set.hasRoom = false;
   await useUpBudget();
+  v.set.isDiskCritical = true;
   expect(await ofTenant()).toBe('ok');
   await untilRefused(ofTenant);
   expect(await ofOperator()).toBe('ok');
+  v.set.isDiskCritical = false;
+  expect(await ofTenant()).toBe('ok');
+});
+
+it.each([
+  { bytes: 310_000, isDiskCritical: false },
+  { bytes: 4_000, isDiskCritical: true },
+])('rewriting a policy of $bytes bytes cannot fill the log', async ({ bytes, isDiskCritical }) => {
+  const rewrite = (at: number) => put('same', `# ${String(at).padEnd(bytes, '.')}\n${DENY}`);
+  await rewrite(-1);
+  Object.assign(v.set, { hasRoom: false, isDiskCritical });
+  const { revision } = await v.call('policy.put', { name: 'other', policy: DENY }, asTenant);
+  await untilRefused(rewrite);
+  const deleted = await v.call('policy.delete', { name: 'same' }, asTenant);
+  expect((deleted.revision - revision) * bytes).toBeLessThan(5_000_000);
+});
+
+it('revoking large certificates that were never stored has a budget of its own', async () => {
+  const mount = 'pki';
+  await v.call('namespace.mount', { path: mount, type: 'pki' }, asTenant);
+  const ca = { mount, exported: 'internal', commonName: 'CA', keyType: 'ec' };
+  await v.call('pki.generateRoot', ca, asTenant);
+  const role = { mount, name: 'any' };
+  await v.call(
+    'pki.putRole',
+    { ...role, allowAnyName: true, noStore: true, keyType: 'ec' },
+    asTenant,
+  );
+  const altNames = Array.from({ length: 100 }, (_, at) => `${'label.'.repeat(38)}n${at}`);
+  const wanted = { mount, role: 'any', commonName: 'web', altNames, ttlMs: 60_000 };
+  const issued = await Promise.all(
+    Array.from({ length: 45 }, () => v.call('pki.issue', wanted, asTenant)),
+  );
+  v.set.hasRoom = false;
+  await untilRefused((at) =>
+    v.codeOf('pki.revoke', { mount, certificate: issued[at]?.certificate }, asTenant),
+  );
+  expect(await v.codeOf('pki.rotateCrl', { mount }, asTenant)).toBe('ok');
+  expect(await put('small', DENY)).toBe('ok');
 });

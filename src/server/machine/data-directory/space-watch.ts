@@ -46,6 +46,9 @@ export class SpaceWatch implements AsyncDisposable {
   readonly #warnLimit: Gauge;
   readonly #full = new Map<string, Space>();
   readonly #low = new Set<string>();
+  readonly #critical = new Set<string>();
+  /** The free space of each folder when a majority of the voters last had space. */
+  readonly #earlierFreeBytes = new Map<string, number>();
   /** Space above the limit at which writes are refused, for each folder that receives data. */
   readonly #spareBytes = new Map<string, number>();
   /** The free space of the other voters, which the leader learns from their reports. */
@@ -88,6 +91,11 @@ export class SpaceWatch implements AsyncDisposable {
     if (found === undefined) return undefined;
     const [folder, space] = found;
     return `the volume of its ${folder} folder has ${toMiB(space.freeBytes)} MiB left, ${toMiB(refusesBelow(space))} are needed`;
+  }
+
+  /** Whether half of the space below the limit is gone, too. */
+  get isCritical(): boolean {
+    return this.#critical.size > 0;
   }
 
   /** How much data can still be added here. */
@@ -165,6 +173,11 @@ export class SpaceWatch implements AsyncDisposable {
       this.#low.add(folder);
       log.warn(facts, 'The disk is filling up: free some space before writes are refused');
     }
+    // Full voters don't report how much they have left, but they lose about as much as this node.
+    if (this.others?.lack === undefined) this.#earlierFreeBytes.set(folder, space.freeBytes);
+    const floor = Math.max(refuse, this.#earlierFreeBytes.get(folder) ?? 0) - refuse / 2;
+    if (space.freeBytes < floor) this.#critical.add(folder);
+    else this.#critical.delete(folder);
     const wasFull = this.#full.has(folder);
     const isFull = space.freeBytes < refuse * (wasFull ? ENOUGH : 1);
     if (isFull) this.#full.set(folder, space);

@@ -30,6 +30,7 @@ export function clusterAccessOf(
   return {
     isLeader: () => participation.isLeader(),
     requireDiskSpace: () => parts.space.require(),
+    isDiskCritical: () => parts.space.isCritical,
     commit: (transaction, signal) => participation.commit(transaction, signal),
     freshen: (consistency, signal) => guard.freshen(consistency, signal),
     node: identity.node,

@@ -31,6 +31,7 @@ it('writes that add data are refused while too few voters have space, even if th
   await using space = await watchHere();
   expect(codeOf(() => space.require())).toBeUndefined();
   space.others = { lack: 'too few voters have space on their disks', without: () => undefined };
+  expect(space.isCritical).toBe(false);
   expect(codeOf(() => space.require())).toMatchObject({
     code: 'store.disk-full',
     message: expect.stringMatching(
