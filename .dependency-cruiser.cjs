@@ -83,6 +83,7 @@ const mayImport = {
     'lib/telemetry',
   ],
   vault: [
+    'outbound/egress',
     'replication/regions',
     'store',
     'barrier',

@@ -3,6 +3,7 @@ export { connectThroughProxy } from './connect-through-proxy.ts';
 export { egressAgent } from './egress-agent.ts';
 export { requireUnreserved, reserveMachineIdentity } from './machine-identity.ts';
 export { metadataAddress } from './metadata-address.ts';
+export { namesOwnMachine } from './names-own-machine.ts';
 export { isOutsideAddress, lookUpOnly, lookUpOutside, notAllowed } from './outside-address.ts';
 export { outsideReach } from './outside-reach.ts';
 export { isOwnCluster, ofPod } from './own-pod.ts';

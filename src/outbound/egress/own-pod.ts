@@ -5,11 +5,16 @@ import { POD_ACCOUNT, podApiServer, savedText } from '../../lib/index.ts';
 const SERVICE_NAME = /^kubernetes(?:\.default(?:\.svc(?:\.cluster\.local)?)?)?$/;
 
 /**
- * Whether an address is exactly the API server of this pod's own cluster. Only that server may get the pod's token.
- * Another port may belong to another program, and a path or query would choose what is requested with the token.
+ * Whether an address is the API server of this pod's own cluster. Only that server may get the pod's token.
+ * @param isTrusted whether the mount may act as the node. For others, the host alone is not enough: another port may
+ *   belong to another program, and a path or query would choose what is requested with the token.
  */
-export function isOwnCluster(address: string): boolean {
+export function isOwnCluster(address: string, isTrusted: boolean): boolean {
   const { href, host, hostname, port } = new URL(address);
+  if (isTrusted) {
+    const name = hostname.replace(/^\[|\]$/g, '');
+    return name === process.env['KUBERNETES_SERVICE_HOST'] || SERVICE_NAME.test(name);
+  }
   if (href !== `https://${host}/`) return false;
   const own = URL.parse(podApiServer() ?? '');
   return host === own?.host || (SERVICE_NAME.test(hostname) && (port === '' || port === own?.port));

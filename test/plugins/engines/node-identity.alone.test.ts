@@ -100,7 +100,17 @@ describe('in a pod', () => {
     expect(await v.call('kubernetes.test', config, asTenant)).toMatchObject({ reviews: false });
   });
 
-  it("an address with another scheme, port, path or query is not the pod's cluster", () => {
+  it("the root namespace uses the pod's token at any port of the API server's host", async () => {
+    vi.stubEnv('KUBERNETES_SERVICE_PORT', '443');
+    const config = { kubernetesHost: cluster.host };
+    expect(await v.call('kubernetes.test', config)).toMatchObject({ reviews: true });
+    await v.call('namespace.mount', { path: mount, type: 'kubernetes' });
+    await v.call('serviceaccount.configure', { mount, ...config });
+    await v.call('serviceaccount.putRole', role);
+    expect((await makeToken({})).serviceAccountToken).not.toBe('');
+  });
+
+  it("for a tenant, an address with another scheme, port, path or query is not the pod's cluster", () => {
     const name = 'https://kubernetes.default.svc';
     const own = [name, `${name}:443/`, `${name}.cluster.local`, `${cluster.host}/`];
     const others = [
@@ -110,7 +120,8 @@ describe('in a pod', () => {
       `${name}#`,
       cluster.host.replace('https', 'http'),
     ];
-    expect([...own, ...others].filter(isOwnCluster)).toEqual(own);
+    expect([...own, ...others].filter((one) => isOwnCluster(one, false))).toEqual(own);
+    expect(others.filter((one) => isOwnCluster(one, true))).toEqual(others);
   });
 });
 

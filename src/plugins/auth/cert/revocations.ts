@@ -5,6 +5,7 @@ import {
   eachAlone,
   encodeRecord,
   type Importer,
+  isOutsideOnlyAfter,
   type MountRef,
   NamedRecords,
   type Operation,
@@ -132,7 +133,12 @@ export class RevokedCertificates {
             const name = lists.spelled(request.name);
             if ((request.url === '') === (request.crl === ''))
               throw refused('set either crl or url');
-            const isOutsideOnly = c.caller.namespace.path !== '';
+            const isOutsideOnly = isOutsideOnlyAfter(c, {
+              addresses: ['url'],
+              request,
+              before: undefined,
+              after: request,
+            });
             const stored: StoredList =
               request.url === ''
                 ? { crl: request.crl }

@@ -93,6 +93,7 @@ export function roleOperations(reader: CertificateReader): readonly Operation[] 
           displayName: own.displayName || name,
           isOutsideOnly: isOutsideOnlyAfter(c, {
             addresses,
+            isLocal: addresses[0] === 'certificate' ? () => true : undefined,
             boundTo: ['ocspEnabled', 'ocspServersOverride'],
             request,
             before,

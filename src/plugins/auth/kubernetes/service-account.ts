@@ -1,7 +1,12 @@
 import { decodeJwt, jwtVerify } from 'jose';
 import type { Payload, Reach } from '../../../lib/index.ts';
 import { isOwnCluster, ofPod, safeAddress } from '../../../outbound/egress/index.ts';
-import { type ProofContext, pluginError, wrongCredentials } from '../../../vault/index.ts';
+import {
+  mayUseNodeIdentity,
+  type ProofContext,
+  pluginError,
+  wrongCredentials,
+} from '../../../vault/index.ts';
 import { isJoseError } from '../outside/jose-errors.ts';
 import { keysOfPem } from '../outside/pem-keys.ts';
 import { type JsonResponse, requestJson } from '../outside/request-json.ts';
@@ -116,7 +121,11 @@ export async function hasLabels(
 ): Promise<boolean> {
   if (config.kubernetesHost === '')
     throw wrongCredentials('The role has a namespace selector, which needs kubernetes_host');
-  const request = { path: `api/v1/namespaces/${namespace}`, signal: c.signal };
+  const request = {
+    path: `api/v1/namespaces/${namespace}`,
+    signal: c.signal,
+    isTrusted: mayUseNodeIdentity(c.mount),
+  };
   const found = await requestApi(outside, config, token, request).catch(() => undefined);
   const status = found?.answer.status;
   if (status === 404) return false;
@@ -128,6 +137,14 @@ export async function hasLabels(
   }
   const labels = objectIn(objectIn(found?.answer.json?.['metadata'])['labels']);
   return Object.entries(wanted).every(([name, value]) => labels[name] === value);
+}
+
+interface ApiRequest {
+  readonly path: string;
+  readonly body?: string;
+  readonly signal: AbortSignal;
+  /** Whether the mount may act as the node. */
+  readonly isTrusted: boolean;
 }
 
 interface ApiResponse {
@@ -143,7 +160,7 @@ export function requestReview(
   config: KubernetesConfig,
   token: string,
   audiences: readonly string[],
-  signal: ProofContext['signal'],
+  sender: Pick<ApiRequest, 'signal' | 'isTrusted'>,
 ): Promise<ApiResponse> {
   const body = JSON.stringify({
     apiVersion: 'authentication.k8s.io/v1',
@@ -151,7 +168,7 @@ export function requestReview(
     spec: { token, ...(audiences.length === 0 ? {} : { audiences }) },
   });
   const path = 'apis/authentication.k8s.io/v1/tokenreviews';
-  return requestApi(outside, config, token, { path, body, signal });
+  return requestApi(outside, config, token, { path, body, ...sender });
 }
 
 /** Calls the API server as the reviewer, or else with the token that logs in. @throws Error without a response */
@@ -159,16 +176,12 @@ async function requestApi(
   outside: Reach,
   config: KubernetesConfig,
   token: string,
-  {
-    path,
-    body,
-    signal,
-  }: { readonly path: string; readonly body?: string; readonly signal: AbortSignal },
+  { path, body, signal, isTrusted }: ApiRequest,
 ): Promise<ApiResponse> {
   const address = safeAddress(`${config.kubernetesHost.replace(/\/$/, '')}/${path}`);
   if (address === undefined) throw new Error('The address does not use TLS');
   // The node's own token only goes to its own cluster, or whoever writes the configuration could steal it.
-  const isOwn = !config.disableLocalCaJwt && isOwnCluster(config.kubernetesHost);
+  const isOwn = !config.disableLocalCaJwt && isOwnCluster(config.kubernetesHost, isTrusted);
   const [ca, own] = isOwn ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file))) : [];
   const askAs = async (reviewer: string) => ({
     isOwnReviewer: reviewer === token,
@@ -200,7 +213,7 @@ async function reviewed(
     config,
     token,
     audiences,
-    c.signal,
+    { signal: c.signal, isTrusted: mayUseNodeIdentity(c.mount) },
   ).catch((error: unknown) => {
     c.log.warn({ mount: c.mount.path, error: String(error) }, 'The API server is unreachable');
     throw unavailable();

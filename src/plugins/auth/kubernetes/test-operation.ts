@@ -39,7 +39,8 @@ export function testOperation(outside: Reach): Operation {
         // Imported on demand, so a node starts without this library.
         const { requestReview } = await import('./service-account.ts');
         const signal = AbortSignal.timeout(RESPONSE_MS_MAX);
-        const review = requestReview(outside, config, NO_TOKEN, [], signal);
+        const isTrusted = c.namespace.path === '';
+        const review = requestReview(outside, config, NO_TOKEN, [], { signal, isTrusted });
         const { answer, isOwnReviewer } = await review.catch((error: unknown) => {
           throw noServerAt('kubernetesHost', host, error);
         });

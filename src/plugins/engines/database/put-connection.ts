@@ -1,4 +1,5 @@
 import { invalidRequest, randomLetters } from '../../../lib/index.ts';
+import { namesOwnMachine } from '../../../outbound/egress/index.ts';
 import {
   changedFields,
   changeOf,
@@ -161,6 +162,9 @@ async function put(
   const isOutsideOnly = isOutsideOnlyAfter(c, {
     addresses: ['connectionUrl', 'host', 'port'],
     boundTo: ['plugin', 'external', 'username'],
+    // An endpoint without a port is a socket, or that of an external plug-in, which connects by itself.
+    isLocal: () =>
+      kind.endpoints(read.details).some((one) => !/:\d+$/.test(one) || namesOwnMachine(one)),
     request,
     before: before && { ...before, ...before.details, username: known.root?.login.username },
     after: { ...target, ...read.details, username: wantedLogin.username },

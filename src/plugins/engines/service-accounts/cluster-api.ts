@@ -35,9 +35,10 @@ export class ClusterApi {
   /**
    * Creates a client for a configured cluster.
    * @param outside the addresses that a tenant's cluster may have.
+   * @param isTrusted whether the mount may act as the node.
    * @throws StrongroomError `request.invalid` if no address is configured and the vault does not run in a pod.
    */
-  static async of(config: ClusterConfig, outside: Reach): Promise<ClusterApi> {
+  static async of(config: ClusterConfig, outside: Reach, isTrusted: boolean): Promise<ClusterApi> {
     const host = config.kubernetesHost || podApiServer();
     if (host === undefined)
       throw invalidRequest(
@@ -45,7 +46,7 @@ export class ClusterApi {
       );
     // The pod's own token is only sent to its own cluster, because a user with the right to configure the mount could
     // otherwise steal it.
-    const isOwn = !config.disableLocalCaJwt && isOwnCluster(host);
+    const isOwn = !config.disableLocalCaJwt && isOwnCluster(host, isTrusted);
     const [ca, token] = isOwn
       ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file)))
       : [];

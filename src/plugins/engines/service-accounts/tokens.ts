@@ -45,7 +45,7 @@ export const tokenLease = (outside: Reach): TypedLeaseKind<CreatedObjects> => ({
     const { mount } = c;
     const config = await c.transact((storage) => clusterOf({ storage, mount }, cluster));
     if (data.isOfTenant === true) requireToken(mount, config);
-    const api = await ClusterApi.of(config, outside);
+    const api = await ClusterApi.of(config, outside, mayUseNodeIdentity(mount));
     const remove = (kind: ObjectKind) => {
       const path = `${folderOf(kind, namespace)}/${encodeURIComponent(name)}`;
       return api.remove(`Cannot remove the ${kind}`, path, AbortSignal.timeout(TIMEOUT_MS));
@@ -113,7 +113,7 @@ export function makeToken(random: Random, outside: Reach): Operation {
         if (request.clusterRoleBinding && role.kubernetesRoleRefType === 'Role')
           throw invalidRequest('a ClusterRoleBinding cannot ref a Role');
         requireToken(mount, config);
-        const api = await ClusterApi.of(config, outside);
+        const api = await ClusterApi.of(config, outside, mayUseNodeIdentity(mount));
         await requireAllowed(api, role, namespace);
         const { displayName } = c.caller.record;
         const objects: CreatedObjects = {
