@@ -1,19 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import {
-  type Clock,
-  hasCode,
-  hex,
-  SecretBytes,
-  StrongroomError,
-  writeAtomically,
-} from '../../../lib/index.ts';
+import { type Clock, hasCode, hex, SecretBytes, StrongroomError } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import type { Counter, Logger, Metrics } from '../../../lib/telemetry/index.ts';
 import { type AuditHead, type SignedHead, signHead } from '../../../plugins/audit-sinks/index.ts';
 import type { AuditSink } from '../../../vault/index.ts';
 import type { CommittedHead } from '../../cluster/peers/peer-request.ts';
 import { auditSeedFile } from '../../machine/data-directory/audit-seed-file.ts';
+import { writeWithSpare } from '../../machine/data-directory/spare-files.ts';
 
 const INTERVAL_MS = 10_000;
 const LAST_MS = 1_000;
@@ -124,7 +118,7 @@ export async function auditSeed(dataDir: string): Promise<SecretBytes> {
   if (found !== undefined)
     return SecretBytes.take(new Uint8Array(Buffer.from(found.trim(), 'base64')));
   const fresh = randomBytes(32);
-  await writeAtomically(path, `${fresh.toString('base64')}\n`, 0o600);
+  await writeWithSpare(dataDir, 'audit-signing.key', `${fresh.toString('base64')}\n`);
   return SecretBytes.take(new Uint8Array(fresh));
 }
 

@@ -1,6 +1,6 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeAtomically } from '../../../lib/index.ts';
+import { writeWithSpare } from '../../machine/data-directory/spare-files.ts';
 
 /** The certificate and key that a node shows in TLS, and the CAs that it trusts. PEM. */
 export interface NodeTls {
@@ -10,8 +10,6 @@ export interface NodeTls {
 }
 
 const FOLDER_MODE = 0o700;
-const SECRET_MODE = 0o600;
-const PUBLIC_MODE = 0o644;
 
 /**
  * The paths of a node's TLS files: `ca.pem` for clients, `node.pem` with certificate and key, and `temporary.pem` for
@@ -46,9 +44,9 @@ export async function loadNodeTls(dataDir: string): Promise<NodeTls | undefined>
 export async function saveNodeTls(dataDir: string, tls: NodeTls): Promise<void> {
   const paths = tlsPaths(dataDir);
   await mkdir(paths.folder, { recursive: true, mode: FOLDER_MODE });
-  await writeAtomically(paths.ca, tls.caPem, PUBLIC_MODE);
+  await writeWithSpare(dataDir, 'tls/ca.pem', tls.caPem);
   const node = `${tls.privateKeyPem.trim()}\n${tls.certificatePem.trim()}\n`;
-  await writeAtomically(paths.node, node, SECRET_MODE);
+  await writeWithSpare(dataDir, 'tls/node.pem', node);
 }
 
 async function readIfThere(path: string): Promise<string | undefined> {

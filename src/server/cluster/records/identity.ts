@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { hex, StrongroomError, writeAtomically } from '../../../lib/index.ts';
+import { hex, StrongroomError } from '../../../lib/index.ts';
+import { readWithSpare, writeWithSpare } from '../../machine/data-directory/spare-files.ts';
 import { memberSchema } from './member.ts';
 
 const identitySchema = z.strictObject({
@@ -37,7 +37,7 @@ export async function readIdentity(dataDir: string): Promise<Identity | undefine
     );
   let text: string;
   try {
-    text = await readFile(file(dataDir), 'utf8');
+    text = await readWithSpare(dataDir, 'identity.json');
   } catch (error) {
     // Only a node without this file may found a cluster or join one.
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
@@ -60,7 +60,7 @@ export async function readIdentity(dataDir: string): Promise<Identity | undefine
 
 /** Writes the node's identity atomically, so a crash leaves either none or a whole one. */
 export async function writeIdentity(dataDir: string, identity: Identity): Promise<void> {
-  await writeAtomically(file(dataDir), `${JSON.stringify(identity, undefined, 2)}\n`, 0o600);
+  await writeWithSpare(dataDir, 'identity.json', `${JSON.stringify(identity, undefined, 2)}\n`);
 }
 
 export function newClusterId(): string {

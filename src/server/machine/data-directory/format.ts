@@ -1,7 +1,7 @@
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { StrongroomError, writeAtomically } from '../../../lib/index.ts';
+import { StrongroomError } from '../../../lib/index.ts';
+import { readWithSpare, writeWithSpare } from './spare-files.ts';
 
 /**
  * The newest format of a data directory. Raise it with any change that an older release would misread, and store such
@@ -67,7 +67,7 @@ const file = (dataDir: string) => join(dataDir, 'format.json');
 export async function checkFormat(dataDir: string): Promise<boolean> {
   let text: string;
   try {
-    text = await readFile(file(dataDir), 'utf8');
+    text = await readWithSpare(dataDir, 'format.json');
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return false;
     throw error;
@@ -86,7 +86,7 @@ export async function noteFormat(
   version = FIRST_FORMAT,
 ): Promise<void> {
   const note = { version, program };
-  await writeAtomically(file(dataDir), `${JSON.stringify(note)}\n`, 0o644);
+  await writeWithSpare(dataDir, 'format.json', `${JSON.stringify(note)}\n`);
 }
 
 function parse(text: string, dataDir: string): z.infer<typeof noteSchema> {

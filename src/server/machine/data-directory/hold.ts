@@ -9,6 +9,7 @@ import { makeNamedFolder } from '../../config/index.ts';
 import { checkFormat, noteFormat } from './format.ts';
 import { RESERVE_BYTES, releaseReserve } from './reserve.ts';
 import { spaceAt } from './space.ts';
+import { repairFromSpares } from './spare-files.ts';
 
 export const lockFolder = (dataDir: string) => join(dataDir, 'lock');
 export const holderFile = (dataDir: string) => join(lockFolder(dataDir), 'holder.json');
@@ -36,6 +37,7 @@ export async function holdDataDirectory(
   await noteHolder(dataDir).catch((error: unknown) => {
     log.warn({ error: String(error) }, 'Could not record which process holds the data directory');
   });
+  await repairFromSpares(dataDir, log);
   if (!isNoted) {
     // A directory without a version counts as version 1, which is right as well.
     await noteFormat(dataDir, version).catch((error: unknown) => {
