@@ -11,6 +11,10 @@ const programs = {
     file: 'chaos/lifetimes/main.ts',
     about: 'real consumers through many lifetimes of their credentials, by seeds',
   },
+  damage: {
+    file: 'chaos/damage/main.ts',
+    about: 'whole nodes with damaged files and wrong records, by seeds',
+  },
   containers: { file: 'chaos/containers/main.ts', about: 'scenarios in containers' },
   long: { file: 'chaos/long/main.ts', about: 'every scenario many times, with a table of results' },
   seeded: { file: 'chaos/seeded/main.ts', about: 'faults in the code that the checks must find' },

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import type { CallOptions } from '../../src/client/index.ts';
 import { errorMessage, type Random, sleep } from '../../src/lib/index.ts';
 import type { Cluster, VaultClient } from '../environments/environment.ts';
@@ -20,6 +21,33 @@ export interface SearchRun {
   readonly note: (text: string) => void;
 }
 
+/** What a step needs in order to be repeated. */
+export interface Repeating extends Omit<SearchRun, 'cluster'> {
+  readonly cluster: Pick<Cluster, 'clock'>;
+  readonly pauseMs?: number;
+}
+
+interface Story extends Omit<SearchRun, 'cluster'> {
+  /** Ends the run with its first failure. */
+  readonly failed: AbortController;
+  readonly story: readonly string[];
+}
+
+export function beginStory(options: {
+  readonly signal: AbortSignal;
+  readonly onStory?: ((line: string) => void) | undefined;
+}): Story {
+  const failed = new AbortController();
+  const signal = AbortSignal.any([options.signal, failed.signal]);
+  setMaxListeners(0, signal);
+  const story: string[] = [];
+  const note = (text: string) => {
+    story.push(`${new Date().toISOString()} ${text}`);
+    options.onStory?.(story.at(-1) ?? '');
+  };
+  return { signal, failed, story, note };
+}
+
 export function pick<T>(random: Random, from: readonly T[]): T {
   return from[random.below(from.length)] as T;
 }
@@ -33,7 +61,7 @@ export function urnOf<Move extends { readonly weight: number }>(
 }
 
 export function callOf(
-  { signal }: SearchRun,
+  { signal }: Pick<SearchRun, 'signal'>,
   client: VaultClient,
   options: CallOptions = {},
 ): Call {
@@ -56,12 +84,12 @@ export async function withClient<T>(
 
 /** Repeats a step until it succeeds, or shows a violation. */
 export async function repeat<T>(
-  { cluster: { clock }, signal, note }: SearchRun,
+  { cluster: { clock }, signal, note, pauseMs = PAUSE_MS }: Repeating,
   what: string,
   step: () => Promise<T>,
 ): Promise<T> {
   const deadlineMs = clock.monotonicMs() + REPEAT_MS;
-  for (let previous = ''; ; await sleep(clock, PAUSE_MS, signal)) {
+  for (let previous = ''; ; await sleep(clock, pauseMs, signal)) {
     signal.throwIfAborted();
     try {
       return await step();

@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
@@ -14,6 +13,7 @@ import { type Move, moves } from './moves.ts';
 import { plainSecrets, recordKinds } from './record-kinds.ts';
 import { checkNode, Round, type RoundDeps, runChecker } from './round.ts';
 import {
+  beginStory,
   callOf,
   pick,
   repeat,
@@ -69,14 +69,7 @@ export async function searchSeed(options: SeedOptions): Promise<SeedResult> {
   if (focus.length > 0 && !focus.some(fits))
     return { kind: 'skipped', about: 'no move of the focus fits its cluster' };
   const workers = pick(random, [0, 0, 1]);
-  const failed = new AbortController();
-  const signal = AbortSignal.any([options.signal, failed.signal]);
-  setMaxListeners(0, signal);
-  const story: string[] = [];
-  const note = (text: string) => {
-    story.push(`${new Date().toISOString()} ${text}`);
-    options.onStory?.(story.at(-1) ?? '');
-  };
+  const { signal, failed, story, note } = beginStory(options);
   const needs = new Set<Capability>(['clock.passing', 'disk.sync', 'backups.store', 'log.short']);
   if (shape.seal === 'pkcs11') needs.add('hsm.link');
   const backups = {
