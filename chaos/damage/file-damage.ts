@@ -52,6 +52,9 @@ export class FileDamage {
     const name = pick(random, names.sort());
     const family = name.replace(/\d+/g, 'N');
     await using file = await open(join(this.#dataDir, name), 'r+');
+    const { atime, mtimeMs } = await file.stat();
+    // A failing disk does not update the time of modification.
+    await using _times = { [Symbol.asyncDispose]: () => file.utimes(atime, mtimeMs / 1000) };
     const intact = await file.readFile();
     const previous = this.#previous.get(family) ?? intact.subarray(intact.length / 2);
     this.#previous.set(family, intact);

@@ -2,11 +2,10 @@
  * A node can't start without a few small files, and no other node has them. Earlier releases read them, so they can't
  * get a checksum. Instead each has a spare copy.
  *
- * A file may rightly differ from its spare, because another release or an operator has written it. Releases replace a
- * file by a rename, so it counts as damaged only if it has changed in place with its length intact, has lost its end, or
- * is no longer text.
+ * A file may rightly differ from its spare, because another release or an operator has written it. So it counts as
+ * damaged only if its time of modification is unchanged, or if nobody would write it that way.
  */
-import { mkdir, open, readFile } from 'node:fs/promises';
+import { mkdir, open, readFile, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { hex, sha256, writeAtomically } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
@@ -23,8 +22,7 @@ type Name = keyof typeof MODES;
 const NOT_TEXT = /\uFFFD|[^\P{Cc}\s]/u;
 
 interface Content {
-  /** Differs for a file that has replaced this one. */
-  readonly fileId: string;
+  readonly modifiedAtMs: number;
   readonly text: string;
 }
 
@@ -32,6 +30,9 @@ interface Content {
 const spareOf = (dataDir: string, name: Name) => join(dataDir, 'tls', `${basename(name)}.spare`);
 
 export async function writeWithSpare(dataDir: string, name: Name, text: string): Promise<void> {
+  // An outdated spare would retain a replaced key.
+  if ((await readSpare(dataDir, name))?.text !== text)
+    await rm(spareOf(dataDir, name), { force: true });
   await writeAtomically(join(dataDir, name), text, MODES[name]);
   await saveSpare(dataDir, name).catch(() => {
     // The next start tries again, and logs a failure.
@@ -51,7 +52,7 @@ export async function repairFromSpares(dataDir: string, log: Logger): Promise<vo
     try {
       const found = await contentOf(join(dataDir, file));
       const spare = await readSpare(dataDir, file);
-      if (spare?.fileId === found.fileId && spare.text === found.text) return;
+      if (spare?.modifiedAtMs === found.modifiedAtMs && spare.text === found.text) return;
       if (spare === undefined || !isDamaged(found, spare)) return await saveSpare(dataDir, file);
       log.error({ file }, 'A file is damaged, and is restored from its spare: check the disk');
       await writeWithSpare(dataDir, file, spare.text);
@@ -63,32 +64,38 @@ export async function repairFromSpares(dataDir: string, log: Logger): Promise<vo
   await Promise.all((Object.keys(MODES) as Name[]).map(repair));
 }
 
-function isDamaged({ fileId, text }: Content, spare: Content): boolean {
+function isDamaged({ modifiedAtMs, text }: Content, spare: Content): boolean {
   if (text === spare.text) return false;
-  if (NOT_TEXT.test(text)) return true;
-  const isShortened = spare.text.startsWith(text);
+  if (Math.abs(modifiedAtMs - spare.modifiedAtMs) < 1 || NOT_TEXT.test(text)) return true;
   // A new `ca.pem` may rightly lack the last CA of the previous one.
-  if (fileId !== spare.fileId) return isShortened && !/(?:\n|-----)$/.test(text);
-  return isShortened || Buffer.byteLength(text) === Buffer.byteLength(spare.text);
+  if (spare.text.startsWith(text)) return !/(?:\n|-----)$/.test(text);
+  return differInOneBit(Buffer.from(text), Buffer.from(spare.text));
+}
+
+function differInOneBit(first: Buffer, second: Buffer): boolean {
+  const [bits = 0, ...more] = first.map((byte, at) => byte ^ (second[at] ?? 0)).filter(Boolean);
+  return first.length === second.length && more.length === 0 && (bits & (bits - 1)) === 0;
 }
 
 async function contentOf(path: string): Promise<Content> {
   await using file = await open(path);
-  const { ino, birthtimeNs, mtimeNs } = await file.stat({ bigint: true });
-  // File systems reuse the number of an inode at once, and some record no time of birth.
-  return { fileId: `${ino} ${birthtimeNs || mtimeNs}`, text: await file.readFile('utf8') };
+  return { modifiedAtMs: (await file.stat()).mtimeMs, text: await file.readFile('utf8') };
 }
 
 async function saveSpare(dataDir: string, name: Name): Promise<void> {
-  const { fileId, text } = await contentOf(join(dataDir, name));
+  const { modifiedAtMs, text } = await contentOf(join(dataDir, name));
   const path = spareOf(dataDir, name);
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  await writeAtomically(path, `${hex(sha256(fileId + text))}\n${fileId}\n${text}`, 0o600);
+  await writeAtomically(
+    path,
+    `${hex(sha256(modifiedAtMs + text))}\n${modifiedAtMs}\n${text}`,
+    0o600,
+  );
 }
 
 async function readSpare(dataDir: string, name: Name): Promise<Content | undefined> {
   const stored = await readFile(spareOf(dataDir, name), 'utf8').catch(() => '');
-  const [checksum, fileId = '', ...lines] = stored.split('\n');
+  const [checksum, time = '', ...lines] = stored.split('\n');
   const text = lines.join('\n');
-  return checksum === hex(sha256(fileId + text)) ? { fileId, text } : undefined;
+  return checksum === hex(sha256(time + text)) ? { modifiedAtMs: Number(time), text } : undefined;
 }

@@ -1,7 +1,6 @@
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { writeAtomically } from '../../../../src/lib/index.ts';
 import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
 import {
   readWithSpare,
@@ -11,6 +10,12 @@ import {
 import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 
 const TEXT = '{"node":2}\n';
+
+function writeLater(file: string, text: string, laterMs = 1_000): void {
+  const { atime, mtimeMs } = statSync(file);
+  writeFileSync(file, text);
+  utimesSync(file, atime, (mtimeMs + laterMs) / 1000);
+}
 
 async function written() {
   const dataDir = temporaryFolder();
@@ -27,15 +32,21 @@ test.each(['{"node":3}\n', '{"no', '', '\0'.repeat(20)])(
   'a file that is damaged to %j is restored',
   async (damaged) => {
     const { dataDir, file, afterStart } = await written();
-    writeFileSync(file, damaged);
+    writeLater(file, damaged);
     expect(await readWithSpare(dataDir, 'identity.json')).toBe(TEXT);
     expect(await afterStart()).toBe(TEXT);
   },
 );
 
-test('a file that another release has replaced stays, and gets a new spare', async () => {
+test('a file that has changed without a write is restored', async () => {
   const { file, afterStart } = await written();
-  await writeAtomically(file, '{"node":5}\n', 0o600);
+  writeLater(file, '{"node":5}\n', 0);
+  expect(await afterStart()).toBe(TEXT);
+});
+
+test('a file that an operator or another release has written stays, and gets a new spare', async () => {
+  const { file, afterStart } = await written();
+  writeLater(file, '{"node":5}\n');
   expect(await afterStart()).toBe('{"node":5}\n');
   writeFileSync(file, '');
   expect(await afterStart()).toBe('{"node":5}\n');
@@ -53,7 +64,7 @@ test('a damaged spare changes no file, and is replaced', async () => {
 test('a CA that another release has dropped does not come back', async () => {
   const { dataDir } = await written();
   await writeWithSpare(dataDir, 'tls/ca.pem', 'new\nold\n');
-  await writeAtomically(join(dataDir, 'tls/ca.pem'), 'new\n', 0o644);
+  writeLater(join(dataDir, 'tls/ca.pem'), 'new\n');
   expect(await readWithSpare(dataDir, 'tls/ca.pem')).toBe('new\n');
 });
 
