@@ -206,6 +206,35 @@ test('damage costs only the records near it, changes none, is reported, and does
   });
 }, 600_000);
 
+test.each([
+  { place: 'at the start of a file', file: 2, line: 0, number: 9000, restarts: true },
+  { place: 'moved up', file: 2, line: 10, number: 1990, restarts: true },
+  { place: 'in the newest chunk', file: 3, line: 2190, number: 9000, restarts: true },
+  { place: 'at the end', file: 3, line: 2199, number: 9000, restarts: false },
+])(
+  'a line with a higher number $place hides no other record',
+  async ({ file, line, number, restarts }) => {
+    using folder = auditFolder();
+    const path = folder.path('audit.log');
+    const startAfter = { ...head, sequence: number - 1 };
+    const other = await openFileSink({ ...sinkOptions(folder.path('other')), startAfter });
+    await append(other, number);
+    await other.close();
+    const content = String(plain[file]).split('\n');
+    const [lost] = content.splice(line, 1, readFileSync(folder.path('other'), 'utf8').trimEnd());
+    writeFileSync(folder.path(files[file]?.name ?? ''), content.join('\n'));
+    const newest = { sequence: head.sequence, atMs: timeOf(head.sequence + 1) };
+    const { lines, missingBeforeMs } = await searched(path, { newest });
+    expect(lines.length).toBe(written.length - 1);
+    expect(missingFrom(lines, written)).toEqual([sequenceOf(lost ?? '')]);
+    expect(missingBeforeMs).toBeGreaterThan(0);
+    if (!restarts) return;
+    const sink = await openFileSink(sinkOptions(path));
+    await sink.close();
+    expect(sink.head().sequence).toBe(head.sequence);
+  },
+);
+
 test('a search stops reading once its client has gone', async () => {
   using folder = auditFolder();
   const signal = new CancelSource();

@@ -3,7 +3,7 @@ import { pipeline } from 'node:stream';
 import { constants, createGunzip, gunzipSync } from 'node:zlib';
 import { chainStartOf } from '../verify/chained-line.ts';
 import { type Block, blocksOf, isGzip } from './gzip-blocks.ts';
-import { intactRuns, recordsMaxIn } from './intact-runs.ts';
+import { bytesIn, intactRuns, recordsMaxIn } from './intact-runs.ts';
 import { compressedPath } from './rotated-files.ts';
 import { CHUNK_BYTES, wholeLines } from './whole-lines.ts';
 
@@ -105,15 +105,18 @@ async function rangeAround(
   sequence: number,
 ): Promise<Pick<Block, 'from' | 'until'>> {
   const buffer = Buffer.allocUnsafe(2 * CHUNK_BYTES);
-  const lastRun = async (at: number, length: number) => {
+  const longestRun = async (at: number, length: number) => {
     const { bytesRead } = await handle.read(buffer, 0, length, at);
-    return intactRuns(buffer.subarray(0, bytesRead)).at(-1);
+    return intactRuns(buffer.subarray(0, bytesRead))
+      .toSorted((a, b) => bytesIn(a) - bytesIn(b))
+      .at(-1);
   };
   let from = 0;
   let { size: until } = await handle.stat();
   for (let high = until; high - from > SAMPLE_BYTES; ) {
     const middle = Math.floor((from + high) / 2);
-    const run = (await lastRun(middle, SAMPLE_BYTES)) ?? (await lastRun(middle, buffer.length));
+    const run =
+      (await longestRun(middle, SAMPLE_BYTES)) ?? (await longestRun(middle, buffer.length));
     if (run !== undefined && run.last <= sequence) from = middle + run.until;
     else {
       high = middle;

@@ -143,7 +143,8 @@ async function searchPart(
   let retainedBytes = 0;
   for await (const chunk of part) {
     query.signal?.throwIfAborted();
-    for (const { from, until, first, last } of intactRuns(chunk, runs.at(-1)?.last ?? after)) {
+    const intact = intactRuns(chunk, runs.at(-1)?.last ?? after, query.newest?.sequence);
+    for (const { from, until, first, last } of intact) {
       if (first >= before) return runs.reverse();
       const end = last < before ? until : chunk.indexOf(`\n{"sequence":${before},`, from) + 1;
       const lines = chunk.subarray(from, end);
