@@ -226,6 +226,24 @@ describe.skipIf(chromiumPath === undefined)('logging in to the console', { timeo
     await ana.context.close();
   });
 
+  it('as somebody else in another tab clears an open page when it renews its session', async () => {
+    const create = async (policy: string): Promise<string> =>
+      (await fixture.tls.ask('POST auth/token/create', { policies: [policy], ttl: '10m' })).json
+        .auth.client_token;
+    const visitor = await fixture.visitor(await create('team'));
+    const { page } = visitor;
+    await page.clock.install();
+    await visitor.open('/ui/secret/secret/db');
+    await page.getByRole('link', { name: 'Edit' }).click();
+    await page.getByLabel('Value of password').fill('canary draft');
+    const other = await fixture.visitor(await create('default'));
+    await visitor.context.addCookies(await other.context.cookies());
+    await Promise.all([page.waitForEvent('load'), page.clock.fastForward(6 * MINUTE_MS)]);
+    await page.locator('h1').waitFor();
+    expect(await page.getByLabel('Value of password').count()).toBe(0);
+    await Promise.all([visitor.context.close(), other.context.close()]);
+  });
+
   it.each(['another token of the same name', 'a weaker token of the same person'])(
     'with %s shows no value or draft of the previous one',
     async (kind) => {

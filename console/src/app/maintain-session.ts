@@ -54,5 +54,5 @@ async function check(): Promise<void> {
   const soonMs = Math.min(RENEW_BEFORE_MS, person.creationTtlMs / 2);
   if (!person.renewable || endsAtMs - nowMs > soonMs) return;
   await call('token.renewSelf').catch(() => {});
-  await loadSession();
+  await loadSession({ isRenewal: true });
 }

@@ -38,8 +38,8 @@ interface SessionBody {
   readonly visit: Visit | null;
 }
 
-/** Loads the current session, at the start and after each login. */
-export async function loadSession(): Promise<void> {
+/** Loads the current session, at the start and after each login or renewal. */
+export async function loadSession({ isRenewal = false } = {}): Promise<void> {
   const previous = session.value;
   try {
     const { session: person, by, visit } = await post<SessionBody>('session', {});
@@ -50,8 +50,15 @@ export async function loadSession(): Promise<void> {
       session.set(isUsed ? { kind: 'ended', person: previous.person } : nobody);
       return;
     }
+    // Tabs share the cookie, so a renewal may find the login of another tab.
+    const isNewLogin =
+      previous.kind === 'ended' ||
+      (isRenewal &&
+        previous.kind === 'open' &&
+        (previous.person.accessor !== person.accessor ||
+          previous.person.entityId !== person.entityId));
     // Another user must not see the previous one's data.
-    if (previous.kind === 'ended' && !mayContinue(previous.person, person)) {
+    if (isNewLogin && !mayContinue(previous.person, person)) {
       // Unsaved input would let the user cancel the reload.
       setUnsaved(false);
       location.reload();

@@ -217,3 +217,16 @@ it('the console refuses an idle session whatever it requests, and leaves a paste
   const again = await post('login/token', { token }, { cookie });
   expect((await read(cookieOf(again))).status).toBe(200);
 });
+
+it('the activity of an earlier session does not end one that a 0.3.0 node has opened', async () => {
+  const { clock, rootToken: token } = http.vault;
+  using _time = vi.spyOn(systemClock, 'wallMs').mockImplementation(() => clock.nowMs);
+  const earlier = cookieOf(await post('login/token', { token }));
+  const active = cookieOf(await post('active', {}, { cookie: earlier }));
+  clock.nowMs += 31 * 60_000;
+  const { auth } = (await http.ask('POST /v1/auth/token/create', {})).json;
+  const cookie = `__Host-strongroom-session=by=login&in=&token=${auth.client_token}; ${active}`;
+  expect((await post('session', {}, { cookie })).json.session).toMatchObject({
+    accessor: auth.accessor,
+  });
+});

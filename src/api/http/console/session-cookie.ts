@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { type Clock, StrongroomError } from '../../../lib/index.ts';
 import type { CallHeaders } from '../../calls/call-headers.ts';
 import { HttpFault, type HttpRequest, type HttpResponse, onlyHeader } from '../message.ts';
@@ -46,8 +47,23 @@ export function consoleCaller(
  */
 export function isIdle(request: HttpRequest, clock: Clock): boolean {
   const timeIn = (name: Cookie) => Number(cookieOf(request, name)?.get('at')) || 0;
-  const activeMs = Math.max(timeIn('session'), timeIn('active'));
+  const isOwn = cookieOf(request, 'active')?.get('of') === hashOfToken(request);
+  const activeMs = Math.max(timeIn('session'), isOwn ? timeIn('active') : 0);
   return activeMs > 0 && clock.wallMs() - activeMs > IDLE_MS_MAX;
+}
+
+/** Restarts the idle time. The cookie outlives a logout, so it names the token that it applies to. */
+export function withActivity(
+  response: HttpResponse,
+  request: HttpRequest,
+  clock: Clock,
+): HttpResponse {
+  const value = `at=${clock.wallMs()}&of=${hashOfToken(request)}`;
+  return withCookie(response, request, 'active', { value });
+}
+
+function hashOfToken(request: HttpRequest): string {
+  return hash('sha256', `console activity ${sessionOf(request)?.token ?? ''}`, 'base64url');
 }
 
 export function sessionOf(request: HttpRequest): Session | undefined {

@@ -5,7 +5,14 @@ import type { DirectRoute, HttpCall } from '../http-call.ts';
 import type { HttpResponse } from '../message.ts';
 import { bodyOf, isSessionInvalid, jsonResponse, reportingErrors } from './calls.ts';
 import { declaredJson } from './declared-json.ts';
-import { cookieOf, isIdle, sessionOf, withCookie, withoutSession } from './session-cookie.ts';
+import {
+  cookieOf,
+  isIdle,
+  sessionOf,
+  withActivity,
+  withCookie,
+  withoutSession,
+} from './session-cookie.ts';
 
 /**
  * Returns who is logged in, which each page requests first, and the result of a login at another site from
@@ -62,8 +69,7 @@ async function lookUp(
 export async function recordActivity({ parts, token }: HttpCall): Promise<HttpResponse> {
   const response = jsonResponse(200, { isEnded: token === undefined });
   if (token === undefined) return response;
-  const value = `at=${parts.runner.parts.clock.wallMs()}`;
-  return withCookie(response, parts.request, 'active', { value });
+  return withActivity(response, parts.request, parts.runner.parts.clock);
 }
 
 /** Logs an idle session out at its next request, which runs without its token. */
