@@ -2,6 +2,13 @@ import { cp, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { SEALED_SPACE, systemKey } from '../../src/barrier/index.ts';
+import { systemClock } from '../../src/lib/index.ts';
+import { quietLogger } from '../../src/lib/telemetry/index.ts';
+import type { NodeId } from '../../src/raft/index.ts';
+import { peerChannelCredentials } from '../../src/server/cluster/peers/peer-credentials.ts';
+import { PeerCalls } from '../../src/server/cluster/peers/peer-exchange.ts';
+import { PeerLinks } from '../../src/server/cluster/peers/peer-links.ts';
+import { DATA_FORMAT } from '../../src/server/machine/data-directory/format.ts';
 import { decodeCheckedData } from '../../src/store/codec/records.ts';
 import { dataKey, keySpaces } from '../../src/store/disk/key-spaces.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
@@ -41,6 +48,31 @@ async function damage(folder: string, value: Uint8Array, change: (bytes: Buffer)
     change(bytes.subarray(bytes.indexOf(value)));
     await writeFile(join(folder, name), bytes);
   }
+}
+
+/** Asks node 3 about its state, as node 2 would if it led. */
+async function expectNoEvidence(cluster: TestCluster): Promise<void> {
+  const { clusterId, peerAddress } = cluster.node(3).ready;
+  const pem = await readFile(join(cluster.node(2).dataDir, 'tls/node.pem'), 'utf8');
+  const tls = {
+    certificatePem: pem,
+    privateKeyPem: pem,
+    caPem: await readFile(cluster.caFile, 'utf8'),
+  };
+  await using links = new PeerLinks({
+    credentials: (node) => peerChannelCredentials(tls, { clusterId, node }),
+    addressOf: () => peerAddress,
+    self: { clusterId, node: 2 as NodeId, incarnation: Date.now() },
+    clock: systemClock,
+    log: quietLogger,
+  });
+  const calls = new PeerCalls(links);
+  await expect(calls.request(3, { kind: 'witness', revision: 1, reads: [] })).rejects.toThrow(
+    'salvaged',
+  );
+  await expect(
+    calls.request(3, { kind: 'digests', format: 1, revision: 1, scrub: 0 }),
+  ).rejects.toThrow('salvaged');
 }
 
 test('a sole voter serves all 200 secrets after a flipped bit, and 199 after worse, and a backup has the last', async () => {
@@ -210,12 +242,15 @@ test.each([
       out: expect.stringContaining('n1, n2'),
     });
     expect(await salvage(cluster, 3, '--last-copy')).toMatchObject({ status: 0 });
+    for (const [name, bytes] of await filesIn(join(node.dataDir, 'state')))
+      if (name.endsWith('.log')) expect(bytes.includes('integrity/salvage')).toBe(false);
     await node.start();
     await insist(() => client.kv.put('later', { a: 3 }), 'the others serve');
     expect((await recover(cluster, 3, '--yes')).text).toContain('may have an intact one');
 
     // A voter that has lost its state finds no source in the salvaged node.
     for (const other of [1, 2]) await cluster.node(other).stop('SIGKILL');
+    await expectNoEvidence(cluster);
     const empty = cluster.node(1);
     await writeFile(join(empty.dataDir, 'state/current'), '');
     const starting = empty.start().catch(() => undefined);
@@ -226,9 +261,13 @@ test.each([
     await empty.stop('SIGKILL');
     await starting;
 
+    const format = async (): Promise<number> =>
+      JSON.parse(await readFile(join(node.dataDir, 'format.json'), 'utf8')).version;
+    expect(await format()).toBeGreaterThan(DATA_FORMAT);
     expect(await writeOff(cluster, 3)).toMatchObject({ voters: [3] });
     const survivor = await cluster.client({ addresses: [node.ready.apiAddress] });
     await insist(() => survivor.kv.put('new', { a: 4 }), 'the survivor serves');
+    await eventually(async () => (await format()) <= DATA_FORMAT, 'older releases may start');
     expect((await survivor.kv.get('kept')).data).toEqual({ a: 1 });
     await expect(survivor.kv.get('damaged')).rejects.toMatchObject({ code: 'barrier.tampered' });
     await expect(survivor.kv.get('later')).rejects.toMatchObject({

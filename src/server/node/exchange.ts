@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { hasCode, type Payload, unreachable } from '../../lib/index.ts';
+import { hasCode, type Payload, StrongroomError, unreachable } from '../../lib/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import { HeadKeeper } from '../audit/heads/head-keeper.ts';
 import { BackupTurns } from '../backups/backup-turns.ts';
@@ -17,6 +17,7 @@ import type { NodeReport, PeerRequest } from '../cluster/peers/peer-request.ts';
 import { hasRight } from '../cluster/peers/peer-rights.ts';
 import { watchPreviousLeaders } from '../cluster/peers/previous-leaders.ts';
 import { recordAddresses } from '../cluster/records/members.ts';
+import { isSalvaged } from '../cluster/records/salvage-mark.ts';
 import type { Scrubber } from '../cluster/scrub/scrubber.ts';
 import type { ReplicatedSealRecords } from '../keys/seal-records.ts';
 import type { HostGrants } from '../members/addresses/host-grants.ts';
@@ -129,12 +130,14 @@ function workOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers['work'
       case 'confirm':
         return { revision: await confirmApplied(foundation) };
       case 'digests':
+        refuseSalvaged(foundation);
         return foundation.integrity.digests(request, AbortSignal.timeout(LEADER_MS));
       case 'scrub':
         return deps.scrubber.progress(request);
       case 'verify':
         return foundation.integrity.checks.progress(request);
       case 'witness':
+        refuseSalvaged(foundation);
         return testify(foundation.store, request);
       case 'audit-head':
         return heads.accept(from, request.head);
@@ -187,6 +190,12 @@ function workOf(foundation: Foundation, deps: ExchangeDeps): PeerHandlers['work'
         return unreachable(request);
     }
   };
+}
+
+/** A salvaged state is no evidence for or against another. `request.invalid` would count as an abstention. */
+function refuseSalvaged({ records }: Foundation): void {
+  if (isSalvaged(records))
+    throw new StrongroomError('raft.stopped', 'Cannot compare states: this one was salvaged');
 }
 
 async function confirmApplied({ store, participation }: Foundation): Promise<number> {

@@ -1,7 +1,7 @@
 import { changeKindTo, PlannedRestart } from '../cluster/consensus/kind-change.ts';
-import { isSalvaged } from '../cluster/lost-majority/salvage-mark.ts';
 import { wantSoleVoter } from '../cluster/lost-majority/sole-voter.ts';
 import { Survivors, type SurvivorsOptions } from '../cluster/lost-majority/survivors.ts';
+import { isSalvaged } from '../cluster/records/salvage-mark.ts';
 import type { Foundation } from './foundation.ts';
 
 const ANSWERED_MS = 100;

@@ -22,6 +22,10 @@ export function describeLoss(loss: StateLoss): readonly string[] {
       return [
         'The list of recent transactions is incomplete, so one of the last writes may have another outcome, or a folder that was just deleted may be back',
       ];
+    case 'outcomes':
+      return [
+        `Writes from revision ${loss.first} on depend on a damaged record, so a refused one may be applied, or a confirmed one lost`,
+      ];
     case 'entries':
       return [`The writes of revisions ${loss.first} to ${loss.last} are lost`];
     case 'records': {

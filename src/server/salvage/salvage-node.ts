@@ -22,15 +22,15 @@ import {
 } from '../../store/index.ts';
 import { KEYRING_RECORD } from '../../vault/index.ts';
 import { openSidecar } from '../cluster/consensus/sidecar.ts';
-import {
-  readSalvageMark,
-  SALVAGE_RECORD,
-  type SalvageMark,
-} from '../cluster/lost-majority/salvage-mark.ts';
 import { readContacts } from '../cluster/records/contacts.ts';
 import { type Identity, readIdentity } from '../cluster/records/identity.ts';
 import type { Member } from '../cluster/records/member.ts';
 import { encodeMember, memberRecord, readMembers } from '../cluster/records/members.ts';
+import {
+  readSalvageMark,
+  SALVAGE_RECORD,
+  type SalvageMark,
+} from '../cluster/records/salvage-mark.ts';
 import { encodeJson, SystemRecords, systemWrites } from '../cluster/records/system-records.ts';
 import type { NodeConfig } from '../config/index.ts';
 import { holdDataDirectory } from '../machine/data-directory/hold.ts';
@@ -157,9 +157,9 @@ async function buildState(
   const needsLog = identity.kind === 'voter' && earlier === undefined;
   const { writes, damaged, risks } = withholdRecords(state.doubtful, records);
   risks.push(...state.losses.flatMap(describeLoss));
-  if (needsLog && (log.isEndUnknown || log.reached > store.revision))
+  if (needsLog ? mayLackEnd(log, store.revision) : state.source?.isCut === true)
     risks.push(
-      `The end of the log is damaged, so writes after revision ${store.revision} may be lost`,
+      `The end of the ${needsLog ? 'log' : 'state'} is damaged, so writes after revision ${store.revision} may be lost`,
     );
   const otherMembers = namesOfOthers(identity, store, [
     ...contacts,
@@ -191,6 +191,11 @@ async function buildState(
     otherMembers,
     hasKeys: [KEYRING_RECORD, LAYOUT_RECORD].every((name) => records.get(name) !== undefined),
   };
+}
+
+function mayLackEnd(log: SalvagedLog, revision: number): boolean {
+  // A damaged log that ends before the state was cut, whatever older files are left.
+  return log.isEndUnknown || log.reached > revision || (log.isDamaged && log.reached < revision);
 }
 
 function membershipOf(members: readonly Member[]): Membership {
@@ -232,4 +237,6 @@ async function append(store: Store, writes: readonly Write[]): Promise<void> {
     await store.whenWritable?.();
   }
   await store.persist(store.applied().index);
+  // A write-ahead file can lose its end unnoticed, which would leave doubtful records with valid sums and no mark.
+  await store.prepareRestart();
 }

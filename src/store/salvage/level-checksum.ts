@@ -13,15 +13,22 @@ export type OnDamage = (offset: number) => void;
 
 /** Whether bytes have the CRC-32C that LevelDB stored, if necessary after one bit was corrected in place. */
 export function matchesChecksum(bytes: Buffer, stored: number, onDamage: () => void): boolean {
+  const crc = crcOf(bytes);
+  if (masked(crc) === stored) return true;
+  onDamage();
+  if (isWithinOneBit(stored, masked(crc))) return true;
+  return correctFlippedBit(bytes, crc ^ rotateRight(stored - MASK, 17), crcPolynomials.castagnoli);
+}
+
+export function crcOf(bytes: Buffer): number {
   let crc = -1;
   for (let at = 0; at < bytes.length; at++)
     crc = (crc >>> 8) ^ (TABLE[(crc ^ (bytes[at] ?? 0)) & 0xff] ?? 0);
-  crc = ~crc;
-  const masked = (rotateRight(crc, 15) + MASK) >>> 0;
-  if (masked === stored) return true;
-  onDamage();
-  if (isWithinOneBit(stored, masked)) return true;
-  return correctFlippedBit(bytes, crc ^ rotateRight(stored - MASK, 17), crcPolynomials.castagnoli);
+  return ~crc;
+}
+
+export function masked(crc: number): number {
+  return (rotateRight(crc, 15) + MASK) >>> 0;
 }
 
 function rotateRight(value: number, bits: number): number {

@@ -3,7 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asBuffer, ByteReader } from '../../lib/index.ts';
 import type { KeyRange } from '../codec/records.ts';
-import { matchesChecksum, type OnDamage } from './level-checksum.ts';
+import { crcOf, masked, matchesChecksum, type OnDamage } from './level-checksum.ts';
 import { readTable, TAG_BYTES, type TableContent, type Version } from './level-table.ts';
 
 const BLOCK_BYTES = 32 * 1024;
@@ -22,6 +22,8 @@ interface Table extends KeyRange {
 const UNLISTED: Table = { level: 0, start: Buffer.of(0), end: Buffer.of(0xff) };
 
 export interface FileContent extends TableContent {
+  /** Whether a write-ahead file goes on after its last readable batch. */
+  readonly isCut?: boolean;
   readonly level: number;
 }
 
@@ -74,7 +76,12 @@ export async function* readLevelFiles(
   for (const name of names.filter((one) => one.endsWith('.log'))) {
     if (numberOf(name) < manifest.firstWriteAhead) continue;
     const { records, isWhole } = readRecords(await read(name), damageIn(name));
-    yield { versions: records.flatMap(versionsIn), holes: [], level: WRITE_AHEAD_LEVEL };
+    yield {
+      versions: records.flatMap(versionsIn),
+      holes: [],
+      level: WRITE_AHEAD_LEVEL,
+      isCut: !isWhole,
+    };
     if (!isWhole) return;
   }
 }
@@ -88,12 +95,14 @@ function readRecords(file: Buffer, onDamage: OnDamage): { records: Buffer[]; isW
   const records: Buffer[] = [];
   let parts: Buffer[] = [];
   for (let at = 0; at + HEADER_BYTES <= file.length; ) {
-    const end = at + HEADER_BYTES + file.readUInt16LE(at + 4);
-    const typed = file.subarray(at + HEADER_BYTES - 1, end);
-    const isIntact =
-      end <= file.length && matchesChecksum(typed, file.readUInt32LE(at), () => onDamage(at));
+    const typed = readFragment(file, at, onDamage);
+    if (typed === undefined) return { records, isWhole: false };
     const begins = typed[0] === fragments.whole || typed[0] === fragments.first;
-    if (!isIntact || begins !== (parts.length === 0)) return { records, isWhole: false };
+    if (begins !== (parts.length === 0)) {
+      onDamage(at);
+      return { records, isWhole: false };
+    }
+    const end = at + HEADER_BYTES - 1 + typed.length;
     parts.push(typed.subarray(1));
     if (typed[0] === fragments.whole || typed[0] === fragments.last) {
       records.push(Buffer.concat(parts));
@@ -103,6 +112,23 @@ function readRecords(file: Buffer, onDamage: OnDamage): { records: Buffer[]; isW
     at = left < HEADER_BYTES ? end + left : end;
   }
   return { records, isWhole: parts.length === 0 };
+}
+
+/** The type and content of a fragment; undefined if it is damaged, or if a crash has interrupted its write. */
+function readFragment(file: Buffer, at: number, onDamage: OnDamage): Buffer | undefined {
+  const checksum = file.readUInt32LE(at);
+  const length = file.readUInt16LE(at + 4);
+  const withLength = (bytes: number): Buffer =>
+    file.subarray(at + HEADER_BYTES - 1, at + HEADER_BYTES + bytes);
+  const typed = withLength(length);
+  if (typed.length > length && matchesChecksum(typed, checksum, () => onDamage(at))) return typed;
+  // The checksum does not cover the length, so each of its bits is tried.
+  const corrected = Array.from({ length: 16 }, (_, bit) => withLength(length ^ (1 << bit))).find(
+    (bytes) => masked(crcOf(bytes)) === checksum,
+  );
+  if (corrected !== undefined || (at % BLOCK_BYTES) + HEADER_BYTES + length > BLOCK_BYTES)
+    onDamage(at);
+  return corrected;
 }
 
 function versionsIn(batch: Buffer): readonly Version[] {

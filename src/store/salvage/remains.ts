@@ -28,6 +28,8 @@ export interface Remains {
   readonly index: number;
   /** Undefined if that of the last batch is lost. */
   readonly meta: MetaRecord | undefined;
+  /** Whether batches after `index` may be lost, here or in a later state. */
+  readonly isCut: boolean;
   readonly holes: readonly Hole[];
   /** A sentence for each damaged file. */
   readonly damage: readonly string[];
@@ -36,6 +38,7 @@ export interface Remains {
 /** The most advanced database in these state directories, and the first of equals. Undefined if they have none. */
 export async function findRemains(directories: readonly string[]): Promise<Remains | undefined> {
   let best: Remains | undefined;
+  let isCut = false;
   for (const directory of directories) {
     const names = await readdir(directory);
     const states = names.filter((name) => /^state-\d+$/.test(name));
@@ -50,9 +53,20 @@ export async function findRemains(directories: readonly string[]): Promise<Remai
       named === undefined ? [['current', 'The file "current" names no state']] : [],
     );
     const found = await inspect(join(directory, live), damage);
-    if (found.index > (best?.index ?? -1)) best = found;
+    isCut ||= found.isCut;
+    if (found.index > (best?.index ?? -1)) best = { ...found, isCut };
   }
   return best;
+}
+
+/** The applied index of a closed state, whose files stay unchanged. Undefined if damage hides it. */
+export async function readAppliedIndex(directory: string): Promise<number | undefined> {
+  const remains = await findRemains([directory]).catch(() => undefined);
+  if (remains === undefined || remains.isCut) return undefined;
+  const mayLackMeta = remains.holes.some(
+    ({ start, end }) => metaKey.compare(start) >= 0 && metaKey.compare(end) <= 0,
+  );
+  return mayLackMeta ? undefined : remains.index;
 }
 
 async function inspect(folder: string, damage: Map<string, string>): Promise<Remains> {
@@ -60,7 +74,9 @@ async function inspect(folder: string, damage: Map<string, string>): Promise<Rem
   let meta: MetaRecord | undefined;
   let sums: ReturnType<typeof decodeSums> | undefined;
   let index = 0;
+  let isCut = false;
   for await (const file of readLevelFiles(folder, damage)) {
+    isCut ||= file.isCut === true;
     for (const hole of file.holes) holes.push({ ...hole, level: file.level });
     for (const { key, bytes } of file.versions.filter(isRecord)) {
       if (key.equals(metaKey)) meta = later(meta, decodeMeta(key, bytes));
@@ -71,7 +87,7 @@ async function inspect(folder: string, damage: Map<string, string>): Promise<Rem
         index = Math.max(index, openBlock(key, bytes).at(-1)?.revision ?? 0);
     }
   }
-  const found = { folder, holes, damage: [...damage.values()] };
+  const found = { folder, holes, isCut, damage: [...damage.values()] };
   if (meta === undefined || meta.index < index) return { ...found, index, meta: undefined };
   return {
     ...found,

@@ -42,16 +42,19 @@ export class Repair {
 
   /** @param applied the last entries that the state includes, without a gap. */
   async run(applied: readonly Entry[], scratch: string): Promise<Verdict> {
-    for await (const { key, bytes } of this.#draft.records(keySpaces.data)) {
-      this.#difference?.add(key.subarray(1), -sumOf(bytes));
-      this.#keys++;
-      if (bytes !== undefined) this.#records++;
-    }
+    await this.#count();
     if (this.#isExact()) return { doubtful: new Set(), isComplete: true, unproved: 0 };
     await this.#takeFromLog(applied, scratch);
     for (let round = 0; round < ROUNDS_MAX && !this.#isExact(); round++)
       if (!(await this.#tryOtherVersions())) break;
     return await this.#judge();
+  }
+
+  /** Replaces all records by those of a complete log. @returns whether the sums show that the state had other writes */
+  async contradicts(log: readonly Entry[], scratch: string): Promise<boolean> {
+    await this.#count();
+    if (!this.#isExact()) await this.#takeFromLog(log, scratch);
+    return this.#difference?.isZero === false;
   }
 
   /** Whether the draft may be wrong about this user key. */
@@ -61,13 +64,22 @@ export class Repair {
     );
   }
 
+  async #count(): Promise<void> {
+    for await (const { key, bytes } of this.#draft.records(keySpaces.data)) {
+      this.#difference?.add(key.subarray(1), -sumOf(bytes));
+      this.#keys++;
+      if (bytes !== undefined) this.#records++;
+    }
+  }
+
   #isExact(): boolean {
     return this.#difference?.isZero === true;
   }
 
   async #takeFromLog(applied: readonly Entry[], scratch: string): Promise<void> {
     await using store = await openQuietStore(scratch);
-    const replay = new Replay(store, () => true);
+    const isComplete = applied.length === this.#remains.index;
+    const replay = new Replay(store, () => !isComplete);
     for (const entry of applied) {
       const replayed = await replay.apply(entry);
       for (const { key } of replayed?.trusted ?? []) await this.#draft.mention(dataKey(key));
@@ -77,9 +89,11 @@ export class Repair {
     using view = store.view();
     for await (const record of this.#draft.records(keySpaces.data)) {
       const name = record.key.subarray(1);
-      if (!(this.#difference?.suspects(name) ?? this.#isInHole(record)) || !replay.knows(name))
-        continue;
+      const isSuspect = this.#difference?.suspects(name) ?? this.#isInHole(record);
+      if (!isComplete && !(isSuspect && replay.knows(name))) continue;
       const logged = view.get(name);
+      // The state may not have finished a range delete.
+      if (!isSuspect && logged === undefined && replay.isInDeletedRange(name)) continue;
       const expiresAtMs = replay.written.get(keyText(name));
       const bytes = logged && encodeData(record.key, { ...logged, expiresAtMs });
       await this.#replace({ ...record, level: WRITE_AHEAD_LEVEL }, bytes);

@@ -40,7 +40,11 @@ export class Replay {
 
   /** Whether the entries alone determine the record of this key. */
   knows(key: Uint8Array): boolean {
-    return this.written.has(keyText(key)) || this.#deleted.some((range) => inRange(key, range));
+    return this.written.has(keyText(key)) || this.isInDeletedRange(key);
+  }
+
+  isInDeletedRange(key: Uint8Array): boolean {
+    return this.#deleted.some((range) => inRange(key, range));
   }
 
   /** @returns undefined if the entry is no transaction. */

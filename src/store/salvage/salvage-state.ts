@@ -38,13 +38,15 @@ export type StateLoss =
   | { readonly kind: 'records'; readonly places: readonly KeyRange[]; readonly unproved: number }
   /** Request ids, or range deletes that were not finished. */
   | { readonly kind: 'history' }
+  /** From this entry on, a refused write may be applied, or a confirmed one may not. */
+  | { readonly kind: 'outcomes'; readonly first: number }
   | { readonly kind: 'entries'; readonly first: number; readonly last: number };
 
 export interface SalvagedState {
   /** The new state, which the caller must dispose of. Doubtful keys still have their last readable version. */
   readonly store: Store;
   /** The damaged database; undefined if there is none. */
-  readonly source: Pick<Remains, 'folder' | 'index' | 'damage'> | undefined;
+  readonly source: Pick<Remains, 'folder' | 'index' | 'damage' | 'isCut'> | undefined;
   readonly repaired: number;
   readonly doubtful: readonly Uint8Array[];
   readonly losses: readonly StateLoss[];
@@ -52,6 +54,8 @@ export interface SalvagedState {
 
 interface Findings {
   readonly repair?: Repair | undefined;
+  /** The index of the damaged state, if the log alone builds the new one. */
+  readonly replaysUpTo?: number;
   readonly doubtful: Set<string>;
   readonly losses: StateLoss[];
 }
@@ -81,11 +85,15 @@ async function saveRemains(remains: Remains, options: SalvageStateOptions): Prom
   const applied = options.entries
     .filter((entry) => entry.index <= index)
     .filter((entry, at, all) => index - entry.index === all.length - 1 - at);
-  // A log that has all entries needs no state.
-  if (applied.length === index) return { doubtful: new Set(), losses: [] };
   await using draft = await Draft.create(join(options.scratch, 'draft'));
   await fillDraft(draft, remains);
   const repair = new Repair(draft, remains);
+  // A log that has all entries needs no state, but that may have confirmed other writes.
+  if (applied.length === index) {
+    const differs = await repair.contradicts(applied, join(options.scratch, 'log'));
+    const losses: StateLoss[] = differs ? [{ kind: 'outcomes', first: 1 }] : [];
+    return { repair, replaysUpTo: index, doubtful: new Set(), losses };
+  }
   const { doubtful, isComplete, unproved } = await repair.run(
     applied,
     join(options.scratch, 'log'),
@@ -113,8 +121,8 @@ async function applyTail(
   entries: readonly Entry[],
   findings: Findings,
 ): Promise<void> {
-  const { repair, doubtful, losses } = findings;
-  const replay = new Replay(store, (key) => repair?.suspects(key) === true);
+  const { repair, doubtful, losses, replaysUpTo = 0 } = findings;
+  const replay = new Replay(store, (key) => replaysUpTo === 0 && repair?.suspects(key) === true);
   for (const entry of entries) {
     const { index, term } = store.applied();
     // An entry of an earlier term was replaced by one that the state has.
@@ -122,8 +130,12 @@ async function applyTail(
     if (entry.index > index + 1)
       losses.push({ kind: 'entries', first: index + 1, last: entry.index - 1 });
     const replayed = await replay.apply(entry);
-    if (replayed?.isApplied === true) followDoubts(doubtful, replayed);
-    else if (
+    if (replayed?.isApplied === true) {
+      if (mayHaveConflicted(doubtful, replayed) && !losses.some(({ kind }) => kind === 'outcomes'))
+        losses.push({ kind: 'outcomes', first: entry.index });
+      followDoubts(doubtful, replayed);
+    } else if (
+      entry.index > replaysUpTo &&
       replayed?.transaction.reads.some(
         ({ key, revision }) => repair?.replaced.get(keyText(key)) === revision,
       )
@@ -131,6 +143,11 @@ async function applyTail(
       // The damaged state may have confirmed this write, which was based on its wrong record.
       losses.push({ kind: 'entries', first: entry.index, last: entry.index });
   }
+}
+
+/** The lost version of a record may be later than the one that a transaction has read. */
+function mayHaveConflicted(doubtful: Set<string>, { transaction, trusted }: Replayed): boolean {
+  return trusted.length > 0 || transaction.reads.some(({ key }) => doubtful.has(keyText(key)));
 }
 
 /** A trusted read shows that the stored record is outdated. A write ends the doubt, unless it was based on that record. */

@@ -105,6 +105,7 @@ async function salvage(damage: Damage, log: readonly Entry[] = entries.slice(SCR
   return {
     doubtful,
     losses: state.losses,
+    ...(state.source?.isCut === true && { isCut: true }),
     wrong: beyond(found, expected),
     missing: beyond(expected, found),
   };
@@ -184,6 +185,7 @@ test('an old or missing record with valid checksums is named, and a revived one 
 
 test('the log repairs an old record, and a complete log needs no state', async () => {
   expect(await salvage(withRecord(policy, 1, 'allow'), entries.slice(2))).toEqual(EXACT);
+  expect(await salvage(withRecord(policy, 1, 'allow'), entries)).toEqual(EXACT);
   expect(await salvage(withRecord(sumsKey, 0), entries)).toEqual(EXACT);
 });
 
@@ -193,8 +195,12 @@ test('a write in the log replaces a damaged record, unless it was based on that 
     const write = commandAt(LAST + 1, { reads, writes: [put('policy', 'new')] });
     return salvage(withRecord(policy, 1, 'allow'), [...entries.slice(from), write]);
   };
-  expect(await after(3)).toMatchObject({ doubtful: [], wrong: ['policy'] });
-  expect(await after(1)).toEqual({ ...EXACT, doubtful: ['policy'] });
+  const losses = [{ kind: 'outcomes', first: LAST + 1 }];
+  // Nothing shows whether the lost revision was 2 or 3.
+  for (const revision of [2, 3])
+    expect(await after(revision)).toMatchObject({ doubtful: [], wrong: ['policy'], losses });
+  expect(await after(1)).toEqual({ ...EXACT, doubtful: ['policy'], losses });
+  expect((await after(1, 0)).losses).toMatchObject([{ kind: 'entries', first: LAST + 1 }]);
   expect(await after(1, 2)).toEqual({
     ...EXACT,
     losses: [{ kind: 'entries', first: LAST + 1, last: LAST + 1 }],
@@ -210,4 +216,30 @@ test('missing sums and a gap in the log are reported, and the rest is saved', as
   );
   expect(losses).toEqual([{ kind: 'entries', first: 711, last: 711 }]);
   expect(missing.length).toBeLessThanOrEqual(1);
+});
+
+test('a write that an old record has allowed is reported, although the log is complete', async () => {
+  const reads = [{ key: utf8Bytes('policy'), revision: rev(1) }];
+  const write = commandAt(STORED + 1, { reads, writes: [put('other', 'confirmed')] });
+  const confirm: Damage = async (folder) => {
+    await withRecord(policy, 1, 'allow')(folder);
+    await using store = await open(dirname(folder));
+    expect(store.apply([write], members)).toMatchObject([{ kind: 'committed' }]);
+    await store.persist(write.index);
+  };
+  const { losses } = await salvage(confirm, [...entries.slice(0, STORED), write]);
+  expect(losses).toEqual([{ kind: 'outcomes', first: 1 }]);
+});
+
+test('in a write-ahead file, a flipped length is corrected and lost batches show', async () => {
+  const after = (change: (bytes: Buffer) => Buffer) =>
+    salvage(async (folder) => {
+      const file = join(
+        folder,
+        (await readdir(folder)).find((name) => name.endsWith('.log')) ?? '',
+      );
+      await writeFile(file, change(await readFile(file)));
+    }, entries.slice(STORED));
+  expect(await after((bytes) => bytes.fill(bytes.readUInt8(5) ^ 0x80, 5, 6))).toEqual(EXACT);
+  expect(await after((bytes) => bytes.fill(0, 0, 512))).toMatchObject({ isCut: true });
 });

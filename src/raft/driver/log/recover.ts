@@ -179,7 +179,7 @@ async function cutTorn(disk: Disk, number: number, offset: number): Promise<void
 /** Truncates a damaged segment before the damage, and stores a copy of the whole segment next to it. */
 async function cutDamaged(disk: Disk, number: number, offset: number): Promise<void> {
   const name = segmentName(number);
-  await disk.overwrite(`${name}.damaged`, await disk.read(name));
+  await disk.overwrite(await asideName(disk, number), await disk.read(name));
   await disk.truncate(name, offset);
   await disk.syncDirectory();
 }
@@ -187,9 +187,17 @@ async function cutDamaged(disk: Disk, number: number, offset: number): Promise<v
 /** Renames the segments after the damage. They are evidence, and must never be read as part of the log again. */
 export async function setAside(disk: Disk, numbers: readonly number[]): Promise<void> {
   for (const number of numbers) {
-    await disk.rename(segmentName(number), `${segmentName(number)}.damaged`);
+    await disk.rename(segmentName(number), await asideName(disk, number));
   }
   if (numbers.length > 0) await disk.syncDirectory();
+}
+
+/** An unused name, because an earlier copy of the segment may be all that is left of its entries. */
+async function asideName(disk: Disk, number: number): Promise<string> {
+  const names = await disk.list();
+  let name = `${segmentName(number)}.damaged`;
+  for (let copy = 2; names.includes(name); copy++) name = `${segmentName(number)}.${copy}.damaged`;
+  return name;
 }
 
 class Replay {

@@ -12,7 +12,7 @@ import {
 import { HighWaterFile, requireSameNode } from './high-water.ts';
 import { type LogIdentity, type LogRecord, readRecords } from './records.ts';
 
-const SEGMENT = /^segment-(\d{10})\.log(\.damaged)?$/;
+const SEGMENT = /^segment-(\d{10})\.log(?:(?:\.(\d+))?\.damaged)?$/;
 
 export interface SalvagedLog {
   /** The readable entries in order, possibly with gaps. */
@@ -45,6 +45,7 @@ export async function salvageLog(
   const isRecovering = mark?.recovering !== false;
   const names = (await disk.list()).filter((name) => SEGMENT.test(name)).sort(inWrittenOrder);
   const frames = new Map<string, Frame>();
+  const setAside: Frame[] = [];
   let isDamaged = isRecovering;
   let isEndDamaged = false;
   for (const name of names) {
@@ -53,16 +54,17 @@ export async function salvageLog(
       // A segment that was cut repeats the beginning of its copy.
       if (frames.has(id)) continue;
       frames.set(id, frame);
+      if (isSetAside(name)) setAside.push(frame);
       if (hasEntries(frame)) isEndDamaged = false;
     }
     isEndDamaged ||= found.isEndDamaged;
     isDamaged ||= found.isDamaged && !isSetAside(name);
   }
-  const { entries, commit, base } = replay([...frames.values()], identity);
-  const last = Math.max(base, entries.at(-1)?.index ?? 0);
+  const { entries, commit, last } = replay([...frames.values()], identity);
   const reached = Math.max(last, commit, mark?.lastIndex ?? 0);
-  // A start that finds the log too short resets the mark, and leaves no copy.
-  const wasCut = reached > last || (isRecovering && !names.some(isSetAside));
+  // A start that finds the log too short resets the mark, and leaves no copy. A copy that ends earlier is of other damage.
+  const hasCopy = setAside.length > 0 && replay(setAside, identity).last >= last;
+  const wasCut = reached > last || (isRecovering && !hasCopy);
   const hasGap = entries.some(({ index }, at) => index !== (entries[0]?.index ?? 0) + at);
   return {
     entries,
@@ -74,11 +76,16 @@ export async function salvageLog(
 }
 
 const numberOf = (name: string): number => Number(SEGMENT.exec(name)?.[1]);
+const copyOf = (name: string): number => Number(SEGMENT.exec(name)?.[2] ?? 1);
 const hasEntries = ({ records }: Frame): boolean => records.some(({ kind }) => kind === 'entry');
 const isSetAside = (name: string): boolean => name.endsWith('.damaged');
 
 function inWrittenOrder(one: string, other: string): number {
-  return numberOf(one) - numberOf(other) || Number(isSetAside(other)) - Number(isSetAside(one));
+  return (
+    numberOf(one) - numberOf(other) ||
+    Number(isSetAside(other)) - Number(isSetAside(one)) ||
+    copyOf(one) - copyOf(other)
+  );
 }
 
 interface Segment {
@@ -116,7 +123,7 @@ function readSegment(bytes: Buffer, segment: number): Segment {
 function replay(
   frames: Frame[],
   identity: LogIdentity,
-): { entries: Entry[]; commit: number; base: number } {
+): { entries: Entry[]; commit: number; last: number } {
   const termOf = ({ records }: Frame): number =>
     records.findLast((record) => record.kind === 'hard')?.hard.term ?? 0;
   const byIndex = new Map<number, Entry>();
@@ -147,5 +154,6 @@ function replay(
       lastTerm = term;
     }
   }
-  return { entries: [...byIndex.values()].sort((a, b) => a.index - b.index), commit, base };
+  const entries = [...byIndex.values()].sort((a, b) => a.index - b.index);
+  return { entries, commit, last: Math.max(base, entries.at(-1)?.index ?? 0) };
 }

@@ -1,5 +1,5 @@
-import { isSalvaged } from '../lost-majority/salvage-mark.ts';
 import { isRecoveryDue } from '../lost-majority/sole-voter.ts';
+import { isSalvaged } from '../records/salvage-mark.ts';
 import type { ParticipationOptions } from './voter.ts';
 
 /**

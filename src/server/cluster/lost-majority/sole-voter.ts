@@ -15,6 +15,7 @@ import {
   memberRecord,
   NEXT_NODE_RECORD,
 } from '../records/members.ts';
+import { isSalvaged, readSalvageMark, SALVAGE_RECORD } from '../records/salvage-mark.ts';
 import { encodeJson, type SystemRecords, systemWrites } from '../records/system-records.ts';
 import {
   firstRevisionOf,
@@ -23,7 +24,6 @@ import {
   readRecoveries,
   recoveriesSchema,
 } from './recoveries.ts';
-import { isSalvaged, readSalvageMark, SALVAGE_RECORD } from './salvage-mark.ts';
 
 /** Nodes that joined in the lost writes have valid certificates. Their ids are skipped, and so count as removed. */
 const NODE_IDS_SKIPPED = 100;

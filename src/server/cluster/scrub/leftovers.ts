@@ -44,8 +44,8 @@ export async function deleteSetAside(dataDir: string, isRecovering: boolean): Pr
       'Cannot delete damaged files before the node has recovered',
     );
   }
-  await deleteIn(dataDir, /^state\.(?:damaged|damaged\.unfinished|superseded)$/);
-  await deleteIn(join(dataDir, 'log'), /^segment-\d+\.log\.damaged$/);
+  await deleteIn(dataDir, /^state\.(?:damaged|damaged\.unfinished(?:\.\d+)?|superseded)$/);
+  await deleteIn(join(dataDir, 'log'), /^segment-\d+\.log(?:\.\d+)?\.damaged$/);
   await deleteIn(join(dataDir, 'removed'), /^(?:log|state(?:\..+)?)$/);
 }
 

@@ -23,6 +23,7 @@ import {
   DATA_FORMAT,
   DUAL_CONTROL_FORMAT,
   FOREIGN_MOUNTS_FORMAT,
+  forgetSalvage,
   IMPORTED_FORMAT,
   KEY_RECORDS_FORMAT,
   KMIP_FORMAT,
@@ -37,6 +38,7 @@ import {
 import type { NodeReport } from '../peers/peer-request.ts';
 import { readIdentity, writeIdentity } from '../records/identity.ts';
 import { NEXT_NODE_RECORD } from '../records/members.ts';
+import { isSalvaged } from '../records/salvage-mark.ts';
 import type { SystemRecord, SystemRecords } from '../records/system-records.ts';
 import { isNewerBuild } from './newer-build.ts';
 
@@ -278,6 +280,9 @@ export function noteFormatsInUse(deps: {
   // One note is written after the other, so that an older format never overwrites a newer one.
   let writing = Promise.resolve();
   const note = async () => {
+    // The recovery restarts the node, and no older release may start it before.
+    if (isSalvaged(records)) return;
+    await forgetSalvage(dataDir);
     const format = newestInUse(records)?.format ?? 0;
     if (format <= noted || format > DATA_FORMAT) return;
     await Promise.all([noteFormat(dataDir, version, format), noteInIdentity(dataDir, format)]);

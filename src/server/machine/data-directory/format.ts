@@ -54,7 +54,11 @@ const noteSchema = z.object({
   version: z.number().int().positive(),
   /** The release that wrote here last, for people to read. */
   program: z.string().max(100),
+  /** The real format, while `version` only keeps older releases away from a salvaged state. */
+  beforeSalvage: z.number().int().positive().optional(),
 });
+
+type Note = z.infer<typeof noteSchema>;
 
 const file = (dataDir: string) => join(dataDir, 'format.json');
 
@@ -65,18 +69,13 @@ const file = (dataDir: string) => join(dataDir, 'format.json');
  * @throws StrongroomError `store.too-new`; `cluster.identity-invalid` if the version cannot be read.
  */
 export async function checkFormat(dataDir: string): Promise<boolean> {
-  let text: string;
-  try {
-    text = await readWithSpare(dataDir, 'format.json');
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return false;
-    throw error;
-  }
-  const { version, program } = parse(text, dataDir);
+  const note = await readNote(dataDir);
+  if (note === undefined) return false;
+  const version = note.beforeSalvage ?? note.version;
   if (version <= DATA_FORMAT) return true;
   throw new StrongroomError(
     'store.too-new',
-    `Cannot use data directory ${dataDir}: Strongroom ${program} has written it in format ${version}, and this release knows formats up to ${DATA_FORMAT}. Start that release or a later one; nothing was changed`,
+    `Cannot use data directory ${dataDir}: Strongroom ${note.program} has written it in format ${version}, and this release knows formats up to ${DATA_FORMAT}. Start that release or a later one; nothing was changed`,
   );
 }
 
@@ -85,11 +84,37 @@ export async function noteFormat(
   program: string,
   version = FIRST_FORMAT,
 ): Promise<void> {
-  const note = { version, program };
+  await writeNote(dataDir, { version, program });
+}
+
+/** Makes older releases refuse the directory, because they would take a salvaged state into the old history. */
+export async function noteSalvage(dataDir: string, program: string): Promise<void> {
+  const note = await readNote(dataDir);
+  const beforeSalvage = note?.beforeSalvage ?? note?.version ?? FIRST_FORMAT;
+  await writeNote(dataDir, { version: DATA_FORMAT + 1, program, beforeSalvage });
+}
+
+/** Undoes `noteSalvage`, if it was called. */
+export async function forgetSalvage(dataDir: string): Promise<void> {
+  const note = await readNote(dataDir);
+  if (note?.beforeSalvage !== undefined)
+    await noteFormat(dataDir, note.program, note.beforeSalvage);
+}
+
+async function readNote(dataDir: string): Promise<Note | undefined> {
+  try {
+    return parse(await readWithSpare(dataDir, 'format.json'), dataDir);
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+async function writeNote(dataDir: string, note: Note): Promise<void> {
   await writeWithSpare(dataDir, 'format.json', `${JSON.stringify(note)}\n`);
 }
 
-function parse(text: string, dataDir: string): z.infer<typeof noteSchema> {
+function parse(text: string, dataDir: string): Note {
   try {
     return noteSchema.parse(JSON.parse(text));
   } catch (cause) {

@@ -1,7 +1,9 @@
-import { readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { readdirSync } from 'node:fs';
+import { readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { type Clock, hasCode, type StrongroomError, writeAtomically } from '../../../lib/index.ts';
+import { readAppliedIndex } from '../../../store/index.ts';
 
 /** If this many rebuilds within an hour did not help, the machine is at fault. */
 const REBUILDS_MAX = 5;
@@ -22,8 +24,8 @@ const noteFile = (dataDir: string) => join(dataDir, 'rebuild.json');
 const stateFolder = (dataDir: string) => join(dataDir, 'state');
 /** The folder of the damaged state. It stays until its successor has caught up and needs a rebuild itself. */
 const damagedFolder = (dataDir: string) => join(dataDir, 'state.damaged');
-/** The folder of the largest rebuilt state that was found damaged before it had caught up. */
-const unfinishedFolder = (dataDir: string) => join(dataDir, 'state.damaged.unfinished');
+/** The name of a rebuilt state that was found damaged before it had caught up. Further ones end in a number. */
+const UNFINISHED = 'state.damaged.unfinished';
 /** The folder of a state that is not needed any more, and is about to be removed. */
 const supersededFolder = (dataDir: string) => join(dataDir, 'state.superseded');
 
@@ -65,7 +67,8 @@ export async function wantRebuild(
   );
   if (previous?.phase === 'done') {
     await rm(supersededFolder(dataDir), { recursive: true, force: true });
-    await rm(unfinishedFolder(dataDir), { recursive: true, force: true });
+    for (const name of unfinishedStates(dataDir))
+      await rm(join(dataDir, name), { recursive: true, force: true });
     await moveIfThere(damagedFolder(dataDir), supersededFolder(dataDir));
   }
   const mayHelp = lately.length < REBUILDS_MAX;
@@ -86,13 +89,34 @@ export function isStateFailure(error: unknown): error is StrongroomError {
  */
 export async function quarantineState(dataDir: string, wanted: RebuildNote): Promise<void> {
   await rm(supersededFolder(dataDir), { recursive: true, force: true });
-  const aside = (await isThere(damagedFolder(dataDir))) ? unfinishedFolder : damagedFolder;
-  // An unfinished state may be complete, and newer than the first. An attempt that got less far must not replace it.
-  const isSmaller = (await bytesIn(stateFolder(dataDir))) < (await bytesIn(aside(dataDir)));
-  await rm((isSmaller ? stateFolder : aside)(dataDir), { recursive: true, force: true });
-  // After a crash between this line and the next, the state has been moved already.
-  await moveIfThere(stateFolder(dataDir), aside(dataDir));
+  // After a crash, the state may have been moved already.
+  if (!(await isThere(damagedFolder(dataDir))))
+    await moveIfThere(stateFolder(dataDir), damagedFolder(dataDir));
+  else if (await isThere(stateFolder(dataDir))) await setUnfinishedAside(dataDir);
   await note(dataDir, { ...wanted, phase: 'under-way' });
+}
+
+/** The names of the unfinished states, the latest first. */
+export function unfinishedStates(dataDir: string): readonly string[] {
+  return readdirSync(dataDir)
+    .filter((name) => name.startsWith(UNFINISHED))
+    .sort((a, b) => b.localeCompare(a, 'en', { numeric: true }));
+}
+
+/** An unfinished state may be complete, and the newest. So it is deleted only if another provably got as far. */
+async function setUnfinishedAside(dataDir: string): Promise<void> {
+  const state = stateFolder(dataDir);
+  const [latest] = unfinishedStates(dataDir);
+  if (latest === undefined) return await rename(state, join(dataDir, UNFINISHED));
+  const previous = join(dataDir, latest);
+  const index = await readAppliedIndex(state);
+  const previousIndex = await readAppliedIndex(previous);
+  if (index === undefined || previousIndex === undefined) {
+    const number = Number(/\d+$/.exec(latest)?.[0] ?? 1) + 1;
+    return await rename(state, join(dataDir, `${UNFINISHED}.${number}`));
+  }
+  await rm(index < previousIndex ? state : previous, { recursive: true, force: true });
+  await moveIfThere(state, previous);
 }
 
 /** Records that the new state has caught up with the cluster. */
@@ -109,14 +133,6 @@ async function moveIfThere(from: string, to: string): Promise<void> {
   await rename(from, to).catch((error: unknown) => {
     if (!isMissing(error)) throw error;
   });
-}
-
-async function bytesIn(folder: string): Promise<number> {
-  if (!(await isThere(folder))) return 0;
-  let bytes = 0;
-  for (const name of await readdir(folder, { recursive: true }))
-    bytes += (await stat(join(folder, name))).size;
-  return bytes;
 }
 
 async function isThere(path: string): Promise<boolean> {

@@ -6,9 +6,16 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncFolder } from '../../../lib/index.ts';
+import { programVersion, syncFolder } from '../../../lib/index.ts';
+import { noteSalvage } from './format.ts';
+import { unfinishedStates } from './rebuild-note.ts';
 
-const STATES = ['state', 'state.damaged.unfinished', 'state.damaged', 'state.superseded'];
+const stateNames = (dataDir: string): readonly string[] => [
+  'state',
+  ...unfinishedStates(dataDir),
+  'state.damaged',
+  'state.superseded',
+];
 const NEW_STATE = 'salvaged';
 
 export const workFolder = (dataDir: string): string => join(dataDir, 'salvage.new');
@@ -17,7 +24,9 @@ const readyFolder = (dataDir: string): string => join(dataDir, 'salvage.ready');
 
 /** The live state and those that were set aside, the latest first. */
 export function stateFolders(dataDir: string): readonly string[] {
-  return STATES.map((name) => join(dataDir, name)).filter((folder) => existsSync(folder));
+  return stateNames(dataDir)
+    .map((name) => join(dataDir, name))
+    .filter((folder) => existsSync(folder));
 }
 
 /** Where the next salvage leaves the damaged files. */
@@ -38,6 +47,7 @@ export async function commitSalvage(dataDir: string, report: string): Promise<vo
     await writeFile(join(work, file), await readFile(join(dataDir, file)), durably);
   await writeFile(join(work, 'report.json'), report, durably);
   for (const folder of [join(work, 'log'), newStateFolder(dataDir), work]) await syncFolder(folder);
+  await noteSalvage(dataDir, programVersion());
   await rename(work, readyFolder(dataDir));
   await finishSalvage(dataDir);
 }
@@ -49,7 +59,7 @@ export async function finishSalvage(dataDir: string): Promise<void> {
   if (!existsSync(ready)) return;
   await syncFolder(dataDir);
   if (existsSync(join(ready, NEW_STATE))) {
-    for (const name of [...STATES, 'rebuild.json', 'sole-voter.json'])
+    for (const name of [...stateNames(dataDir), 'rebuild.json', 'sole-voter.json'])
       if (existsSync(join(dataDir, name))) await rename(join(dataDir, name), join(ready, name));
     for (const file of await logFiles(dataDir)) await rm(join(dataDir, file));
     for (const folder of [join(dataDir, 'log'), ready, dataDir]) await syncFolder(folder);

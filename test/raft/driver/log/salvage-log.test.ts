@@ -22,9 +22,7 @@ const entriesOf = (term: number, first: number, length: number): Entry[] =>
 const written = [...entriesOf(1, 1, 13), ...entriesOf(2, 11, 10)];
 const expected = [...entriesOf(1, 1, 10), ...entriesOf(2, 11, 10)];
 
-/** Damages a segment. For odd seeds, a start then cuts the log. */
-async function salvage(seed: number, damage: (bytes: Buffer, at: number) => void) {
-  const random = new SeededRandom(seed);
+async function writeLog() {
   const disk = new SimulatedDisk().attach();
   const sidecar = new SimulatedDisk().attach();
   const mark = await HighWaterFile.open(sidecar, identity);
@@ -45,6 +43,13 @@ async function salvage(seed: number, damage: (bytes: Buffer, at: number) => void
       { kind: 'hard', hard },
     ]);
   }
+  return { disk, sidecar, options };
+}
+
+/** Damages a segment. For odd seeds, a start then cuts the log. */
+async function salvage(seed: number, damage: (bytes: Buffer, at: number) => void) {
+  const random = new SeededRandom(seed);
+  const { disk, sidecar, options } = await writeLog();
   const names = await disk.list();
   const name = names[random.below(names.length)] ?? '';
   const bytes = Buffer.from(await disk.read(name));
@@ -74,4 +79,24 @@ test('other damage loses only its own entries, brings no replaced one back, and 
     expect(log.entries.length).toBeGreaterThanOrEqual(16);
     expect(log.isEndUnknown).toBe(log.entries.at(-1)?.index !== 20);
   }
+});
+
+test('a segment that was set aside earlier does not hide a cut', async () => {
+  const { disk, sidecar, options } = await writeLog();
+  const [first = '', ...later] = [...(await disk.list())].sort();
+  await disk.rename(first, `${first}.damaged`);
+  await disk.remove(later.at(-1) ?? '');
+  await options.onDamage();
+  expect(await salvageLog(disk, sidecar, identity)).toMatchObject({ isEndUnknown: true });
+});
+
+test('more damage in a segment does not replace its first copy', async () => {
+  const { disk, sidecar, options } = await writeLog();
+  const [name = ''] = [...(await disk.list())].sort();
+  for (const at of [450, 40]) {
+    const bytes = Buffer.from(await disk.read(name));
+    await disk.overwrite(name, bytes.fill(bytes.readUInt8(at) ^ 1, at, at + 1));
+    await RaftLog.open(options);
+  }
+  expect((await salvageLog(disk, sidecar, identity)).entries).toEqual(expected);
 });

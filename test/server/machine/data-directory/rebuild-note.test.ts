@@ -8,7 +8,7 @@ import {
   rebuildDone,
   wantRebuild,
 } from '../../../../src/server/machine/data-directory/rebuild-note.ts';
-import { tempDirectory } from '../../../store/harness.ts';
+import { commandAt, members, open, put, tempDirectory } from '../../../store/harness.ts';
 
 const corrupt = new StrongroomError('store.corrupt', 'The state is damaged');
 const at = (nowMs: number) => ({ ...systemClock, wallMs: () => nowMs });
@@ -38,8 +38,13 @@ describe('rebuilding a state', () => {
   it('keeps the old state until its replacement has caught up', async () => {
     await using directory = await tempDirectory();
     const { path } = directory;
-    const putAside = async (content: string) => {
+    const putAside = async (content: string, applied = 0) => {
       await mkdir(join(path, 'state'));
+      for (let index = 1; index <= applied; index++) {
+        await using store = await open(join(path, 'state'));
+        store.apply([commandAt(index, { reads: [], writes: [put('key', content)] })], members);
+        await store.persist(store.applied().index);
+      }
       await writeFile(join(path, 'state', 'content'), content);
       expect(await wantRebuild(path, corrupt, systemClock)).toBe(true);
       const note = await readRebuildNote(path);
@@ -48,8 +53,13 @@ describe('rebuilding a state', () => {
       return readFile(join(path, 'state.damaged', 'content'), 'utf8');
     };
     expect(await putAside('all')).toBe('all');
-    expect(await putAside('all and more')).toBe('all');
-    expect(await putAside('less')).toBe('all');
+    await putAside('large'.repeat(20_000), 1);
+    expect(await putAside('all and more', 2)).toBe('all');
+    expect(await putAside('less'.repeat(20_000), 1)).toBe('all');
+    await putAside('unknown');
+    expect(await readFile(join(path, 'state.damaged.unfinished.2', 'content'), 'utf8')).toBe(
+      'unknown',
+    );
     // A crash after the move repeats this step.
     await quarantineState(path, { phase: 'wanted', because: '', atMs: [] });
     expect(await readFile(join(path, 'state.damaged.unfinished', 'content'), 'utf8')).toBe(

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { utf8Text } from '../../../lib/index.ts';
-import type { SystemRecords } from '../records/system-records.ts';
+import type { SystemRecords } from './system-records.ts';
 
 export const SALVAGE_RECORD = 'integrity/salvage';
 
