@@ -90,7 +90,11 @@ async function withWrongBytes(turn: Turn, move: Move): Promise<void> {
   if (isRunning) {
     turn.note(`${victim.name} is damaged while it runs`);
     await victim.signal('SIGSTOP');
-    await damageFiles(turn, areas).finally(() => victim.signal('SIGCONT'));
+    try {
+      await damageFiles(turn, areas);
+    } finally {
+      await victim.signal('SIGCONT');
+    }
     await checkNode(turn, victim, CIPHERTEXTS_A_ROUND);
   }
   // A node reads most files only when it starts, and no damage may wait there for that of the next node.

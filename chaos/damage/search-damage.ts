@@ -38,7 +38,12 @@ export async function searchDamage(options: DamageOptions): Promise<SeedResult> 
   });
   const disks = new Map<string, LoopDisk>();
   const local = await startCluster(options, healPlan, disks);
-  const result = await searchOn(local, disks, options).finally(() => local[Symbol.asyncDispose]());
+  let result: SeedResult;
+  try {
+    result = await searchOn(local, disks, options);
+  } finally {
+    await local[Symbol.asyncDispose]();
+  }
   for (const id of ['processes', 'folder', ...local.nodes.map(({ dataDir }) => dataDir)])
     healPlan.remove(id);
   healPlan.done();

@@ -58,6 +58,7 @@ export const ESSENTIAL = {
     'test/system/data-directory.',
     'test/system/integrity.',
     'test/system/old-records.',
+    'test/system/salvage.',
   ],
   seals: [
     'test/hsm/failures.',

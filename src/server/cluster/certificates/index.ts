@@ -34,5 +34,5 @@ export {
 export { caAt, chainOf, checkPinnedCa, fetchPinnedCa } from './pinned-ca.ts';
 export { type CertificateRequest, checkRequest, createCertificateRequest } from './request.ts';
 export { selfSigned } from './self-signed.ts';
-export { loadNodeTls, type NodeTls, saveNodeTls, tlsPaths } from './tls-store.ts';
+export { loadNodeTls, type NodeTls, tlsPaths } from './tls-store.ts';
 export { certificatesIn, issuerAmong, issuerFirst } from './trusted.ts';

@@ -1,6 +1,5 @@
-import { mkdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeWithSpare } from '../../machine/data-directory/spare-files.ts';
 
 /** The certificate and key that a node shows in TLS, and the CAs that it trusts. PEM. */
 export interface NodeTls {
@@ -8,8 +7,6 @@ export interface NodeTls {
   readonly privateKeyPem: string;
   readonly caPem: string;
 }
-
-const FOLDER_MODE = 0o700;
 
 /**
  * The paths of a node's TLS files: `ca.pem` for clients, `node.pem` with certificate and key, and `temporary.pem` for
@@ -35,18 +32,6 @@ export async function loadNodeTls(dataDir: string): Promise<NodeTls | undefined>
   const certificatePem = block(node, 'CERTIFICATE');
   if (privateKeyPem === undefined || certificatePem === undefined) return undefined;
   return { certificatePem, privateKeyPem, caPem };
-}
-
-/**
- * Saves the node's TLS files so that they survive a power cut. Certificate and key are in one file, so that an
- * interrupted renewal never leaves one without the other.
- */
-export async function saveNodeTls(dataDir: string, tls: NodeTls): Promise<void> {
-  const paths = tlsPaths(dataDir);
-  await mkdir(paths.folder, { recursive: true, mode: FOLDER_MODE });
-  await writeWithSpare(dataDir, 'tls/ca.pem', tls.caPem);
-  const node = `${tls.privateKeyPem.trim()}\n${tls.certificatePem.trim()}\n`;
-  await writeWithSpare(dataDir, 'tls/node.pem', node);
 }
 
 async function readIfThere(path: string): Promise<string | undefined> {

@@ -7,12 +7,12 @@ import {
   issuerFirst,
   isValidAt,
   type NodeTls,
-  saveNodeTls,
 } from '../../cluster/certificates/index.ts';
 import type { ClusterParts } from '../../cluster/needs.ts';
 import type { KeyProof } from '../../cluster/peers/key-proof.ts';
 import type { PeerRequest } from '../../cluster/peers/peer-request.ts';
 import { type Authority, readAuthority, trustedOf } from '../../cluster/records/authority.ts';
+import { saveNodeTls } from '../../cluster/records/save-node-tls.ts';
 import type { NodeConfig } from '../../config/index.ts';
 
 export interface AuthorityFollowerDeps extends Pick<ClusterParts, 'records' | 'peers' | 'log'> {

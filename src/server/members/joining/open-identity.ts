@@ -17,7 +17,6 @@ import {
   loadNodeTls,
   type NodeTls,
   namesForHosts,
-  saveNodeTls,
 } from '../../cluster/certificates/index.ts';
 import { requireEmptySidecar } from '../../cluster/consensus/sidecar.ts';
 import { caKeyFile } from '../../cluster/records/ca-key.ts';
@@ -29,6 +28,7 @@ import {
   readIdentity,
   writeIdentity,
 } from '../../cluster/records/identity.ts';
+import { saveNodeTls } from '../../cluster/records/save-node-tls.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import { founds } from './found-or-join.ts';
 import { joinCluster } from './join-cluster.ts';

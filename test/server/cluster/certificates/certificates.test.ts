@@ -17,10 +17,10 @@ import {
   issueNodeCertificate,
   loadNodeTls,
   parseNodeUri,
-  saveNodeTls,
   shouldRenew,
   tlsPaths,
 } from '../../../../src/server/cluster/certificates/index.ts';
+import { saveNodeTls } from '../../../../src/server/cluster/records/save-node-tls.ts';
 import { temporaryFolder } from '../../../harness/temporary-folder.ts';
 
 const DAY_MS = 24 * 3600 * 1000;

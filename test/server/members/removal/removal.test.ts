@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { auditSeed } from '../../../../src/server/audit/heads/head-signer.ts';
-import { saveNodeTls } from '../../../../src/server/cluster/certificates/index.ts';
+import { saveNodeTls } from '../../../../src/server/cluster/records/save-node-tls.ts';
 import { openJoinRequest } from '../../../../src/server/members/joining/join-request.ts';
 import { refuseRetired, retire } from '../../../../src/server/members/removal/removal.ts';
 import { temporaryFolder } from '../../../harness/temporary-folder.ts';
