@@ -71,6 +71,8 @@ describe('a node with a damaged state', () => {
     await write(0, 60, 20_000);
     for (const id of [1, 2]) await untilLogWasCut(cluster.node(id));
     await Promise.all(cluster.nodes.map((node) => node.stop('SIGKILL')));
+    // The founder knows the others only from this file.
+    await writeFile(join(cluster.node(1).dataDir, 'contacts.json'), Buffer.alloc(64));
     // One can't be opened, and the other opens as if it had always been empty.
     await damageState(cluster.node(1), /^MANIFEST/);
     await damageState(cluster.node(2), /^(?:MANIFEST|CURRENT|LOCK|\d+\.)/, 'remove');

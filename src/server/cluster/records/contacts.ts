@@ -1,10 +1,6 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import * as z from 'zod';
-import { writeAtomically } from '../../../lib/index.ts';
+import { readWithSpare, writeWithSpare } from '../../machine/data-directory/spare-files.ts';
 import { type Member, memberSchema } from './member.ts';
-
-const file = (dataDir: string) => join(dataDir, 'contacts.json');
 
 /**
  * The members that this node knew last. They are stored outside of its state, so that it can find the others after it
@@ -16,12 +12,12 @@ export async function readContacts(dataDir: string): Promise<readonly Member[] |
     return z
       .array(memberSchema)
       .min(1)
-      .parse(JSON.parse(await readFile(file(dataDir), 'utf8')));
+      .parse(JSON.parse(await readWithSpare(dataDir, 'contacts.json')));
   } catch {
     return undefined;
   }
 }
 
 export async function writeContacts(dataDir: string, members: readonly Member[]): Promise<void> {
-  await writeAtomically(file(dataDir), `${JSON.stringify(members)}\n`, 0o600);
+  await writeWithSpare(dataDir, 'contacts.json', `${JSON.stringify(members)}\n`);
 }

@@ -13,6 +13,7 @@ import type { Logger } from '../../../lib/telemetry/index.ts';
 const MODES = {
   'format.json': 0o644,
   'identity.json': 0o600,
+  'contacts.json': 0o600,
   'audit-signing.key': 0o600,
   'tls/ca.pem': 0o644,
   'tls/node.pem': 0o600,
