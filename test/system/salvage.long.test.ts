@@ -243,7 +243,7 @@ test.each([
     });
     expect(await salvage(cluster, 3, '--last-copy')).toMatchObject({ status: 0 });
     for (const [name, bytes] of await filesIn(join(node.dataDir, 'state')))
-      if (name.endsWith('.log')) expect(bytes.includes('integrity/salvage')).toBe(false);
+      expect(name.endsWith('.log') && bytes.includes('integrity/salvage')).toBe(false);
     await node.start();
     await insist(() => client.kv.put('later', { a: 3 }), 'the others serve');
     expect((await recover(cluster, 3, '--yes')).text).toContain('may have an intact one');
