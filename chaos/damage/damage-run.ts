@@ -12,7 +12,7 @@ import type { Supervisor } from './supervisor.ts';
 
 const STREAM_MS = 30_000;
 
-/** What the search has done, over all its seeds. */
+/** The damages and events of all seeds of a search. */
 export interface Tally {
   readonly damages: Damage[];
   /** Rounds, stops, completed moves and exits, by name. */

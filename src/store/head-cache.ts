@@ -2,7 +2,7 @@ import type { KeyHash } from './key-hash.ts';
 import { type HashWords, KeyTable } from './key-table.ts';
 import { checksumOf } from './record-sums.ts';
 
-/** What applying needs to know about the record of one data key. */
+/** The fields of a data record that are needed to apply a transaction. */
 export interface Head {
   /** 0 if there is no record. */
   readonly revision: number;

@@ -4,7 +4,7 @@ import { HistorySum, RecordSums } from './record-sums.ts';
 /** Takes the sums of the records that a scan has found. @throws StrongroomError `store.corrupt` if they are wrong */
 export type CompareSums = (found: RecordSums) => void;
 
-/** What the records of a state must add up to, according to the entries that were applied. */
+/** The expected sums of the records of a state, according to the entries that were applied. */
 export class StateReference {
   /** While the origin is unknown, these have only the changes since the state was opened. */
   records: RecordSums;

@@ -87,7 +87,7 @@ export async function searchAudit(path: string, query: AuditQuery): Promise<Audi
   return found(0);
 }
 
-/** What a search has found in consecutive intact records. */
+/** The results of a search in consecutive intact records. */
 interface RunFinds {
   readonly first: number;
   readonly last: number;
