@@ -48,7 +48,7 @@ export class ServerFolder implements Disposable {
     execFileSync(program, all, {
       stdio: [input === undefined ? 'ignore' : 'pipe', 'ignore', 'pipe'],
       input,
-      env: { ...process.env, ...libraryEnvironment },
+      env: this.#environment(process.env),
     });
   }
 
@@ -60,13 +60,18 @@ export class ServerFolder implements Disposable {
     const [program, all] = this.#as(command, args);
     return spawn(program, all, {
       stdio: 'ignore',
-      env: { ...env, ...libraryEnvironment },
+      env: this.#environment(env),
       cwd: this.path,
     });
   }
 
   [Symbol.dispose](): void {
     rmSync(this.path, { recursive: true, force: true });
+  }
+
+  /** Each server has its own temporary folder, because a starting MariaDB deletes all temporary tables that it finds there. */
+  #environment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+    return { ...env, ...libraryEnvironment, TMPDIR: this.path };
   }
 
   #as(command: string, args: readonly string[]): [string, string[]] {
