@@ -18,8 +18,28 @@ test('each release has a section with its own number, its commit and its date', 
   expect(commits).toEqual(releases.toReversed());
   const numbers = [current, ...headings.map((one) => one.split(' ')[0])];
   expect([...new Set(numbers)]).toEqual(numbers);
-  // Steps under another heading would escape the check.
-  expect(changelog.match(/^###(?! (?:Upgrade steps|Changes)$).*/gm)).toBeNull();
+});
+
+test('each release has only the known headings, in their order', () => {
+  // Steps under another heading would also escape the check of their reasons.
+  const order = ['Security', 'Upgrade steps', 'Fixes', 'Changes', 'Additions'];
+  for (const section of changelog.split(/^## /m)) {
+    const headings: readonly string[] = section.match(/^###.*/gm) ?? [];
+    expect(headings).toEqual(
+      order.map((one) => `### ${one}`).filter((one) => headings.includes(one)),
+    );
+  }
+});
+
+test('no entry has a label in place of its heading', () => {
+  expect(changelog.match(/\b(?:Security|Fixed|Changed):.*/g)).toBeNull();
+});
+
+test('each security fix from 0.3.0 on names the hole, who is affected and what to do', () => {
+  const fixes = entriesUnder('Security', changelog).filter(({ version }) => !(version in released));
+  expect(fixes).not.toEqual([]);
+  for (const { entry } of fixes)
+    expect(entry).toMatch(/^- \*\*.+\*\*.*\n {2}- Affected: \S.+\n {2}- What to do: \S/s);
 });
 
 test('each new upgrade step has an entry in exceptions.ts that names the wrong result or the hole', () => {
@@ -66,15 +86,24 @@ function unexplainedSteps(text: string, reasons: readonly UpgradeStep[]): readon
   return stepsIn(text).filter((step) => !allowed.delete(step));
 }
 
-/** Every line under "Upgrade steps" that is not indented begins a step. */
 function stepsIn(text: string): readonly string[] {
+  return entriesUnder('Upgrade steps', text).map(({ version, entry }) =>
+    nameOf({ version, title: /^- \*\*(.+?)\.\*\*/.exec(entry)?.[1] ?? entry }),
+  );
+}
+
+/** Every line under the heading that is not indented begins an entry. */
+function entriesUnder(
+  heading: string,
+  text: string,
+): readonly { readonly version: string; readonly entry: string }[] {
   return text.split(/^## /m).flatMap((section) => {
     const [version = ''] = section.split(' ');
     return section
       .split(/^### /m)
-      .filter((part) => part.startsWith('Upgrade steps'))
-      .flatMap((part) => part.match(/(?<=\n)\S.*/g) ?? [])
-      .map((line) => nameOf({ version, title: /^- \*\*(.+?)\.\*\*/.exec(line)?.[1] ?? line }));
+      .filter((part) => part.startsWith(heading))
+      .flatMap((part) => part.match(/(?<=\n)\S.*(?:\n .*)*/g) ?? [])
+      .map((entry) => ({ version, entry }));
   });
 }
 
