@@ -1,4 +1,4 @@
-/** `npm run bench -- PROGRAM`: every measurement in `docs/guides/operations/performance.md`. */
+/** `npm run bench -- PROGRAM`: every measurement in `docs/contributing/benchmarks.md`. */
 import { runNamed } from '../scripts/run-named.ts';
 
 const about = {

@@ -1,5 +1,5 @@
 // Compares three of our voters with three running nodes of OpenBao, both with TLS and an audit log: memory, requests,
-// the time of a command, and tenants. It prints the table of `docs/guides/operations/performance.md`, and takes a quarter of an hour.
+// the time of a command, and tenants. It prints the table of `docs/contributing/benchmarks.md`, and takes a quarter of an hour.
 // The floor is a bare Node process with the same I/O, but without peers, encryption or policies.
 //
 //   OPENBAO_TOKEN=... npm run bench -- openbao --url https://127.0.0.1:8200 --ca ca.pem --pid PID --program bao
