@@ -61,8 +61,7 @@ export function createProgram(io: CliIo, outcome: Outcome, args?: readonly strin
     if (words.length > 1 && args?.some((arg) => names.includes(arg)) === false) continue;
     const group = groups.get(words.slice(0, -1).join(' '));
     invariant(group !== undefined, 'write the command after its group', { typed });
-    const command = commandOf(words.at(-1) ?? '', row);
-    if (group === program) command.helpGroup(headingOf(typed));
+    const command = commandOf(words.at(-1) ?? '', row).helpGroup(headingOf(typed));
     groups.set(typed, command);
     group.addCommand(command, { isDefault: row.isDefault === true });
     if (!('run' in row || 'operation' in row || 'start' in row)) continue;

@@ -96,6 +96,12 @@ describe('the command line', () => {
       expect(out).toMatch(new RegExp(`^ {2}${path.split(' ')[1] ?? ''}\\b`, 'm'));
   });
 
+  it('groups the commands of operator by task', async () => {
+    const { out } = await run(['operator', '--help']);
+    expect(out).not.toContain('\nCommands:');
+    expect(out).toMatch(/^Back up and restore:\n {2}backup /m);
+  });
+
   it('gives hints only for codes that exist', () => {
     for (const code of Object.keys(hints)) expect(errorTable).toHaveProperty([code]);
   });

@@ -29,7 +29,7 @@ import { loginCommand } from './login.ts';
 import { mcpCommand } from './mcp.ts';
 import { authCommands, secretsCommands } from './mounts.ts';
 import { namespaceCommands } from './namespace.ts';
-import { operatorCommands } from './operator/index.ts';
+import { operatorCommands, operatorSections } from './operator/index.ts';
 import { pathCommands } from './path.ts';
 import { pkiCommands } from './pki.ts';
 import { pluginCommands } from './plugin.ts';
@@ -85,52 +85,42 @@ const sections: Readonly<Record<string, readonly CommandTable[]>> = {
     statusCommand,
   ],
   'Try it on this machine:': [upCommands],
-  'Logins, keys and certificates:': [
+  'Get credentials, keys and certificates:': [
     databaseCommands,
     pkiCommands,
     sshCommands,
     transitCommands,
     kmipCommands,
+    leaseCommands,
     rotationCommands,
   ],
-  'Any path of the API:': [pathCommands],
-  'Secrets for programs:': [
+  'Deliver secrets to programs:': [
     agentCommand,
-    brokerCommands,
-    mcpCommand,
     kubernetesCommands,
     lambdaLayerCommands,
+    brokerCommands,
+    mcpCommand,
     watchCommand,
     driftCommands,
   ],
-  'Owners and leaks:': [inventoryCommand, scanCommand, leakedCommand, leaverCommand],
-  'Permissions:': [
+  'Manage logins and permissions:': [
+    authCommands,
     policyCommands,
     tokenCommands,
-    leaseCommands,
-    authCommands,
     identityCommands,
     approvalCommands,
     emergencyCommands,
   ],
-  'The cluster:': [
-    operatorCommands,
-    doctorCommand,
-    topCommand,
-    auditCommands,
-    secretsCommands,
-    pluginCommands,
-    namespaceCommands,
+  'Manage engines and tenants:': [secretsCommands, pluginCommands, namespaceCommands],
+  'Find and stop leaks:': [inventoryCommand, scanCommand, leakedCommand, leaverCommand],
+  'Undo a mistake (one secret: "kv undelete", "kv rollback"; all data: "operator snapshot"):': [
     deletedCommands,
-    importCommands,
-    exportCommand,
-    exportCommands,
     restoreCommands,
-    setupCommand,
-    serverCommand,
-    ceremonyCommands,
-    chaosCommands,
   ],
+  'Run and back up a cluster:': [setupCommand, serverCommand, operatorCommands, ceremonyCommands],
+  'Check a cluster:': [doctorCommand, topCommand, auditCommands, chaosCommands],
+  'Move data in or out:': [importCommands, exportCommand, exportCommands],
+  'Call any path of the API:': [pathCommands],
   'This program:': [printCommands, programCommands, versionCommand, unsupportedCommands],
 };
 
@@ -144,11 +134,8 @@ export const strongroomCommands: ReadonlyMap<string, StrongroomRow> = new Map(
   commands.filter((command): command is [string, StrongroomRow] => 'about' in command[1]),
 );
 
-/** Returns the heading above a command or group in the program's help. */
+/** Returns the heading above a command in the help of the program or of `operator`; "" for other commands. */
 export function headingOf(name: string): string {
-  return (
-    Object.keys(sections).find((candidate) =>
-      sections[candidate]?.some((table) => name in table),
-    ) ?? ''
-  );
+  const candidates = Object.entries([sections, operatorSections][name.split(' ').length - 1] ?? {});
+  return candidates.find(([, tables]) => tables.some((table) => name in table))?.[0] ?? '';
 }

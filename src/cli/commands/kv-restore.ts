@@ -15,7 +15,7 @@ import { SOURCE, snapshotAt, snapshotTools } from './operator/snapshot.ts';
 
 export const kvRestoreCommand: CommandTable = {
   'kv restore': {
-    about: 'restore a secret or a folder from a backup, as new versions',
+    about: 'write secrets from a backup as new versions, even over rotated values',
     args: { '<path>': 'MOUNT/PATH, or MOUNT/FOLDER/ for everything in it' },
     flags: {
       '--from <file>': flag.text(SOURCE, { isRequired: true }),

@@ -9,7 +9,7 @@ const revoked = {
 };
 
 export const restoreCommands: CommandTable = {
-  restore: { about: 'restore one item from a backup while the cluster serves' },
+  restore: { about: 'restore one secret, key, policy, mount or namespace from a backup' },
   ...command('mount', 'a secrets engine', 'its path', { ...destroyed, ...revoked }),
   ...command('auth', 'an auth method', 'its path below auth/', revoked),
   ...command('namespace', 'a namespace and those inside it', 'its path', {
@@ -17,7 +17,12 @@ export const restoreCommands: CommandTable = {
     ...revoked,
   }),
   ...command('key', 'a key of an engine', 'MOUNT/NAME, or its path in policies', revoked),
-  ...command('secret', 'a KV secret or folder', 'MOUNT/PATH, or MOUNT/FOLDER/', destroyed),
+  ...command(
+    'secret',
+    'KV secrets, except rotated values',
+    'MOUNT/PATH, or MOUNT/FOLDER/',
+    destroyed,
+  ),
   ...command('policy', 'a policy', 'its name'),
   'restore release': {
     about: 'let a restored copy of a mount rotate passwords, once its original is gone',

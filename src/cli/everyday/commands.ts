@@ -11,5 +11,5 @@ export const strongroomCommands: ReadonlyMap<string, StrongroomRow> = new Map(
   ),
 );
 
-/** Headings are only in the help of the whole program, which this bundle never prints. */
+/** Headings are only in the help of the whole program and of `operator`, which this bundle never prints. */
 export const headingOf = (): string => '';

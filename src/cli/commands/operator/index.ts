@@ -26,31 +26,7 @@ import { snapshotCommands } from './snapshot.ts';
 import { switchRegionCommand } from './switch-region.ts';
 import { verifyCommand } from './verify.ts';
 
-export const operatorCommands: CommandTable = {
-  operator: { about: 'operate the cluster' },
-  ...sealCommands,
-  ...membersCommands,
-  ...snapshotCommands('operator'),
-  ...backupCommand,
-  ...damagedCommands,
-  ...scrubCommand,
-  ...verifyCommand,
-  ...consistencyCommands,
-  ...rotateCommands,
-  ...compromiseCommands,
-  ...slotCommands,
-  ...generateRootCommand,
-  ...dualControlCommands,
-  ...consentCommand,
-  ...recoverCommand,
-  ...salvageCommand,
-  ...declareGoneCommand,
-  ...regionsCommands,
-  ...checkHsmCommand,
-  ...switchRegionCommand,
-  ...raftCommands,
-  ...autopilotCommands,
-  ...rekeyCommands,
+const keyStatusCommand: CommandTable = {
   'operator key-status': {
     about: 'show the version of the data key and the id of the root key',
     operation: 'seal.status',
@@ -62,6 +38,9 @@ export const operatorCommands: CommandTable = {
       run: onDemand('keyStatus'),
     }),
   },
+};
+
+const clusterCommands: CommandTable = {
   'operator usage': vaultOnly({
     about: 'count the active clients of each namespace',
     flags: {
@@ -104,3 +83,20 @@ export const operatorCommands: CommandTable = {
     }),
   },
 };
+
+/** The commands below the headings of `operator --help`. */
+export const operatorSections: Readonly<Record<string, readonly CommandTable[]>> = {
+  'Seal and unseal:': [sealCommands, slotCommands, checkHsmCommand],
+  'Back up and restore:': [backupCommand, snapshotCommands('operator')],
+  'Manage and upgrade nodes:': [membersCommands, clusterCommands, raftCommands, autopilotCommands],
+  'Manage regions:': [regionsCommands, consistencyCommands, switchRegionCommand],
+  'Replace keys:': [keyStatusCommand, rotateCommands, rekeyCommands, compromiseCommands],
+  'Act with custodians:': [dualControlCommands, consentCommand, generateRootCommand],
+  'Check and erase stored data:': [verifyCommand, damagedCommands, scrubCommand],
+  'Recover from lost nodes:': [recoverCommand, salvageCommand, declareGoneCommand],
+};
+
+export const operatorCommands: CommandTable = Object.assign(
+  { operator: { about: 'unseal, back up and restore the cluster; manage its nodes and keys' } },
+  ...Object.values(operatorSections).flat(),
+);
