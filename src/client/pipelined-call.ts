@@ -122,7 +122,7 @@ export class PipelinedCall {
   #takesAge: boolean;
   /** Whether the node accepts the field with the name of a forwarded request's client. */
   #takesConsumer = false;
-  /** Whether it accepts that client's region. Every node that does also accepts the name. */
+  /** Whether the node accepts the field with the region of a forwarded request's client. Implies `#takesConsumer`. */
   #takesRegion = false;
   /** Whether the node accepts the field with a call's trace context. */
   #takesTrace = false;

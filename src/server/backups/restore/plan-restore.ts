@@ -83,7 +83,7 @@ export function refusalOf(
   const interrupted = interruptedRestore(deps.store);
   if (interrupted?.revivesTokens === true && !revivesTokens)
     return 'Cannot continue without --revive-tokens: the interrupted restore may already have erased which tokens were revoked';
-  // A repeat has no choice of tokens, and its own may have expired meanwhile.
+  // Repeating an interrupted restore skips this check, because it needs the first attempt's token, which may have expired.
   if (interrupted === undefined && !revivesTokens && !outlasts(deps, source.store, token))
     return 'Cannot restore: your own token would be gone afterwards, because it is newer than the snapshot or has limited uses; use another, or restore with --revive-tokens, which brings back every token of the snapshot, including those revoked since';
   if (carriesForward && copy === undefined)
