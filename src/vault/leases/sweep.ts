@@ -56,7 +56,7 @@ export function sweepOperation(
 ): Operation {
   return defineOperation({
     name: `${engine}.sweep`,
-    summary: 'Compares the accounts at a server with the leases of the mount',
+    summary: 'Compares accounts with leases; `remove` deletes those that lack a counterpart',
     pathTemplate: '{mount}/sweep',
     capability: 'update',
     engine,

@@ -285,9 +285,8 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     deleteRefusal = () => undefined,
   }: OtherOptions<Stored>): Operation {
     const { path, request, answers } = this.#options;
-    const more = path.startsWith('auth/{mount}/')
-      ? '; tokens that it issued can no longer be renewed'
-      : ', if it exists';
+    const isLoginRole = path.startsWith('auth/{mount}/') && this.#noun === 'role';
+    const more = isLoginRole ? '; its tokens can no longer be renewed' : ', if it exists';
     const response: MessageSpec =
       answers?.delete ?? (missedBy === undefined ? { revision } : { revision, warnings });
     const operation = defineOperation({

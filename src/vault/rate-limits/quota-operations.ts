@@ -76,7 +76,7 @@ function settingsOperations(): readonly Operation[] {
     defineOperation({
       ...shared,
       name: 'cluster.putQuotaSettings',
-      summary: 'Changes these settings; omitted fields keep their values',
+      summary: 'Changes the general settings for quotas; omitted fields keep their values',
       capability: 'update',
       request: messages.putSettingsRequest,
       response: messages.change,

@@ -233,7 +233,7 @@ function destructions(): readonly Operation[] {
     }),
     defineOperation({
       name: 'approle.destroySecretIdAccessor',
-      summary: 'Shows the properties of a secret id, by its accessor',
+      summary: 'Revokes a secret id, by its accessor',
       pathTemplate: `${ROLE}/secret-id-accessor/destroy`,
       capability: 'update',
       auth,

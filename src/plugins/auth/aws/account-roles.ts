@@ -58,7 +58,7 @@ export function accountRoleOperations(): readonly Operation[] {
       return role;
     },
   });
-  return [put, ...accountRoles.others()];
+  return [put, ...accountRoles.others({ delete: 'Removes the role for another AWS account' })];
 }
 
 /**

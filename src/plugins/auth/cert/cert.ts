@@ -234,7 +234,7 @@ function fingerprint(der: Uint8Array): string {
 const config = mountConfig<CertConfig>({
   auth,
   kind: kinds.config,
-  summaries: ['The settings for checking certificates', 'The settings for checking certificates'],
+  summaries: ['Sets how certificates are checked', 'Shows how certificates are checked'],
   fields: {
     disableBinding: {
       type: 'bool',

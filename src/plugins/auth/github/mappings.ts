@@ -91,7 +91,7 @@ export function mappingOperations(): readonly Operation[] {
         },
       },
     }),
-    named.delete({}),
+    named.delete({ delete: `Deletes the mapping of a ${what.toLowerCase()} to policies` }),
     named.list({}),
   ]);
 }

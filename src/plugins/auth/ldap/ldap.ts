@@ -90,9 +90,9 @@ export function ldap(isLenient = false, allowAddresses = new Networks([])): Plug
       ...configOperations(rules),
       testOperation(rules),
       put('User', users),
-      ...users.others(),
+      ...users.others({ delete: 'Deletes the mapping of a user to policies and groups' }),
       put('Group', groups),
-      ...groups.others(),
+      ...groups.others({ delete: 'Deletes the mapping of a group to policies' }),
     ],
     errors: {
       'ldap.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },

@@ -121,10 +121,7 @@ export function issuingKeys(
   return (['read', 'update'] as const).map((capability) =>
     defineOperation({
       name: `gcpcredentials.${capability === 'read' ? 'issue' : 'post'}${what}`,
-      summary:
-        capability === 'read'
-          ? 'Issues a key of a service account, which is deleted with its lease'
-          : 'Issues a key of a service account, for clients that send their parameters in a write',
+      summary: `Issues a leased key for the ${folder.replace('-', ' ')}${capability === 'read' ? '' : ', by a write'}`,
       pathTemplate: `{mount}/${folder}/{name}/key`,
       http: { timeoutMs: slowCloud.requestMs },
       capability,

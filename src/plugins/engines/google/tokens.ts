@@ -59,10 +59,7 @@ export function issuingTokens(
   return (['read', 'update'] as const).map((capability) =>
     defineOperation({
       name: `gcpcredentials.${capability === 'read' ? 'issue' : 'post'}${what}`,
-      summary:
-        capability === 'read'
-          ? 'Issues an access token for a service account of Google'
-          : 'Issues an access token, for clients that write to this path',
+      summary: `Issues an access token for the ${folder.replace('-', ' ')}${capability === 'read' ? '' : ', by a write'}`,
       pathTemplate: `{mount}/${folder}/{name}/token`,
       capability,
       engine: 'gcpcredentials',

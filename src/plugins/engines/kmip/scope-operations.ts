@@ -96,7 +96,7 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
     defineOperation({
       ...atScope,
       name: 'kmip.deleteScope',
-      summary: 'Deletes a scope with its roles and credentials',
+      summary: 'Deletes a scope with its roles, credentials and objects; keys need `force`',
       capability: 'delete',
       request: { ...inScope, force: flag('Also destroy its objects') },
       run: {

@@ -18,7 +18,7 @@ export const origins = new Origins(ORIGIN);
 /** Imports a secret without versions. It needs no `sudo`, because there is no history to forge. */
 export const importPlain = defineOperation({
   name: 'kv1.import',
-  summary: 'Imports a secret from another vault',
+  summary: 'Imports a secret from another vault, or removes an imported one',
   pathTemplate: '{mount}/{path}',
   capability: 'update',
   engine: 'kv1',

@@ -164,7 +164,7 @@ function isHostOf({ cidrList, excludeCidrList }: Role, address: string): boolean
 function verify(): Operation {
   return defineOperation({
     name: 'ssh.verifyPassword',
-    summary: 'Checks a one-time password, and returns its user and host',
+    summary: 'Uses up a one-time password, and returns its user and host',
     pathTemplate: '{mount}/verify',
     engine: 'ssh',
     access: 'anonymous',

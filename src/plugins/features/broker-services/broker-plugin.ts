@@ -61,7 +61,7 @@ export function brokerPlugin(deliveries: DeliveryListener | undefined): Plugin {
     about: 'Services that programs use without seeing the credentials.',
     operations: [
       services.put({
-        summary: 'Describes a service whose credential programs can use without seeing it',
+        summary: 'Defines a service whose credential programs can use without seeing it',
         requestFields: {
           ...serviceFields,
           template: {

@@ -90,7 +90,7 @@ function changeOperations(core: VaultCore, keeper: ListKeeper): readonly Operati
     defineOperation({
       ...shared,
       name: 'compromise.dismiss',
-      summary: 'Takes items off the list without replacing them',
+      summary: 'Takes leaked items off the list without replacing them, or puts them back',
       pathTemplate: 'sys/compromise/dismiss',
       capability: 'update',
       request: {

@@ -96,7 +96,7 @@ export function driftPlugin(deliveries: DeliveryListener | undefined): Plugin {
       }),
       defineOperation({
         name: 'drift.forget',
-        summary: 'Removes a program that no longer reads a secret',
+        summary: 'Deletes the record that a program has a secret',
         pathTemplate: PATH,
         capability: 'delete',
         request: messages.forgetRequest,

@@ -195,7 +195,7 @@ function step(deps: RestoreDeps, sessions: Sessions): Operation {
   return defineOperation({
     ...face,
     name: 'restore.step',
-    summary: 'Does the next part of the work, and returns its results',
+    summary: 'Restores or previews the next part of the item, and returns the results',
     pathTemplate: 'sys/restore/step',
     request: { session: id, number: { type: 'uint32', about: 'Counts the steps, from 1' } },
     response: progress,

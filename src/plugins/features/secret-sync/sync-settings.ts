@@ -40,7 +40,7 @@ export function settingOperations(changed: () => void): readonly Operation[] {
     defineOperation({
       ...shared,
       name,
-      summary: 'Pauses or resumes secret sync',
+      summary: `Pauses or resumes secret sync${capability === 'patch' ? ', by a patch' : ''}`,
       capability,
       request: changeOf(fields),
       response: { revision, ...fields },

@@ -35,7 +35,7 @@ function methodOperations(): readonly Operation[] {
   const put = (operation: string, pathTemplate: string, http: OperationFace['http'] = {}) =>
     defineOperation({
       name: operation,
-      summary: 'Creates a one-time password method, or changes one',
+      summary: `Creates or changes a one-time password method${pathTemplate === METHODS ? '' : ', by its id'}`,
       pathTemplate,
       alsoAt: [METHODS, `${METHODS}/{id}`],
       capability: 'update',

@@ -41,7 +41,7 @@ const request = message('KvImportRequest', {
  */
 export const importOperation = defineOperation({
   name: 'kv.import',
-  summary: 'Imports a secret with its history from another vault',
+  summary: 'Imports a secret with its history from another vault, or removes an imported one',
   pathTemplate: '{mount}/import/{path}',
   capability: 'update',
   needsSudo: () => true,

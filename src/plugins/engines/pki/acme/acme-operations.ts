@@ -118,7 +118,10 @@ export function acmeOperations(memory: Memory): readonly Operation[] {
       ],
       getCertificate,
     ),
-    request(['acmeAuthorization', 'authorization/{id}', 'Shows an authorization'], authorization),
+    request(
+      ['acmeAuthorization', 'authorization/{id}', 'Shows or deactivates an authorization'],
+      authorization,
+    ),
     request(
       ['acmeChallenge', 'challenge/{id}/{part}', 'Requests the validation of a challenge'],
       challenge,
@@ -178,7 +181,7 @@ const openOperations: readonly Operation[] = [
     ...shared,
     ...inEachDirectory('directory', { rawAnswer }),
     name: 'pki.acmeDirectory',
-    summary: 'The ACME directory, which clients read first',
+    summary: 'Returns the ACME directory, which clients read first',
     capability: 'read',
     request: { mount, ...directoryFields },
     run: {

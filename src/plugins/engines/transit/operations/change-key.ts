@@ -71,7 +71,7 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
   }),
   defineOperation({
     ...face('trimKey', 'trim'),
-    summary: 'Deletes old versions of a key permanently',
+    summary: 'Deletes old versions of a key, which are destroyed after the waiting time',
     request: {
       ...keyFields,
       minAvailableVersion: { type: 'uint32', about: 'The oldest version to keep' },

@@ -52,7 +52,7 @@ interface KeyMaterial {
 export const importOperations = (prepare: PrepareUse): readonly Operation[] => [
   defineOperation({
     name: 'transit.getWrappingKey',
-    summary: 'Returns the public key for wrapping keys before an import',
+    summary: 'Returns the public key for wrapping imports, and creates it the first time',
     pathTemplate: '{mount}/wrapping_key',
     capability: 'read',
     engine: ENGINE,

@@ -94,7 +94,7 @@ function read(): Operation {
 function remove(): Operation {
   return keys.delete({
     delete:
-      'Deletes a key with all versions, if this is allowed; everything it has encrypted is lost',
+      'Deletes a key with all versions, if this is allowed; after the waiting time, everything it has encrypted is lost',
     dropped(c, name, { mayDelete = false }) {
       if (!mayDelete) throw refused('delete', 'deletion is not allowed for this key');
       dropVersions(c, name);
