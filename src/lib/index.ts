@@ -130,6 +130,7 @@ export {
 } from './program-version.ts';
 export { newUuid, type Random, randomLetters, SeededRandom, SystemRandom } from './random.ts';
 export { type OnBack, ReachabilityProbes } from './reachability-probes.ts';
+export { isReadFault, readAroundFaults } from './read-around-faults.ts';
 export { RecentCache } from './recent-cache.ts';
 export { RequestPace } from './request-pace.ts';
 export { responseText } from './response-text.ts';

@@ -8,7 +8,13 @@ export type { FolderRules } from './folder-rules.ts';
 export { historyLimits, transactionLimits } from './limits.ts';
 export { type OpenStoreOptions, openStore } from './open-store.ts';
 export { readAppliedIndex } from './salvage/remains.ts';
-export { type SalvagedState, type StateLoss, salvageState } from './salvage/salvage-state.ts';
+export { transactionIn } from './salvage/replay.ts';
+export {
+  type SalvagedState,
+  type SalvageStateOptions,
+  type StateLoss,
+  salvageState,
+} from './salvage/salvage-state.ts';
 export { ScanPace } from './scan-pace.ts';
 export { verifySnapshot } from './snapshot/read-snapshot.ts';
 export { type SnapshotPart, snapshotOf, snapshotParts } from './snapshot/snapshot-pieces.ts';

@@ -1,23 +1,29 @@
-import { cp, readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { cp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { SEALED_SPACE, systemKey } from '../../src/barrier/index.ts';
 import { systemClock } from '../../src/lib/index.ts';
 import { quietLogger } from '../../src/lib/telemetry/index.ts';
-import type { NodeId } from '../../src/raft/index.ts';
+import { type NodeId, nodeDisk, salvageLog } from '../../src/raft/index.ts';
 import { peerChannelCredentials } from '../../src/server/cluster/peers/peer-credentials.ts';
 import { PeerCalls } from '../../src/server/cluster/peers/peer-exchange.ts';
 import { PeerLinks } from '../../src/server/cluster/peers/peer-links.ts';
+import { RESTORING_RECORD } from '../../src/server/cluster/records/system-records.ts';
 import { DATA_FORMAT } from '../../src/server/machine/data-directory/format.ts';
 import { decodeCheckedData } from '../../src/store/codec/records.ts';
 import { dataKey, keySpaces } from '../../src/store/disk/key-spaces.ts';
+import { decodeTransaction } from '../../src/store/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { recover, writeOff } from '../harness/recover.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
+import { commit, open } from '../store/harness.ts';
 import { changedKeys, inDatabase, putBack, storedRecords } from '../store/state-files.ts';
 
 const SEALED = Buffer.of(keySpaces.data, SEALED_SPACE).toString('hex');
+const BAD_SECTOR = '<bad sector>';
 const run = (cluster: TestCluster, line: string) => strongroom(cluster, line.split(' '));
 const salvage = (cluster: TestCluster, node: number, ...flags: readonly string[]) =>
   strongroom(cluster, ['operator', 'salvage', '-c', cluster.node(node).configFile, ...flags]);
@@ -48,6 +54,27 @@ async function damage(folder: string, value: Uint8Array, change: (bytes: Buffer)
     change(bytes.subarray(bytes.indexOf(value)));
     await writeFile(join(folder, name), bytes);
   }
+}
+
+/** Builds a library with which reading `BAD_SECTOR` fails, and the log seems to have its own volume. */
+function failingDisk(): string {
+  const library = join(temporaryFolder(), 'failing-disk.so');
+  const input = `
+    #define _GNU_SOURCE
+    #include <errno.h>
+    #include <string.h>
+    #include <sys/syscall.h>
+    #include <unistd.h>
+    static ssize_t checked(void *to, ssize_t got) {
+      if (got <= 0 || !memmem(to, got, "${BAD_SECTOR}", ${BAD_SECTOR.length})) return got;
+      errno = EIO;
+      return -1;
+    }
+    ssize_t read(int fd, void *to, size_t n) { return checked(to, syscall(SYS_read, fd, to, n)); }
+    ssize_t pread64(int fd, void *to, size_t n, off64_t at) { return checked(to, syscall(SYS_pread64, fd, to, n, at)); }
+    int link(const char *from, const char *to) { errno = EXDEV; return -1; }`;
+  execFileSync('c++', ['-shared', '-fPIC', '-o', library, '-xc', '-'], { input });
+  return library;
 }
 
 /** Asks node 3 about its state, as node 2 would if it led. */
@@ -221,6 +248,104 @@ test('the writes behind damage in the log are saved, and the lost one has to be 
   await expect(
     client.call('kv.get', { mount: 'secret', path: 'lost' }, { consistency }),
   ).rejects.toMatchObject({ code: 'replication.unknown-revision' });
+});
+
+test('a node that is salvaged in the middle of a restore serves nothing until that is repeated', async () => {
+  await using cluster = await TestCluster.start({ voters: 1 });
+  const node = cluster.node(1);
+  const state = join(node.dataDir, 'state');
+  const file = join(temporaryFolder(), 'snapshot');
+  const client = await cluster.client();
+  const { revision } = await client.kv.put('db', { a: 1 });
+  const { token } = await client.call('token.create', {});
+  await run(cluster, `operator snapshot save ${file}`);
+  await client.call('token.revoke', { token });
+  const restore = ['operator', 'snapshot', 'restore', file, '--yes'];
+  expect(await strongroom(cluster, restore)).toMatchObject({ status: 0 });
+  const owner = { clusterId: node.ready.clusterId, groupId: 0, node: 1 as NodeId };
+  await node.stop();
+
+  // The last entry with the secret is the one that restores it.
+  const log = await nodeDisk(join(node.dataDir, 'log'));
+  const { entries } = await salvageLog(log, await nodeDisk(temporaryFolder()), owner);
+  const written = entries
+    .filter(({ index }) => index === revision)
+    .flatMap((entry) => decodeTransaction(entry.data).writes);
+  const values = written.flatMap((write) => (write.kind === 'put' ? [write.value] : []));
+  for (const [name, bytes] of await filesIn(join(node.dataDir, 'log'))) {
+    overwrite(bytes.subarray(Math.max(...values.map((value) => bytes.lastIndexOf(value)))));
+    await log.overwrite(name, bytes);
+  }
+  await rm(state, { recursive: true });
+  const expectFenced = async (risk: string) => {
+    const { status, out } = await salvage(cluster, 1, '--accept-risks');
+    expect(out).toContain(risk);
+    expect(out).toContain('has to be run again');
+    expect(status).toBe(0);
+    await node.start();
+    await eventually(
+      async () => /restore/.test((await run(cluster, 'status')).out),
+      'the node is fenced',
+    );
+  };
+  await expectFenced('A part of a restore is lost');
+
+  await node.stop();
+  await inDatabase(state, async (db) => {
+    await db.del(dataKey(systemKey(RESTORING_RECORD)));
+    await db.compactRange(Buffer.of(0), Buffer.of(0xff));
+  });
+  await expectFenced('control.key');
+  const controlKey = await readFile(join(node.dataDir, 'control.key'), 'utf8');
+  expect(await strongroom(cluster, restore, { STRONGROOM_TOKEN: controlKey.trim() })).toMatchObject(
+    { status: 0 },
+  );
+  expect((await insist(() => client.kv.get('db'), 'the node serves')).data).toEqual({ a: 1 });
+  await expect(client.call('token.lookupSelf', {}, { token })).rejects.toMatchObject({
+    code: expect.stringMatching(/^auth\./),
+  });
+});
+
+test('unreadable sectors and a lost identity stop no salvage, and every risk is printed', async () => {
+  await using cluster = await TestCluster.start({ voters: 1 });
+  const node = cluster.node(1);
+  const state = join(node.dataDir, 'state');
+  const identity = join(node.dataDir, 'identity.json');
+  const client = await cluster.client();
+  const data = { text: randomBytes(20_000).toString('hex') };
+  const inTable = await client.kv.put('in-table', data);
+  await run(cluster, 'operator scrub');
+  const inLog = await client.kv.put('in-log', data);
+  await client.kv.put('later', {});
+  await node.stop();
+  await rm(identity);
+  expect((await salvage(cluster, 1)).out).toMatch(/from its spare.*no damage needs a salvage/s);
+
+  const spoil = (bytes: Buffer) => bytes.subarray(8_000, 8_100).fill(BAD_SECTOR);
+  await damage(join(node.dataDir, 'log'), await valueAt(node.dataDir, inLog.revision), spoil);
+  await damage(state, await valueAt(node.dataDir, inTable.revision), spoil);
+  await writeFile(identity, BAD_SECTOR);
+  const command = ['operator', 'salvage', '-c', node.configFile];
+  expect(await strongroom(cluster, command, { LD_PRELOAD: failingDisk() })).toMatchObject({
+    status: 0,
+    out: expect.stringMatching(/ldb is damaged.*log is damaged.* 1 damaged/s),
+  });
+  await node.start();
+  expect((await insist(() => client.kv.get('in-log'), 'the node serves')).data).toEqual(data);
+  await expect(client.kv.get('in-table')).rejects.toMatchObject({ code: 'barrier.tampered' });
+  await node.stop();
+
+  const keys = Array.from({ length: 25 }, (_, at) => systemKey(`lost/${at}`));
+  {
+    await using store = await open(state);
+    commit(store, { writes: keys.map((key) => ({ kind: 'put', key, value: key })) });
+    await store.persist(store.applied().index);
+  }
+  await inDatabase(state, async (db) => {
+    for (const key of keys) await db.del(dataKey(key));
+    await db.compactRange(Buffer.of(0), Buffer.of(0xff));
+  });
+  expect((await salvage(cluster, 1)).out.match(/"lost\/\d+" may be lost/g)).toHaveLength(25);
 });
 
 test.each([

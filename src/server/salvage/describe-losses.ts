@@ -1,6 +1,7 @@
 import { ownerOfKey, SEALED_SPACE, systemKey } from '../../barrier/index.ts';
 import { hex, unreachable } from '../../lib/index.ts';
 import type { KeyRange, StateLoss } from '../../store/index.ts';
+import { locateInCopy } from '../backups/replaced/state-copy.ts';
 
 /** The name of one of the cluster's own records; undefined for any other key. */
 export function systemNameOf(key: Uint8Array): string | undefined {
@@ -55,6 +56,7 @@ function describePlace({ start, end }: KeyRange): string {
 function ownerText(key: Uint8Array): string | undefined {
   const name = systemNameOf(key);
   if (name !== undefined) return `the cluster's record "${name}"`;
+  if (locateInCopy(key) !== undefined) return 'a replaced state';
   if (key[0] !== SEALED_SPACE) return undefined;
   const { namespace, mount } = ownerOfKey(key);
   const owner = mount.every((byte) => byte === 0)

@@ -1,7 +1,12 @@
 /** Saves what is intact on a stopped node that has the last copy. `docs/guides/problems/salvage.md` has the operator's view. */
-import { mkdir, rm, stat } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Cancellation, programVersion, StrongroomError } from '../../lib/index.ts';
+import {
+  type Cancellation,
+  programVersion,
+  readAroundFaults,
+  StrongroomError,
+} from '../../lib/index.ts';
 import { quietLogger } from '../../lib/telemetry/index.ts';
 import {
   type LogIndex,
@@ -17,7 +22,6 @@ import {
   encodeTransaction,
   type SalvagedState,
   type Store,
-  salvageState,
   type Write,
 } from '../../store/index.ts';
 import { KEYRING_RECORD } from '../../vault/index.ts';
@@ -43,11 +47,15 @@ import {
   stateFolders,
   workFolder,
 } from '../machine/data-directory/salvage-folders.ts';
+import { ownerWithSpare, restoreIfMissing } from '../machine/data-directory/spare-files.ts';
 import { describeLoss } from './describe-losses.ts';
+import { salvageAroundRestore } from './salvage-around-restore.ts';
 import { withholdRecords } from './withhold-records.ts';
 
 /** So many of the longest keys fit into one transaction. */
 const WRITES_AN_ENTRY = 256;
+const NO_IDENTITY =
+  'it has no identity.json and no spare of it, so it is not the data directory of a node';
 
 export interface SalvageOptions {
   readonly acceptsRisks: boolean;
@@ -67,10 +75,14 @@ interface Findings {
   readonly risks: readonly string[];
   readonly otherMembers: readonly string[];
   readonly hasKeys: boolean;
+  /** Whether a restore has to be run again. */
+  readonly isRestoreUnfinished: boolean;
 }
 
 export interface SalvageReport extends Findings {
-  /** Only `salvaged` has changed anything. */
+  /** Whether a missing `identity.json` was restored from its spare, which needs no salvage. */
+  readonly isIdentityRestored: boolean;
+  /** Only `salvaged` has changed the state or the log. */
   readonly outcome: 'salvaged' | 'intact' | 'keys-lost' | 'has-other-members' | 'has-risks';
   /** The folder with the damaged files after a salvage. */
   readonly originals?: string;
@@ -82,7 +94,7 @@ export async function salvageNode(
   options: SalvageOptions,
 ): Promise<SalvageReport> {
   const { dataDir } = config;
-  const identity = await requireOwnNode(dataDir);
+  await requireOwnNode(dataDir);
   await using _lock = await holdDataDirectory(dataDir, {
     version: programVersion(),
     log: quietLogger,
@@ -90,12 +102,20 @@ export async function salvageNode(
   const remove = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true });
   const scratch = join(workFolder(dataDir), 'scratch');
   try {
+    const isIdentityRestored = await restoreIfMissing(dataDir, 'identity.json');
+    const identity = await readIdentity(dataDir);
+    if (identity === undefined) throw refused(dataDir, NO_IDENTITY);
     await finishSalvage(dataDir);
     await mkdir(scratch, { recursive: true, mode: 0o700 });
     const findings = await buildState(config, identity, scratch, options.signal);
     const outcome = outcomeOf(findings, options);
-    if (outcome !== 'salvaged') return { outcome, ...findings };
-    const report = { outcome, ...findings, originals: originalsFolder(dataDir) };
+    if (outcome !== 'salvaged') return { outcome, ...findings, isIdentityRestored };
+    const report = {
+      outcome,
+      ...findings,
+      isIdentityRestored,
+      originals: originalsFolder(dataDir),
+    };
     await remove(scratch);
     options.signal.throwIfAborted();
     await commitSalvage(dataDir, `${JSON.stringify(report, undefined, 2)}\n`);
@@ -109,16 +129,17 @@ export async function salvageNode(
   }
 }
 
-async function requireOwnNode(dataDir: string): Promise<Identity> {
-  const refused = (because: string): StrongroomError =>
-    new StrongroomError('config.invalid', `Cannot salvage ${dataDir}: ${because}`);
-  const identity = await readIdentity(dataDir);
-  if (identity === undefined)
-    throw refused('it has no identity.json, so it is not the data directory of a node');
-  const { uid } = await stat(join(dataDir, 'identity.json'));
+async function requireOwnNode(dataDir: string): Promise<void> {
+  // This explains a directory that the user may not read.
+  await readIdentity(dataDir);
+  const uid = await ownerWithSpare(dataDir, 'identity.json');
+  if (uid === undefined) throw refused(dataDir, NO_IDENTITY);
   if (uid !== 0 && process.getuid?.() === 0)
-    throw refused(`the node could not open files of root. Run this as user ${uid}`);
-  return identity;
+    throw refused(dataDir, `the node could not open files of root. Run this as user ${uid}`);
+}
+
+function refused(dataDir: string, because: string): StrongroomError {
+  return new StrongroomError('config.invalid', `Cannot salvage ${dataDir}: ${because}`);
 }
 
 function outcomeOf(findings: Findings, options: SalvageOptions): SalvageReport['outcome'] {
@@ -137,14 +158,9 @@ async function buildState(
   signal: Cancellation,
 ): Promise<Findings> {
   const { dataDir } = config;
-  const owner = { clusterId: identity.clusterId, groupId: 0, node: identity.node as NodeId };
-  const log = await salvageLog(
-    await nodeDisk(join(dataDir, 'log')),
-    await openSidecar(config),
-    owner,
-  );
+  const log = await readLog(config, identity);
   const contacts = (await readContacts(dataDir)) ?? identity.contacts;
-  const state = await salvageState({
+  const state = await salvageAroundRestore({
     sources: stateFolders(dataDir),
     entries: log.entries,
     membership: membershipOf(contacts),
@@ -155,11 +171,12 @@ async function buildState(
   const records = new SystemRecords(store, () => Promise.reject(new Error('The node is stopped')));
   const earlier = readSalvageMark(records);
   const needsLog = identity.kind === 'voter' && earlier === undefined;
-  const { writes, damaged, risks } = withholdRecords(state.doubtful, records);
-  risks.push(...state.losses.flatMap(describeLoss));
-  if (needsLog ? mayLackEnd(log, store.revision) : state.source?.isCut === true)
+  const { writes, damaged, risks } = withholdRecords(state.doubtful, store);
+  risks.push(...state.losses.flatMap(describeLoss), ...state.restore.risks);
+  const end = state.isStopped ? (log.entries.at(-1)?.index ?? 0) : store.revision;
+  if (needsLog ? mayLackEnd(log, end) : state.source?.isCut === true)
     risks.push(
-      `The end of the ${needsLog ? 'log' : 'state'} is damaged, so writes after revision ${store.revision} may be lost`,
+      `The end of the ${needsLog ? 'log' : 'state'} is damaged, so writes after revision ${end} may be lost`,
     );
   const otherMembers = namesOfOthers(identity, store, [
     ...contacts,
@@ -175,7 +192,7 @@ async function buildState(
   const self = contacts.find(({ node }) => node === identity.node);
   if (self !== undefined && records.get(memberRecord(self.node)) === undefined)
     changes.set(memberRecord(self.node), encodeMember(self));
-  await append(store, [...writes, ...systemWrites(changes)]);
+  await append(store, [...writes, ...state.restore.writes, ...systemWrites(changes)]);
   const verified = await store.verify(signal);
   const note = await readRebuildNote(dataDir);
   return {
@@ -189,8 +206,17 @@ async function buildState(
     damagedRecords: damaged,
     risks,
     otherMembers,
+    isRestoreUnfinished: state.restore.isUnfinished,
     hasKeys: [KEYRING_RECORD, LAYOUT_RECORD].every((name) => records.get(name) !== undefined),
   };
+}
+
+async function readLog(config: NodeConfig, { clusterId, node }: Identity): Promise<SalvagedLog> {
+  const folder = join(config.dataDir, 'log');
+  const read = (name: string): Promise<Buffer> => readAroundFaults(join(folder, name));
+  const disk = { ...(await nodeDisk(folder)), read };
+  const owner = { clusterId, groupId: 0, node: node as NodeId };
+  return await salvageLog(disk, await openSidecar(config), owner);
 }
 
 function mayLackEnd(log: SalvagedLog, revision: number): boolean {

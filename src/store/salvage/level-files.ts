@@ -1,7 +1,7 @@
 /** Reads the files of a database without opening it, which would change them. See LevelDB's `doc/log_format.md`. */
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { asBuffer, ByteReader } from '../../lib/index.ts';
+import { asBuffer, ByteReader, readAroundFaults } from '../../lib/index.ts';
 import type { KeyRange } from '../codec/records.ts';
 import { crcOf, masked, matchesChecksum, type OnDamage } from './level-checksum.ts';
 import { readTable, TAG_BYTES, type TableContent, type Version } from './level-table.ts';
@@ -45,12 +45,13 @@ export async function* readLevelFiles(
   damage = new Map<string, string>(),
 ): AsyncGenerator<FileContent> {
   const names = (await readdir(folder)).sort((a, b) => numberOf(a) - numberOf(b));
-  const read = (name: string): Promise<Buffer> => readFile(join(folder, name));
   const damageIn =
     (name: string): OnDamage =>
     (offset) => {
       if (!damage.has(name)) damage.set(name, `${name} is damaged in the block at byte ${offset}`);
     };
+  const read = (name: string): Promise<Buffer> =>
+    readAroundFaults(join(folder, name), damageIn(name));
   const manifest: Manifest = { tables: new Map(), obsolete: new Set(), firstWriteAhead: 0 };
   const newest = names.findLast((name) => name.startsWith('MANIFEST-'));
   const current = names.includes('CURRENT') ? String(await read('CURRENT')) : '';

@@ -1,5 +1,6 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readAroundFaults } from '../../lib/index.ts';
 import {
   decodeCheckedData,
   decodeMeta,
@@ -43,7 +44,7 @@ export async function findRemains(directories: readonly string[]): Promise<Remai
     const names = await readdir(directory);
     const states = names.filter((name) => /^state-\d+$/.test(name));
     const pointer = names.includes('current')
-      ? await readFile(join(directory, 'current'), 'utf8')
+      ? String(await readAroundFaults(join(directory, 'current')))
       : '';
     const named = states.find((name) => `${name}\n` === pointer);
     // A later one may be half a snapshot.

@@ -64,6 +64,16 @@ export class Repair {
     );
   }
 
+  /** Whether the sums point at this user key, and so few are wrong that this is no coincidence. */
+  singlesOut(key: Uint8Array): boolean {
+    return this.#wrongShare() <= EXPLAINED_SHARE_MAX && this.suspects(key);
+  }
+
+  #wrongShare(): number {
+    const sums = this.#difference?.values;
+    return sums === undefined ? 1 : sums.filter((sum) => sum !== 0).length / RECORD_SUMS;
+  }
+
   async #count(): Promise<void> {
     for await (const { key, bytes } of this.#draft.records(keySpaces.data)) {
       this.#difference?.add(key.subarray(1), -sumOf(bytes));
@@ -138,8 +148,7 @@ export class Repair {
   async #judge(): Promise<Verdict> {
     const { holes, meta } = this.#remains;
     const sums = this.#difference?.values;
-    const wrongShare =
-      sums === undefined ? 1 : sums.filter((sum) => sum !== 0).length / RECORD_SUMS;
+    const wrongShare = this.#wrongShare();
     // After a large loss, all four sums of many intact records are wrong. The place of the damage then decides.
     const goesByPlace =
       sums === undefined || (holes.length > 0 && this.#keys * wrongShare ** 4 > 1);

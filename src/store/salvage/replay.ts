@@ -88,7 +88,7 @@ export class Replay {
   }
 }
 
-function transactionIn({ kind, data }: Entry): Transaction | undefined {
+export function transactionIn({ kind, data }: Entry): Transaction | undefined {
   try {
     return kind === 'command' ? decodeTransaction(data) : undefined;
   } catch {

@@ -29,6 +29,10 @@ export interface SalvageStateOptions {
   /** The directory of the new state, and one for temporary files. Both must be empty. */
   readonly target: string;
   readonly scratch: string;
+  /** Keys to check against the sums even if no file names them any more. */
+  readonly knownKeys?: readonly Uint8Array[];
+  /** Whether to discard the entries from `next` on, because they are unsafe without the lost ones before them. */
+  readonly stopsAtGap?: (store: Store, next: number) => boolean;
 }
 
 /** A loss that can't be pinned to keys. */
@@ -50,6 +54,8 @@ export interface SalvagedState {
   readonly repaired: number;
   readonly doubtful: readonly Uint8Array[];
   readonly losses: readonly StateLoss[];
+  /** Whether `stopsAtGap` has ended the replay. */
+  readonly isStopped: boolean;
 }
 
 interface Findings {
@@ -67,8 +73,9 @@ export async function salvageState(options: SalvageStateOptions): Promise<Salvag
       ? { doubtful: new Set(), losses: [] }
       : await saveRemains(source, options);
   const store = await openQuietStore(options.target);
+  let isStopped: boolean;
   try {
-    await applyTail(store, options.entries, findings);
+    isStopped = await applyTail(store, options, findings);
   } catch (error) {
     await store[Symbol.asyncDispose]();
     throw error;
@@ -77,7 +84,7 @@ export async function salvageState(options: SalvageStateOptions): Promise<Salvag
   const repaired = [...(repair?.replaced.keys() ?? [])].filter(
     (text) => !doubtful.has(text),
   ).length;
-  return { store, source, repaired, losses, doubtful: Array.from(doubtful, keyOf) };
+  return { store, source, repaired, losses, isStopped, doubtful: Array.from(doubtful, keyOf) };
 }
 
 async function saveRemains(remains: Remains, options: SalvageStateOptions): Promise<Findings> {
@@ -98,6 +105,7 @@ async function saveRemains(remains: Remains, options: SalvageStateOptions): Prom
     applied,
     join(options.scratch, 'log'),
   );
+  for (const key of options.knownKeys ?? []) if (repair.singlesOut(key)) doubtful.add(keyText(key));
   const term = applied.at(-1)?.term ?? 1;
   const position = meta ?? {
     index,
@@ -115,20 +123,24 @@ async function saveRemains(remains: Remains, options: SalvageStateOptions): Prom
   return { repair, doubtful, losses };
 }
 
-/** Applies the entries that the state lacks. */
+/** Applies the entries that the state lacks. @returns whether it stopped at a gap */
 async function applyTail(
   store: Store,
-  entries: readonly Entry[],
+  { entries, stopsAtGap }: SalvageStateOptions,
   findings: Findings,
-): Promise<void> {
+): Promise<boolean> {
   const { repair, doubtful, losses, replaysUpTo = 0 } = findings;
   const replay = new Replay(store, (key) => replaysUpTo === 0 && repair?.suspects(key) === true);
   for (const entry of entries) {
     const { index, term } = store.applied();
     // An entry of an earlier term was replaced by one that the state has.
     if (entry.index <= index || entry.term < term) continue;
-    if (entry.index > index + 1)
-      losses.push({ kind: 'entries', first: index + 1, last: entry.index - 1 });
+    if (entry.index > index + 1) {
+      const stops = stopsAtGap?.(store, entry.index) === true;
+      const last = stops ? (entries.at(-1) ?? entry).index : entry.index - 1;
+      losses.push({ kind: 'entries', first: index + 1, last });
+      if (stops) return true;
+    }
     const replayed = await replay.apply(entry);
     if (replayed?.isApplied === true) {
       if (mayHaveConflicted(doubtful, replayed) && !losses.some(({ kind }) => kind === 'outcomes'))
@@ -143,6 +155,7 @@ async function applyTail(
       // The damaged state may have confirmed this write, which was based on its wrong record.
       losses.push({ kind: 'entries', first: entry.index, last: entry.index });
   }
+  return false;
 }
 
 /** The lost version of a record may be later than the one that a transaction has read. */

@@ -38,26 +38,35 @@ async function salvage(cli: Cli): Promise<number> {
 function reportText(report: SalvageReport): string {
   const { savedRecords, repairedRecords, damagedRecords } = report;
   const lines = [
-    ...section('Damage:', report.damage),
+    ...(report.isIdentityRestored
+      ? ['Before the check, the missing identity.json was restored from its spare.']
+      : []),
+    ...section('Damage:', shortened(report.damage)),
     `Records: ${savedRecords} readable (${repairedRecords} of them repaired), ${damagedRecords.length} damaged`,
-    ...section('Damaged records, by their ids:', damagedRecords),
+    ...section('Damaged records, by their ids:', shortened(damagedRecords)),
     ...section(
       'Risks, because a lost record or write may have revoked or forbidden something:',
       report.risks,
     ),
     '',
     ...nextSteps(report),
+    ...(report.isRestoreUnfinished && report.hasKeys
+      ? ['A restore is unfinished, and has to be run again once the node is unsealed.']
+      : []),
   ];
   return `${lines.join('\n')}\n`;
 }
 
 function section(title: string, items: readonly string[]): readonly string[] {
-  if (items.length === 0) return [];
-  const more =
-    items.length > LISTED_MAX
-      ? [`  and ${items.length - LISTED_MAX} more, which the report in JSON has`]
-      : [];
-  return [title, ...items.slice(0, LISTED_MAX).map((item) => `  - ${item}`), ...more];
+  return items.length === 0 ? [] : [title, ...items.map((item) => `  - ${item}`)];
+}
+
+/** Never use this for risks, because the operator must see all that they accept. */
+function shortened(items: readonly string[]): readonly string[] {
+  const more = items.length - LISTED_MAX;
+  return more > 0
+    ? [...items.slice(0, LISTED_MAX), `and ${more} more, which the report in JSON has`]
+    : items;
 }
 
 function nextSteps({

@@ -101,6 +101,23 @@ export class StateCopy {
   }
 }
 
+export type CopiedKey =
+  | { readonly slot: number; readonly kind: 'ended' }
+  | { readonly slot: number; readonly kind: 'lost' }
+  | { readonly slot: number; readonly kind: 'record'; readonly original: Uint8Array };
+
+/** What a key of the store means in its copy; undefined if it belongs to none. */
+export function locateInCopy(key: Uint8Array): CopiedKey | undefined {
+  const offset = (key[0] ?? 0) - FIRST_SPACE;
+  const slot = Math.floor(offset / SPACES);
+  if (slot < 0 || slot >= COPIES_MAX) return undefined;
+  const space = offset % SPACES;
+  if (space === spaces.ended) return { slot, kind: 'ended' };
+  if (space === spaces.lost) return { slot, kind: 'lost' };
+  const originalSpace = space === spaces.sealed ? SEALED_SPACE : SYSTEM_SPACE;
+  return { slot, kind: 'record', original: inSpace(originalSpace, key) };
+}
+
 function original(key: Uint8Array, stored: Uint8Array): StoredEntry {
   const head = new DataView(stored.buffer, stored.byteOffset, HEAD_BYTES);
   const deadline = head.getFloat64(8);

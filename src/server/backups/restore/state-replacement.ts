@@ -17,11 +17,11 @@ import { ALL_COPIES, type StateCopy } from '../replaced/state-copy.ts';
 import { batchesOf, type KeyWrite, type Put } from './restore-batches.ts';
 import type { RestoreDeps } from './restore-request.ts';
 import { CONSENTED_RECORD, isWithin, retainedRanges } from './retained-records.ts';
-import { after, hasKey, putOf, recordsOf } from './stored-records.ts';
+import { after, hasKey, hasPlaceholder, putOf, recordsOf } from './stored-records.ts';
 import { isTokenKey, keysWithin, type StoreRange, tokenRanges } from './token-fence.ts';
 
 /** A record that exists during a restore, once it has ended all tokens that it must not bring back. */
-const SPARED_RECORD = 'cluster/restoring/tokens-spared';
+export const SPARED_RECORD = 'cluster/restoring/tokens-spared';
 /** Records that exist during a restore, with the key ranges of everything that can be used up or revoked. */
 const SPENDABLE_RECORDS = 'cluster/restoring/spendable/';
 /** Number of key ranges in one record, about 600 KB. A log entry has space for 1.5 MB. */
@@ -151,7 +151,10 @@ export class StateReplacement {
       const nowMs = clock.wallMs();
       const gone = keys.filter((key) => {
         if (stored.get(key) === undefined) return true;
-        const survives = wereSpared || survival.survives(key, typeOf(key), nowMs);
+        // A salvage since the last attempt may have put a placeholder where that had deleted a credential.
+        const survives = hasPlaceholder(store, key)
+          ? 'unreadable'
+          : wereSpared || survival.survives(key, typeOf(key), nowMs);
         if (survives === 'unreadable') this.unreadable++;
         return survives !== true;
       });

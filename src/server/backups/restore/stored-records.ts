@@ -1,5 +1,6 @@
-import { concatBytes } from '../../../lib/index.ts';
+import { concatBytes, equalBytes } from '../../../lib/index.ts';
 import type { Store, StoredEntry } from '../../../store/index.ts';
+import { PLACEHOLDER } from '../../cluster/records/salvage-mark.ts';
 import type { Put } from './restore-batches.ts';
 import type { StoreRange } from './token-fence.ts';
 
@@ -27,6 +28,12 @@ export function putOf({ key, value, expiresAtMs }: StoredEntry): Put {
 
 export function after(key: Uint8Array): Uint8Array {
   return concatBytes(key, Uint8Array.of(0));
+}
+
+export function hasPlaceholder(store: Pick<Store, 'view'>, key: Uint8Array): boolean {
+  using view = store.view();
+  const stored = view.get(key);
+  return stored !== undefined && equalBytes(stored.value, PLACEHOLDER);
 }
 
 export function hasKey(store: Pick<Store, 'view'>, key: Uint8Array): boolean {

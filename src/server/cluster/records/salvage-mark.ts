@@ -7,6 +7,11 @@ import { utf8Text } from '../../../lib/index.ts';
 import type { SystemRecords } from './system-records.ts';
 
 export const SALVAGE_RECORD = 'integrity/salvage';
+/**
+ * The value of a record that a salvage could not prove, and that may as well have been deleted. No ciphertext is this
+ * short, so every request that needs the record fails with `barrier.tampered`.
+ */
+export const PLACEHOLDER: Uint8Array = Uint8Array.of(0);
 
 const markSchema = z.object({
   /** All entries up to this one were committed, and are in the state. */

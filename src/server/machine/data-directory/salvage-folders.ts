@@ -4,9 +4,9 @@
  * damaged files in it. Nothing but an operator deletes it.
  */
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { link, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { programVersion, syncFolder } from '../../../lib/index.ts';
+import { programVersion, readAroundFaults, syncFolder } from '../../../lib/index.ts';
 import { noteSalvage } from './format.ts';
 import { unfinishedStates } from './rebuild-note.ts';
 
@@ -41,10 +41,15 @@ export function originalsFolder(dataDir: string): string {
 export async function commitSalvage(dataDir: string, report: string): Promise<void> {
   const work = workFolder(dataDir);
   const durably = { flush: true, mode: 0o600 };
-  // The log is copied, because it may have a volume of its own.
   await mkdir(join(work, 'log'), { mode: 0o700 });
-  for (const file of await logFiles(dataDir))
-    await writeFile(join(work, file), await readFile(join(dataDir, file)), durably);
+  for (const file of await logFiles(dataDir)) {
+    const source = join(dataDir, file);
+    const target = join(work, file);
+    // A link also retains the parts that are unreadable now, but the log may have a volume of its own.
+    await link(source, target).catch(async () =>
+      writeFile(target, await readAroundFaults(source), durably),
+    );
+  }
   await writeFile(join(work, 'report.json'), report, durably);
   for (const folder of [join(work, 'log'), newStateFolder(dataDir), work]) await syncFolder(folder);
   await noteSalvage(dataDir, programVersion());

@@ -3,11 +3,13 @@
  * get a checksum. Instead each has a spare copy.
  *
  * A file may rightly differ from its spare, because another release or an operator has written it. So it counts as
- * damaged only if its time of modification is unchanged, or if nobody would write it that way.
+ * damaged only if the disk can't read it, if its time of modification is unchanged, or if nobody would write it
+ * that way.
  */
-import { mkdir, open, readFile, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, open, readFile, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { hex, sha256, writeAtomically } from '../../../lib/index.ts';
+import { hex, isReadFault, sha256, writeAtomically } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 
 const MODES = {
@@ -27,6 +29,9 @@ interface Content {
   readonly text: string;
 }
 
+/** Stands for a file that the disk can't read. It is no text, so it counts as damaged. */
+const UNREADABLE: Content = { modifiedAtMs: 0, text: '\0' };
+
 /** Every release empties `tls/` when its node is removed, so no spare outlives the member and its keys. */
 const spareOf = (dataDir: string, name: Name) => join(dataDir, 'tls', `${basename(name)}.spare`);
 
@@ -42,8 +47,7 @@ export async function writeWithSpare(dataDir: string, name: Name, text: string):
 
 /** Reads a file, or its spare if it is damaged. @throws the errors of `readFile` */
 export async function readWithSpare(dataDir: string, name: Name): Promise<string> {
-  const found = await contentOf(join(dataDir, name));
-  const spare = await readSpare(dataDir, name);
+  const { found, spare } = await readBoth(dataDir, name);
   return spare !== undefined && isDamaged(found, spare) ? spare.text : found.text;
 }
 
@@ -51,8 +55,7 @@ export async function readWithSpare(dataDir: string, name: Name): Promise<string
 export async function repairFromSpares(dataDir: string, log: Logger): Promise<void> {
   const repair = async (file: Name) => {
     try {
-      const found = await contentOf(join(dataDir, file));
-      const spare = await readSpare(dataDir, file);
+      const { found, spare } = await readBoth(dataDir, file);
       if (spare?.modifiedAtMs === found.modifiedAtMs && spare.text === found.text) return;
       if (spare === undefined || !isDamaged(found, spare)) return await saveSpare(dataDir, file);
       log.error({ file }, 'A file is damaged, and is restored from its spare: check the disk');
@@ -63,6 +66,35 @@ export async function repairFromSpares(dataDir: string, log: Logger): Promise<vo
     }
   };
   await Promise.all((Object.keys(MODES) as Name[]).map(repair));
+}
+
+/**
+ * Restores a missing file. A start never does, because it may have been deleted on purpose. The caller holds the lock.
+ * @returns whether it did
+ */
+export async function restoreIfMissing(dataDir: string, name: Name): Promise<boolean> {
+  const spare = existsSync(join(dataDir, name)) ? undefined : await readSpare(dataDir, name);
+  if (spare !== undefined) await writeWithSpare(dataDir, name, spare.text);
+  return spare !== undefined;
+}
+
+/** The user who owns a file, or else its spare; undefined if neither can be found. */
+export async function ownerWithSpare(dataDir: string, name: Name): Promise<number | undefined> {
+  const path = [join(dataDir, name), spareOf(dataDir, name)].find((one) => existsSync(one));
+  return path === undefined ? undefined : (await stat(path)).uid;
+}
+
+async function readBoth(
+  dataDir: string,
+  name: Name,
+): Promise<{ found: Content; spare: Content | undefined }> {
+  const spare = await readSpare(dataDir, name);
+  try {
+    return { found: await contentOf(join(dataDir, name)), spare };
+  } catch (error) {
+    if (spare === undefined || !isReadFault(error)) throw error;
+    return { found: UNREADABLE, spare };
+  }
 }
 
 function isDamaged({ modifiedAtMs, text }: Content, spare: Content): boolean {

@@ -118,7 +118,7 @@ export async function startKeeper(
   const config = { dataDir: folder, seal: { slots: [slot('old')] } };
   const foundation = {
     live: { current: config },
-    identity: { node: 1 },
+    identity: { node: 1, clusterId: CLUSTER_ID },
     records,
     clock,
     random,
@@ -161,6 +161,7 @@ export async function startKeeper(
   });
   const asked = { foreign: false, shares: [], reviveTokens: true, token: 't', signal };
   return {
+    folder,
     store,
     apply,
     raft,
