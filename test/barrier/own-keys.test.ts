@@ -101,6 +101,6 @@ it('a value does not open with the format byte of a seal-wrapped one', () => {
 });
 
 it('the manual names every key of the table', () => {
-  const page = readFileSync('docs/guides/operations/key-rotation.md', 'utf8');
+  const page = readFileSync('docs/guides/problems/compromise.md', 'utf8');
   expect(Object.keys(OWN_KEYS).filter((name) => !page.includes(name))).toEqual([]);
 });

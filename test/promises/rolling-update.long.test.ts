@@ -160,7 +160,7 @@ test.each(releases)(
   },
 );
 
-// "To a release before 0.2.0" in docs/guides/operations/upgrade.md.
+// "Going back to a release before 0.2.0" in docs/reference/earlier-releases.md.
 test('an upgrade that stops at its first node is rolled back by replacing that node', async () => {
   const program = programIn(await buildRelease(BEFORE_KEY_RECORDS));
   await using cluster = await TestCluster.start({ voters: 3, program });

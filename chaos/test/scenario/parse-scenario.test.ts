@@ -138,7 +138,7 @@ test('every scenario of the library is sound', () => {
 test('every game day names an existing scenario, or says that it is done by hand', () => {
   const folder = new URL('../../../docs/guides/game-days/', import.meta.url);
   const days = readdirSync(folder)
-    .filter((name) => !/^(?:README|evidence|scenarios|standard-day|targets)\.md$/.test(name))
+    .filter((name) => !/^(?:README|scenarios|standard-day|targets)\.md$/.test(name))
     .flatMap((page) =>
       readFileSync(new URL(page, folder), 'utf8')
         .split(/^## /m)

@@ -126,7 +126,7 @@ describe('a field that Vault documents', () => {
 
   it('is listed in the manual exactly if it is refused', () => {
     const manual = readFileSync(
-      new URL('../../../docs/guides/migration/import-over-api.md', import.meta.url),
+      new URL('../../../docs/reference/vault-differences.md', import.meta.url),
       'utf8',
     );
     const [, table = ''] = /### Fields that are refused\n(.*?)\n#/s.exec(manual) ?? [];

@@ -9,6 +9,7 @@ import { sealStatusResponse } from '../../../src/vault/core-operations/seal/seal
 const speakers = ['src/hsm', 'src/seal', 'src/server/keys', 'src/seal/ceremony'];
 const pages = [
   'docs/guides/operations/hsm.md',
+  'docs/guides/operations/cloud-kms.md',
   'docs/guides/operations/hsm-failures.md',
   'docs/guides/operations/managed-keys.md',
   'docs/reference/errors.md',

@@ -94,7 +94,7 @@ export const ceremonies: Events = {
 
   async 'end-compromise'(life) {
     const { cluster } = life;
-    const section = 'operations/key-rotation.md#Replace the rest';
+    const section = 'problems/compromise.md#Replace the rest';
     await life.hold('end-compromise');
     await life.untilHealthy();
     await cluster.type(`strongroom write --field secret_id auth/approle/role/shop/secret-id > next-secret-id

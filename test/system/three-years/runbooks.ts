@@ -183,7 +183,7 @@ export const runbooks: Events = {
   async 'an administrator leaves'(life) {
     const login = 'strongroom write auth/userpass/login/ben password=@passphrase';
     await life.cluster.type(login);
-    await life.manual('problems/leaks-and-offboarding.md', 'leaver anna --yes', { anna: 'ben' });
+    await life.manual('access/offboarding.md', 'leaver anna --yes', { anna: 'ben' });
     assert.notEqual((await life.cluster.run(login)).status, 0);
   },
 

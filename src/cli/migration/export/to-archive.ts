@@ -27,7 +27,7 @@ import {
 } from './exported-namespace.ts';
 import { reportLeft } from './left-behind.ts';
 
-/** The version of the format in docs/guides/migration/export.md. Fields may be added without changing it. */
+/** The version of the format in docs/reference/export.md. Fields may be added without changing it. */
 const ARCHIVE_FORMAT = 1;
 
 /** What an archive has in addition to the settings that another vault accepts. */

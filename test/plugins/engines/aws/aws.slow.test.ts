@@ -10,7 +10,7 @@ import { type FaultyFront, startFaultyFront } from '../../../harness/servers/fau
 import { hasMoto, MOTO_ACCOUNT, type Moto, startMoto } from '../../../harness/servers/moto.ts';
 import { twoStates } from '../../../vault/going-back/two-states.ts';
 
-/** The rights that `docs/guides/engines/cloud-credentials.md` names, and that for sessions, which AWS itself does not require. */
+/** The rights that `docs/reference/cloud-permissions.md` names, and that for sessions, which AWS itself does not require. */
 const RIGHTS = [
   'sts:AssumeRole',
   'sts:GetFederationToken',

@@ -11,7 +11,7 @@ import { startApiServer } from '../../../harness/kubernetes/api-server.ts';
 import { type Fault, startFaultyFront } from '../../../harness/servers/faulty-front.ts';
 import { hasMoto, MOTO_ACCOUNT, type Moto, startMoto } from '../../../harness/servers/moto.ts';
 
-const page = readFileSync('docs/guides/delivery/secret-sync.md', 'utf8');
+const page = readFileSync('docs/reference/cloud-permissions.md', 'utf8');
 const [, policy = '{}'] = /```json\n(.*?)```/s.exec(page) ?? [];
 const [, role = ''] = /```yaml\n(.*?)```/s.exec(page) ?? [];
 
