@@ -313,7 +313,6 @@ function own(folder) {
 }
 
 const forbidden = [
-  { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
   {
     name: 'folder-without-a-row',
     severity: 'error',
@@ -574,6 +573,8 @@ module.exports = {
   forbidden,
   options: {
     tsPreCompilationDeps: true,
+    // scripts/check-imports.mjs finds cycles in one pass. The cruiser would search the graph again for each import.
+    skipAnalysisNotInRules: true,
     parser: 'swc',
     doNotFollow: { path: 'node_modules' },
     exclude: { path: '^src/lib/wire/generated' },

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cryptographyProblems, SECURITY_MODEL } from './cryptography-list.ts';
+import { importCycles } from './import-cycles.ts';
 
 const result = spawnSync(
   process.execPath,
@@ -32,11 +33,13 @@ try {
   process.exit(1);
 }
 const { totalCruised, violations } = report.summary;
-const errors = violations.filter((violation) => violation.rule.severity === 'error');
-for (const { rule, from, to, cycle } of errors) {
-  const path = cycle ? ` (${cycle.map((step) => step.name).join(' -> ')})` : '';
-  process.stdout.write(`${rule.name}: ${from} -> ${to}${path}\n`);
-}
+const errors = [
+  ...violations
+    .filter(({ rule }) => rule.severity === 'error')
+    .map(({ rule, from, to }) => `${rule.name}: ${from} -> ${to}`),
+  ...importCycles(report.modules).map((cycle) => `no-cycles: ${cycle.join(' -> ')}`),
+];
+for (const error of errors) process.stdout.write(`${error}\n`);
 const read = (path) => readFileSync(path, 'utf8');
 const product = globSync('{src,console}/**/*.{ts,tsx}', { exclude: ['**/node_modules/**'] });
 const sources = new Map(product.map((path) => [path, read(path)]));
