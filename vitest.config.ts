@@ -1,8 +1,7 @@
-import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { longTests, rankOf } from './test/harness/long-tests.ts';
+import { longTests, needsQuietMachine } from './test/harness/long-tests.ts';
+import { runOptions } from './test/harness/runs/run-options.ts';
 
 const MINUTE_MS = 60_000;
 const hasLongTests = process.argv.includes('--project=long');
@@ -11,26 +10,11 @@ const isAllOffered = process.argv
   .slice(2)
   .some((word) => /^--project|\.(?:slow|long|cases)\b/.test(word));
 const suite = process.env['STRONGROOM_TEST_SUITE'];
-const longFiles = longTests(suite);
-/**
- * Files of these suites boot machines or keep a cluster under load, and fail with too little of the processor. The limit
- * is set here, because a project's own limit overrides `--maxWorkers`.
- */
-const workersOfSuite = new Map([
-  ['release', 1],
-  ['chaos', Math.ceil(availableParallelism() / 2)],
-]);
-
-/** The longest tests begin first, or one worker would finish them alone at the end. */
-class LongestFirst extends BaseSequencer {
-  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    return (await super.sort(files)).sort((a, b) => rankOf(a.moduleId) - rankOf(b.moduleId));
-  }
-}
+const longFiles = isAllOffered ? longTests(suite) : [];
 
 // The name of a file says how it runs:
 //   *.test.ts         with others in one process, because loading what they import takes longer than most of them
-//   *.alone.test.ts   in a process of its own, because it replaces modules or looks at what a process has loaded
+//   *.alone.test.ts   in a process of its own, because it replaces modules, counts work, or looks at what a process has loaded
 //   *.cases.test.ts   like *.test.ts with some of its cases, and with all of them in the long project
 //   *.slow.test.ts    like *.test.ts, but needs a server or takes more than about five seconds, so `npm test` leaves it to CI
 //   *.long.test.ts    takes minutes: clusters that are hurt, restarted and restored
@@ -42,7 +26,7 @@ const SLOW_CASES = ['test/api/authorised.cases.test.ts', 'test/api/http/every-ro
 /** The long tests run all cases of a `.cases` file, so the other projects leave it out of the same run. */
 const excluded = ['**/node_modules/**', ...(hasLongTests ? longFiles : [])];
 
-/** Node itself loads the modules, as it does for users. That is faster than Vite, which only `vi.mock` needs. */
+/** Node itself loads the modules, as it does for users. That is faster than Vite. Only `vi.mock` needs `nodeLoader`. */
 const ordinary = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
   setupFiles: ['test/harness/quick-guess-costs.ts'],
@@ -51,14 +35,50 @@ const ordinary = {
 const sharingProcess = {
   ...ordinary,
   isolate: false,
+  env: { STRONGROOM_TEST_SHARES_PROCESS: '1' },
   // Limits only end tests that hang: a second of work takes a minute on a machine that is busy with others.
   testTimeout: 3 * MINUTE_MS,
   hookTimeout: 5 * MINUTE_MS,
   expect: { poll: { timeout: 2 * MINUTE_MS } },
 };
 
+const long = {
+  ...ordinary,
+  env: { STRONGROOM_TEST_CASES: 'all' },
+  testTimeout: 15 * MINUTE_MS,
+  hookTimeout: 10 * MINUTE_MS,
+  expect: { poll: { timeout: 3 * MINUTE_MS } },
+};
+
+/** In the order in which they run. Short files fill the gaps beside the last long ones. */
+const projects = [
+  { ...long, name: 'long', include: longFiles.filter((file) => !needsQuietMachine(file)) },
+  {
+    ...sharingProcess,
+    name: 'slow',
+    include: isAllOffered ? [...filesOf('.slow'), ...SLOW_CASES] : [],
+    exclude: excluded,
+  },
+  {
+    name: 'alone',
+    include: filesOf('.alone'),
+    experimental: { viteModuleRunner: false, nodeLoader: true },
+    testTimeout: 3 * MINUTE_MS,
+    hookTimeout: 5 * MINUTE_MS,
+  },
+  {
+    ...sharingProcess,
+    name: 'short',
+    include: filesOf(''),
+    exclude: [...excluded, ...filesOf('.alone', '.slow', '.long'), ...SLOW_CASES],
+  },
+  // Vitest starts a project with one worker when all others have ended.
+  { ...long, name: 'quiet', include: longFiles.filter(needsQuietMachine), maxWorkers: 1 },
+];
+
 export default defineConfig({
   test: {
+    ...runOptions(suite),
     env: {
       // Child processes run the build, which starts five times as fast as the sources.
       STRONGROOM_COMPILED: resolve('dist'),
@@ -67,59 +87,13 @@ export default defineConfig({
       METADATA_SERVER_DETECTION: 'none',
     },
     globalSetup: ['test/harness/current-build.ts', 'test/harness/test-run.ts'],
-    setupFiles: [
-      'test/harness/only-here.ts',
-      'test/harness/named-processes.ts',
-      'test/harness/seeded-properties.ts',
-      'test/harness/patient-waits.ts',
-    ],
+    setupFiles: ['test/harness/file-setup.ts'],
     // More than CI has cores, because many tests wait for processes and disks, and the long ones wait most.
-    maxWorkers: workersOfSuite.get(suite ?? '') ?? (hasLongTests ? 4 : 3),
+    maxWorkers: hasLongTests ? 4 : 3,
     restoreMocks: true,
     unstubEnvs: true,
-    sequence: { sequencer: LongestFirst },
     // Old test files leave their vaults on the heap, and V8 would mark all of it for every 64 MB of new buffers.
     execArgv: ['--heap-growing-percent=200', '--external-memory-accounted-in-global-limit'],
-    projects: [
-      {
-        extends: true,
-        test: {
-          ...sharingProcess,
-          name: 'short',
-          include: filesOf(''),
-          exclude: [...excluded, ...filesOf('.alone', '.slow', '.long'), ...SLOW_CASES],
-        },
-      },
-      {
-        extends: true,
-        test: {
-          ...sharingProcess,
-          name: 'slow',
-          include: isAllOffered ? [...filesOf('.slow'), ...SLOW_CASES] : [],
-          exclude: excluded,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'alone',
-          include: filesOf('.alone'),
-          testTimeout: 3 * MINUTE_MS,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          ...ordinary,
-          name: 'long',
-          setupFiles: [...ordinary.setupFiles, 'test/harness/compiled-once.ts'],
-          include: isAllOffered ? [...longFiles] : [],
-          env: { STRONGROOM_TEST_CASES: 'all' },
-          testTimeout: 15 * MINUTE_MS,
-          hookTimeout: 10 * MINUTE_MS,
-          expect: { poll: { timeout: 3 * MINUTE_MS } },
-        },
-      },
-    ],
+    projects: projects.map((test) => ({ extends: true, test })),
   },
 });

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { compiledSources } from '../harness/compiled-once.ts';
 import { freePort } from '../harness/free-port.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
@@ -13,7 +14,12 @@ async function strongroom(
   out: number | 'nobody reads' = 'nobody reads',
 ) {
   const child = spawn(process.execPath, ['src/cli/main.ts', ...args], {
-    env: { PATH: process.env['PATH'], HOME: '/nonexistent', ...env },
+    env: {
+      PATH: process.env['PATH'],
+      HOME: '/nonexistent',
+      NODE_COMPILE_CACHE: compiledSources,
+      ...env,
+    },
     stdio: ['ignore', out === 'nobody reads' ? 'pipe' : out, 'pipe'],
   });
   child.stdout?.destroy();

@@ -10,6 +10,12 @@ import { matchSteps } from './pattern-steps.ts';
  * before the measured code, because V8 only counts blocks of functions that it compiles afterwards.
  */
 
+// The counters cannot be removed, and would make every later file of the process several times slower.
+if (process.env['STRONGROOM_TEST_SHARES_PROCESS'] !== undefined)
+  throw new Error(
+    'A test that counts work needs its own process: name it *.alone.test.ts or *.long.test.ts',
+  );
+
 const session = new Session();
 session.connect();
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { ESSENTIAL, longTests, SUITES } from './long-tests.ts';
+import { ESSENTIAL, longTests, SIDE_BY_SIDE, SUITES } from './long-tests.ts';
 
 it('each long test is in exactly one suite', () => {
   const all = longTests();
@@ -25,6 +25,11 @@ it('no essential test drops out of CI when its file is renamed', () => {
   const essential = longTests('essential');
   const starts = Object.values(ESSENTIAL).flat();
   expect(starts.filter((start) => !essential.some((file) => file.startsWith(start)))).toEqual([]);
+});
+
+it('the files that may run side by side exist', () => {
+  const all = longTests();
+  expect(SIDE_BY_SIDE.filter((start) => !all.some((file) => file.startsWith(start)))).toEqual([]);
 });
 
 it('an unknown suite is refused', () => {

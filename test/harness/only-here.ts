@@ -14,35 +14,30 @@ const METADATA = /^(?:169\.254\.|fd00:ec2:|100\.100\.100\.200$)/i;
 
 type Loose = (...given: unknown[]) => unknown;
 
-/** All files of a worker share these modules. */
-const GUARDED = Symbol.for('strongroom.only-here');
-if (!(GUARDED in dns)) {
-  const { lookup } = dns;
-  const promised = dns.promises.lookup as Loose;
-  const connect = Reflect.get(Socket.prototype, 'connect') as Loose;
-  Object.assign(dns, {
-    [GUARDED]: true,
-    lookup(host: string, ...rest: unknown[]) {
-      if (ofHere(host ?? '')) return (lookup as unknown as Loose)(host, ...rest);
-      const done = rest.at(-1) as (error: Error) => void;
-      process.nextTick(() => done(absent(host)));
-      return {};
-    },
-  });
-  Object.assign(dns.promises, {
-    lookup: (host: string, ...rest: unknown[]) =>
-      ofHere(host) ? promised(host, ...rest) : Promise.reject(absent(host)),
-  });
-  Object.assign(Socket.prototype, {
-    connect(this: Socket, ...given: unknown[]) {
-      const [first] = given.flat() as [{ readonly host?: unknown } | undefined];
-      const host = typeof first === 'object' ? first.host : given[1];
-      if (!METADATA.test(String(host))) return connect.apply(this, given);
-      const error = Object.assign(new Error(`connect EHOSTUNREACH ${String(host)}`), {
-        code: 'EHOSTUNREACH',
-      });
-      return this.destroy(error);
-    },
-  });
-  syncBuiltinESMExports();
-}
+const { lookup } = dns;
+const promised = dns.promises.lookup as Loose;
+const connect = Reflect.get(Socket.prototype, 'connect') as Loose;
+Object.assign(dns, {
+  lookup(host: string, ...rest: unknown[]) {
+    if (ofHere(host ?? '')) return (lookup as unknown as Loose)(host, ...rest);
+    const done = rest.at(-1) as (error: Error) => void;
+    process.nextTick(() => done(absent(host)));
+    return {};
+  },
+});
+Object.assign(dns.promises, {
+  lookup: (host: string, ...rest: unknown[]) =>
+    ofHere(host) ? promised(host, ...rest) : Promise.reject(absent(host)),
+});
+Object.assign(Socket.prototype, {
+  connect(this: Socket, ...given: unknown[]) {
+    const [first] = given.flat() as [{ readonly host?: unknown } | undefined];
+    const host = typeof first === 'object' ? first.host : given[1];
+    if (!METADATA.test(String(host))) return connect.apply(this, given);
+    const error = Object.assign(new Error(`connect EHOSTUNREACH ${String(host)}`), {
+      code: 'EHOSTUNREACH',
+    });
+    return this.destroy(error);
+  },
+});
+syncBuiltinESMExports();

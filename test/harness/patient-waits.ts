@@ -9,10 +9,5 @@ type Limits = Parameters<typeof waitFor>[1];
 const patient = (limits: Limits): Limits =>
   typeof limits === 'number' ? limits : { timeout: PATIENCE_MS, ...limits };
 
-// All files of a worker share it.
-if (waitFor.name !== 'patiently') {
-  vi.waitFor = function patiently(check, limits) {
-    return waitFor(check, patient(limits));
-  };
-  vi.waitUntil = (check, limits) => waitUntil(check, patient(limits));
-}
+vi.waitFor = (check, limits) => waitFor(check, patient(limits));
+vi.waitUntil = (check, limits) => waitUntil(check, patient(limits));

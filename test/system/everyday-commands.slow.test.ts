@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { compiledSources } from '../harness/compiled-once.ts';
 import {
   type DevelopmentNode,
   rootToken,
@@ -75,7 +76,9 @@ test.each([
   '"strongroom %s" answers like the whole program',
   (line) => {
     const whole = [process.execPath, 'src/cli/main.ts'];
-    expect(run(line.split(' '))).toEqual(run(line.split(' '), {}, whole));
+    expect(run(line.split(' '))).toEqual(
+      run(line.split(' '), { NODE_COMPILE_CACHE: compiledSources }, whole),
+    );
   },
   START_MS,
 );

@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { onTestFinished, vi } from 'vitest';
 import { type ReachableServer, Sandbox } from '../../../src/delivery/sandbox/index.ts';
 import { deferred } from '../../../src/lib/index.ts';
+import { compiledSources } from '../../harness/compiled-once.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
 type Files = Readonly<Record<string, string>>;
@@ -177,7 +178,7 @@ export class Home {
     const { STRONGROOM_COMPILED = '' } = process.env;
     return spawn(program, args, {
       cwd: this.project,
-      env: { ...this.env, STRONGROOM_COMPILED },
+      env: { ...this.env, STRONGROOM_COMPILED, NODE_COMPILE_CACHE: compiledSources },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
   }

@@ -13,15 +13,20 @@ function opened(spki: Uint8Array) {
   return createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' });
 }
 
-test.each(keyPairTypes)('a new key of the type %s signs', async (type) => {
-  const key = softwareKey(await newKeyPair(type));
-  const message = Buffer.from('a message');
-  const form = type === 'ed25519' ? {} : { hash: 'sha384' as const };
-  const signature = await key.sign(message, form);
-  const publicKey = opened(key.publicKey);
-  expect(key.type).toBe(type);
-  expect(verify(form.hash, message, publicKey, signature)).toBe(true);
-});
+test.each(keyPairTypes)(
+  'a new key of the type %s signs, and has the public half that Node knows',
+  async (type) => {
+    const pkcs8 = await newKeyPair(type);
+    const key = softwareKey(pkcs8);
+    expect(Buffer.from(publicHalfOf(pkcs8))).toEqual(Buffer.from(key.publicKey));
+    const message = Buffer.from('a message');
+    const form = type === 'ed25519' ? {} : { hash: 'sha384' as const };
+    const signature = await key.sign(message, form);
+    const publicKey = opened(key.publicKey);
+    expect(key.type).toBe(type);
+    expect(verify(form.hash, message, publicKey, signature)).toBe(true);
+  },
+);
 
 test('an RSA key opens what was encrypted for it with OAEP, its hash and its label', async () => {
   const key = softwareKey(await newKeyPair('rsa-2048'));
@@ -80,14 +85,6 @@ test('an RSA key reports what it cannot sign, and signs the next input', async (
   expect(tooLong).toMatchObject({ status: 'rejected', reason: expect.any(Error) });
   expect(next?.status).toBe('fulfilled');
 });
-
-test.each(keyPairTypes)(
-  'the public half of a new %s key is the one that Node knows',
-  async (type) => {
-    const pkcs8 = await newKeyPair(type);
-    expect(Buffer.from(publicHalfOf(pkcs8))).toEqual(Buffer.from(softwareKey(pkcs8).publicKey));
-  },
-);
 
 test('a key that is not used any more does not stay in memory', async () => {
   const pkcs8 = await newKeyPair('ecdsa-p256');

@@ -1,5 +1,5 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Networks, type Payload, POD_ACCOUNT } from '../../../src/lib/index.ts';
 import { isOwnCluster } from '../../../src/outbound/egress/index.ts';
 import { kubernetes } from '../../../src/plugins/auth/index.ts';
@@ -47,7 +47,7 @@ describe('in a pod', () => {
   let asTenant: { readonly namespace: string; readonly token: string };
   const makeToken = (as: object) => v.call('serviceaccount.makeToken', { mount, name: 'app' }, as);
 
-  beforeEach(async ({ onTestFinished }) => {
+  beforeEach(async () => {
     if (!POD_ACCOUNT.includes('pod-account-')) throw new Error('The path was not replaced');
     cluster = await startApiServer();
     mkdirSync(POD_ACCOUNT);
@@ -152,7 +152,8 @@ describe.each([
   },
 ])("a tenant's mount of $engine.type", ({ engine, put, config, kind, toIssue, toRevoke }) => {
   it("gets the node's identity from nobody", async () => {
-    await using v = await startVault({ plugins: [engine] });
+    const v = await startVault({ plugins: [engine] });
+    onTestFinished(async () => await v[Symbol.asyncDispose]());
     const request: Payload = { mount: 'cloud', ...config };
     for (const token of [await tenantOf(v, [['cloud', engine.type]]), v.rootToken])
       await expect(v.call(`${engine.type}.${put}`, request, { ...tenant, token })).rejects.toThrow(
@@ -179,7 +180,8 @@ describe.each([
         },
       },
     });
-    await using v = await startVault({ plugins: [{ ...engine, operations: [useStored] }] });
+    const v = await startVault({ plugins: [{ ...engine, operations: [useStored] }] });
+    onTestFinished(async () => await v[Symbol.asyncDispose]());
     const token = await tenantOf(v, [['cloud', engine.type]]);
     expect(await v.codeOf(useStored.name, { mount: 'cloud' }, { ...tenant, token })).toBe('ok');
   });

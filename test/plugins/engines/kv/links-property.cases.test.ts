@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type HttpVault, startHttpVault } from '../../../api/http/http-vault.ts';
+import { cases } from '../../../harness/all-cases.ts';
 
 const PATHS = ['a', 'b', 'c', 'd'];
 const FIELDS = ['x', 'y', 'z'];
@@ -230,7 +231,7 @@ it('nobody reads a value that no owner allowed, and each change of a linked valu
       }
       linkedReads += world.linkedReads;
     }),
-    { numRuns: 30 },
+    { numRuns: cases(8, 30) },
   );
-  expect(linkedReads).toBeGreaterThan(30);
+  expect(linkedReads).toBeGreaterThan(cases(0, 30));
 });

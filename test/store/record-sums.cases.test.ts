@@ -5,6 +5,7 @@ import { dataKey, historyKey } from '../../src/store/disk/key-spaces.ts';
 import { keyText } from '../../src/store/disk/layer.ts';
 import type { Store, Write } from '../../src/store/index.ts';
 import { RecordSums } from '../../src/store/record-sums.ts';
+import { cases } from '../harness/all-cases.ts';
 import {
   commandAt,
   commit,
@@ -102,7 +103,7 @@ describe('the check of a state', () => {
           await check(other.path);
         },
       ),
-      { numRuns: 30 },
+      { numRuns: cases(10, 30) },
     );
   });
 
@@ -125,7 +126,7 @@ describe('the check of a state', () => {
           ).rejects.toMatchObject(CORRUPT);
         },
       ),
-      { numRuns: 60 },
+      { numRuns: cases(20, 60) },
     );
   });
 
