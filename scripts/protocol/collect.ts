@@ -97,6 +97,6 @@ export function snakeCase(name: string): string {
 
 function shapeOf(spec: MessageSpec): string {
   return JSON.stringify(spec, (key, value) =>
-    key === 'about' || key === 'max' || key === 'sensitive' ? undefined : value,
+    ['about', 'max', 'sensitive', 'since'].includes(key) ? undefined : value,
   );
 }

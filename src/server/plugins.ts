@@ -29,7 +29,6 @@ import {
   kv1Engine,
   kvEngine,
   type OutsideOptions,
-  type PrepareUse,
   pkiEngine,
   type RotationResult,
   rabbitmqEngine,
@@ -88,7 +87,6 @@ export interface RotationOptions extends KvOptions {
   readonly allowAddresses: Networks;
   /** Counts each attempt to change a password in another system. */
   readonly countAccount: (engine: 'database' | 'directory', result: RotationResult) => void;
-  readonly prepareUse?: PrepareUse | undefined;
 }
 
 /**

@@ -139,7 +139,7 @@ function createPlugins(
   options: VaultOptions,
   { core, features, late }: { core: Core; features: VaultFeatures; late: LateParts },
 ): readonly Plugin[] {
-  const { engines, prepareImport: prepare, allowsForeignMounts, rehearse } = options;
+  const { engines, prepareUse: prepare, rehearse } = options;
   const leases = leaseDeps(core);
   const deletion = new NamespaceDeletion(core.backend, core.storage, core.runner);
   const own: OwnParts = {
@@ -149,7 +149,7 @@ function createPlugins(
     tokens: tokenDeps(core),
     wrapping: { ...core, newToken: (uuid) => core.authenticator.newToken(core.random, { uuid }) },
     approvals: approvalDeps(options, core, late),
-    imports: { ...core, prepare, allowsForeignMounts, rehearse },
+    imports: { ...core, prepare, rehearse },
     damage: core,
     consistency: core,
     factors: core,

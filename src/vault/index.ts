@@ -272,6 +272,13 @@ export {
   unlessProvedDamaged,
 } from './storage/damaged.ts';
 export {
+  AUTOMATIC_FORMAT_MAX,
+  allows,
+  DATA_FORMAT,
+  FEATURES,
+  type MarkedFeature,
+} from './storage/data-formats.ts';
+export {
   ALLOWED_FORMAT_RECORD,
   EarlierReleases,
   FROM_020_RECORD,

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StrongroomClient } from '../../src/client/index.ts';
-import { KEY_RECORDS_FORMAT } from '../../src/server/machine/data-directory/format.ts';
+import { FEATURES } from '../../src/vault/index.ts';
 import { eventually, type TestCluster } from './cluster.ts';
 
 /** Changes namespaces until every node has key records, because a leader that was refused waits before it asks again. */
@@ -13,7 +13,8 @@ export function untilKeyRecords(cluster: TestCluster, client: StrongroomClient):
       readFile(join(dataDir, 'format.json'), 'utf8'),
     );
     return (await Promise.all(notes)).every(
-      (note) => (JSON.parse(note) as { readonly version: number }).version >= KEY_RECORDS_FORMAT,
+      (note) =>
+        (JSON.parse(note) as { readonly version: number }).version >= FEATURES.keyRecords.format,
     );
   }, 'the keys of namespaces have left the keyring');
 }

@@ -2,7 +2,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { otherBuild } from '../../chaos/index.ts';
-import { DATA_FORMAT } from '../../src/server/machine/data-directory/format.ts';
+import { DATA_FORMAT } from '../../src/vault/index.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
@@ -20,7 +20,9 @@ async function nextRelease(): Promise<string> {
   const program = await otherBuild(folder);
   for (const file of globSync(join(folder, '*/dist/**/*.js'))) {
     const text = readFileSync(file, 'utf8');
-    const changed = text.replace(/\b(DATA_FORMAT|NEW_KEYS_FORMAT)=\d+/g, `$1=${NEXT_FORMAT}`);
+    const changed = text
+      .replace(/\bDATA_FORMAT=(?!=)/g, '$&1+')
+      .replace(/(?<=\bmldsa:\{format:)\d+/g, `${NEXT_FORMAT}`);
     if (changed !== text) writeFileSync(file, changed);
   }
   return program;

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { DiskSpace, missingForFullDisk, type NodeProcess } from '../../chaos/index.ts';
 import { hasCode } from '../../src/lib/index.ts';
-import { DATA_FORMAT } from '../../src/server/machine/data-directory/format.ts';
+import { DATA_FORMAT } from '../../src/vault/index.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 import { requirement } from '../harness/requirements.ts';
 

@@ -16,7 +16,7 @@ import { peerChannelCredentials } from '../../src/server/cluster/peers/peer-cred
 import { PeerCalls } from '../../src/server/cluster/peers/peer-exchange.ts';
 import { HELLO_HEADER } from '../../src/server/cluster/peers/peer-link.ts';
 import { PeerLinks } from '../../src/server/cluster/peers/peer-links.ts';
-import { DATA_FORMAT } from '../../src/server/machine/data-directory/format.ts';
+import { DATA_FORMAT } from '../../src/vault/index.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
 
 const place = { mount: 'secret', path: 'team/db' };

@@ -2,8 +2,8 @@ import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
-import { KEY_RECORDS } from '../../src/server/cluster/upgrades/formats-in-use.ts';
 import { searchSnapshot, takeSecretsBack } from '../../src/server/index.ts';
+import { FEATURES } from '../../src/vault/index.ts';
 import { insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { untilKeyRecords } from '../harness/key-records.ts';
@@ -87,7 +87,7 @@ test('an older client that restores a secret of a tenant from a newer snapshot i
   await strongroom(cluster, ['operator', 'snapshot', 'save', file]);
   await using snapshot = await searchSnapshot(createReadStream(file));
   // An older client sends only the keyring and the seal.
-  const seal = snapshot.seal.filter(({ name }) => name !== KEY_RECORDS.record);
+  const seal = snapshot.seal.filter(({ name }) => name !== FEATURES.keyRecords.record);
   const wanted = { namespace: 'tenant', mount: 'secret', path: 'db', version: 0, shares: [] };
   const flags = { foreign: false, write: false, show: false, reviveDestroyed: false };
   const results = takeSecretsBack({ ...snapshot, seal }, { ...wanted, ...flags }, (request) =>

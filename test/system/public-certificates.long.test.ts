@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { DATA_FORMAT } from '../../src/server/machine/data-directory/format.ts';
+import { DATA_FORMAT } from '../../src/vault/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { hasKnot, startKnot } from '../harness/servers/knot.ts';

@@ -11,10 +11,10 @@ import { peerChannelCredentials } from '../../src/server/cluster/peers/peer-cred
 import { PeerCalls } from '../../src/server/cluster/peers/peer-exchange.ts';
 import { PeerLinks } from '../../src/server/cluster/peers/peer-links.ts';
 import { RESTORING_RECORD } from '../../src/server/cluster/records/system-records.ts';
-import { DATA_FORMAT } from '../../src/server/machine/data-directory/format.ts';
 import { decodeCheckedData } from '../../src/store/codec/records.ts';
 import { dataKey, keySpaces } from '../../src/store/disk/key-spaces.ts';
 import { decodeTransaction } from '../../src/store/index.ts';
+import { DATA_FORMAT } from '../../src/vault/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { recover, writeOff } from '../harness/recover.ts';

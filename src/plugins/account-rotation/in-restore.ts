@@ -2,6 +2,7 @@
 
 import { StrongroomError } from '../../lib/index.ts';
 import {
+  allows,
   type CarryContext,
   type Change,
   copyChange,
@@ -115,7 +116,7 @@ function carryOf(pair: RecordPair, options: AccountOptions): Change['carry'] {
   if (loginsOf(source).every((login) => known.some((one) => isSameLogin(one, login))))
     return undefined;
   const { isSourceFirst, isCertain } = orderOf(source, target, pair.isSourceLater);
-  const asksServer = !isCertain && pair.allowsFormat6;
+  const asksServer = !isCertain && allows(pair.allowedFormat, 'uncertainPasswords');
   if (!isSourceFirst && !asksServer) return undefined;
   return async (c) => {
     if (isSourceFirst) await options.replacing(c, key, source);

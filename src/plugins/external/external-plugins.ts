@@ -7,7 +7,7 @@ import { NO_PLUGINS, type PluginSettings } from './plugin-settings.ts';
 /** The door to the host of external plug-ins, which is loaded when one of them is first needed. */
 export class ExternalPlugins implements Disposable {
   /** Runs before the first plug-in is registered. @throws StrongroomError `cluster.change-refused` */
-  readonly prepare: ((signal: Cancellation) => Promise<void>) | undefined;
+  readonly prepare: ((feature: 'plugins', signal: Cancellation) => Promise<void>) | undefined;
   /** The `plugin_name` of each built-in kind of database. The database engine adds them. */
   readonly builtInDatabases = new Set<string>();
   readonly #settings: PluginSettings;

@@ -11,11 +11,7 @@ import type { Revision, View } from '../../store/index.ts';
 import { DAMAGED, unlessDamaged } from '../../vault/index.ts';
 import type { ClusterParts } from '../cluster/needs.ts';
 import { RESTORING_RECORD } from '../cluster/records/system-records.ts';
-import {
-  type FormatDeps,
-  requireAllNodesKnow,
-  SEAL_WRAPPED,
-} from '../cluster/upgrades/formats-in-use.ts';
+import { type FormatDeps, requireAllNodesKnow } from '../cluster/upgrades/formats-in-use.ts';
 import type { KeyringKeeper } from './keyring-keeper.ts';
 
 const CATCH_UP_MS = 15_000;
@@ -34,7 +30,7 @@ export async function prepareSealWrap(
   },
   signal: Cancellation,
 ): Promise<void> {
-  await requireAllNodesKnow(deps, SEAL_WRAPPED, signal);
+  await requireAllNodesKnow(deps, 'sealWrap', signal);
   await deps.seal.prepareSealWrap(deps.keyring.epochs.at(-1) ?? 0);
 }
 

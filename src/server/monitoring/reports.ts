@@ -2,13 +2,12 @@ import { type Cancellation, withTimeout } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { RegionalPinGuard, Seal } from '../../seal/index.ts';
 import { levelDbPatch } from '../../store/index.ts';
-import type { RunningVault } from '../../vault/index.ts';
+import { DATA_FORMAT, type RunningVault } from '../../vault/index.ts';
 import { describeCertificate } from '../cluster/certificates/index.ts';
 import { noSpaceReason } from '../cluster/leadership/fitness.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { LastContacts } from '../cluster/peers/last-contacts.ts';
 import type { NodeReport } from '../cluster/peers/peer-request.ts';
-import { DATA_FORMAT } from '../machine/data-directory/format.ts';
 import type { OutageRestarts } from '../regions/outage-restarts.ts';
 import type { NodeHealth } from './node-health.ts';
 

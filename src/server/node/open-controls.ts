@@ -6,16 +6,7 @@ import { backupOpener } from '../backups/secret-restore/open-backup.ts';
 import type { ControlKey } from '../cluster/lost-majority/control-key.ts';
 import { forgetCaKey, readCaKey } from '../cluster/records/ca-key.ts';
 import { onEveryNode, scrubCluster } from '../cluster/scrub/on-every-node.ts';
-import {
-  allowOwnFormat,
-  allowsForeignMounts,
-  CONSISTENCY,
-  ENGINE_FEATURES,
-  IMPORTED,
-  LINKS,
-  PLUGINS,
-  prepareFormat,
-} from '../cluster/upgrades/formats-in-use.ts';
+import { allowOwnFormat, prepareFormat } from '../cluster/upgrades/formats-in-use.ts';
 import { DualControl, ROOT_BY_SHARES } from '../keys/dual-control/dual-control.ts';
 import { Rekey } from '../keys/rekey/rekey.ts';
 import { RootAttempt } from '../keys/rekey/root-attempt.ts';
@@ -57,11 +48,7 @@ export function openControls(core: Core, controlKey: ControlKey): ProcessDeps {
     access: { ...access, eraseReplacedState: (id) => eraseReplacedState(core, id) },
     openBackup: backupOpener(core),
     hsms: core.hsms,
-    prepareLinks: (signal) => prepareFormat(core, LINKS, signal),
-    prepareImport: (signal) => prepareFormat(core, IMPORTED, signal),
-    allowsForeignMounts: () => allowsForeignMounts(core.records),
-    preparePlugins: (signal) => prepareFormat(core, PLUGINS, signal),
-    prepareUse: (name, signal) => prepareFormat(core, ENGINE_FEATURES[name], signal),
+    prepareUse: (name, signal) => prepareFormat(core, name, signal),
     custodians: custody.dualControl,
     seal: openSealControls(core, custody),
     cluster: openClusterControls(core),
@@ -83,7 +70,7 @@ function openAccess(core: Core): ClusterAccess {
   const { calls } = core.exchange;
   return clusterAccessOf(core, keyring, calls, late.vault, {
     ...openLocalReads(core, { calls, keyring, vault: () => late.vault.ifSet() }, closers),
-    prepareConsistency: (signal) => prepareFormat(core, CONSISTENCY, signal),
+    prepareConsistency: (signal) => prepareFormat(core, 'consistency', signal),
     prepareSealWrap: (signal) => prepareSealWrap(core, signal),
     requireSealWrapLost: (epoch, signal) => requireSealWrapLost(core, epoch, signal),
   });

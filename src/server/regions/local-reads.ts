@@ -1,8 +1,7 @@
 import { OutageGuard } from '../../replication/index.ts';
-import type { RunningVault } from '../../vault/index.ts';
+import { FEATURES, type RunningVault } from '../../vault/index.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { PeerCalls } from '../cluster/peers/peer-exchange.ts';
-import { CONSISTENCY } from '../cluster/upgrades/formats-in-use.ts';
 import type { Closers } from '../machine/process/closers.ts';
 import { UnconfirmedRegions } from './unconfirmed-regions.ts';
 
@@ -23,9 +22,9 @@ export function openLocalReads(
   // Every write asks, so the record isn't read each time.
   let isUsed = false;
   const look = () => {
-    isUsed = records.get(CONSISTENCY.record) !== undefined;
+    isUsed = records.get(FEATURES.consistency.record) !== undefined;
   };
-  records.onChange(CONSISTENCY.record, look);
+  records.onChange(FEATURES.consistency.record, look);
   look();
   const regions = new UnconfirmedRegions({
     ...parts,

@@ -1,6 +1,6 @@
 import { learnOperations } from '../../lib/wire/index.ts';
 import { signedTokenVerifier } from '../../plugins/auth/index.ts';
-import { handedOut, type KvOptions, type PrepareUse } from '../../plugins/engines/index.ts';
+import { handedOut, type PrepareUse } from '../../plugins/engines/index.ts';
 import { ExternalPlugins } from '../../plugins/external/index.ts';
 import { Deliveries, type ExportControls, type OpenBackup } from '../../plugins/features/index.ts';
 import {
@@ -34,19 +34,15 @@ export interface ProcessDeps
     | 'sinks'
     | 'firstRootToken'
     | 'random'
-    | 'prepareImport'
-    | 'allowsForeignMounts'
     | 'rehearse'
   > {
   readonly access: ClusterAccess;
   readonly hsms: HsmKeys;
   /** Only the main process has it, because workers don't write. */
-  readonly prepareLinks?: KvOptions['prepareLinks'];
   readonly prepareUse?: PrepareUse;
   /** Only the main process has them, for the same reason. */
   readonly exports?: ExportControls;
   readonly openBackup?: OpenBackup;
-  readonly preparePlugins?: KvOptions['prepareLinks'];
 }
 
 /**
@@ -57,16 +53,7 @@ export async function openVault(
   node: Pick<ClusterParts, 'config' | 'store' | 'clock' | 'log'> &
     Pick<VaultOptions, 'metrics'> & { readonly tracing: Tracing | undefined },
   gate: Gate,
-  {
-    access,
-    hsms,
-    prepareLinks,
-    prepareUse,
-    preparePlugins,
-    exports,
-    openBackup,
-    ...own
-  }: ProcessDeps,
+  { access, hsms, prepareUse, exports, openBackup, ...own }: ProcessDeps,
 ) {
   const { config, store, tracing, clock, log, metrics } = node;
   const gated: VaultBackend = { ...access, store, barrier: () => gate.barrier() };
@@ -75,11 +62,12 @@ export async function openVault(
   const outlets = await openApprovalWebhooks(config.emergency.webhooks, metrics);
   const rotation = await secretRotation(config.rotation, metrics);
   const isCompatible = config.profile !== undefined;
-  const external = new ExternalPlugins(config.plugins, preparePlugins);
-  const options = { ...rotation, prepareLinks, prepareUse };
+  const external = new ExternalPlugins(config.plugins, prepareUse);
+  const options = { ...rotation, prepareUse };
   const engines = plugins(outlets.emergency, isCompatible, hsms, config.acme, options, external);
   const vault: FullVault<Features> = createVault({
     ...own,
+    prepareUse,
     backend,
     ...(tracing === undefined ? {} : { traceAudit: tracing.audit }),
     engines,

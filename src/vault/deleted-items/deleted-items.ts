@@ -16,6 +16,7 @@ import {
   type DeletionKeeper,
   putItem,
 } from '../records/deleted-item.ts';
+import { allows } from '../storage/data-formats.ts';
 import { EarlierReleases } from '../storage/earlier-releases.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { RunningTime } from './running-time.ts';
@@ -44,7 +45,7 @@ export class DeletedItems implements DeletionKeeper {
   }
 
   waitingMs(storage: StorageView): number {
-    if (this.#earlierReleases.mayGoBackTo('0.2.1')) return 0;
+    if (!allows(this.#earlierReleases.allowedFormat, 'deletedItems')) return 0;
     return waitingTimeMs(storage, this.isDualControlOn);
   }
 

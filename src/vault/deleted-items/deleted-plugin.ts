@@ -12,6 +12,7 @@ import { type DeletedItem, itemArea, itemPath } from '../records/deleted-item.ts
 import { mountedKind } from '../records/lease-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemKind } from '../records/record-areas.ts';
+import { allows } from '../storage/data-formats.ts';
 import { pathSegments } from '../storage/paths.ts';
 import { CallerRights } from '../tokens/caller-rights.ts';
 import { deletedKeyRule } from './carried-keys.ts';
@@ -294,7 +295,7 @@ function config(deps: DeletedDeps): readonly Operation[] {
         handle({ storage, earlierReleases }, { waitingTimeMs: waitingMs }) {
           if (waitingMs === undefined)
             throw invalidRequest('Invalid request: the waiting time is missing');
-          if (earlierReleases.mayGoBackTo('0.2.1'))
+          if (!allows(earlierReleases.allowedFormat, 'deletedItems'))
             throw invalidRequest(
               'Cannot set the waiting time: earlier releases do not know deleted items. Run "strongroom operator finish-upgrade" first',
             );

@@ -40,7 +40,7 @@ export interface CarryTarget extends Pick<DutyContext, 'transact'> {
 
 export interface CompareOptions {
   readonly nowMs: number;
-  readonly allowsFormat6: boolean;
+  readonly allowedFormat: number;
   /** By default all. */
   readonly meanings?: readonly Meaning[] | undefined;
   /**

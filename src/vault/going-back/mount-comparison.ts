@@ -165,7 +165,7 @@ export class MountComparison {
     { meaning, kind, path, value }: Subject,
     storage: StorageView,
   ): Promise<Change | undefined> {
-    const { sourceKnows, newName, allowsFormat6, nowMs } = this.#options;
+    const { sourceKnows, newName, allowedFormat, nowMs } = this.#options;
     const { mount } = this.#target;
     const area = mount.area(kind.number);
     const stored = unlessProvedDamaged(() => storage.get(area, path));
@@ -188,7 +188,7 @@ export class MountComparison {
         : (sourceKnows?.(0, meaning) ?? true),
       isSourceLaterAt,
       newName,
-      allowsFormat6,
+      allowedFormat,
       nowMs,
     };
     return await rulesOf(kind)[meaning]?.compare(pair);

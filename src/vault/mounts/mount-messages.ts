@@ -134,6 +134,15 @@ export const mountRequest = message('MountRequest', {
   ...inConfig(tuning),
   pluginVersion,
 });
+const kmipType = {
+  release: '0.2.1',
+  earlierWould: 'not serve the kmip engine, so it refuses all settings for now',
+  when: (name: unknown) => name === 'kmip',
+} as const;
+export const mountEngineRequest: typeof mountRequest = message('MountRequest', {
+  ...mountRequest,
+  type: { ...mountRequest.type, since: kmipType },
+});
 export const tuneRequest = message('MountTuneRequest', {
   path,
   description: { ...description, optional: true },

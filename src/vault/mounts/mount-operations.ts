@@ -80,7 +80,7 @@ function mountOperation(
     capability: 'update',
     addsData: true,
     needsSudo: () => kind === 'auth',
-    request: messages.mountRequest,
+    request: kind === 'auth' ? messages.mountRequest : messages.mountEngineRequest,
     response: messages.mountResponse,
     run: {
       kind: 'write',

@@ -125,8 +125,8 @@ export interface RecordPair extends RecordAddress {
   isSourceLaterAt(record: RecordAddress): Promise<boolean>;
   /** The name that the operator has chosen for a key. */
   readonly newName: string | undefined;
-  /** Whether records of data format 6 may be stored. */
-  readonly allowsFormat6: boolean;
+  /** The newest data format that may be stored, for `allows`. It stays the same during a comparison. */
+  readonly allowedFormat: number;
   readonly nowMs: number;
 }
 

@@ -3,6 +3,7 @@ import type { Logger } from '../../lib/telemetry/index.ts';
 import type { ParameterScope } from '../policy/parameter-fields.ts';
 import type { Capability } from '../policy/policy-rule.ts';
 import type { MountRef } from '../records/mount-record.ts';
+import type { Release } from '../storage/data-formats.ts';
 import type { StorageView } from '../storage/storage.ts';
 
 /**
@@ -81,7 +82,18 @@ export interface FieldSpec {
   readonly httpOff?: number;
   /** How a response over Vault's API shows that the field is not set; by default as an empty value. */
   readonly httpUnset?: 'left-out' | 'null';
+  /** The release that added the field. A setting that is stored also says what a rollback would do to it. */
+  readonly since?: Release | NewerSetting | readonly NewerSetting[];
   readonly about: string;
+}
+
+/** A request with this setting gets `warnings` in its response until the upgrade to `release` is finished. */
+export interface NewerSetting {
+  readonly release: Release;
+  /** Completes "After a rollback, the previous release would". */
+  readonly earlierWould: string;
+  /** Selects the values that are new. By default, these are all but false, 0 and empty ones. */
+  readonly when?: (value: unknown) => boolean;
 }
 
 /** How rules about parameters see a field that a hand-written route renames, nests, converts or adds. */

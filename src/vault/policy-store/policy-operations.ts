@@ -193,10 +193,12 @@ async function warningsOf(
 ): Promise<readonly string[]> {
   const rules = rulesOf(record, earlierReleases);
   const scope = await policyScope(operations, storage, namespace);
-  const would = 'refuse all requests of tokens with a policy of this size';
+  const earlierWould = 'refuse all requests of tokens with a policy of this size';
   return [
     ...(await new ReleaseDifferences(scope).warnings(rules, earlierReleases)),
-    ...(needsParsing(record) ? rollbackWarnings(earlierReleases, { release: '0.2.0', would }) : []),
+    ...(needsParsing(record)
+      ? rollbackWarnings(earlierReleases, { release: '0.2.1', earlierWould })
+      : []),
     ...lostRules(rules, scope),
     ...failedTests(record.text),
   ];

@@ -7,6 +7,7 @@ import { rollbackWarnings } from '../plugin/rollback-warnings.ts';
 import { isLimited } from '../policy/acl.ts';
 import { everyCapability, type PolicyRule, type RuleRelease } from '../policy/policy-rule.ts';
 import { hasLimits, limitsOf } from '../policy/rule-limits.ts';
+import { allows } from '../storage/data-formats.ts';
 import type { EarlierReleases } from '../storage/earlier-releases.ts';
 import { type PolicyScope, routeTreeOf } from './lost-rules.ts';
 import type { RouteTree } from './route-tree.ts';
@@ -56,15 +57,16 @@ export class ReleaseDifferences {
   ): Promise<readonly string[]> {
     const warnings: string[] = [];
     for (const release of ['0.2.0', '0.2.1'] as const) {
-      if (!earlier.mayGoBackTo(release)) continue;
+      const next = release === '0.2.0' ? '0.2.1' : '0.3.0';
+      if (allows(earlier.allowedFormat, next)) continue;
       for (const [at, rule] of rules.filter(hasLimits).entries()) {
         if (at % RULES_PER_TURN === 0) await nextTurn();
         const name =
           (release === '0.2.0' ? this.unknownTo020(rule) : undefined) ??
           this.contradiction(rule, release);
         if (name === undefined) continue;
-        const would = `ignore or misread the parameter ${JSON.stringify(name)} at path ${JSON.stringify(rule.path)}`;
-        warnings.push(...rollbackWarnings(earlier, { release, would }));
+        const earlierWould = `ignore or misread the parameter ${JSON.stringify(name)} at path ${JSON.stringify(rule.path)}`;
+        warnings.push(...rollbackWarnings(earlier, { release: next, earlierWould }));
         break;
       }
     }

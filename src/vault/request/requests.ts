@@ -139,7 +139,7 @@ export class Requests {
 
   #prepare(operation: Operation): PreparedOperation {
     const prepared = prepareOperation(this.deps, this.#runParts, operation);
-    const run = warningOfRollback(this.deps.records.earlierReleases, operation.name, prepared);
+    const run = warningOfRollback(this.deps.records.earlierReleases, operation.request, prepared);
     return { operation, run, metrics: this.#metrics.of(operation.name) };
   }
 }

@@ -1,5 +1,6 @@
 import { hex, RecentCache, sha256 } from '../../lib/index.ts';
 import { ROOT_NAMESPACE, systemKind } from '../records/record-areas.ts';
+import { allows } from '../storage/data-formats.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { RequestDeps } from './request-deps.ts';
 
@@ -27,7 +28,7 @@ export class StoredIds {
   /** @param scoped the result of `scopedRequestId`. */
   of(scoped: Uint8Array): Uint8Array {
     const { records, backend } = this.#deps;
-    this.#isKeyed ||= !records.earlierReleases.mayGoBackTo('0.2.1');
+    this.#isKeyed ||= allows(records.earlierReleases.allowedFormat, 'keyedRequestIds');
     if (!this.#isKeyed) return scoped;
     const { store } = backend;
     if (store.receiptOf(scoped) !== undefined || store.mayHaveForgotten(scoped, 0)) return scoped;

@@ -11,20 +11,17 @@
  */
 import { utf8Text } from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
+import { AUTOMATIC_FORMAT_MAX, allows, DATA_FORMAT } from './data-formats.ts';
 import { KEYRING_RECORD, systemKey } from './system-record.ts';
-
-export type EarlierRelease = '0.2.0' | '0.2.1';
 
 /** The newest data format that the cluster may store. Absent: format 4. */
 export const ALLOWED_FORMAT_RECORD = 'format/allowed';
 /** Exists if the data comes from 0.2.0. It describes the content, so a restore takes it from the snapshot. */
 export const FROM_020_RECORD = 'content/from-0.2.0';
 
-const FORMAT_OF = { '0.2.0': 4, '0.2.1': 5 } as const;
-
 /** Reads the {@link ALLOWED_FORMAT_RECORD}. */
 export function formatIn(allowed: { readonly value: Uint8Array } | undefined): number {
-  return allowed === undefined ? FORMAT_OF['0.2.0'] : Number(utf8Text(allowed.value));
+  return allowed === undefined ? AUTOMATIC_FORMAT_MAX : Number(utf8Text(allowed.value));
 }
 
 export class EarlierReleases {
@@ -35,15 +32,15 @@ export class EarlierReleases {
   }
 
   /** The release whose meaning a policy or role without a mark has. */
-  get ofUnmarked(): EarlierRelease {
-    return this.#has(FROM_020_RECORD) || this.mayGoBackTo('0.2.0') ? '0.2.0' : '0.2.1';
+  get ofUnmarked(): '0.2.0' | '0.2.1' {
+    return this.#has(FROM_020_RECORD) || !allows(this.allowedFormat, '0.2.1') ? '0.2.0' : '0.2.1';
   }
 
-  /** Whether the upgrade from this release is unfinished. A vault without a cluster has no stored keyring. */
-  mayGoBackTo(release: EarlierRelease): boolean {
+  /** The newest format that may be stored. A vault without a cluster has no stored keyring, and no release to go back to. */
+  get allowedFormat(): number {
     using view = this.#store.view();
-    const format = formatIn(view.get(systemKey(ALLOWED_FORMAT_RECORD)));
-    return format <= FORMAT_OF[release] && this.#has(KEYRING_RECORD);
+    const allowed = view.get(systemKey(ALLOWED_FORMAT_RECORD));
+    return allowed !== undefined || this.#has(KEYRING_RECORD) ? formatIn(allowed) : DATA_FORMAT;
   }
 
   #has(record: string): boolean {

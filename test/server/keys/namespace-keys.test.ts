@@ -12,14 +12,11 @@ import {
 import { hasCode, hex, SeededRandom, StrongroomError, utf8Bytes } from '../../../src/lib/index.ts';
 import type { NodeReport } from '../../../src/server/cluster/peers/peer-request.ts';
 import { RESTORING_RECORD } from '../../../src/server/cluster/records/system-records.ts';
-import {
-  KEY_RECORDS,
-  requireReadsAll,
-} from '../../../src/server/cluster/upgrades/formats-in-use.ts';
+import { requireReadsAll } from '../../../src/server/cluster/upgrades/formats-in-use.ts';
 import { contextOf, type KeyringKeeper } from '../../../src/server/keys/keyring-keeper.ts';
 import { rotateRoot } from '../../../src/server/keys/rotate-root.ts';
 import { encodeTransaction, type Transaction } from '../../../src/store/index.ts';
-import { KEYRING_RECORD } from '../../../src/vault/index.ts';
+import { FEATURES, KEYRING_RECORD } from '../../../src/vault/index.ts';
 import { codeOf, locationOf } from '../../barrier/fixture.ts';
 import { CLUSTER_ID } from '../../harness/seal.ts';
 import { copyOfRoot, signal, startKeeper } from '../backups/snapshots/keeper-fixture.ts';
@@ -68,7 +65,7 @@ async function startMixed() {
   return {
     ...started,
     update: () => {
-      report = { version: '0.2.0', details: { dataFormat: KEY_RECORDS.format } };
+      report = { version: '0.2.0', details: { dataFormat: FEATURES.keyRecords.format } };
     },
     /** Decrypts the stored keyring. */
     stored: () => {
@@ -318,9 +315,9 @@ it('no key is changed during a restore, even if it begins while the entry is und
 
 it('a snapshot with key records is refused while a node has an older release', async () => {
   const { records, store, save, restore } = await startMixed();
-  await records.update(new Map([[KEY_RECORDS.record, Uint8Array.of(1)]]), signal);
+  await records.update(new Map([[FEATURES.keyRecords.record, Uint8Array.of(1)]]), signal);
   const file = await save();
-  await records.update(new Map([[KEY_RECORDS.record, undefined]]), signal);
+  await records.update(new Map([[FEATURES.keyRecords.record, undefined]]), signal);
   const { revision } = store;
   await expect(restore(file)).rejects.toThrow(/namespace key .* 2 \(0.1.0\)/);
   expect(store.revision).toBe(revision);

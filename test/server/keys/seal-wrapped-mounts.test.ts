@@ -12,7 +12,6 @@ import {
 } from '../../../src/server/cluster/records/identity.ts';
 import { SystemRecords } from '../../../src/server/cluster/records/system-records.ts';
 import {
-  LINKS,
   noteFormatsInUse,
   prepareFormat,
   requireReadsAll,
@@ -129,7 +128,7 @@ it('the first link waits for every node, and then keeps older releases out', asy
   const prepare = (...nodes: (NodeReport | undefined)[]) =>
     prepareFormat(
       { records, reports: () => Promise.resolve(new Map(nodes.entries())) },
-      LINKS,
+      'links',
       signal,
     );
   await expect(prepare(reportOf('3.0', 3), reportOf('2.0', 2), undefined)).rejects.toThrow(
@@ -156,12 +155,12 @@ it('the first link notices an older node that joins while the others are checked
     await records.update(new Map([['cluster/next-node', Uint8Array.of(0x33)]]), signal);
     return seen;
   };
-  await expect(prepareFormat({ records, reports }, LINKS, signal)).rejects.toThrow('1 (2.0)');
+  await expect(prepareFormat({ records, reports }, 'links', signal)).rejects.toThrow('1 (2.0)');
 });
 
 it('the admission of an older node conflicts with a first link since it was checked', async () => {
   const expected = requireReadsAll(records, 2);
-  await prepareFormat({ records, reports: () => Promise.resolve(new Map()) }, LINKS, signal);
+  await prepareFormat({ records, reports: () => Promise.resolve(new Map()) }, 'links', signal);
   expect(await records.write(new Map([['members/2', Uint8Array.of(1)]]), expected, signal)).toBe(
     false,
   );

@@ -166,7 +166,8 @@ test.each([
       steps,
       fc.oneof(fc.constant([]), steps),
       fc.boolean(),
-      async (before, lost, after, allowsFormat6) => {
+      async (before, lost, after, isUpgraded) => {
+        const allowedFormat = isUpgraded ? 6 : 5;
         await using v = await rewindableVault(...ENGINES);
         let count = 0;
         const run = async (all: readonly (readonly [string, string])[]) => {
@@ -184,15 +185,15 @@ test.each([
         const ofSource = await run(lost);
         await v.restore();
         const ofTarget = await run(after);
-        await v.carry({ allowsFormat6 });
+        await v.carry({ allowedFormat });
         // If the target has no changes of its own, it must not matter that carrying has written its records.
         expect(
           await v.differences({
-            allowsFormat6,
+            allowedFormat,
             ...(after.length === 0 && { meanings: ['key', 'mirror'], sourceKnows: () => true }),
           }),
         ).toEqual([]);
-        expect(await v.differences({ allowsFormat6 })).toEqual([]);
+        expect(await v.differences({ allowedFormat })).toEqual([]);
         expect(await materialOf(v)).toEqual(expect.arrayContaining([...ofSource, ...ofTarget]));
         for (const name of (await v.send('LIST transit/keys')).json.data?.keys ?? [])
           await v.write(`transit/hmac/${name}`, { input: plaintext });

@@ -89,7 +89,7 @@ test('before data format 6, a key with a twin comes back under another name', as
   const opens = await encrypted(v);
   await v.restore();
   await encrypted(v);
-  expect(await v.carry({ allowsFormat6: false })).toEqual([
+  expect(await v.carry({ allowedFormat: 5 })).toEqual([
     'key: transit key cards, version 1 as cards-restored',
   ]);
   expect([await opens(), await opens('cards-restored')]).toEqual([false, true]);

@@ -39,7 +39,7 @@ export function twoStates(v: VaultFixture) {
     using view = storage.view();
     const all = {
       nowMs: v.clock.nowMs,
-      allowsFormat6: true,
+      allowedFormat: 6,
       sourceKnows: (revision: number) => revision <= restoredAt,
       ...options,
     };

@@ -67,7 +67,10 @@ export const roleChange = {
   ...tokenSettings,
   roleId: { ...roleId, optional: true },
   localSecretIds,
-  bindLoginToTokenCidrs,
+  bindLoginToTokenCidrs: {
+    ...bindLoginToTokenCidrs,
+    since: { release: '0.3.0', earlierWould: 'accept logins outside token_bound_cidrs' },
+  },
 } as const satisfies MessageSpec;
 export const readableRole = {
   ...roleFields,
@@ -84,6 +87,8 @@ export const roleFieldRequest = { ...inRole, field } as const satisfies MessageS
 export const putRoleFieldRequest = {
   ...inRole,
   ...roleChange,
+  // It has no path of its own, so it has no effect here and needs no warning.
+  bindLoginToTokenCidrs,
   field,
 } as const satisfies MessageSpec;
 

@@ -2,6 +2,7 @@ import { type Random, SystemRandom } from '../../../lib/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { grantRule } from '../../../vault/index.ts';
 import { PasswordRotator, RotationOrder, whyUnchanged } from '../../account-rotation/index.ts';
+import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { carryOperations } from './carry/carry-operations.ts';
 import { looseKind } from './carry/staging.ts';
 import { purgeSecret, replacingDamaged } from './damaged-secret.ts';
@@ -17,7 +18,6 @@ import { inventoriedSecrets, secretFacts } from './inventoried-secrets.ts';
 import { linkOperations } from './links/link-operations.ts';
 import { linkingPaths } from './links/permissions.ts';
 import { refreshKind } from './links/refresh.ts';
-import type { PrepareLinks } from './links/write-linked.ts';
 import { secretNames as names, namingFolders, reportingFound } from './missing-secrets.ts';
 import { deleteCurrent } from './operations/delete.ts';
 import { deleteMetadata } from './operations/delete-metadata.ts';
@@ -65,7 +65,7 @@ export interface KvOptions {
   /** The order of rotations, which may include other engines; default: only secrets. */
   readonly order?: RotationOrder;
   /** Default: there are no other nodes. */
-  readonly prepareLinks?: PrepareLinks | undefined;
+  readonly prepareUse?: PrepareUse | undefined;
 }
 
 /** The engine for versioned secrets, which Vault calls KV version 2. */
@@ -75,7 +75,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     hooks = new Hooks(noHooks),
     countRotation = () => {},
     order = new RotationOrder([orderedSecrets]),
-    prepareLinks = () => Promise.resolve(),
+    prepareUse = alwaysPrepared,
   } = options;
   const rotating: RotationDeps = {
     rotator: new PasswordRotator(),
@@ -91,8 +91,8 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     importers: kvImporters,
     changesOf: pendingChanges,
     operations: [
-      replacingDamaged(order, put(prepareLinks)),
-      namingFolders(names, patch(prepareLinks)),
+      replacingDamaged(order, put(prepareUse)),
+      namingFolders(names, patch(prepareUse)),
       namingFolders(names, getSecret(rotating.rotator)),
       list,
       scan,
@@ -114,12 +114,12 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       promote,
       undoPromotion,
       importOperation,
-      ...linkOperations(prepareLinks),
+      ...linkOperations(prepareUse),
       ...rotationOperations(rotating),
     ],
     inForce: secretsInForce,
     recognised: recognisedVersions,
-    restoredSecrets: restoredSecrets(order, prepareLinks),
+    restoredSecrets: restoredSecrets(order, prepareUse),
     copied: syncedSecrets,
     alsoReadAt: linkingPaths,
     searching: {

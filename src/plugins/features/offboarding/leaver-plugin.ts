@@ -1,5 +1,6 @@
 import { type EntityRecord, foldedName, putEntity } from '../../../vault/identity/index.ts';
 import {
+  allows,
   asDuty,
   CallerRights,
   type Capability,
@@ -204,7 +205,7 @@ async function pauseAll(
 }
 
 function pauseWarnings(c: ProcedureContext, paused: readonly FoundOutlet[]): readonly string[] {
-  if (paused.length === 0 || !c.earlierReleases.mayGoBackTo('0.2.1')) return [];
+  if (paused.length === 0 || allows(c.earlierReleases.allowedFormat, '0.3.0')) return [];
   return [
     'A leader of release 0.2.1 would ignore the pause of syncs and hooks. Run "strongroom operator finish-upgrade", or remove them',
   ];

@@ -2,6 +2,7 @@
 import { isSealWrapped } from '../../../barrier/index.ts';
 import { hasCode } from '../../../lib/index.ts';
 import {
+  allows,
   areLoginsClosed,
   type RecordKind,
   rulesOf,
@@ -225,7 +226,7 @@ async function* hold(job: RestoreJob, { source, target, staging, isSecond }: Cop
   const { mount } = source;
   const isHarmless = job.deps.exported[mount.type]?.isCopyable ?? isAuth(mount.path);
   const isHeld = !isHarmless && (isSecond || heldFor(job.source, mount) !== undefined);
-  if (isHeld && job.context.earlierReleases.mayGoBackTo('0.2.0'))
+  if (isHeld && !allows(job.context.earlierReleases.allowedFormat, 'heldCopies'))
     throw refused(
       'an earlier release would let the copy rotate passwords; run "strongroom operator finish-upgrade" first',
     );

@@ -99,7 +99,7 @@ export class RestoreJob {
 
   get comparing() {
     const { nowMs, earlierReleases } = this.context;
-    return { nowMs, allowsFormat6: !earlierReleases.mayGoBackTo('0.2.1') };
+    return { nowMs, allowedFormat: earlierReleases.allowedFormat };
   }
 
   /** Runs a transaction on the present state. A preview runs the same work, and discards its writes. */

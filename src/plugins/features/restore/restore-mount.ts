@@ -7,6 +7,7 @@ import {
   readRules,
 } from '../../../vault/identity/index.ts';
 import {
+  allows,
   decodeRecord,
   encodeRecord,
   folderSegments,
@@ -160,7 +161,7 @@ async function* createMount(
 
 /** An auth method keeps its id, which aliases name. Its earlier tokens must stay invalid nevertheless. */
 function newIncarnation(job: RestoreJob) {
-  if (!job.comparing.allowsFormat6)
+  if (!allows(job.comparing.allowedFormat, 'authIncarnations'))
     throw refused(
       'an earlier release would accept the revoked tokens of this auth method; run "strongroom operator finish-upgrade" first',
     );

@@ -27,6 +27,7 @@ import {
   type Difference,
   decodeRecord,
   encodeRecord,
+  FEATURES,
   type GoingBack,
   KEYRING_RECORD,
   openStorageView,
@@ -192,7 +193,7 @@ export class ReplacedStates {
       isShared(revision);
     const meanings = scope === 'revocations' ? (['revocation'] as const) : undefined;
     const copy = this.copyOf(state);
-    const options = { nowMs, allowsFormat6: true, sourceKnows, meanings };
+    const options = { nowMs, allowedFormat: FEATURES.replacedStates.format, sourceKnows, meanings };
     for await (const one of goingBack.differences(source.view, target.view, options)) {
       if (withRewritten && one.isAutomatic && one.meaning === 'revocation') continue;
       const isLost = isMarked

@@ -1,4 +1,4 @@
-import type { Difference } from '../../../vault/index.ts';
+import { type Difference, FEATURES } from '../../../vault/index.ts';
 import type { ReplacedState } from '../replaced/replaced-states.ts';
 import { lineageOf, sharedHistory } from './lineage.ts';
 import type { RestoreDeps } from './restore-request.ts';
@@ -28,7 +28,7 @@ export async function* earlierRevocations(
     using target = restored.opened.storage.view();
     const options = {
       nowMs: clock.wallMs(),
-      allowsFormat6: true,
+      allowedFormat: FEATURES.replacedStates.format,
       meanings: ['revocation'],
       // Later revisions are those of records that this restore has carried.
       sourceKnows: (revision: number) => revision <= origin.from && !isShared(revision),

@@ -2,9 +2,15 @@ import { hasCustodians } from '../../../barrier/index.ts';
 import { hasCode, invalidRequest, StrongroomError } from '../../../lib/index.ts';
 import { LAYOUT_RECORD, SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import type { Store, Write } from '../../../store/index.ts';
-import { bringsForeignRights, KEYRING_RECORD, permits } from '../../../vault/index.ts';
+import {
+  allows,
+  bringsForeignRights,
+  FEATURES,
+  KEYRING_RECORD,
+  permits,
+} from '../../../vault/index.ts';
 import { hasRecord, unchanged } from '../../cluster/records/system-records.ts';
-import { MARKED_FEATURES } from '../../cluster/upgrades/formats-in-use.ts';
+import { RESTORED_FEATURES } from '../../cluster/upgrades/formats-in-use.ts';
 import { replacedList, sealedRecords } from '../../keys/sealed-records.ts';
 import { hasSpace, planCopy } from '../replaced/keep-state.ts';
 import type { ReplacedState } from '../replaced/replaced-states.ts';
@@ -51,12 +57,13 @@ export async function planRestore(
   const isRepeat = interruptedRestore(deps.store) !== undefined;
   const begun = deps.replaced.list().find(({ phase }) => phase !== 'kept');
   const carriesForward = request.carryForward === true || begun?.carriesForward === true;
-  const noWaiting = deps.allowsFormat6()
+  const mayKeep = allows(deps.allowedFormat(), 'replacedStates');
+  const noWaiting = mayKeep
     ? 'the waiting time for deleted items is zero'
     : 'the upgrade is not finished';
   const findCopy = async () => {
     if (isRepeat) return begun ?? 'the interrupted restore made no copy of it';
-    const waitingMs = deps.allowsFormat6() ? deps.restores.waitingMs() : 0;
+    const waitingMs = mayKeep ? deps.restores.waitingMs() : 0;
     if (waitingMs === 0 && !carriesForward) return noWaiting;
     return await planCopy(deps, { waitingMs, carriesForward }, source.bytes);
   };
@@ -114,8 +121,9 @@ export async function beginRestore(
     // A new epoch also counts, because the restored keyring follows from the present one.
     const conditions = replaced.conditions();
     const taken = await source.takeOver();
-    for (const feature of MARKED_FEATURES) {
-      if (hasRecord(staged, feature.record)) await deps.prepareFormat?.(feature, request.signal);
+    for (const feature of RESTORED_FEATURES) {
+      if (hasRecord(staged, FEATURES[feature].record))
+        await deps.prepareFormat?.(feature, request.signal);
     }
     const findSpendable = () => (interrupted ? storedSpendable(store) : survival.spendable());
     const spendable = revivesTokens ? [] : await findSpendable();
@@ -150,7 +158,8 @@ function factsOf(
     reviveTokens,
     ...(plan.carriesForward && { carryForward: true }),
     ...(rehearsal && { rehearsal }),
-    ...(plan.whyNoCopy !== '' && deps.allowsFormat6() && { keepsNoState: true }),
+    ...(plan.whyNoCopy !== '' &&
+      allows(deps.allowedFormat(), 'replacedStates') && { keepsNoState: true }),
   };
 }
 

@@ -236,7 +236,7 @@ export class RestoreAttempt {
   }
 
   async *#differences(replaced: SourceState, restored: RestoredState): AsyncGenerator<Difference> {
-    const { goingBack, allowsFormat6, clock, log } = this.#deps;
+    const { goingBack, allowedFormat, clock, log } = this.#deps;
     const { carriesForward, revivesTokens } = this.#plan;
     using target = restored.opened.storage.view();
     const into = {
@@ -244,7 +244,7 @@ export class RestoreAttempt {
       addNamespaceKey: (uuid: Uint8Array) => restored.adoptNamespace(replaced, uuid),
     };
     const sourceKnows = this.#source.isShared;
-    const options = { nowMs: clock.wallMs(), allowsFormat6: allowsFormat6(), sourceKnows };
+    const options = { nowMs: clock.wallMs(), allowedFormat: allowedFormat(), sourceKnows };
     for await (const one of goingBack.differences(replaced.view, target, options)) {
       const isSpent = one.isAutomatic && one.meaning === 'revocation';
       const isCarried =

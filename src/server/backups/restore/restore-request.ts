@@ -2,9 +2,8 @@ import { hash } from 'node:crypto';
 import type { RestoreOptions } from '../../../api/index.ts';
 import type { Cancellation } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
-import type { Permit, Restores, Sight, Survival } from '../../../vault/index.ts';
+import type { MarkedFeature, Permit, Restores, Sight, Survival } from '../../../vault/index.ts';
 import type { SystemCommit } from '../../cluster/records/system-records.ts';
-import type { Feature } from '../../cluster/upgrades/formats-in-use.ts';
 import type { KeepDeps } from '../replaced/keep-state.ts';
 import type { ForeignSeals } from '../snapshots/foreign-seal.ts';
 
@@ -20,8 +19,8 @@ export interface RestoreDeps extends KeepDeps {
   >;
   readonly restores: Pick<Restores, 'waitingMs' | 'listStates' | 'checkPasswords'>;
   /** Runs before a snapshot with a newer format is restored. @throws StrongroomError `cluster.change-refused` */
-  readonly prepareFormat?: (feature: Feature, signal: Cancellation) => Promise<void>;
-  readonly allowsFormat6: () => boolean;
+  readonly prepareFormat?: (feature: MarkedFeature, signal: Cancellation) => Promise<void>;
+  readonly allowedFormat: () => number;
   /** Whether a text proves access to this node's data directory. */
   readonly isControlKey?: (text: string) => boolean;
   readonly log: Logger;

@@ -10,6 +10,7 @@ import {
 import {
   type BackupControls,
   DAMAGED,
+  FEATURES,
   type MountRef,
   mountAt,
   type ProcedureContext,
@@ -19,7 +20,6 @@ import {
   type SecretPlan,
   unlessDamaged,
 } from '../../../vault/index.ts';
-import { KEY_RECORDS } from '../../cluster/upgrades/formats-in-use.ts';
 import type { OpenedBackups } from './opened-backups.ts';
 import { SecretLocator, type SecretMount, wantedSegments } from './secret-locator.ts';
 
@@ -95,10 +95,10 @@ function requestKey(
   { step, seal }: RestoreSecretsRequest,
 ): RestoreSecretsResponse {
   if (step !== 'namespace') throw notThere('the key of the namespace');
-  if (!seal.some(({ name }) => name === KEY_RECORDS.record)) {
+  if (!seal.some(({ name }) => name === FEATURES.keyRecords.record)) {
     throw new StrongroomError(
       'store.too-new',
-      `Cannot restore secrets of a namespace: the snapshot has data format ${KEY_RECORDS.format}, which this client cannot read; use the command line of the release that the nodes run`,
+      `Cannot restore secrets of a namespace: the snapshot has data format ${FEATURES.keyRecords.format}, which this client cannot read; use the command line of the release that the nodes run`,
     );
   }
   return { next: 'key', wanted: [only(systemKey(namespaceKeyRecord(namespace)))] };

@@ -3,9 +3,8 @@ import { finished } from 'node:stream/promises';
 import { NAMESPACE_KEY_RECORDS, systemKey } from '../../../barrier/index.ts';
 import { latin1Text, utf8Bytes } from '../../../lib/index.ts';
 import { SnapshotReader } from '../../../store/index.ts';
-import { KEYRING_RECORD } from '../../../vault/index.ts';
+import { FEATURES, KEYRING_RECORD } from '../../../vault/index.ts';
 import { systemRange } from '../../cluster/records/system-records.ts';
-import { KEY_RECORDS } from '../../cluster/upgrades/formats-in-use.ts';
 import { failureOfFile, openSnapshotFile } from '../snapshots/snapshot-file.ts';
 import { NOT_AUTHENTICATED } from '../snapshots/snapshot-mac.ts';
 
@@ -63,7 +62,7 @@ export async function searchSnapshot(bytes: AsyncIterable<Uint8Array>): Promise<
   // All keys are held, as compact text, because they come before the record that says which one is needed.
   const keyRecords = new Map<string, string>();
   const ranges = [
-    only(KEY_RECORDS.record),
+    only(FEATURES.keyRecords.record),
     only(KEYRING_RECORD),
     systemRange(NAMESPACE_KEY_RECORDS),
     systemRange(SEAL_RECORDS),

@@ -13,8 +13,7 @@ import { createHmac, hkdfSync } from 'node:crypto';
 import { hasAuthenticationKey, systemKey } from '../../../barrier/index.ts';
 import { equalBytes, lengthPrefixed, type SecretBytes, utf8Bytes } from '../../../lib/index.ts';
 import type { SnapshotReader } from '../../../store/index.ts';
-import { ALLOWED_FORMAT_RECORD, formatIn, KEYRING_RECORD } from '../../../vault/index.ts';
-import { SNAPSHOT_MAC_FORMAT } from '../../machine/data-directory/format.ts';
+import { ALLOWED_FORMAT_RECORD, allows, formatIn, KEYRING_RECORD } from '../../../vault/index.ts';
 import { invalid } from './snapshot-failure.ts';
 import type { SnapshotHeader } from './snapshot-header.ts';
 
@@ -64,7 +63,7 @@ export async function findKeyring(reader: SnapshotReader) {
   const blob = (await find(KEYRING_RECORD))?.value;
   return {
     blob,
-    needsMac: blob !== undefined && (hasAuthenticationKey(blob) || format >= SNAPSHOT_MAC_FORMAT),
+    needsMac: blob !== undefined && (hasAuthenticationKey(blob) || allows(format, 'snapshotMacs')),
   };
 }
 

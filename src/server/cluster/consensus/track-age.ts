@@ -1,7 +1,7 @@
 import { AgeTracker, type Freshness } from '../../../replication/index.ts';
 import type { Store } from '../../../store/index.ts';
+import { FEATURES } from '../../../vault/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
-import { CONSISTENCY_RECORD } from '../../machine/data-directory/format.ts';
 import type { ClusterClock } from '../clock/cluster-clock.ts';
 import type { KnownRecoveries } from '../lost-majority/known-recoveries.ts';
 import type { SystemRecords } from '../records/system-records.ts';
@@ -21,9 +21,9 @@ export function trackAge(
   const { config, store, records, clock, recoveries } = node;
   let readsLocally = false;
   const look = () => {
-    readsLocally = records.get(CONSISTENCY_RECORD) !== undefined;
+    readsLocally = records.get(FEATURES.consistency.record) !== undefined;
   };
-  records.onChange(CONSISTENCY_RECORD, look);
+  records.onChange(FEATURES.consistency.record, look);
   look();
   return new AgeTracker({
     freshness,

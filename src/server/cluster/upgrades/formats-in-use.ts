@@ -11,30 +11,18 @@
  */
 import { type Cancellation, StrongroomError, utf8Bytes } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
-import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import type { Revision } from '../../../store/index.ts';
-import { ALLOWED_FORMAT_RECORD, FROM_020_RECORD, formatIn } from '../../../vault/index.ts';
-import type { NodeConfig } from '../../config/index.ts';
 import {
-  ACME_FORMAT,
+  ALLOWED_FORMAT_RECORD,
   AUTOMATIC_FORMAT_MAX,
-  CONSISTENCY_FORMAT,
-  CONSISTENCY_RECORD,
   DATA_FORMAT,
-  DUAL_CONTROL_FORMAT,
-  FOREIGN_MOUNTS_FORMAT,
-  forgetSalvage,
-  IMPORTED_FORMAT,
-  KEY_RECORDS_FORMAT,
-  KMIP_FORMAT,
-  LINKED_FORMAT,
-  MONGODB_FORMAT,
-  NEW_KEYS_FORMAT,
-  noteFormat,
-  PLUGINS_FORMAT,
-  SEAL_WRAPPED_FORMAT,
-  TRANSFER_FORMAT,
-} from '../../machine/data-directory/format.ts';
+  FEATURES,
+  FROM_020_RECORD,
+  formatIn,
+  type MarkedFeature,
+} from '../../../vault/index.ts';
+import type { NodeConfig } from '../../config/index.ts';
+import { forgetSalvage, noteFormat } from '../../machine/data-directory/format.ts';
 import type { NodeReport } from '../peers/peer-request.ts';
 import { readIdentity, writeIdentity } from '../records/identity.ts';
 import { NEXT_NODE_RECORD } from '../records/members.ts';
@@ -45,13 +33,6 @@ import { isNewerBuild } from './newer-build.ts';
 type Records = Pick<SystemRecords, 'get'>;
 type Stored = Pick<SystemRecord, 'value'>;
 
-export interface Feature {
-  readonly format: number;
-  /** The record that exists once the feature was used. */
-  readonly record: string;
-  readonly name: string;
-}
-
 export interface FormatDeps {
   readonly records: Records;
   readonly reports: (signal: Cancellation) => Promise<ReadonlyMap<number, NodeReport | undefined>>;
@@ -61,70 +42,16 @@ type WritingDeps = FormatDeps & { readonly records: Pick<SystemRecords, 'write'>
 
 const WRITE_MS = 15_000;
 
-export { ALLOWED_FORMAT_RECORD };
+const MARKS = Object.values(FEATURES).filter((feature) => 'record' in feature);
 
-export const SEAL_WRAPPED: Feature = {
-  format: SEAL_WRAPPED_FORMAT,
-  record: SEAL_WRAP_RECORD,
-  name: 'seal-wrapped mount',
-};
-export const LINKS: Feature = { format: LINKED_FORMAT, record: 'format/links', name: 'link' };
-export const KEY_RECORDS: Feature = {
-  format: KEY_RECORDS_FORMAT,
-  record: 'format/namespace-keys',
-  name: 'separately stored namespace key',
-};
-export const TRANSFERS: Feature = {
-  format: TRANSFER_FORMAT,
-  record: 'format/transfers',
-  name: 'cluster transfer',
-};
-export const PLUGINS: Feature = {
-  format: PLUGINS_FORMAT,
-  record: 'format/plugins',
-  name: 'external plug-in',
-};
-export const IMPORTED: Feature = {
-  format: IMPORTED_FORMAT,
-  record: 'format/imported',
-  name: 'imported snapshot',
-};
-export const CONSISTENCY: Feature = {
-  format: CONSISTENCY_FORMAT,
-  record: CONSISTENCY_RECORD,
-  name: 'consistency rule',
-};
-export const DUAL_CONTROL: Feature = {
-  format: DUAL_CONTROL_FORMAT,
-  record: 'format/dual-control',
-  name: 'dual-control setting',
-};
-/** The features that engines announce with `prepareUse`. */
-export const ENGINE_FEATURES = {
-  kmip: { format: KMIP_FORMAT, record: 'format/kmip', name: 'KMIP setting' },
-  mldsa: { format: NEW_KEYS_FORMAT, record: 'format/mldsa', name: 'ML-DSA key' },
-  acme: { format: ACME_FORMAT, record: 'format/acme', name: 'ACME client setting' },
-  mongodb: { format: MONGODB_FORMAT, record: 'format/mongodb', name: 'MongoDB connection' },
-} as const satisfies Record<string, Feature>;
-/** The features whose record `prepareFormat` writes. The newest format first. */
-export const MARKED_FEATURES = [
-  CONSISTENCY,
-  TRANSFERS,
-  IMPORTED,
-  PLUGINS,
-  ...Object.values(ENGINE_FEATURES),
-  KEY_RECORDS,
-  LINKS,
-].sort((a, b) => b.format - a.format);
-const FEATURES = [DUAL_CONTROL, ...MARKED_FEATURES, SEAL_WRAPPED];
+/** The features whose record a restore takes over by `prepareFormat`. The other two belong to the cluster's keys. */
+export const RESTORED_FEATURES: readonly MarkedFeature[] = Object.entries(FEATURES)
+  .filter(([name, feature]) => 'record' in feature && name !== 'dualControl' && name !== 'sealWrap')
+  .map(([name]) => name as MarkedFeature);
 
 /** The newest format that the cluster may store. */
 export function allowedFormat(records: Records): number {
   return formatIn(records.get(ALLOWED_FORMAT_RECORD));
-}
-
-export function allowsForeignMounts(records: Records): boolean {
-  return allowedFormat(records) >= FOREIGN_MOUNTS_FORMAT;
 }
 
 export function formatStatus(records: Records) {
@@ -207,9 +134,10 @@ function requireAllowed(allowed: number, format: number, action: string): void {
  */
 export async function requireAllNodesKnow(
   { records, reports }: FormatDeps,
-  { format, record, name }: Feature,
+  feature: MarkedFeature,
   signal: Cancellation,
 ): Promise<void> {
+  const { format, record, name } = FEATURES[feature];
   if (records.get(record) !== undefined) return;
   requireAllowed(allowedFormat(records), format, `create the first ${name}`);
   const old = [...(await reports(signal))].filter(([, report]) => formatOf(report) < format);
@@ -223,15 +151,15 @@ export async function requireAllNodesKnow(
 /** On the leader, before a feature's first use: writes its record. @throws StrongroomError `cluster.change-refused` */
 export async function prepareFormat(
   deps: WritingDeps,
-  feature: Feature,
+  feature: MarkedFeature,
   signal: Cancellation,
 ): Promise<void> {
   const { records } = deps;
-  while (records.get(feature.record) === undefined) {
-    const expected = untilNextJoin(records, feature.record);
+  const { record } = FEATURES[feature];
+  while (records.get(record) === undefined) {
+    const expected = untilNextJoin(records, record);
     await requireAllNodesKnow(deps, feature, signal);
-    if (await records.write(new Map([[feature.record, Uint8Array.of(1)]]), expected, signal))
-      return;
+    if (await records.write(new Map([[record, Uint8Array.of(1)]]), expected, signal)) return;
   }
 }
 
@@ -254,7 +182,7 @@ export function requireReadsAll(
   dataFormat: number,
 ): ReadonlyMap<string, Revision> {
   const newest = newestInUse(records);
-  const unknown = FEATURES.filter(({ format }) => format > dataFormat).map(({ record }) => record);
+  const unknown = MARKS.filter(({ format }) => format > dataFormat).map(({ record }) => record);
   if (newest === undefined || dataFormat >= newest.format)
     return new Map([ALLOWED_FORMAT_RECORD, ...unknown].map((name) => revisionOf(records, name)));
   throw new StrongroomError(
@@ -295,7 +223,7 @@ export function noteFormatsInUse(deps: {
       log.warn({ error: String(error) }, 'Could not record the format of the data directory');
     });
   };
-  const watched = [ALLOWED_FORMAT_RECORD, ...FEATURES.map(({ record }) => record)];
+  const watched = [ALLOWED_FORMAT_RECORD, ...MARKS.map(({ record }) => record)];
   const stops = watched.map((record) => records.onChange(record, check));
   check();
   return {
@@ -315,7 +243,7 @@ async function noteInIdentity(dataDir: string, dataFormat: number): Promise<void
 function newestInUse(records: Records) {
   const format = allowedFormat(records);
   if (format > AUTOMATIC_FORMAT_MAX) return { format, what: `data format ${format}` };
-  const feature = FEATURES.find(({ record }) => records.get(record) !== undefined);
+  const feature = MARKS.find(({ record }) => records.get(record) !== undefined);
   return feature && { format: feature.format, what: `${feature.name}s` };
 }
 

@@ -26,11 +26,7 @@ import {
 } from '../../../vault/index.ts';
 import { firstRevisionOf, readRecoveries } from '../../cluster/lost-majority/recoveries.ts';
 import { RESTORED_RECORD, type SystemRecords } from '../../cluster/records/system-records.ts';
-import {
-  DUAL_CONTROL,
-  type FormatDeps,
-  prepareFormat,
-} from '../../cluster/upgrades/formats-in-use.ts';
+import { type FormatDeps, prepareFormat } from '../../cluster/upgrades/formats-in-use.ts';
 import type { KeyringKeeper } from '../keyring-keeper.ts';
 
 /** The custodians as the keyring stores them. It has the shares' digests, so a damaged envelope stops no consent. */
@@ -174,7 +170,7 @@ export class DualControl implements Custodians, Disposable {
     if (enabled === this.isDualControlOn()) return;
     const { keyring, log } = this.#deps;
     const pinned = enabled ? this.pin(this.candidate(slot)) : undefined;
-    if (enabled) await prepareFormat(this.#deps, DUAL_CONTROL, signal);
+    if (enabled) await prepareFormat(this.#deps, 'dualControl', signal);
     await keyring.switchCustodians(pinned);
     log.warn({}, `Dual control was turned ${enabled ? 'on' : 'off'}`);
   }

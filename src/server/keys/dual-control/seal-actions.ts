@@ -11,11 +11,7 @@ import type { Revision } from '../../../store/index.ts';
 import { type GuardedAction, quotedNames, type SealControls } from '../../../vault/index.ts';
 import { grantedHosts, NEXT_NODE_RECORD, readMembers } from '../../cluster/records/members.ts';
 import { type SystemRecords, systemRange } from '../../cluster/records/system-records.ts';
-import {
-  DUAL_CONTROL,
-  type FormatDeps,
-  requireAllNodesKnow,
-} from '../../cluster/upgrades/formats-in-use.ts';
+import { type FormatDeps, requireAllNodesKnow } from '../../cluster/upgrades/formats-in-use.ts';
 import { joinTokenRecord } from '../../members/joining/join-tokens.ts';
 import type { CompromiseEnd } from '../end-compromise.ts';
 import { type DualControl, notAllowed } from './dual-control.ts';
@@ -186,7 +182,7 @@ async function turningOn(
       'turn dual control on',
       `one person can open slot "${lone}"; remove or replace it first`,
     );
-  await requireAllNodesKnow(deps, DUAL_CONTROL, signal);
+  await requireAllNodesKnow(deps, 'dualControl', signal);
   return {
     effects: ['switch'],
     terms: {

@@ -1,54 +1,11 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { StrongroomError } from '../../../lib/index.ts';
+import { DATA_FORMAT } from '../../../vault/index.ts';
 import { readWithSpare, writeWithSpare } from './spare-files.ts';
 
-/**
- * The newest format of a data directory. Raise it with any change that an older release would misread, and store such
- * data only after `prepareFormat`. Up to format 4, a directory has the lowest number that fits its content. The first
- * releases with version 1 recorded no version.
- */
-export const DATA_FORMAT = 6;
-/** The format whose snapshots must have a MAC. An older release would write them without one. */
-export const SNAPSHOT_MAC_FORMAT = 6;
-/** The newest format that a cluster uses before its operator has finished an upgrade. Never raise it. */
-export const AUTOMATIC_FORMAT_MAX = 4;
-/** The format without later additions. */
+/** Up to format 4, a directory has the lowest number that fits its content. The first releases recorded none. */
 const FIRST_FORMAT = 1;
-/** The format with seal-wrapped values. An older release would report damage, and write new ones without an HSM. */
-export const SEAL_WRAPPED_FORMAT = 2;
-/** The format with links between secrets. An older release could not read them, and would lose their permissions. */
-export const LINKED_FORMAT = 3;
-/** The format with a record for each namespace's key. An older release could not decrypt the keyring. */
-export const KEY_RECORDS_FORMAT = 4;
-/** The format with ML-DSA keys. An older release would take one for a symmetric key, and damage it by a rotation. */
-export const NEW_KEYS_FORMAT = 4;
-/** The format with the ACME engine. An older release would let its certificates expire without a warning. */
-export const ACME_FORMAT = 4;
-/**
- * The format with namespaces that move between clusters. An older release would write to one that is leaving, and refuse
- * the tokens of one that has arrived. What arrives may use any format that the receiving cluster allows.
- */
-export const TRANSFER_FORMAT = 4;
-/** The format with external plug-ins. An older release could not revoke their leases, or remove their data. */
-export const PLUGINS_FORMAT = 4;
-/** The format with data from another vault's snapshot. An older release would ignore its hold, and refuse its credentials. */
-export const IMPORTED_FORMAT = 4;
-/** The format with MongoDB. An older release could not revoke its logins, which never expire by themselves. */
-export const MONGODB_FORMAT = 4;
-/** The format with the consistency setting. An older release would skip the checks of tokens from an outage. */
-export const CONSISTENCY_FORMAT = 5;
-export const CONSISTENCY_RECORD = 'format/consistency';
-/** The format with imported plug-ins and accessors. An older release would compute other accessors, and allow closed logins. */
-export const FOREIGN_MOUNTS_FORMAT = 5;
-/** The format with dual control. An older release would not ask the custodians. */
-export const DUAL_CONTROL_FORMAT = 5;
-/** The format with replaced states, which an older release would neither seal again nor purge. */
-export const REPLACED_STATES_FORMAT = 6;
-/** The format with the KMIP engine. An older leader would serve no keys, and its restore would undo revocations. */
-export const KMIP_FORMAT = 5;
-/** The format with a replaceable key for batch tokens and proofs. An older release could not decrypt the keyring. */
-export const AUTHENTICATION_KEY_FORMAT = 6;
 
 const noteSchema = z.object({
   version: z.number().int().positive(),

@@ -12,6 +12,7 @@ import {
 } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { ResponseOf } from '../../../lib/wire/index.ts';
+import { DATA_FORMAT } from '../../../vault/index.ts';
 import {
   caAt,
   checkPinnedCa,
@@ -27,7 +28,6 @@ import {
 import type { Identity } from '../../cluster/records/identity.ts';
 import { memberSchema } from '../../cluster/records/member.ts';
 import { type NodeConfig, readNamedCa, readNamedFile } from '../../config/index.ts';
-import { DATA_FORMAT } from '../../machine/data-directory/format.ts';
 import { openJoinRequest } from './join-request.ts';
 
 const CALL_MS = 15_000;

@@ -1,9 +1,8 @@
 import { type Late, withTimeout } from '../../../lib/index.ts';
 import { OutageGuard } from '../../../replication/index.ts';
-import type { RunningVault, VaultBackend } from '../../../vault/index.ts';
+import { FEATURES, type RunningVault, type VaultBackend } from '../../../vault/index.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import type { PeerCalls } from '../../cluster/peers/peer-exchange.ts';
-import { KEY_RECORDS } from '../../cluster/upgrades/formats-in-use.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
 import type { ClusterAccess } from '../open-vault.ts';
 import { forwardToLeader } from './forward-to-leader.ts';
@@ -60,7 +59,7 @@ export function clusterAccessOf(
       return vault.get().handle(request);
     },
     ...features,
-    allowsManyNamespaces: () => records.get(KEY_RECORDS.record) !== undefined,
+    allowsManyNamespaces: () => records.get(FEATURES.keyRecords.record) !== undefined,
     namespaceKeys: keyring.namespaceKeys,
   };
 }

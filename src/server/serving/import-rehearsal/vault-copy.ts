@@ -5,18 +5,18 @@ import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../lib/telemetry/index.ts';
 import { anyMethods, decodeStrictly, encodeMessage } from '../../../lib/wire/index.ts';
 import type { Store, Transaction } from '../../../store/index.ts';
-import { type AuditSink, noHsms, type Rehearse, type RunningVault } from '../../../vault/index.ts';
+import {
+  type AuditSink,
+  FEATURES,
+  type MarkedFeature,
+  noHsms,
+  type Rehearse,
+  type RunningVault,
+} from '../../../vault/index.ts';
 import { applyTo, stageState } from '../../backups/snapshots/staged-state.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import { SystemRecords } from '../../cluster/records/system-records.ts';
-import {
-  allowsForeignMounts,
-  ENGINE_FEATURES,
-  type Feature,
-  IMPORTED,
-  KEY_RECORDS,
-  prepareFormat,
-} from '../../cluster/upgrades/formats-in-use.ts';
+import { prepareFormat } from '../../cluster/upgrades/formats-in-use.ts';
 import { bytesForCopy, copiesFolder } from '../../machine/data-directory/state-copies.ts';
 import { Closers } from '../../machine/process/closers.ts';
 import { Gate } from '../gate.ts';
@@ -82,7 +82,7 @@ async function openCopied(
   const { seal, cluster, audit, recovery, sinks } = deps.controls;
   const commit = (transaction: Transaction) => applyTo(store, transaction);
   const records = new SystemRecords(store, commit);
-  const allow = (feature: Feature, signal: Cancellation) =>
+  const allow = (feature: MarkedFeature, signal: Cancellation) =>
     prepareFormat({ records, reports: deps.reports }, feature, signal);
   const gate = closers.own(
     'gate',
@@ -91,7 +91,7 @@ async function openCopied(
       clusterId: identity.clusterId,
       random,
       sealWrapKey: deps.sealWrapKey,
-      prepareKeyRecords: (signal) => allow(KEY_RECORDS, signal),
+      prepareKeyRecords: (signal) => allow('keyRecords', signal),
       log: quietLogger,
     }),
   );
@@ -117,13 +117,11 @@ async function openCopied(
       freshen: () => Promise.resolve(),
       stateAge: () => ({ ageMs: 0, inOutage: false }),
       forward: () => Promise.reject(notRehearsed()),
-      allowsManyNamespaces: () => records.get(KEY_RECORDS.record) !== undefined,
+      allowsManyNamespaces: () => records.get(FEATURES.keyRecords.record) !== undefined,
       namespaceKeys: gate.keyring.namespaceKeys,
     },
     hsms: noHsms,
-    prepareImport: (signal) => allow(IMPORTED, signal),
-    allowsForeignMounts: () => allowsForeignMounts(records),
-    prepareUse: (name, signal) => allow(ENGINE_FEATURES[name], signal),
+    prepareUse: allow,
     sinks: sinks.map(marked),
     seal,
     cluster,

@@ -6,7 +6,6 @@ import {
   allowedFormat,
   type FormatDeps,
   prepareFormat,
-  TRANSFERS,
 } from '../../cluster/upgrades/formats-in-use.ts';
 
 /** Connects the operations `export.*` to the seal and to the other nodes. */
@@ -27,7 +26,7 @@ export function createExportControls(
   return {
     isRootProof: (answer) =>
       root !== undefined && checkRootProof(root, answer, deps.clock) === 'proved',
-    prepareTransfers: (signal) => prepareFormat(deps, TRANSFERS, signal),
+    prepareTransfers: (signal) => prepareFormat(deps, 'transfers', signal),
     dataFormat: () => allowedFormat(deps.records),
   };
 }

@@ -12,12 +12,12 @@ import {
   utf8Bytes,
 } from '../../../lib/index.ts';
 import type { Holder, Seal } from '../../../seal/index.ts';
-import type { SealControls } from '../../../vault/index.ts';
+import { allows, type SealControls } from '../../../vault/index.ts';
 import type { NodeReport } from '../../cluster/peers/peer-request.ts';
 import { isCaKeyLost } from '../../cluster/records/ca-key.ts';
 import type { Members } from '../../cluster/records/members.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
-import { formatStatus } from '../../cluster/upgrades/formats-in-use.ts';
+import { allowedFormat, formatStatus } from '../../cluster/upgrades/formats-in-use.ts';
 import { recordCeremony } from '../../keys/ceremony-records.ts';
 import { hadCompromise } from '../../keys/compromise-records.ts';
 import { handOut } from '../../keys/dual-control/hand-out.ts';
@@ -27,7 +27,6 @@ import { epochSince, noteEpoch } from '../../keys/epoch-times.ts';
 import { requirePeople } from '../../keys/new-shares.ts';
 import { rotateRoot } from '../../keys/rotate-root.ts';
 import { type AskPin, slotConfigOf } from '../../keys/slots.ts';
-import { allowsAuthenticationKey } from '../../keys/upgrade-keyring.ts';
 import type { CaRotation, CaStatus } from '../../members/ca-rotation/ca-rotation.ts';
 import type { NodeHealth } from '../../monitoring/node-health.ts';
 import { type InitialiseDeps, initialise } from './initialise.ts';
@@ -168,7 +167,8 @@ function keyControls(deps: SealControlsDeps) {
       return { epoch, rootId, kekFingerprint: '', shares: [], dropped: [] };
     },
     async rotateRoot(_context, request) {
-      const replacesLeakedKeys = request.compromise && allowsAuthenticationKey(records);
+      const replacesLeakedKeys =
+        request.compromise && allows(allowedFormat(records), 'authenticationKey');
       const { dropped, ...rotated } = await rotateRootFor(deps, request, replacesLeakedKeys);
       if (replacesLeakedKeys) await keyring.exclusively(() => seal.rotateSealWrap(keyring.stored));
       const warning = replacesLeakedKeys ? OTHER_KEYS_STAY : BATCH_KEY_STAYS;

@@ -1,7 +1,12 @@
 import type { SnapshotControls, StreamCaller } from '../../../api/index.ts';
 import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
 import { runTask } from '../../../lib/jobs/index.ts';
-import { type RunningVault, type Sight, withEnd } from '../../../vault/index.ts';
+import {
+  type MarkedFeature,
+  type RunningVault,
+  type Sight,
+  withEnd,
+} from '../../../vault/index.ts';
 import type { RestoreDeps, RestoreFacts } from '../../backups/restore/restore-request.ts';
 import type { ForeignSeals } from '../../backups/snapshots/foreign-seal.ts';
 import { restorePermit } from '../../backups/snapshots/restore-permit.ts';
@@ -9,8 +14,7 @@ import { archived } from '../../backups/snapshots/snapshot-archive.ts';
 import { failureOfFile } from '../../backups/snapshots/snapshot-file.ts';
 import { SnapshotKeeper } from '../../backups/snapshots/snapshot-keeper.ts';
 import type { Needs } from '../../cluster/needs.ts';
-import { allowedFormat, type Feature } from '../../cluster/upgrades/formats-in-use.ts';
-import { REPLACED_STATES_FORMAT } from '../../machine/data-directory/format.ts';
+import { allowedFormat } from '../../cluster/upgrades/formats-in-use.ts';
 import type { Gate } from '../gate.ts';
 
 export interface SnapshotDeps extends Pick<RestoreDeps, 'seal' | 'replaced'> {
@@ -18,7 +22,7 @@ export interface SnapshotDeps extends Pick<RestoreDeps, 'seal' | 'replaced'> {
   readonly gate: Gate;
   readonly isControlKey: (text: string) => boolean;
   readonly foreignSeals: ForeignSeals;
-  readonly prepareFormat: (feature: Feature, signal: Cancellation) => Promise<void>;
+  readonly prepareFormat: (feature: MarkedFeature, signal: Cancellation) => Promise<void>;
 }
 
 type NodeParts = Needs<'space' | 'store' | 'records' | 'participation'>;
@@ -116,7 +120,7 @@ function openKeeper(parts: NodeParts, deps: SnapshotDeps): SnapshotKeeper {
     replaced: deps.replaced,
     goingBack: vault.goingBack,
     restores: vault.restores,
-    allowsFormat6: () => allowedFormat(parts.records) >= REPLACED_STATES_FORMAT,
+    allowedFormat: () => allowedFormat(parts.records),
     random: parts.random,
     prepareFormat: deps.prepareFormat,
     isControlKey: deps.isControlKey,

@@ -1,9 +1,8 @@
 import { splitAddress } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import { loadKmipPort } from '../../../plugins/engines/index.ts';
-import type { Vault, VaultCore } from '../../../vault/index.ts';
+import { FEATURES, type Vault, type VaultCore } from '../../../vault/index.ts';
 import type { Needs } from '../../cluster/needs.ts';
-import { ENGINE_FEATURES } from '../../cluster/upgrades/formats-in-use.ts';
 import type { KeyringKeeper } from '../../keys/keyring-keeper.ts';
 import type { Closers } from '../../machine/process/closers.ts';
 import { portGate } from '../../machine/process/port-gate.ts';
@@ -42,7 +41,7 @@ export async function listenForKmip(
     states.push(() => {
       const fault = port.fault();
       if (fault === '') return { state: 'serving', fault };
-      const wasUsed = parts.records.get(ENGINE_FEATURES.kmip.record) !== undefined;
+      const wasUsed = parts.records.get(FEATURES.kmip.record) !== undefined;
       return { state: wasUsed ? 'broken' : 'unused', fault };
     });
   }

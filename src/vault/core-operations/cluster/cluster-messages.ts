@@ -53,11 +53,13 @@ const member = message('ClusterMember', {
   checkedAtMs: {
     type: 'uint64',
     optional: true,
+    since: '0.4.0',
     about: 'When its state last passed a check; 0: not since its start; absent: unknown',
   },
   levelDbFault: {
     type: 'string',
     optional: true,
+    since: '0.4.0',
     about: "Why its LevelDB lacks Strongroom's fixes; empty: it has them; absent: unknown",
   },
 });
@@ -93,7 +95,12 @@ export const clusterStatusResponse = {
 } as const satisfies MessageSpec;
 
 export const preferRegionRequest = {
-  region: { type: 'string', max: 128, about: 'A region with a voter; empty: no preference' },
+  region: {
+    type: 'string',
+    max: 128,
+    since: { release: '0.2.1', earlierWould: 'ignore the preferred region' },
+    about: 'A region with a voter; empty: no preference',
+  },
   holdDownMs: {
     type: 'uint64',
     about:
@@ -242,6 +249,7 @@ export const scrubResponse = {
 export const verifyRequest = {
   progressOnly: {
     type: 'bool',
+    since: '0.4.0',
     about: 'Starts no check, and reports the progress of the last one',
   },
 } as const satisfies MessageSpec;

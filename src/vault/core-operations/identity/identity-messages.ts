@@ -19,6 +19,11 @@ const name = {
   about: 'The name; case-insensitive',
   folded: foldedName,
 } as const;
+export const nameWithSlash = {
+  release: '0.3.0',
+  earlierWould: 'not apply restrictions for "name/+" or with templates to a name that contains "/"',
+  when: (value: unknown): boolean => typeof value === 'string' && value.includes('/'),
+} as const;
 const accessor = {
   type: 'string',
   max: 128,
@@ -87,7 +92,7 @@ export const madeEntity = message('IdentityMadeResponse', made, () => ({ aliases
 
 export const putEntityRequest = message('EntityPutRequest', {
   id,
-  name,
+  name: { ...name, since: nameWithSlash },
   ...settings,
   disabled: { type: 'bool', optional: true, about: 'Whether its logins and tokens are refused' },
 });
@@ -248,7 +253,7 @@ export const lookupRequest = message('IdentityLookupRequest', {
 
 export const putGroupRequest = message('GroupPutRequest', {
   id,
-  name,
+  name: { ...name, since: nameWithSlash },
   type: { type: 'string', max: 16, about: '"internal", or "external": members come from logins' },
   ...settings,
   memberEntityIds: {

@@ -18,6 +18,7 @@ import type { ProcedureContext, ReadContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import { type MessageOf, message } from '../../plugin/message.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
+import { nameWithSlash } from '../identity/identity-messages.ts';
 import { lockoutImporter } from '../lockout/lockout-importer.ts';
 import { cutOver } from './cut-over.ts';
 import { ImportNotes } from './import-notes.ts';
@@ -61,10 +62,9 @@ export type Rehearse = (
 
 export interface ImportDeps {
   readonly rehearse?: Rehearse | undefined;
-  readonly allowsForeignMounts?: (() => boolean) | undefined;
   readonly plugins: () => readonly Plugin[];
   /** Checks that all nodes can read what an import stores. @throws StrongroomError `cluster.change-refused` */
-  readonly prepare?: ((signal: Cancellation) => Promise<void>) | undefined;
+  readonly prepare?: ((feature: 'imported', signal: Cancellation) => Promise<void>) | undefined;
   readonly wake: () => void;
 }
 
@@ -86,6 +86,11 @@ const gaps = {
   },
 } as const;
 const sudo = { capability: 'update', needsSudo: () => true } as const;
+const importedSshCa = {
+  release: '0.3.0',
+  earlierWould: 'let a write to config/ca replace the imported SSH CA',
+  when: (items: unknown): boolean => textOf(items).includes('"isFromVault":true'),
+} as const;
 
 export function importPlugin(deps: ImportDeps): Plugin {
   return {
@@ -103,7 +108,7 @@ export function importPlugin(deps: ImportDeps): Plugin {
       rehearsal(deps),
     ],
     importers: {
-      mount: mountImporter(deps.plugins, deps.allowsForeignMounts),
+      mount: mountImporter(deps.plugins),
       namespace: namespaceImporter,
       lockout: lockoutImporter,
     },
@@ -160,7 +165,7 @@ function begin({ prepare }: ImportDeps): Operation {
         if (request.source === '') throw invalidRequest('Invalid request: "source" is empty');
         const state = begun(readState(c.storage), request);
         if (request.isCheck) return { run: 0 };
-        await prepare?.(c.signal);
+        await prepare?.('imported', c.signal);
         writeState(c.storage, state);
         return { run: state.run };
       },
@@ -184,6 +189,7 @@ function store({ plugins }: ImportDeps): Operation {
         type: 'bytes',
         sensitive: true,
         max: 3584 * 1024,
+        since: [importedSshCa, { ...nameWithSlash, when: importsNameWithSlash }],
         about: 'JSON: {"items": [{"importer", "name", "value"}]}. The value null removes an item',
       },
     },
@@ -336,6 +342,21 @@ function itemsIn(bytes: Uint8Array): readonly SentItem[] {
   const items = isUtf8(bytes) && jsonObjectIn(utf8Text(bytes))?.['items'];
   if (Array.isArray(items) && items.length <= ITEMS_MAX && items.every(isItem)) return items;
   throw invalidRequest(`Invalid request: "items" must be a list of at most ${ITEMS_MAX} items`);
+}
+
+function importsNameWithSlash(items: unknown): boolean {
+  const text = textOf(items);
+  const list = text.includes('"identity.') && jsonObjectIn(text)?.['items'];
+  const hasSlash = ({ importer, value }: SentItem) =>
+    (importer === 'identity.entity' || importer === 'identity.group') &&
+    isPayload(value) &&
+    nameWithSlash.when(value['name']);
+  return Array.isArray(list) && list.filter(isItem).some(hasSlash);
+}
+
+/** Tolerates invalid UTF-8, which the operation itself refuses. */
+function textOf(bytes: unknown): string {
+  return bytes instanceof Uint8Array ? new TextDecoder().decode(bytes) : '';
 }
 
 function isItem(item: unknown): item is SentItem {

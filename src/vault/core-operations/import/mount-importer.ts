@@ -17,6 +17,7 @@ import {
   systemArea,
   systemKind,
 } from '../../records/record-areas.ts';
+import { allows } from '../../storage/data-formats.ts';
 import { FIRST_DESCRIPTION } from '../bootstrap.ts';
 import { findMountOfAccessor } from '../identity/mount-of-accessor.ts';
 
@@ -37,10 +38,7 @@ interface ImportedMount {
 const SHARED_TYPES: readonly string[] = ['kv', 'kv1'];
 
 /** Creates mounts on hold. A mount isn't removed with a newer snapshot, because it may have data of its own by now. */
-export function mountImporter(
-  plugins: () => readonly Plugin[],
-  allowsForeign: () => boolean = () => true,
-): Importer<ImportedMount> {
+export function mountImporter(plugins: () => readonly Plugin[]): Importer<ImportedMount> {
   return {
     isAlwaysStored: true,
     exists(c, path, mount) {
@@ -77,7 +75,8 @@ export function mountImporter(
       }
       const stored = readMount(storage, namespace, named.kind, named.path);
       const [, accessorType = stored.type] = /^auth_(.+)_[\da-f]{8}$/.exec(mount.accessor) ?? [];
-      if ((external !== undefined || accessorType !== stored.type) && !allowsForeign())
+      const isForeign = external !== undefined || accessorType !== stored.type;
+      if (isForeign && !allows(c.earlierReleases.allowedFormat, 'foreignMounts'))
         throw invalidRequest(
           'the previous release would misread it: run "strongroom operator finish-upgrade", and import again',
         );

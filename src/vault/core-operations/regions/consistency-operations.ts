@@ -61,7 +61,14 @@ const changes = {
   outageMs: { ...rule.outageMs, optional: true },
   outageRoles: { ...rule.outageRoles, type: { message: textList }, optional: true },
   outageTokenTtlMs: { ...rule.outageTokenTtlMs, optional: true },
-  outageLeaseGraceMs: { ...rule.outageLeaseGraceMs, optional: true },
+  outageLeaseGraceMs: {
+    ...rule.outageLeaseGraceMs,
+    optional: true,
+    since: {
+      release: '0.3.0',
+      earlierWould: 'ignore the lease grace, and revoke the expired leases of a cut-off region',
+    },
+  },
 } as const;
 const warnings = {
   type: { list: 'string' },

@@ -96,7 +96,7 @@ beforeEach(async () => {
     replaced: new ReplacedStates(keys),
     goingBack: vault.goingBack,
     restores: vault.restores,
-    allowsFormat6: () => keepsStates,
+    allowedFormat: () => (keepsStates ? 6 : 5),
     random: new SystemRandom(),
     survival: {
       keyOf: (token, nowMs) => vault.survival.keyOf(token, nowMs),

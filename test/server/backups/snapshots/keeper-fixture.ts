@@ -19,7 +19,6 @@ import {
 } from '../../../../src/server/cluster/records/system-records.ts';
 import {
   type FormatDeps,
-  KEY_RECORDS,
   prepareFormat,
 } from '../../../../src/server/cluster/upgrades/formats-in-use.ts';
 import { KeyringKeeper, type Root } from '../../../../src/server/keys/keyring-keeper.ts';
@@ -83,7 +82,7 @@ export async function startKeeper(
       records: own,
       clusterId: CLUSTER_ID,
       random,
-      prepareKeyRecords: (limit) => prepareFormat({ records: own, reports }, KEY_RECORDS, limit),
+      prepareKeyRecords: (limit) => prepareFormat({ records: own, reports }, 'keyRecords', limit),
       log,
     });
     onTestFinished(() => made[Symbol.dispose]());
@@ -145,7 +144,7 @@ export async function startKeeper(
       listStates: () => Promise.resolve(),
       checkPasswords: () => Promise.resolve({ working: 0, next: 0 }),
     },
-    allowsFormat6: () => true,
+    allowedFormat: () => 6,
     random,
     prepareFormat: (feature, cancelled) => prepareFormat({ records, reports }, feature, cancelled),
     survival: {

@@ -12,8 +12,8 @@ import {
   unlessProvedDamaged,
 } from '../../../../vault/index.ts';
 import type { RotationOrder } from '../../../account-rotation/index.ts';
+import type { PrepareUse } from '../../first-use.ts';
 import { mayPurgeDamaged, purgeSecret } from '../damaged-secret.ts';
-import type { PrepareLinks } from '../links/write-linked.ts';
 import { isDeleted, kinds, Secret, storedConfig, versionOf } from '../secret.ts';
 import {
   decodeSecret,
@@ -30,12 +30,12 @@ const DENIED: SecretPlan = { state: 'hidden', refusal: 'permission denied' };
 type Present = SecretRecord | typeof DAMAGED | undefined;
 
 /** Restores a version from a backup as a new version, under the rules of a rollback. */
-export function restoredSecrets(order: RotationOrder, prepareLinks: PrepareLinks): RestoredSecrets {
+export function restoredSecrets(order: RotationOrder, prepareUse: PrepareUse): RestoredSecrets {
   return {
     kind: kinds.metadata,
     plan: (c, source, path) =>
       planSecretRestore(c, source, path, async (hasLinks) => {
-        if (hasLinks) await prepareLinks(c.signal);
+        if (hasLinks) await prepareUse('links', c.signal);
         if (mayPurgeDamaged(c, path)) await purgeSecret(order, c, path);
       }),
     copy: copiedRecord,

@@ -11,6 +11,7 @@ import {
   type WriteContext,
 } from '../../../../vault/index.ts';
 import { warningsField } from '../../common-fields.ts';
+import type { PrepareUse } from '../../first-use.ts';
 import { pathRequest } from '../messages.ts';
 import { Secret, writeRecord } from '../secret.ts';
 import type { SecretRecord } from '../secret-record.ts';
@@ -25,7 +26,6 @@ import {
 import { resolveContent } from './read-linked.ts';
 import { brokenWarnings, refreshLinking, usesOf } from './refresh.ts';
 import { Sources } from './sources.ts';
-import type { PrepareLinks } from './write-linked.ts';
 
 const LINKS = '{mount}/links/{path}';
 const names = { type: { list: 'string' }, sensitive: true, approversRead: true } as const;
@@ -54,13 +54,13 @@ const permission = message('KvLinkPermission', {
   inUse: { type: 'bool', about: 'Whether the current version of that secret links to this one' },
 });
 
-export const linkOperations = (prepare: PrepareLinks): readonly Operation[] => [
+export const linkOperations = (prepare: PrepareUse): readonly Operation[] => [
   allowLink(prepare),
   withdrawLink,
   getLinks,
 ];
 
-const allowLink = (prepare: PrepareLinks): Operation =>
+const allowLink = (prepare: PrepareUse): Operation =>
   defineOperation({
     name: 'kv.allowLink',
     summary: 'Allows other secrets to link to this one, so that their readers get its values',
@@ -87,7 +87,7 @@ const allowLink = (prepare: PrepareLinks): Operation =>
         const facts = { fields: allowed, allowedBy: knownName(c.caller), allowedAtMs: c.nowMs };
         const added = [...linking].map((one) => ({ to: one, ...facts }));
         changePermissions(c, path, before, linking, added);
-        await prepare(c.signal);
+        await prepare('links', c.signal);
         return {};
       },
     },

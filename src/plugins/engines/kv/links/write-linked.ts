@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Cancellation, StrongroomError, utf8Bytes, utf8Text } from '../../../../lib/index.ts';
+import { StrongroomError, utf8Bytes, utf8Text } from '../../../../lib/index.ts';
 import type { WriteContext } from '../../../../vault/index.ts';
 import { fieldsOf, mergePatch, objectOf } from '../merge-patch.ts';
 import { rotations } from '../rotation/rotation-records.ts';
@@ -8,12 +8,6 @@ import { checkLinks, WHOLE } from './declaration.ts';
 import { PLAIN_READ } from './permissions.ts';
 import { declarationOf, Resolution } from './resolve.ts';
 import { type OpenVersion, openVersion, Sources } from './sources.ts';
-
-/**
- * Makes sure that every node knows links, before the first one is stored.
- * @throws StrongroomError `cluster.change-refused`
- */
-export type PrepareLinks = (signal: Cancellation) => Promise<void>;
 
 export interface LinkedWrite {
   readonly path: string;

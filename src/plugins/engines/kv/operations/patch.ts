@@ -1,13 +1,14 @@
 import { StrongroomError, utf8Bytes, utf8Text } from '../../../../lib/index.ts';
 import { defineOperation, type Operation } from '../../../../vault/index.ts';
-import { contentToWrite, hasLinks, type PrepareLinks } from '../links/write-linked.ts';
+import type { PrepareUse } from '../../first-use.ts';
+import { contentToWrite, hasLinks } from '../links/write-linked.ts';
 import { mergePatch } from '../merge-patch.ts';
 import * as messages from '../messages.ts';
 import { checkAndSet, checkData, readConfig, Secret, secretNotFound } from '../secret.ts';
 import { NO_LINKS } from '../version-content.ts';
 import { writeVersion } from '../write-version.ts';
 
-export const patch = (prepareLinks: PrepareLinks): Operation =>
+export const patch = (prepareUse: PrepareUse): Operation =>
   defineOperation({
     name: 'kv.patch',
     summary: 'Changes some fields of a secret (JSON merge patch), as a new version',
@@ -41,7 +42,9 @@ export const patch = (prepareLinks: PrepareLinks): Operation =>
           );
         }
         const written = writeVersion(context, path, () => merged, record.currentVersion);
-        return merged.links.size === 0 ? written : prepareLinks(context.signal).then(() => written);
+        return merged.links.size === 0
+          ? written
+          : prepareUse('links', context.signal).then(() => written);
       },
     },
   });

@@ -1,12 +1,13 @@
 import { defineOperation, type Operation } from '../../../../vault/index.ts';
+import type { PrepareUse } from '../../first-use.ts';
 import { refuseErasingHidden } from '../guarded/index.ts';
-import { contentToWrite, hasLinks, type PrepareLinks } from '../links/write-linked.ts';
+import { contentToWrite, hasLinks } from '../links/write-linked.ts';
 import * as messages from '../messages.ts';
 import { checkData, Secret } from '../secret.ts';
 import { NO_LINKS, type VersionContent } from '../version-content.ts';
 import { writeVersion } from '../write-version.ts';
 
-export const put = (prepareLinks: PrepareLinks): Operation =>
+export const put = (prepareUse: PrepareUse): Operation =>
   defineOperation({
     name: 'kv.put',
     summary: 'Writes a new version of a secret',
@@ -30,7 +31,7 @@ export const put = (prepareLinks: PrepareLinks): Operation =>
         const write = () => {
           const written = writeVersion(context, path, content, cas);
           if (written.version.writtenAs === undefined) return written;
-          return prepareLinks(context.signal).then(() => written);
+          return prepareUse('links', context.signal).then(() => written);
         };
         if (!storage.isDiskSlow) return write();
         return new Secret(storage, mount, path).preloadRecord().then(write);

@@ -28,7 +28,14 @@ const fields = {
     'The rules of directories without a role: "sign-verbatim" allows any name, "role:NAME" what that role does, "forbid" nothing',
   ),
   dnsResolver: text("HOST:PORT of the DNS server, as an address; empty: the system's"),
-  maxTtlMs: { type: 'uint64', about: 'The longest lifetime of a certificate; default: 90 days' },
+  maxTtlMs: {
+    type: 'uint64',
+    since: {
+      release: '0.2.1',
+      earlierWould: 'ignore max_ttl, and issue certificates that are valid for longer',
+    },
+    about: 'The longest lifetime of a certificate; default: 90 days',
+  },
   eabPolicy: text(
     'Who needs an external account: nobody ("not-required"), new accounts ("new-account-required") or all ("always-required")',
   ),

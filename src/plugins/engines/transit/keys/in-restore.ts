@@ -5,6 +5,7 @@
  */
 import { SystemRandom } from '../../../../lib/index.ts';
 import {
+  allows,
   type CarryContext,
   type Change,
   DAMAGED,
@@ -90,7 +91,11 @@ function missingVersion(pair: RecordPair): Change | undefined {
   const name = firstName(wanted, (candidate) => {
     const key = keyIn(pair.target, candidate);
     if (key === undefined || isIn(key) || isContinued(source, key, number)) return true;
-    return pair.allowsFormat6 && candidate === source.name && canBeTwins(source, key, number);
+    return (
+      allows(pair.allowedFormat, 'mergedKeyVersions') &&
+      candidate === source.name &&
+      canBeTwins(source, key, number)
+    );
   });
   const target = keyIn(pair.target, name);
   if (isIn(target)) return undefined;
@@ -129,14 +134,16 @@ function oldest(source: StoredKey, number: number): number | undefined {
 
 async function addVersion(
   c: CarryContext,
-  { nowMs, allowsFormat6 }: RecordPair,
+  { nowMs, allowedFormat }: RecordPair,
   { source, target }: Readonly<Record<'source' | 'target', StoredKey>>,
   number: number,
   version: VersionRecord,
 ): Promise<void> {
   const { record, name } = target;
   const isRetired =
-    allowsFormat6 && number < source.record.minDecryption && number >= record.minDecryption;
+    allows(allowedFormat, 'mergedKeyVersions') &&
+    number < source.record.minDecryption &&
+    number >= record.minDecryption;
   const carried = isRetired ? { ...version, isRetired } : version;
   const main =
     target.version(number) ??
@@ -219,7 +226,8 @@ function stricterSettings(pair: RecordPair): Change | undefined {
   // The oldest version tells, because the newest may have been carried into another key of the same name.
   const first = Math.max(source.record.minAvailable ?? 1, record.minAvailable ?? 1);
   const isMerged =
-    isContinued(source, target, first) || (pair.allowsFormat6 && canBeTwins(source, target, first));
+    isContinued(source, target, first) ||
+    (allows(pair.allowedFormat, 'mergedKeyVersions') && canBeTwins(source, target, first));
   const isSameKey = isMerged && agreeOn(source, target, first) !== false;
   const minDecryption = raisedMinimum(source, target);
   const { minEncryption = 0, isDeleted, mayDelete } = isSameKey ? source.record : record;

@@ -9,7 +9,7 @@ import {
   ENGINE,
   keyFields,
   keyVersion,
-  paddingScheme,
+  encryptPaddingScheme as paddingScheme,
   plaintext,
 } from '../messages.ts';
 import { encrypted, encryptWith, newCiphertext } from './encrypt.ts';

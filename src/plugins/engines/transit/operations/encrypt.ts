@@ -33,7 +33,7 @@ import {
   ENGINE,
   keyFields,
   keyVersion,
-  paddingScheme,
+  encryptPaddingScheme as paddingScheme,
   plaintext,
   usedVersion,
 } from '../messages.ts';

@@ -15,6 +15,7 @@ import {
   ciphertext,
   context,
   ENGINE,
+  encryptPaddingScheme,
   keyFields,
   keyVersion,
   paddingScheme,
@@ -29,7 +30,7 @@ const fields = {
   associatedData,
   keyVersion,
   decryptPaddingScheme: paddingScheme,
-  encryptPaddingScheme: paddingScheme,
+  encryptPaddingScheme,
 } as const;
 const item = message('TransitRewrapItem', { ...fields, ...itemFields });
 /** The audit log also has the new ciphertext, because someone may rewrap a stolen message before they decrypt it. */
