@@ -46,6 +46,11 @@ const MEMORY_RATIO_MAX = 1.2;
 /** A ratio that is less than this above its limit may be chance, so it is decided by twice as many rounds. */
 const NOISE = 0.03;
 const COMMAND_RUNS = 15;
+/**
+ * A put takes another path once a secret has its ten versions. Until V8 has optimised that, too, its compiler takes up
+ * to two fifths of a node's time, in bursts that differ between builds. A slow machine doesn't get there in seconds.
+ */
+const WARM_PUTS_PER_KEY = 14;
 const PROFILE_MS = 2_000;
 const how = { inFlight: 32, seconds: Number(flags.seconds) };
 const program = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
@@ -120,7 +125,8 @@ async function playRound(isLast: boolean): Promise<void> {
     // Puts always run, and first, because the reads need what they write.
     if (old === undefined || !(isChosen || name === 'put')) continue;
     // The first read of each secret is recorded by a write, some seconds later.
-    await timesInTurn([own, old], Number(flags.warm) * (name === 'get' ? 3 : 1));
+    const warmSeconds = Number(flags.warm) * (name === 'get' ? 3 : 1);
+    await timesInTurn([own, old], warmSeconds, name === 'put' && isChosen ? WARM_PUTS_PER_KEY : 1);
     if (!isChosen) continue;
     const cost = record(
       `processor us of ${name}`,

@@ -8,10 +8,14 @@ import { exchange, requestsOf } from './http1-requests.ts';
 const CONNECTIONS = 32;
 
 /**
- * Sends the same requests to several servers in turn, for at least this time, and at least once for each key.
+ * Sends the same requests to several servers in turn, for at least this time, and at least `passes` times for each key.
  * @returns the microseconds of processor time that each server takes for a request.
  */
-export async function timesInTurn(loads: readonly Load[], seconds: number): Promise<number[]> {
+export async function timesInTurn(
+  loads: readonly Load[],
+  seconds: number,
+  passes = 1,
+): Promise<number[]> {
   const sides = loads.map((load) => {
     const { hostname, port } = new URL(load.urls[0] ?? '');
     const open = () =>
@@ -27,7 +31,7 @@ export async function timesInTurn(loads: readonly Load[], seconds: number): Prom
   const endMs = performance.now() + seconds * 1000;
   let sent = 0;
   try {
-    for (; sent < keys || performance.now() < endMs; sent += CONNECTIONS)
+    for (; sent < keys * passes || performance.now() < endMs; sent += CONNECTIONS)
       for (const { sockets, requestOf } of sides)
         await Promise.all(
           sockets.map((socket, at) => exchange(socket, requestOf((sent + at) % keys))),
