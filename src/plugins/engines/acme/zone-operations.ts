@@ -1,5 +1,11 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import { CallerRights, changedFields, changeOf, type Operation } from '../../../vault/index.ts';
+import {
+  CallerRights,
+  changedFields,
+  changeOf,
+  isOutsideOnlyAfter,
+  type Operation,
+} from '../../../vault/index.ts';
 import { credentialFields, zoneFields } from './fields.ts';
 import { type AcmeDeps, certs, zoneOf, zones } from './records.ts';
 
@@ -12,10 +18,17 @@ export function zoneOperations({ prepareUse }: AcmeDeps): readonly Operation[] {
       summary: 'Sets how the vault writes records in a DNS zone. It replaces all settings',
       requestFields: changeOf(allFields),
       async changed(c, request, _, name) {
-        const isOutsideOnly = c.caller.namespace.path !== '';
-        const zone = { ...changedFields(allFields, request, undefined), isOutsideOnly };
+        const after = changedFields(allFields, request, undefined);
+        const isOutsideOnly = isOutsideOnlyAfter(c, {
+          addresses: ['server', 'nameservers'],
+          request,
+          before: undefined,
+          after,
+        });
+        const zone = { ...after, isOutsideOnly };
         const { checkZone } = await import('./dns/providers.ts');
-        checkZone(zone);
+        // A caller of the root namespace may name other endpoints than the provider's.
+        checkZone({ ...zone, isOutsideOnly: c.caller.namespace.path !== '' });
         // The node's rights in its cloud are not those of the caller.
         if (zone.useNodeIdentity) {
           if (c.namespace.path !== '')

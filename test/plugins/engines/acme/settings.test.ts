@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { Networks, systemClock } from '../../../../src/lib/index.ts';
 import { outsideReach } from '../../../../src/outbound/egress/index.ts';
 import { rfc2136 } from '../../../../src/plugins/engines/acme/dns/rfc2136.ts';
-import type { Zone } from '../../../../src/plugins/engines/acme/records.ts';
+import { type Zone, zones } from '../../../../src/plugins/engines/acme/records.ts';
 import { type AcmeVault, startAcmeVault } from './acme-vault.ts';
 
 const own = { provider: 'rfc2136', server: '127.0.0.1:1', tsig_name: 'a', tsig_secret: 'AA==' };
@@ -100,6 +100,22 @@ it("only an operator may use the node's identity, and a tenant can't name a clou
     v.ok('POST tenant/acme/zones/example.org', zone, { 'x-vault-token': token }),
   ).rejects.toThrow('only in the root namespace');
 });
+
+it.each([
+  { server: 'dns.team.example', isOutsideOnly: true },
+  { server: '127.0.0.1:1', isOutsideOnly: false },
+])(
+  "the operator lifts the guard of a tenant's zone only for a local server: $server",
+  async ({ server, isOutsideOnly }) => {
+    const tenant = `guarded-${isOutsideOnly}`;
+    await v.ok(`POST sys/namespaces/${tenant}`);
+    await v.ok(`POST ${tenant}/sys/mounts/acme`, { type: 'acme' });
+    await v.ok(`POST ${tenant}/acme/zones/example.org`, { ...own, server });
+    const read = vi.spyOn(zones, 'require');
+    await v.ok(`GET ${tenant}/acme/zones/example.org`);
+    expect(read).toHaveLastReturnedWith(expect.objectContaining({ isOutsideOnly }));
+  },
+);
 
 it('an update of DNS never counts as done without a response that is signed for it', async () => {
   let changed = (message: Buffer) => message;
