@@ -128,7 +128,7 @@ export async function loadState(
     new KeyScan({ ...scanning, restMs: urgentRestMs }),
   );
   knownKeys = new KnownKeys({
-    scan: new KeyScan({ ...scanning, restMs: (ms) => options.scans.restMs(ms) }),
+    scan: new KeyScan({ ...scanning, restMs: (ms) => options.scans.sharedRestMs(ms) }),
     records,
     keysMin: options.cache.filterKeysMin,
     bytesMax: options.cache.filterBytesMax,

@@ -18,6 +18,7 @@ export class ScanPace {
   #arrivals = 0;
   #sinceMs: number;
   #isBusy = false;
+  #sharedUntilMs = 0;
 
   constructor(clock: Pick<Clock, 'monotonicMs'>) {
     this.#clock = clock;
@@ -44,6 +45,14 @@ export class ScanPace {
     const urgentMs = urgentRestMs(stepMs);
     if (!this.isBusy) return urgentMs;
     return Math.max(urgentMs, restMsFor(Math.min(stepMs, workMsMax), SHARE.busy));
+  }
+
+  /** Like `restMs`, for scans that run at the same time after a start. They alternate, so together they take the share of one. */
+  sharedRestMs(stepMs: number): number {
+    const nowMs = this.#clock.monotonicMs();
+    const endMs = Math.max(nowMs, this.#sharedUntilMs + Math.min(stepMs, WORK_MS_MAX));
+    this.#sharedUntilMs = endMs + this.restMs(stepMs);
+    return this.#sharedUntilMs - nowMs;
   }
 }
 

@@ -18,6 +18,17 @@ it('a scan takes a quarter of the time of a quiet node, and a thirtieth of that 
   expect(scans.restMs(1)).toBe(3);
 });
 
+it('two scans after a start together take a quarter of the time', () => {
+  const { clock, scans } = afterSecondOf(0);
+  const startMs = clock.monotonicMs();
+  const dueMs = [startMs, startMs];
+  for (let step = 0; step < 100; step++) {
+    clock.advance(Math.max(0, (dueMs[step % 2] ?? 0) - clock.monotonicMs()) + 1);
+    dueMs[step % 2] = clock.monotonicMs() + scans.sharedRestMs(1);
+  }
+  expect(Math.max(...dueMs) - startMs).toBe(400);
+});
+
 it('a scan on an overloaded node is not punished for the time that it waited for its turn', () => {
   expect(afterSecondOf(10_000).scans.restMs(100)).toBe(300);
   expect(afterSecondOf(10_000).scans.restMs(3_600_000)).toBe(1_000);
