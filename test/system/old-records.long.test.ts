@@ -6,6 +6,7 @@ import type { NodeProcess } from '../../chaos/index.ts';
 import { utf8Bytes, utf8Text } from '../../src/lib/index.ts';
 import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
+import { sendOnce } from '../harness/send-once.ts';
 import { SLOW_CHECKS, writeFiller } from '../harness/slow-checks.ts';
 import { changedKeys, putBack, storedRecords } from '../store/state-files.ts';
 
@@ -115,6 +116,46 @@ test('a leader with an old key confirms no rotation that the others reject', asy
   const { plaintext } = await client.call('transit.decrypt', { ...key, ciphertext });
   expect(utf8Text(plaintext ?? new Uint8Array())).toBe('4111');
 });
+
+test.each([
+  { method: 'POST', path: 'auth/token/revoke' },
+  { method: 'DELETE', path: 'sys/policies/acl/reader' },
+])(
+  'a leader that lacks a record does not claim that $path has removed it',
+  async ({ method, path }) => {
+    await using cluster = await largeCluster();
+    const client = await cluster.client();
+    const wrong = cluster.node(3);
+    const before = await stoppedState(cluster, wrong);
+    await wrong.start();
+    await cluster.untilSettled();
+    await client.call('policy.put', {
+      name: 'reader',
+      policy: 'path "*" { capabilities = ["read"] }',
+    });
+    const { token } = await client.call('token.create', { policies: ['reader'] });
+    const changed = changedKeys(before, await stoppedState(cluster, wrong));
+    await putBack(
+      join(wrong.dataDir, 'state'),
+      before,
+      changed.filter((key) => key.startsWith(ENCRYPTED)),
+    );
+    await wrong.start();
+    await cluster.untilSettled();
+    await lead(cluster, 3);
+    const send = () =>
+      sendOnce(cluster, wrong, `${method} ${path}`, method === 'POST' ? { token } : undefined);
+    await eventually(async () => (await send()).status < 300, 'the request succeeds');
+    const reading = { 'x-vault-token': token };
+    await eventually(
+      async () =>
+        (await sendOnce(cluster, cluster.node(1), 'GET secret/data/db', undefined, reading))
+          .status === 403,
+      'a healthy node refuses the token',
+    );
+    await expectRepaired(cluster, wrong, 'old');
+  },
+);
 
 test('a restarted cluster writes before its checks end, and "operator verify" then finds the wrong node', async () => {
   await using cluster = await largeCluster();

@@ -28,6 +28,10 @@ export interface VaultBackend {
   isDiskCritical?(): boolean;
   /** Commits through Raft and applies here. @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown` */
   commit(transaction: Transaction, signal: Cancellation): Promise<TransactionResult>;
+  /** On a leader whose state is not checked yet: waits until another voter has the records that a transaction has read. */
+  confirmReads?(transaction: Transaction, signal: Cancellation): Promise<void> | undefined;
+  /** Hurries the first check of the local state, and resolves once it has passed. */
+  whenChecked?(signal: Cancellation): Promise<void>;
   /** Waits until the local store is as fresh as requested. @throws StrongroomError if that takes too long */
   freshen(consistency: Consistency, signal: Cancellation): Promise<void>;
   stateAge(): StateAge;

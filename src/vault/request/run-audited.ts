@@ -55,7 +55,12 @@ export async function runAudited(
   } catch (error) {
     const proven =
       run.kind === 'write' ? await provenRefusal(error, backend, request.signal) : error;
-    const failure = errorForCaller(deps, proven, allowed);
+    let failure = errorForCaller(deps, proven, allowed);
+    // A record that only this node lacks would be valid again after its repair.
+    if (doneWhen !== undefined && hasCode(failure, doneWhen.code))
+      await backend.whenChecked?.(request.signal).catch((unchecked: unknown) => {
+        failure = unchecked;
+      });
     if (doneWhen !== undefined && hasCode(failure, doneWhen.code)) {
       response = withRevision(doneWhen.answer, backend.store.revision);
       if (backend.regions?.isWatching === true) await warnOfRegions(deps, allowed);

@@ -16,7 +16,7 @@ import { countedRoleOf, type QuotaGate } from '../rate-limits/quota-gate.ts';
 import type { Caller } from '../records/caller.ts';
 import { MountStorage } from '../storage/mount-storage.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
-import type { RunOutcome, TransactionRunner } from '../storage/transaction-runner.ts';
+import type { RunOptions, RunOutcome, TransactionRunner } from '../storage/transaction-runner.ts';
 import { issueToken, type LoginIssuer } from '../tokens/issue-token.ts';
 import { authorise, storedPaths } from './authorise.ts';
 import { GrowthGuard, type GrowthLimit } from './growth-guard.ts';
@@ -57,6 +57,8 @@ export class WriteRunner {
   readonly #quotas: QuotaGate | undefined;
   readonly #ids: StoredIds;
   readonly #growth: GrowthGuard;
+  readonly #confirm: RunOptions<Payload>['confirm'] = (transaction, signal) =>
+    this.#deps.backend.confirmReads?.(transaction, signal);
   readonly #proofs: Proofs;
   readonly #renewals: Renewals;
   readonly #handle: (request: VaultRequest) => Promise<VaultResponse>;
@@ -134,7 +136,13 @@ export class WriteRunner {
           };
           const { signal } = resolved.request;
           const receipt = this.#receiptMaker(resolved, requestId);
-          const options = { signal, requestId, receipt, admit: limit?.admit };
+          const options = {
+            signal,
+            requestId,
+            receipt,
+            admit: limit?.admit,
+            confirm: this.#confirm,
+          };
           const outcome = await this.#runner.run<Payload>(work, options);
           context?.followUp();
           return this.#responseOf(outcome, resolved, requestId);
@@ -245,6 +253,7 @@ export class WriteRunner {
       const outcome = await this.#runner.run(work, {
         signal: request.signal,
         admit: limit?.admit,
+        confirm: this.#confirm,
         ...(responseOf === undefined || makeReceipt === undefined
           ? {}
           : { requestId, receipt: (result) => makeReceipt(responseOf(result)) }),

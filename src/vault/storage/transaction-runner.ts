@@ -15,6 +15,10 @@ export interface RunOptions<T> {
   readonly receipt?: ((result: T) => Uint8Array) | undefined;
   /** Checks the finished transaction before it is proposed, and throws to refuse it. Its result runs after a conflict. */
   readonly admit?: ((transaction: Transaction) => (() => void) | undefined) | undefined;
+  /** Runs instead of the commit if there is nothing to write, because a missing record may be the reason. */
+  readonly confirm?:
+    | ((transaction: Transaction, signal: Cancellation) => Promise<void> | undefined)
+    | undefined;
 }
 
 export type RunOutcome<T> =
@@ -99,6 +103,7 @@ export class TransactionRunner {
       storage[Symbol.dispose]();
     }
     if (transaction.writes.length === 0 && transaction.requestId === undefined) {
+      await options.confirm?.(transaction, options.signal);
       return { kind: 'done', result, revision: readAt };
     }
     const refund = options.admit?.(transaction);

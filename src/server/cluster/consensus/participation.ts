@@ -54,6 +54,11 @@ export interface Participation extends AsyncDisposable {
   readonly forwardFailed?: (node: number, error: unknown) => void;
   /** @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown`, `cluster.restoring` */
   commit(transaction: Transaction, signal: Cancellation): Promise<TransactionResult>;
+  /** See `VaultBackend.confirmReads`. Only voters have it. */
+  readonly confirmReads?: (
+    transaction: Transaction,
+    signal: Cancellation,
+  ) => Promise<void> | undefined;
   /** Returns the `commit` for one attempt to restore a snapshot, which alone passes the `RestoreFence`. */
   admitRestore(): Participation['commit'];
   /** Resolves once the local state is as fresh as `consistency` requires. */

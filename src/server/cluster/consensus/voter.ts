@@ -69,7 +69,7 @@ export interface ParticipationOptions {
   readonly openWitnesses: (
     commit: Participation['commit'],
     raft: RaftNode,
-  ) => Pick<Participation, 'commit'> & Disposable;
+  ) => Required<Pick<Participation, 'commit' | 'confirmReads'>> & Disposable;
   readonly clock: ClusterClock;
   readonly random: Random;
   readonly log: Logger;
@@ -126,6 +126,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     anotherWay: (tried) =>
       leadership.leader === 0 || tried.has(leadership.leader) ? undefined : leadership.leader,
     commit: witnesses.commit,
+    confirmReads: witnesses.confirmReads,
     admitRestore: () => fence.admitRestore(),
     freshen: (consistency, signal) => gate.ready(consistency, signal),
     stateAge: () => age.state(),

@@ -3,7 +3,7 @@ import {
   type Clock,
   errorMessage,
   hasCode,
-  type StrongroomError,
+  StrongroomError,
   sleep,
 } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
@@ -41,6 +41,7 @@ export class OwnChecks implements AsyncDisposable {
   readonly #job: BackgroundJob;
   #dueAtMs = 0;
   #hurries = 0;
+  #isOver = false;
   /** The number of requests, and how many of them came before the last finished check began. */
   #requests = 0;
   #answered = 0;
@@ -80,6 +81,11 @@ export class OwnChecks implements AsyncDisposable {
     const { store, clock } = this.#options;
     while (store.checkedAtMs === undefined) {
       signal.throwIfAborted();
+      if (this.#isOver)
+        throw new StrongroomError(
+          'node.stopping',
+          'The node stops before its state has passed a check',
+        );
       this.hurry();
       await sleep(clock, POLL_MS, signal);
     }
@@ -119,6 +125,7 @@ export class OwnChecks implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    this.#isOver = true;
     return this.#job[Symbol.asyncDispose]();
   }
 
@@ -133,9 +140,11 @@ export class OwnChecks implements AsyncDisposable {
 
   #pauses(signal: Cancellation): Pause {
     const { store, settings, clock } = this.#options;
+    const isFirst = store.checkedAtMs === undefined;
     const limits = {
+      isFirst,
       recordsPerSecondMax: settings.verifyRecordsPerSecondMax,
-      yieldsForMs: store.checkedAtMs === undefined ? SHORT_YIELD_MS : settings.verifyEveryMs / 2,
+      yieldsForMs: isFirst ? SHORT_YIELD_MS : settings.verifyEveryMs / 2,
     };
     const pause = passPauses({ clock, scans: store.scans }, limits, signal);
     const hurries = this.#hurries;
@@ -145,7 +154,10 @@ export class OwnChecks implements AsyncDisposable {
 
   #failed(error: unknown): void {
     const { outOfService, log } = this.#options;
-    if (hasCode(error, 'store.corrupt')) this.#note(0);
+    if (hasCode(error, 'store.corrupt')) {
+      this.#isOver = true;
+      this.#note(0);
+    }
     // A disk that refuses a read does not prove damage, but the node is not healthy either.
     if (hasCode(error, 'store.corrupt', 'store.disk-failed')) outOfService(error);
     // A snapshot can contain the order for a pass over a state that was never on this node.

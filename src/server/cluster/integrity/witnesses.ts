@@ -68,7 +68,20 @@ export class Witnesses implements Disposable {
   readonly commit: SystemCommit = (transaction, signal) =>
     (this.#waiting.size === 0 && this.#candidates().length === 0) || signal.aborted
       ? this.#commit(transaction, signal)
-      : this.#commitLater(transaction, signal);
+      : this.#whenWitnessed(transaction, signal, () => this.#commit(transaction, signal));
+
+  /** For a write that found nothing to change, such as the deletion of a record that this node lacks. */
+  readonly confirmReads = (
+    transaction: Transaction,
+    signal: Cancellation,
+  ): Promise<void> | undefined =>
+    this.#candidates().length === 0
+      ? undefined
+      : this.#whenWitnessed(transaction, signal, async () => {
+          signal.throwIfAborted();
+          if (this.#isStopped || this.#options.raft.status().role !== 'leader')
+            throw leaderChanged();
+        });
 
   [Symbol.dispose](): void {
     this.#isStopped = true;
@@ -82,7 +95,11 @@ export class Witnesses implements Disposable {
     return role === 'leader' ? membership.voters.filter((voter) => voter !== node) : [];
   }
 
-  async #commitLater(transaction: Transaction, signal: Cancellation): ReturnType<SystemCommit> {
+  async #whenWitnessed<T>(
+    transaction: Transaction,
+    signal: Cancellation,
+    finish: () => Promise<T>,
+  ): Promise<T> {
     const waiting = { reads: readsOf(transaction), turn: deferred<void>() };
     const { term } = this.#options.raft.status();
     // Raft refuses a proposal that was cancelled.
@@ -96,9 +113,8 @@ export class Witnesses implements Disposable {
       this.#waiting.delete(waiting);
       signal.removeEventListener('abort', leave);
     }
-    if (this.#options.raft.status().term !== term)
-      throw new StrongroomError('raft.not-leader', 'Cannot propose here: the leader has changed');
-    return await this.#commit(transaction, signal);
+    if (this.#options.raft.status().term !== term) throw leaderChanged();
+    return await finish();
   }
 
   async #work(): Promise<void> {
@@ -201,6 +217,10 @@ export async function testify(store: Store, { revision, reads }: WitnessRequest)
   using limit = withTimeout(new CancelSource(), RESPONSE_MS);
   await store.whenApplied(revision as Revision, limit);
   return await fingerprintsOf(store, reads);
+}
+
+function leaderChanged(): StrongroomError {
+  return new StrongroomError('raft.not-leader', 'Cannot propose here: the leader has changed');
 }
 
 function readsOf({ reads, rangeReads = [] }: Transaction): readonly string[] {

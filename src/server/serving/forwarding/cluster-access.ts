@@ -15,7 +15,7 @@ const LEADERLESS_TIMEOUTS = 1.5;
 
 /** Connects the vault of the main process to Raft and the other nodes. */
 export function clusterAccessOf(
-  parts: Needs<'space' | 'store' | 'records' | 'participation'>,
+  parts: Needs<'space' | 'store' | 'records' | 'participation' | 'integrity'>,
   keyring: KeyringKeeper,
   calls: Pick<PeerCalls, 'forward' | 'forwardTo'>,
   vault: Late<RunningVault>,
@@ -31,6 +31,8 @@ export function clusterAccessOf(
     requireDiskSpace: () => parts.space.require(),
     isDiskCritical: () => parts.space.isCritical,
     commit: (transaction, signal) => participation.commit(transaction, signal),
+    confirmReads: (transaction, signal) => participation.confirmReads?.(transaction, signal),
+    whenChecked: (signal) => parts.integrity.checks.whenChecked(signal),
     freshen: (consistency, signal) => guard.freshen(consistency, signal),
     node: identity.node,
     region: identity.region,

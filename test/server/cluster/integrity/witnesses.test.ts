@@ -52,7 +52,7 @@ async function group(query?: WitnessesOptions['query']) {
     return { kind: 'conflict', key: new Uint8Array() };
   }, options);
   onTestFinished(() => witnesses[Symbol.dispose]());
-  return { ...options, leader, follower, proposed, status, propose: witnesses.commit };
+  return { ...options, leader, follower, proposed, status, witnesses, propose: witnesses.commit };
 }
 
 test('one witness is enough although another voter hangs, and writes keep their order', async () => {
@@ -62,6 +62,18 @@ test('one witness is enough although another voter hangs, and writes keep their 
   await Promise.all(all.map((one) => propose(one, never)));
   expect(proposed).toEqual(all);
   expect(query).toHaveBeenCalledTimes(2);
+});
+
+test('a write that changes nothing is confirmed by a witness, and fails if the leader steps down without one', async () => {
+  const { leader, follower, witnesses, status, proposed, query } = await group();
+  await witnesses.confirmReads(readingKey, never);
+  commit(leader, { writes: [] });
+  commit(follower, { writes: [put('a', 'new')] });
+  const contradicted = witnesses.confirmReads(readingKey, never);
+  await expect.poll(() => query.mock.calls.length).toBeGreaterThan(2);
+  status.role = 'follower';
+  await expect(contradicted).rejects.toMatchObject({ code: 'raft.not-leader' });
+  expect(proposed).toEqual([]);
 });
 
 test.each([
