@@ -119,6 +119,7 @@ test('a leader with an old key confirms no rotation that the others reject', asy
 
 test.each([
   { method: 'POST', path: 'auth/token/revoke' },
+  { method: 'PUT', path: 'sys/leases/revoke-prefix/auth/token/create' },
   { method: 'DELETE', path: 'sys/policies/acl/reader' },
 ])(
   'a leader that lacks a record does not claim that $path has removed it',

@@ -79,6 +79,7 @@ export class OwnChecks implements AsyncDisposable {
   /** Hurries the first check, and resolves once it has passed. */
   async whenChecked(signal: Cancellation): Promise<void> {
     const { store, clock } = this.#options;
+    if (store.checkedAtMs === undefined) this.#job.wake();
     while (store.checkedAtMs === undefined) {
       signal.throwIfAborted();
       if (this.#isOver)

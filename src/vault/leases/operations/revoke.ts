@@ -113,6 +113,8 @@ async function revokeBelow(
     const forget = await c.transact((tx) => forgetLost(tx, c.namespace.uuid, request.prefix));
     isAny ||= forget.result;
   }
+  // A lease that only this node lacks was not listed. The wait comes last, so that it delays no revocation.
+  await deps.backend.whenChecked?.(c.signal);
   if (isAny) return {};
   // Someone who revokes a person's access must learn that the prefix matched nothing.
   const warning = `Nothing was revoked: no lease and no token was issued below ${request.prefix}`;
