@@ -11,7 +11,6 @@ import type { Entry } from '../../raft/index.ts';
 import {
   type SalvagedState,
   type SalvageStateOptions,
-  type Store,
   salvageState,
   transactionIn,
   type Write,
@@ -53,13 +52,19 @@ export async function salvageAroundRestore(
   const state = await salvageState({
     ...options,
     knownKeys: [MARKER],
-    stopsAtGap: (store, next) =>
-      hasRecord(store, RESTORING_RECORD) ||
-      steps.some(({ index, under }) => index >= next && under > 0 && under < next),
+    stopsAtGap(store, next) {
+      const spanning = steps.filter(
+        ({ index, under }) => index >= next && under > 0 && under < next,
+      );
+      const marker = unchanged(store, RESTORING_RECORD).revision;
+      if (spanning.some(({ abandons, under }) => abandons && (marker === 0 || marker === under)))
+        return false;
+      return marker > 0 || spanning.length > 0;
+    },
   });
   const isMarked = hasRecord(state.store, RESTORING_RECORD);
   const isLost =
-    !isMarked && (showsRestore(state.store, steps) || mayLackMarker(state, steps, options.entries));
+    !isMarked && (showsRestore(state, steps) || mayLackMarker(state, steps, options.entries));
   const risks: string[] = [];
   if (state.isStopped)
     risks.push('A part of a restore is lost, so all later writes are discarded, too');
@@ -83,8 +88,11 @@ function stepIn(entry: Entry): readonly Step[] {
 }
 
 /** Whether other records or the log show a restore that has not ended. */
-function showsRestore(store: Store, steps: readonly Step[]): boolean {
+function showsRestore({ store, losses, doubtful }: SalvagedState, steps: readonly Step[]): boolean {
   if ([SPARED_RECORD, CONSENTED_RECORD].some((name) => hasRecord(store, name))) return true;
+  // If the sums prove that the marker is absent, the log only lacks the entry that removed it.
+  const isUnproved = losses.some(({ kind }) => kind === 'sums' || kind === 'records');
+  if (!isUnproved && !doubtful.some((key) => equalBytes(key, MARKER))) return false;
   const last = steps.findLast(({ index, under }) => under > 0 && index <= store.revision);
   if (last === undefined || last.abandons) return false;
   // The log may lack an end that the state has. During a restore, only its last entry writes these records.

@@ -3,6 +3,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   type Cancellation,
+  isReadFault,
   programVersion,
   readAroundFaults,
   StrongroomError,
@@ -25,7 +26,7 @@ import {
   type Write,
 } from '../../store/index.ts';
 import { KEYRING_RECORD } from '../../vault/index.ts';
-import { openSidecar } from '../cluster/consensus/sidecar.ts';
+import { openSidecar, sidecarFolder } from '../cluster/consensus/sidecar.ts';
 import { readContacts } from '../cluster/records/contacts.ts';
 import { type Identity, readIdentity } from '../cluster/records/identity.ts';
 import type { Member } from '../cluster/records/member.ts';
@@ -95,6 +96,7 @@ export async function salvageNode(
 ): Promise<SalvageReport> {
   const { dataDir } = config;
   await requireOwnNode(dataDir);
+  const isIdentityRestored = (await readIdentity(dataDir)) === undefined;
   await using _lock = await holdDataDirectory(dataDir, {
     version: programVersion(),
     log: quietLogger,
@@ -102,7 +104,7 @@ export async function salvageNode(
   const remove = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true });
   const scratch = join(workFolder(dataDir), 'scratch');
   try {
-    const isIdentityRestored = await restoreIfMissing(dataDir, 'identity.json');
+    await restoreIfMissing(dataDir, 'identity.json');
     const identity = await readIdentity(dataDir);
     if (identity === undefined) throw refused(dataDir, NO_IDENTITY);
     await finishSalvage(dataDir);
@@ -194,7 +196,10 @@ async function buildState(
     changes.set(memberRecord(self.node), encodeMember(self));
   await append(store, [...writes, ...state.restore.writes, ...systemWrites(changes)]);
   const verified = await store.verify(signal);
-  const note = await readRebuildNote(dataDir);
+  const note = await readRebuildNote(dataDir).catch((error: unknown) => {
+    if (!isReadFault(error)) throw error;
+    return { phase: 'wanted', because: 'rebuild.json is unreadable' };
+  });
   return {
     damage: [
       ...(note === undefined || note.phase === 'done' ? [] : [note.because]),
@@ -212,11 +217,15 @@ async function buildState(
 }
 
 async function readLog(config: NodeConfig, { clusterId, node }: Identity): Promise<SalvagedLog> {
+  const around =
+    (folder: string) =>
+    (name: string): Promise<Buffer> =>
+      readAroundFaults(join(folder, name));
   const folder = join(config.dataDir, 'log');
-  const read = (name: string): Promise<Buffer> => readAroundFaults(join(folder, name));
-  const disk = { ...(await nodeDisk(folder)), read };
+  const disk = { ...(await nodeDisk(folder)), read: around(folder) };
+  const sidecar = { ...(await openSidecar(config)), read: around(sidecarFolder(config)) };
   const owner = { clusterId, groupId: 0, node: node as NodeId };
-  return await salvageLog(disk, await openSidecar(config), owner);
+  return await salvageLog(disk, sidecar, owner);
 }
 
 function mayLackEnd(log: SalvagedLog, revision: number): boolean {

@@ -60,14 +60,12 @@ export async function findRemains(directories: readonly string[]): Promise<Remai
   return best;
 }
 
-/** The applied index of a closed state, whose files stay unchanged. Undefined if damage hides it. */
+/** The applied index of a closed state, whose files stay unchanged. Undefined if a part of the state is unreadable. */
 export async function readAppliedIndex(directory: string): Promise<number | undefined> {
   const remains = await findRemains([directory]).catch(() => undefined);
-  if (remains === undefined || remains.isCut) return undefined;
-  const mayLackMeta = remains.holes.some(
-    ({ start, end }) => metaKey.compare(start) >= 0 && metaKey.compare(end) <= 0,
-  );
-  return mayLackMeta ? undefined : remains.index;
+  return remains === undefined || remains.isCut || remains.holes.length > 0
+    ? undefined
+    : remains.index;
 }
 
 async function inspect(folder: string, damage: Map<string, string>): Promise<Remains> {

@@ -7,7 +7,7 @@ import { hasRecord, RESTORING_RECORD } from '../../../src/server/cluster/records
 import { salvageAroundRestore } from '../../../src/server/salvage/salvage-around-restore.ts';
 import { dataKey, keySpaces, sumsKey } from '../../../src/store/disk/key-spaces.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
-import { commandAt, commit, dump, members } from '../../store/harness.ts';
+import { commandAt, commit, dump, members, open, put, rev } from '../../store/harness.ts';
 import { inDatabase } from '../../store/state-files.ts';
 import { startKeeper } from '../backups/snapshots/keeper-fixture.ts';
 
@@ -113,4 +113,24 @@ test('a finished restore is not fenced again if only the log lacks its end', asy
     isFenced: false,
     isUnfinished: false,
   });
+});
+
+test('a gap in an abandoned restore neither fences the state nor costs later writes', async () => {
+  const key = systemKey(RESTORING_RECORD);
+  const under = (revision: number) => [{ key, revision: rev(revision) }];
+  const transactions = [
+    { reads: under(0), writes: [{ kind: 'put', key, value: Uint8Array.of(1) }] },
+    { reads: under(1), writes: [] },
+    { reads: under(1), writes: [{ kind: 'delete', key }] },
+    { reads: under(0), writes: [put('later', 'write')] },
+  ] as const;
+  const log = transactions.map((one, at) => ({ entry: commandAt(at + 1, one) }));
+  const state = temporaryFolder();
+  const store = await open(state);
+  for (const one of transactions) commit(store, one);
+  await store.persist(store.applied().index);
+  const whole = { isFenced: false, isUnfinished: false, content: await dump(store) };
+  await store[Symbol.asyncDispose]();
+  expect(await salvage(state, log.toSpliced(2, 1))).toMatchObject(whole);
+  expect(await salvage(temporaryFolder(), log.toSpliced(1, 1))).toMatchObject(whole);
 });

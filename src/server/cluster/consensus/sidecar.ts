@@ -32,7 +32,11 @@ export async function requireEmptySidecar({
 export async function openSidecar(
   config: Pick<NodeConfig, 'dataDir' | 'sidecarDir'>,
 ): Promise<Disk> {
-  const folder = config.sidecarDir ?? join(config.dataDir, 'sidecar');
+  const folder = sidecarFolder(config);
   await makeNamedFolder(folder, 'sidecar directory');
   return nodeDisk(folder);
+}
+
+export function sidecarFolder(config: Pick<NodeConfig, 'dataDir' | 'sidecarDir'>): string {
+  return config.sidecarDir ?? join(config.dataDir, 'sidecar');
 }

@@ -65,11 +65,18 @@ export async function repairFromSpares(dataDir: string, log: Logger): Promise<vo
         log.warn({ file, error: String(error) }, 'Could not update a file or its spare');
     }
   };
+  // Other files may have been deleted on purpose. Without this one, the node would replace its keys as if it were new.
+  const identity = 'identity.json';
+  if (existsSync(join(dataDir, 'state')) && (await restoreIfMissing(dataDir, identity)))
+    log.error(
+      { file: identity },
+      'A file is missing, and is restored from its spare: check the disk',
+    );
   await Promise.all((Object.keys(MODES) as Name[]).map(repair));
 }
 
 /**
- * Restores a missing file. A start never does, because it may have been deleted on purpose. The caller holds the lock.
+ * Restores a missing file. The caller holds the lock.
  * @returns whether it did
  */
 export async function restoreIfMissing(dataDir: string, name: Name): Promise<boolean> {

@@ -1,4 +1,12 @@
-import { existsSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
@@ -72,4 +80,11 @@ test('a deleted file does not come back', async () => {
   const { file, afterStart } = await written();
   rmSync(file);
   expect(await afterStart()).toBeUndefined();
+});
+
+test('a node that has a state gets its lost identity back, and so does not start as a new one', async () => {
+  const { dataDir, file, afterStart } = await written();
+  mkdirSync(join(dataDir, 'state'));
+  rmSync(file);
+  expect(await afterStart()).toBe(TEXT);
 });
