@@ -58,7 +58,7 @@ const hook = fileURLToPath(new URL('load/profile-hook.mjs', import.meta.url));
 
 const other =
   flags.other === undefined
-    ? releasedBuild()
+    ? await releasedBuild()
     : { commit: flags.other, program: resolve(flags.other, 'cli/main.js') };
 const folder = await mkdtemp(join(tmpdir(), 'strongroom-guard-'));
 const waste =

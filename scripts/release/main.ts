@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { errorMessage } from '../../src/lib/index.ts';
-import { commitOf } from '../build-identity.mjs';
+import { commitOf, sourceDateOf } from '../build-identity.mjs';
 import { PLATFORMS } from './platforms.ts';
 import { run, toolsFolder } from './tools.ts';
 
@@ -92,7 +92,7 @@ function buildInCopy(out: string, platforms: readonly string[]): void {
     const env = {
       ...process.env,
       SOURCE_COMMIT: commitOf('.'),
-      SOURCE_DATE_EPOCH: run(['git', 'log', '-1', '--format=%ct']).trim(),
+      SOURCE_DATE_EPOCH: String(Date.parse(sourceDateOf('.')) / 1_000),
       STRONGROOM_RELEASE_TOOLS: toolsFolder,
     };
     runVisibly([process.execPath, 'scripts/setup.mjs', '--no-native-code'], { cwd: copy, env });

@@ -8,9 +8,9 @@ export async function exclusively<T>(name: string, job: () => Promise<T>): Promi
 }
 
 /** Waits until no other process has the lock with this name, and takes it. */
-export async function lock(name: string): Promise<Disposable> {
+export async function lock(name: string, folder = 'node_modules'): Promise<Disposable> {
   // The lock ends with the pipe, so also if this process is killed.
-  const holder = spawn('flock', [`node_modules/.${name}.lock`, 'sh', '-c', 'echo; cat']);
+  const holder = spawn('flock', [`${folder}/.${name}.lock`, 'sh', '-c', 'echo; cat']);
   await once(holder.stdout, 'data');
   return { [Symbol.dispose]: () => void holder.stdin.end() };
 }

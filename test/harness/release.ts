@@ -1,10 +1,9 @@
 import { execFile, execFileSync } from 'node:child_process';
-import { hash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { commitOf } from '../../scripts/build-identity.mjs';
-import { exclusively } from './exclusively.ts';
+import { commitOf, sourceDateOf } from '../../scripts/build-identity.mjs';
+import { CHECKOUT_CACHE, cachedFolder } from './cached-folder.ts';
 
 /** The build, as people install it. */
 export const release = resolve('dist');
@@ -55,6 +54,11 @@ const FILES = {
   client: `strongroom-client-${version}.tgz`,
 };
 
+/** Paths that no file of a release is made from. The manual is not among them, because the packages contain it. */
+const NOT_RELEASED = ['.ci', '.github', 'bench', 'chaos/test', 'site', 'test', 'vitest.config.ts'];
+const namedRelease = process.env['STRONGROOM_TEST_RELEASE'];
+let cached: Promise<string> | undefined;
+
 /** Returns a file of the release for Linux x64. */
 export async function releaseFile(kind: keyof typeof FILES): Promise<string> {
   return join(await releaseFolder(), FILES[kind]);
@@ -62,26 +66,50 @@ export async function releaseFile(kind: keyof typeof FILES): Promise<string> {
 
 /**
  * Returns the folder that `STRONGROOM_TEST_RELEASE` names, or builds one for Linux x64 from the files that git knows. That takes
- * minutes, so it is cached until something changes besides the tests.
+ * minutes, so it is cached until its sources change.
  */
 export async function releaseFolder(): Promise<string> {
-  const named = process.env['STRONGROOM_TEST_RELEASE'];
-  if (named !== undefined) return resolve(named);
-  const changes = execFileSync('git', ['diff', 'HEAD', '--', '.', ':!test'], {
-    maxBuffer: 2 ** 28,
-  });
-  const cache = resolve('node_modules/.cache/release');
-  const folder = join(cache, hash('sha256', `${commitOf('.')} ${changes.toString()}`));
-  await exclusively('release', async () => {
-    if (existsSync(join(folder, 'SHA256SUMS'))) return;
-    rmSync(cache, { recursive: true, force: true });
-    await runRelease(folder, '--platform', 'linux-x64');
-  });
-  return folder;
+  return namedRelease === undefined ? join(await cachedRelease(), 'files') : resolve(namedRelease);
 }
 
-/** Runs `npm run release`. */
-export async function runRelease(out: string, ...flags: readonly string[]): Promise<void> {
-  const args = ['scripts/release/main.ts', '--dirty', '--out', out, ...flags];
-  await promisify(execFile)(process.execPath, args);
+/** Builds that release again. A cached one may name an earlier commit with the same sources, so this one names it, too. */
+export async function rebuildRelease(out: string, ...flags: readonly string[]): Promise<void> {
+  if (namedRelease !== undefined) return await runRelease(out, {}, flags);
+  const origin = readFileSync(join(await cachedRelease(), 'origin.json'), 'utf8');
+  await runRelease(out, JSON.parse(origin) as NodeJS.ProcessEnv, flags);
+}
+
+function cachedRelease(): Promise<string> {
+  cached ??= cachedFolder(
+    { name: 'release', inputs: releaseSources(), within: CHECKOUT_CACHE },
+    async (folder) => {
+      const origin = {
+        SOURCE_COMMIT: commitOf('.'),
+        SOURCE_DATE_EPOCH: String(Date.parse(sourceDateOf('.')) / 1_000),
+      };
+      writeFileSync(join(folder, 'origin.json'), JSON.stringify(origin));
+      await runRelease(join(folder, 'files'), origin, []);
+    },
+  );
+  return cached;
+}
+
+/** The name, mode and contents of each source file, whether or not its changes are committed. */
+function releaseSources(): readonly (string | Uint8Array)[] {
+  const args = ['ls-files', '-z', ...NOT_RELEASED.map((path) => `:!${path}`)];
+  return execFileSync('git', args, { encoding: 'utf8', maxBuffer: 2 ** 26 })
+    .split('\0')
+    .filter((file) => existsSync(file))
+    .flatMap((file) => [`${file} ${statSync(file).mode}`, readFileSync(file)]);
+}
+
+/** Runs `npm run release` for Linux x64. */
+async function runRelease(
+  out: string,
+  origin: NodeJS.ProcessEnv,
+  flags: readonly string[],
+): Promise<void> {
+  const args = ['scripts/release/main.ts', '--dirty', '--platform', 'linux-x64', '--out', out];
+  const env = { ...process.env, ...origin };
+  await promisify(execFile)(process.execPath, [...args, ...flags], { env });
 }

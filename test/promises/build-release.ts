@@ -1,9 +1,11 @@
 import { execFile, spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { cp, mkdtemp, readFile, realpath, rename, symlink, writeFile } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { cp, mkdtemp, readFile, realpath, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { LIBRARIES } from '../../scripts/native-code.mjs';
+import { cachedFolder } from '../harness/cached-folder.ts';
 
 const execute = promisify(execFile);
 
@@ -11,8 +13,8 @@ const execute = promisify(execFile);
 export const programIn = (root: string): string => resolve(root, 'dist/cli/main.js');
 
 /**
- * Builds a release with the packages of this checkout. `test/package.json` has those that only old releases need. Tests of
- * one run share the build, which is deleted with their temporary folder.
+ * Builds a release with the packages of this checkout. `test/package.json` has those that only old releases need. The
+ * build is cached. Each run gets a copy in its temporary folder, because the link to the packages differs by checkout.
  *
  * @param options.hasTypes whether the build needs complete type declarations. The program is the same without them.
  * @returns the folder of its checkout.
@@ -28,15 +30,39 @@ export async function buildRelease(
     throw new Error(
       `Cannot build release ${commit}: this copy lacks that commit. Clone the repository with its history, or run "git fetch --unshallow"`,
     );
+  const cached = await cachedFolder(
+    { name: `release-${commit}`, inputs: [...buildInputs(), String(hasTypes)] },
+    (entry) => buildArchive(entry, commit, hasTypes),
+  );
   const folder = await mkdtemp(`${shared}-`);
-  await buildIn(folder, commit, hasTypes);
+  await execute('tar', ['-xf', join(cached, 'build.tar'), '-C', folder]);
+  await symlink(resolve('node_modules'), join(folder, 'node_modules'));
   try {
     await rename(folder, shared);
   } catch (error) {
-    // Another test has built it at the same time.
+    // Another test has copied it at the same time.
     if (!existsSync(shared)) throw error;
   }
   return shared;
+}
+
+/** What a release's build depends on besides its commit: these steps, and the packages and native code that it bundles. */
+export function buildInputs(): readonly string[] {
+  const recipes = Object.values(LIBRARIES).map((library) => `${library}.recipe`);
+  const files = [import.meta.filename, 'package-lock.json', ...recipes];
+  const contents = files.map((file) => (existsSync(file) ? readFileSync(file, 'utf8') : ''));
+  return [process.platform, process.arch, ...contents];
+}
+
+async function buildArchive(entry: string, commit: string, hasTypes: boolean): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), 'strongroom-build-'));
+  try {
+    await buildIn(folder, commit, hasTypes);
+    const excluded = ['node_modules', 'release.tar'].map((name) => `--exclude=./${name}`);
+    await execute('tar', ['-cf', join(entry, 'build.tar'), ...excluded, '-C', folder, '.']);
+  } finally {
+    await rm(folder, { recursive: true });
+  }
 }
 
 async function buildIn(folder: string, commit: string, hasTypes: boolean): Promise<void> {
@@ -51,6 +77,7 @@ async function buildIn(folder: string, commit: string, hasTypes: boolean): Promi
   if (!hasTypes) await skipWireTypes(folder);
   await run('scripts/generate-wire.mjs');
   if (existsSync(join(folder, 'scripts/build.mjs'))) {
+    if (!hasTypes) await replaceIn(join(folder, 'scripts/build.mjs'), '  declareTypes();', '');
     await run('scripts/build.mjs');
     return;
   }
@@ -72,8 +99,10 @@ async function buildIn(folder: string, commit: string, hasTypes: boolean): Promi
 async function skipWireTypes(folder: string): Promise<void> {
   const stub = '#!/bin/sh\necho "export namespace skipped {}" > "$2"\n';
   await writeFile(join(folder, 'scripts/no-types'), stub, { mode: 0o755 });
-  const generator = join(folder, 'scripts/generate-wire.mjs');
-  const source = await readFile(generator, 'utf8');
   // The generator looks for its tools in node_modules/.bin.
-  await writeFile(generator, source.replace("'pbts'", "'../../scripts/no-types'"));
+  await replaceIn(join(folder, 'scripts/generate-wire.mjs'), "'pbts'", "'../../scripts/no-types'");
+}
+
+async function replaceIn(file: string, search: string, replacement: string): Promise<void> {
+  await writeFile(file, (await readFile(file, 'utf8')).replace(search, replacement));
 }

@@ -2,7 +2,13 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { release, releaseFile, releaseFolder, runRelease, sourcesOf } from '../harness/release.ts';
+import {
+  rebuildRelease,
+  release,
+  releaseFile,
+  releaseFolder,
+  sourcesOf,
+} from '../harness/release.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const linesOf = (folder: string) =>
@@ -13,7 +19,7 @@ test('a second build has the same bytes, and the commands of the manual check it
   const key = join(keys, 'release');
   execFileSync('ssh-keygen', ['-t', 'ed25519', '-N', '', '-f', key]);
   const first = await releaseFolder();
-  await runRelease(again, '--platform', 'linux-x64', '--key', key);
+  await rebuildRelease(again, '--key', key);
   expect(linesOf(again)).toHaveLength(readdirSync(again).length - 2);
   // The npm package has the native code of all platforms that were built.
   const hasOthers = linesOf(first).length > linesOf(again).length;

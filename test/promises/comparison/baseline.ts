@@ -22,6 +22,8 @@ export interface Build {
 interface Copy {
   readonly files: Uint8Array;
   readonly kept: Readonly<Record<string, string>>;
+  /** Its clock. The next node continues from there, so nothing in a cached copy expires. */
+  readonly atMs: number;
 }
 
 interface Sequence {
@@ -31,7 +33,6 @@ interface Sequence {
 
 /** How a release responds if nobody upgrades it. */
 export interface Baseline {
-  readonly release: Build;
   readonly start: Copy;
   /** The requests after the upgrade, and those after going back. */
   readonly rounds: readonly (readonly Sequence[])[];
@@ -76,12 +77,16 @@ export async function baselineOf(release: Build, seed: number, size: number): Pr
       ...labelled('back, new', fresh),
     ],
   ];
-  return { release, start, rounds, answers: await play({ release, start, rounds }, release) };
+  return { start, rounds, answers: await play({ start, rounds }, release, release) };
 }
 
 /** @returns a line for each difference, as in `upgraded, old AppRole [...] | POST auth/t7/login {...} | status was 400, is 200`. */
-export async function compare(baseline: Baseline, later: Build): Promise<readonly string[]> {
-  const answers = await play(baseline, later);
+export async function compare(
+  baseline: Baseline,
+  release: Build,
+  later: Build,
+): Promise<readonly string[]> {
+  const answers = await play(baseline, release, later);
   const lines: string[] = [];
   for (const [sequence, { label, steps }] of baseline.rounds.flat().entries())
     for (const [at, step] of steps.entries()) {
@@ -106,7 +111,8 @@ function labelled(when: string, trials: readonly Trial[]): readonly Sequence[] {
 }
 
 async function play(
-  { release, start, rounds }: Omit<Baseline, 'answers'>,
+  { start, rounds }: Omit<Baseline, 'answers'>,
+  release: Build,
   later: Build,
 ): Promise<Baseline['answers']> {
   const answers: (readonly Answer[])[] = [];
@@ -136,5 +142,5 @@ async function stopAndCopy(node: RecordedNode): Promise<Copy> {
   await node.process.stop();
   const names = ['--exclude=data/reserve', 'data', 'softhsm', 'pin', 'audit.log'];
   const files = execFileSync('tar', ['-cC', node.folder, ...names], { maxBuffer: 2 ** 30 });
-  return { files, kept: Object.fromEntries(node.kept) };
+  return { files, kept: Object.fromEntries(node.kept), atMs: Date.now() + node.clockShiftMs };
 }

@@ -44,6 +44,7 @@ export class RecordedNode implements AsyncDisposable {
   readonly folder = realpathSync(mkdtempSync(join(tmpdir(), 'strongroom-recorded-')));
   readonly kept: Map<string, string>;
   readonly process: NodeProcess;
+  readonly clockShiftMs: number;
   readonly #options: RecordedNodeOptions;
   #ways: Ways | undefined;
 
@@ -51,6 +52,7 @@ export class RecordedNode implements AsyncDisposable {
     const { root, files, kept, atMs = Date.now(), hsm } = options;
     const { folder } = this;
     this.#options = options;
+    this.clockShiftMs = atMs - Date.now();
     this.kept = new Map(Object.entries({ ...kept, folder }));
     if (files !== undefined) execFileSync('tar', ['-xC', folder], { input: files });
     const tokens = join(folder, 'softhsm/tokens');
@@ -59,7 +61,7 @@ export class RecordedNode implements AsyncDisposable {
     const preloaded = ['./set-clock.ts', '../../harness/only-here.ts'];
     const environment = {
       NODE_OPTIONS: preloaded.map((file) => `--import=${import.meta.resolve(file)}`).join(' '),
-      STRONGROOM_TEST_CLOCK_SHIFT_MS: String(atMs - Date.now()),
+      STRONGROOM_TEST_CLOCK_SHIFT_MS: String(this.clockShiftMs),
     };
     const config = configOf(folder, ports, hsm);
     this.process = new NodeProcess(folder, config, environment, { program: programIn(root) });
