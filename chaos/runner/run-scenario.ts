@@ -124,7 +124,7 @@ function notHealed(
 }
 
 /** Returns the capabilities that the scenario's faults and workloads need. */
-function needsOf(scenario: Scenario): ReadonlySet<Capability> {
+export function needsOf(scenario: Scenario): ReadonlySet<Capability> {
   return new Set([
     ...scenario.timeline.flatMap((step) => faultNamed(step.fault).needs(step.parameters)),
     ...scenario.workloads.flatMap(({ workload }) => workloadNamed(workload).needs ?? []),

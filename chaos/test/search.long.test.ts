@@ -1,33 +1,32 @@
 import { expect, it } from 'vitest';
-import { runSimulation } from './run-seeds.ts';
+import { runSimulation } from './run-simulation.ts';
 
-const OF_LEADERS = [
-  'a request for a read index confirms the leader',
-  'any round confirms all',
-  'read without the first commit of the term',
-  'leader counts itself before its write is durable',
-  'vote said before it is durable',
-  'a lost vote is no rollback',
-  'one voter may be missing from the reminders',
-];
-const OF_MEMBERS = [
-  'the last committed entry is no unapplied change',
-  'a new leader overlooks an inherited change',
-  'a snapshot brings members only to a new node',
-  'learner counts',
-];
+/** Each search begins at the seed that last found its bug, and continues if Raft or the simulation has changed since. */
+const SEARCHES = [
+  ['a request for a read index confirms the leader', 'leaders', 1],
+  ['any round confirms all', 'leaders', 1],
+  ['read without the first commit of the term', 'leaders', 5],
+  ['leader counts itself before its write is durable', 'leaders', 3],
+  ['vote said before it is durable', 'leaders', 4],
+  ['a lost vote is no rollback', 'leaders', 1],
+  ['one voter may be missing from the reminders', 'leaders', 1],
+  ['the last committed entry is no unapplied change', 'members', 28],
+  ['a new leader overlooks an inherited change', 'members', 1],
+  ['a snapshot brings members only to a new node', 'members', 4],
+  ['learner counts', 'members', 3],
+] as const;
 
-it.each([
-  ...OF_LEADERS.map((mutant) => [mutant, 'leaders'] as const),
-  ...OF_MEMBERS.map((mutant) => [mutant, 'members'] as const),
-])(
+it.each(SEARCHES)(
   'the simulation finds "%s" without a fault written for it',
-  async (mutant, focus) => {
-    const output = await runSimulation('--seeds', '5000', '--focus', focus, '--mutant', mutant);
+  async (mutant, focus, knownSeed) => {
+    const seeds = ['--from', String(knownSeed), '--seeds', '5000'];
+    const output = await runSimulation(...seeds, '--focus', focus, '--mutant', mutant);
     expect(output).toMatch(/^seed \d+ FAILED/m);
     const [, seed = ''] = /^seed (\d+) FAILED/m.exec(output) ?? [];
     // The mutant is the cause.
     expect(await runSimulation('--seed', seed, '--focus', focus)).toContain('"failures":0');
+    if (Number(seed) !== knownSeed)
+      process.stderr.write(`Record seed ${seed} for "${mutant}" in ${import.meta.filename}\n`);
   },
   1_800_000,
 );

@@ -1,8 +1,19 @@
 import { expect, it } from 'vitest';
-import { runAllSeeds } from './run-seeds.ts';
+import type { Totals } from '../simulation/totals.ts';
+import { runSimulation } from './run-simulation.ts';
+
+const SEEDS = 500;
 
 it('whole clusters keep every promise of Raft under 500 seeds, with each fault and the rare states', async () => {
-  const { faults, states } = await runAllSeeds(500);
+  const output = await runSimulation('--seeds', String(SEEDS));
+  // A failed seed ends the run and prints how to replay it.
+  expect(output).toContain(`{"seeds":${SEEDS},`);
+  const totals = JSON.parse(output.trim().split('\n').at(-1) ?? '') as Totals;
+  expect(totals.failures).toBe(0);
+  expect(totals.acked).toBeGreaterThan(50 * SEEDS);
+  expect(totals.reads).toBeGreaterThan(10 * SEEDS);
+  const { faults, states } = totals;
+  for (const name of ['kill', 'partition']) expect(faults[name]?.times).toBeGreaterThan(6);
   // If one of these no longer occurred, the run would prove less than it claims.
   expect(Object.entries(faults).filter(([, { runs }]) => runs === 0)).toEqual([]);
   const seldom = [

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { hasMonitoring, startMonitoring } from '../../../test/harness/servers/monitoring.ts';
 import { Strongroom } from '../../../test/harness/strongroom-process.ts';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
-import { liveFacts, localFacts } from '../../day/cluster-facts.ts';
+import { liveFacts } from '../../day/cluster-facts.ts';
 import type { DayRecord } from '../../day/day-record.ts';
 import { judgeDay } from '../../day/judge-day.ts';
 import { planDay } from '../../day/plan-day.ts';
@@ -18,9 +18,10 @@ import { ProxiedHsm } from '../../environments/processes/proxied-hsm.ts';
 import { ProxiedNetwork } from '../../environments/processes/proxied-network.ts';
 import { ClusterToken } from '../../environments/processes/seal-slots.ts';
 import { readRecord } from '../../runner/read-record.ts';
+import { canRun } from '../can-run.ts';
 import { newFolder, targetOf } from '../target-files.ts';
 
-test.runIf(hasMonitoring && localFacts().lacks.hsm === undefined)(
+test.runIf(hasMonitoring && canRun('a game day with an HSM', 'pkcs11', ['hsm.link']))(
   'a day on a running cluster makes our rules fire in Prometheus, and names those that stay silent',
   async () => {
     const token = await ClusterToken.create(temporaryFolder());

@@ -1,11 +1,10 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, test } from 'vitest';
-import { requirement } from '../../../test/harness/requirements.ts';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Cluster } from '../../environments/environment.ts';
-import { missingFor } from '../../environments/processes/interposers.ts';
 import { processEnvironment } from '../../environments/processes/process-environment.ts';
+import { canRun } from '../can-run.ts';
 import {
   needsOf,
   playEarlyEnd,
@@ -16,11 +15,14 @@ import {
 } from './play-trial.ts';
 import { onProcesses } from './trials.ts';
 
-for (const [name, group] of Object.entries(onProcesses)) {
-  const missing = missingFor(scenarioOf(group.cluster, []).cluster, needsOf(group));
-  requirement(`evidence of faults: ${name}`, missing === undefined, String(missing));
+// Trials mostly wait for evidence, so several clusters run at once. The trials of one cluster run in their order.
+vi.setConfig({ maxConcurrency: 3 });
 
-  describe.skipIf(missing !== undefined)(`evidence from ${name}`, () => {
+for (const [name, group] of Object.entries(onProcesses)) {
+  const { seal } = scenarioOf(group.cluster, []).cluster;
+  const isRunnable = canRun(`evidence of faults: ${name}`, seal, needsOf(group));
+
+  describe.runIf(isRunnable).concurrent(`evidence from ${name}`, () => {
     let cluster: Cluster;
 
     beforeAll(async () => {
@@ -32,17 +34,22 @@ for (const [name, group] of Object.entries(onProcesses)) {
       };
     });
 
-    test.each(group.trials)('$fault passes only with its injection and its heal', async (trial) => {
-      const { uninjected, unhealed } = reasonsFor(trial);
-      expect(await playTrial(cluster, group, trial)).toEqual({
-        unchanged: 'passed',
-        uninjected: expect.stringMatching(uninjected),
-        unhealed: expect.stringMatching(unhealed),
-      });
-    });
+    test.each(group.trials)(
+      '$fault passes only with its injection and its heal',
+      { concurrent: false },
+      async (trial) => {
+        const { uninjected, unhealed } = reasonsFor(trial);
+        expect(await playTrial(cluster, group, trial)).toEqual({
+          unchanged: 'passed',
+          uninjected: expect.stringMatching(uninjected),
+          unhealed: expect.stringMatching(unhealed),
+        });
+      },
+    );
 
     test.each(group.isBlind === true ? group.trials : [])(
       '$fault does not pass if it ends early',
+      { concurrent: false },
       async (trial) => {
         const { reason, lastedMs, reportedMs } = await playEarlyEnd(cluster, group, trial);
         expect(reason).toMatch(/^no evidence of .*: it ended after .*, before its heal/);

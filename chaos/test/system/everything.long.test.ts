@@ -2,22 +2,16 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { requirement } from '../../../test/harness/requirements.ts';
 import { Strongroom } from '../../../test/harness/strongroom-process.ts';
 import { findScenario } from '../../cli/library.ts';
-import { missingFor } from '../../environments/processes/interposers.ts';
-import { faultNamed } from '../../faults/catalogue.ts';
 import { readRecord } from '../../runner/read-record.ts';
+import { needsOf } from '../../runner/run-scenario.ts';
+import { canRun } from '../can-run.ts';
 import { missingEvidence } from './missing-evidence.ts';
 
 const scenario = await findScenario('everything');
-const needs = new Set(
-  scenario.timeline.flatMap((step) => faultNamed(step.fault).needs(step.parameters)),
-);
-const missing = missingFor(scenario.cluster, needs);
-requirement('all faults on real processes', missing === undefined, String(missing));
 
-test.skipIf(missing !== undefined)(
+test.runIf(canRun('all faults on real processes', scenario.cluster.seal, needsOf(scenario)))(
   'nothing that Strongroom promises breaks in three minutes of every kind of trouble',
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'strongroom-everything-'));

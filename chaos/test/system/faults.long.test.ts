@@ -2,14 +2,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { eventually } from '../../../src/cli/local-cluster/index.ts';
-import { requirement } from '../../../test/harness/requirements.ts';
 import { Strongroom } from '../../../test/harness/strongroom-process.ts';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
-import { missingFor } from '../../environments/processes/interposers.ts';
 import { processEnvironment } from '../../environments/processes/process-environment.ts';
 import { HealPlan } from '../../heal/heal-plan.ts';
 import { readRecord } from '../../runner/read-record.ts';
 import type { ClusterShape } from '../../scenario/scenario.ts';
+import { canRun } from '../can-run.ts';
 import { missingEvidence } from './missing-evidence.ts';
 
 const shape: ClusterShape = {
@@ -22,10 +21,13 @@ const shape: ClusterShape = {
   betweenRegions: undefined,
 };
 
-const disks = missingFor(shape, new Set(['disk.full', 'disk.sync', 'audit.sink']));
-requirement('faults of disks on real processes', disks === undefined, String(disks));
+const hasDiskFaults = canRun('faults of disks on real processes', shape.seal, [
+  'disk.full',
+  'disk.sync',
+  'audit.sink',
+]);
 
-test.skipIf(disks !== undefined)(
+test.runIf(hasDiskFaults)(
   'no disk that is full, slow or lying, and no audit log that cannot be written, loses a write',
   async () => {
     const folder = temporaryFolder();
@@ -49,7 +51,7 @@ test.skipIf(disks !== undefined)(
   },
 );
 
-test.skipIf(disks !== undefined)(
+test.runIf(hasDiskFaults)(
   'a leader whose audit log is full hands over, so writes continue before the heal',
   async () => {
     await using cluster = await processEnvironment.start(shape, {

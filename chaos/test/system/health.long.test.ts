@@ -4,15 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { SeededRandom } from '../../../src/lib/index.ts';
-import { requirement } from '../../../test/harness/requirements.ts';
 import type { Cluster } from '../../environments/environment.ts';
-import { missingFor } from '../../environments/processes/interposers.ts';
 import { processEnvironment } from '../../environments/processes/process-environment.ts';
 import { faultNamed, faults } from '../../faults/catalogue.ts';
 import { HealPlan } from '../../heal/heal-plan.ts';
 import { History } from '../../history/history.ts';
 import type { ClusterShape } from '../../scenario/scenario.ts';
 import { workloadNamed } from '../../workloads/catalogue.ts';
+import { canRun } from '../can-run.ts';
 import { HealthViews } from './health-views.ts';
 
 /**
@@ -107,8 +106,7 @@ const shape: ClusterShape = {
   seal: 'pkcs11',
   betweenRegions: undefined,
 };
-const missing = missingFor(shape, needs);
-requirement('every fault on real processes', missing === undefined, String(missing));
+const isRunnable = canRun('every fault on real processes', shape.seal, needs);
 
 test('every fault of the catalogue has a case, unless real processes cannot have it or it needs Go', () => {
   const without = faults.filter(({ name }) => !cases.some(([fault]) => fault === name));
@@ -121,7 +119,7 @@ test('every fault of the catalogue has a case, unless real processes cannot have
   ]);
 });
 
-describe.skipIf(missing !== undefined)('all health checks agree with what a client sees', () => {
+describe.runIf(isRunnable)('all health checks agree with what a client sees', () => {
   let folder: string;
   const random = new SeededRandom(1);
   let cluster: Cluster;

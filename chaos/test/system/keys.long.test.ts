@@ -2,15 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { hasPostgres } from '../../../test/harness/servers/postgres.ts';
-import { softHsmInstalled } from '../../../test/harness/softhsm.ts';
 import { Strongroom } from '../../../test/harness/strongroom-process.ts';
-import { hasGo } from '../../../test/plugins/external/plugin-node.ts';
 import { findScenario } from '../../cli/library.ts';
 import { readRecord } from '../../runner/read-record.ts';
+import { needsOf } from '../../runner/run-scenario.ts';
+import { canRun } from '../can-run.ts';
 import { missingEvidence } from './missing-evidence.ts';
 
-test.each([
+test.for([
   ['rotated-keys', 'whatever was encrypted opens, and whatever was signed verifies'],
   ['certificates', 'no serial number comes twice, and every node tells of each revocation'],
   ['database-logins', 'no application is refused, and no login is left without a lease'],
@@ -19,12 +18,9 @@ test.each([
   ['leaks-and-leavers', 'what leaked is refused within seconds, and so is whoever left'],
   ['signature-flood', 'nodes unseal under a flood of signatures, and lose no write'],
   ['region-outage', 'a cut-off region serves through a restart, and nothing older than allowed'],
-])('%s: %s', async (name) => {
+] as const)('%s: %s', async ([name], { skip }) => {
   const scenario = await findScenario(name);
-  if (scenario.cluster.seal === 'pkcs11' && !softHsmInstalled) return;
-  if (['database-logins', 'agent-files', 'leaks-and-leavers'].includes(name) && !hasPostgres)
-    return;
-  if (name === 'external-plugins' && !hasGo) return;
+  skip(!canRun(`the scenario ${name}`, scenario.cluster.seal, needsOf(scenario)));
   const folder = mkdtempSync(join(tmpdir(), `strongroom-${name}-`));
   // After a failure the folder stays, because its record shows the reason and allows a replay.
   onTestFinished(({ task }) => {

@@ -8,6 +8,7 @@ import {
   readLocalCluster,
 } from '../../../../src/cli/local-cluster/index.ts';
 import { connect } from '../../../../src/client/index.ts';
+import { softHsmInstalled } from '../../../../test/harness/softhsm.ts';
 import { Strongroom } from '../../../../test/harness/strongroom-process.ts';
 import { temporaryFolder } from '../../../../test/harness/temporary-folder.ts';
 import { buildRelease, programIn } from '../../../../test/promises/build-release.ts';
@@ -101,26 +102,29 @@ test(`that token reads the metrics port of a node of ${RELEASE}, and without one
   );
 });
 
-test('that token reads the metrics of HSM calls and audit sinks, and no others', async () => {
-  const flags = ['--seal', 'pkcs11', '--voters', '1', '--no-replicas'];
-  const { options, token } = await startCluster(programIn('.'), EARLIER_POLICY, flags);
-  await using client = await connect({ ...options, token });
-  const { text } = await client.call('cluster.statusMetrics', {});
-  expect(new Set(text.match(/^\w+/gm))).toEqual(
-    new Set([
-      'process_start_time_seconds',
-      'strongroom_audit_sink_healthy',
-      ...['bucket', 'sum', 'count'].map((part) => `strongroom_hsm_call_seconds_${part}`),
-    ]),
-  );
-  const denied = { code: 'auth.permission-denied' };
-  await expect(client.call('cluster.metrics', {})).rejects.toMatchObject(denied);
+test.runIf(softHsmInstalled)(
+  'that token reads the metrics of HSM calls and audit sinks, and no others',
+  async () => {
+    const flags = ['--seal', 'pkcs11', '--voters', '1', '--no-replicas'];
+    const { options, token } = await startCluster(programIn('.'), EARLIER_POLICY, flags);
+    await using client = await connect({ ...options, token });
+    const { text } = await client.call('cluster.statusMetrics', {});
+    expect(new Set(text.match(/^\w+/gm))).toEqual(
+      new Set([
+        'process_start_time_seconds',
+        'strongroom_audit_sink_healthy',
+        ...['bucket', 'sum', 'count'].map((part) => `strongroom_hsm_call_seconds_${part}`),
+      ]),
+    );
+    const denied = { code: 'auth.permission-denied' };
+    await expect(client.call('cluster.metrics', {})).rejects.toMatchObject(denied);
 
-  await using admin = await connect(options);
-  const other = await admin.call('token.create', { policies: ['default'] });
-  await using without = await connect({ ...options, token: other.token });
-  await expect(without.call('cluster.statusMetrics', {})).rejects.toMatchObject(denied);
-});
+    await using admin = await connect(options);
+    const other = await admin.call('token.create', { policies: ['default'] });
+    await using without = await connect({ ...options, token: other.token });
+    await expect(without.call('cluster.statusMetrics', {})).rejects.toMatchObject(denied);
+  },
+);
 
 async function startCluster(
   program: string,
