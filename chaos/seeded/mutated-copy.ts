@@ -5,7 +5,7 @@ import { makeOwnedFolder } from './owned-folder.ts';
 import { patchSources } from './patched-source.ts';
 import type { Patch } from './seeded-fault.ts';
 
-const COMPILE_MS = 120_000;
+const COMPILE_MS = 600_000;
 
 /** A copy of the project with seeded faults, in a temporary folder that is deleted on disposal. */
 export class MutatedCopy implements Disposable {

@@ -57,8 +57,11 @@ export const SUITES: Readonly<Record<string, readonly string[]>> = {
 /** The files of the suites `chaos` and `release` that may run beside other tests, by the beginnings of their paths. */
 export const SIDE_BY_SIDE: readonly string[] = [
   'chaos/test/environments/simulation/',
+  'chaos/test/long/merge.',
   'chaos/test/search.',
-  'chaos/test/seeded/catalogue.',
+  'chaos/test/seeded/',
+  'test/release/client.',
+  'test/release/files.',
 ];
 
 /** The files of the long tests: all, or those of one suite. */

@@ -35,7 +35,7 @@ test('a second build has the same bytes, and the commands of the manual check it
   expect(check()).toBe(0);
   writeFileSync(join(again, 'SHA256SUMS'), `${linesOf(again).slice(1).join('\n')}\n`);
   expect(check()).not.toBe(0);
-});
+}, 3_600_000);
 
 test('every bundled package is in the SBOM, has a licence text, and is seen by "npm audit --omit=dev"', async () => {
   const executable = await releaseFile('executable');
