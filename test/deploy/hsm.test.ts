@@ -3,12 +3,17 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseNodeConfig } from '../../src/server/config/index.ts';
+import { requirement } from '../harness/requirements.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const text = (path: string) => readFileSync(path, 'utf8');
 const samples = (ending: string) =>
   readdirSync('deploy/hsm').filter((name) => name.endsWith(ending));
-const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
+const hasSystemd = requirement(
+  'systemd-analyze',
+  spawnSync('systemd-analyze', ['--version']).status === 0,
+  'run the tests on a machine with systemd',
+);
 
 test.each(samples('.yaml'))('a node accepts the slot in %s, and the manual lists it', (name) => {
   const [node = ''] = text('deploy/systemd/node.yaml').split('seal:');

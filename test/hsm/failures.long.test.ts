@@ -28,6 +28,7 @@ import {
 } from '../../src/hsm/index.ts';
 import { SupervisedToken } from '../../src/hsm/supervised-token.ts';
 import { SystemRandom, systemClock, utf8Bytes } from '../../src/lib/index.ts';
+import { hasRoot } from '../harness/requirements.ts';
 import { recordingLogger } from '../harness/seal.ts';
 import {
   PIN,
@@ -352,8 +353,11 @@ describe.skipIf(!softHsmInstalled)('a PIN', () => {
     const path = hsm.pinFile(PIN, 'credential', 0o440);
     using pin = await pinFromFile(path).read();
     expect(Buffer.from(pin.reveal()).toString()).toBe(PIN);
-    if (process.getuid?.() !== 0) return;
-    // This process isn't in that group.
+  });
+
+  it.runIf(hasRoot())('file that another group may read is refused', async () => {
+    using hsm = new SoftHsm();
+    const path = hsm.pinFile(PIN, 'credential', 0o440);
     chownSync(path, 0, 54_321);
     await expect(pinFromFile(path).read()).rejects.toMatchObject({
       code: 'hsm.pin-unreadable',

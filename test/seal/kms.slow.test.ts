@@ -2,7 +2,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { hex } from '../../src/lib/index.ts';
 import { callJsonService } from '../../src/outbound/aws/index.ts';
 import type { KmsSlotConfig, Seal, SealOptions, SlotConfig } from '../../src/seal/index.ts';
@@ -136,10 +136,11 @@ beforeAll(async () => {
   open.push(services);
 });
 
-describe.each(clouds.filter(({ isThere }) => isThere))('a seal with a key in $name', (one) => {
+describe.each(clouds)('a seal with a key in $name', (one) => {
   let cloud: Cloud;
+  beforeEach(({ skip }) => skip(!one.isThere));
   beforeAll(async () => {
-    cloud = await one.start();
+    if (one.isThere) cloud = await one.start();
   });
 
   const node = (

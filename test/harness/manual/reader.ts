@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { TestRunner } from 'vitest';
 import { freePortRow } from '../../../src/cli/local-cluster/index.ts';
 import { type ExampleSite, startExampleSite } from '../example-site.ts';
 import { type TestIdentity, testIdentity } from '../tls.ts';
@@ -114,9 +115,8 @@ export class Reader implements AsyncDisposable {
   async follow(page: string, { isEarlier = false } = {}): Promise<readonly string[]> {
     this.#isEarlierPage = isEarlier;
     if (page.includes(`https://${EXAMPLE_API}/`)) await this.#startSite();
-    const samples = samplesOf(page).filter(
-      ({ notRun, needs }) => notRun === undefined && pageServers[needs ?? ''] !== false,
-    );
+    const runnable = samplesOf(page).filter(({ notRun }) => notRun === undefined);
+    const samples = runnable.filter(({ needs }) => pageServers[needs ?? ''] !== false);
     for (const name of new Set(samples.flatMap(({ needs }) => needs ?? [])))
       await this.#startServer(name);
     const surprises: string[] = [];
@@ -138,6 +138,8 @@ export class Reader implements AsyncDisposable {
       else if (isTyped) found.push(...(await this.#type(sample)));
       surprises.push(...found.map((surprise) => `line ${line}: ${surprise}`));
     }
+    if (surprises.length === 0 && samples.length < runnable.length)
+      TestRunner.getCurrentTest()?.context.skip('Some samples need a server that is not installed');
     return surprises;
   }
 
