@@ -18,7 +18,10 @@ describe.skipIf(chromiumPath === undefined)('the console of a cluster', () => {
     return { ...visitor, port };
   };
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([TestCluster.start({ voters: 3 }), startBrowser()]);
+    [cluster, browser] = await Promise.all([
+      TestCluster.start({ voters: 3, hasQuickElections: true }),
+      startBrowser(),
+    ]);
     const client = await cluster.client();
     await client.kv.put('team/db', { password: 'one' });
   });

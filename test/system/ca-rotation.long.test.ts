@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connect, type StrongroomClient } from '../../src/client/index.ts';
 import { certificatesIn, issuerAmong } from '../../src/server/cluster/certificates/trusted.ts';
-import { eventually, insist, TestCluster } from '../harness/cluster.ts';
+import { eventually, TestCluster } from '../harness/cluster.ts';
 
 const place = { mount: 'secret', path: 'team/db' };
 
@@ -86,7 +86,7 @@ describe('the CA of a cluster', () => {
   test('can be replaced repeatedly, and nodes can join and start afterwards', async () => {
     for (let rotation = 2; rotation <= 3; rotation++) {
       await using before = await clientWith(ca);
-      await insist(() => before.call('seal.rotateKeyring', {}), 'a new epoch');
+      await before.call('seal.rotateKeyring', {});
       const both = (await before.call('seal.rotateCa', {})).ca?.certificates ?? '';
       await before.call('seal.rotateCa', { finish: true });
       const done = await untilDone(both);

@@ -7,7 +7,11 @@ const text = (answer: Readonly<Record<string, unknown>>) =>
 
 describe('a cluster of three voters and a replica', () => {
   test('keeps acknowledged secrets through the loss of the leader, and through a restart of all', async () => {
-    await using cluster = await TestCluster.start({ voters: 3, replicas: ['west'] });
+    await using cluster = await TestCluster.start({
+      voters: 3,
+      replicas: ['west'],
+      hasQuickElections: true,
+    });
     const client = await cluster.client();
     const put = await client.call('kv.put', {
       mount: 'secret',

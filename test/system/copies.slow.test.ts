@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { TestCluster } from '../harness/cluster.ts';
 
 test('a change reaches the subscribers of a secret within seconds, although the leader was killed', async () => {
-  await using cluster = await TestCluster.start({ voters: 3 });
+  await using cluster = await TestCluster.start({ voters: 3, hasQuickElections: true });
   const [owner, program] = [await cluster.client(), await cluster.client()];
   await owner.kv.put('app/db', { password: 'one' });
   await using secrets = program.copies();

@@ -42,11 +42,9 @@ describe.runIf(hasTools)('the examples', () => {
   beforeAll(buildExamples);
 
   test('write each receipt once, while their replica and the leader are killed', async () => {
-    // A busy machine must not cause an election, because the README's commands don't retry.
     await using cluster = await TestCluster.start({
       voters: 3,
       replicas: ['west'],
-      config: { raft: { electionTicks: 80 } },
     });
     const { leader } = await (await cluster.client()).call('cluster.status', {});
     // The leader follows the replica, so that both kills hit the node that Go and Python use.

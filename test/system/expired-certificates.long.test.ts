@@ -51,6 +51,7 @@ async function startCluster(voters: number, replicas: readonly string[] = []) {
   const cluster = await TestCluster.start({
     voters,
     replicas,
+    hasQuickElections: true,
     environment: clock.environment,
     // The founder needs both tokens for `init`.
     equip: async ({ name }) => ({
@@ -210,7 +211,11 @@ test.for(['shamir', 'pkcs11'])(
 
 test('custodians unseal an expired node with its temporary certificate, and no client accepts it by the CA', async () => {
   const clock = await sharedClock();
-  const cluster = await TestCluster.start({ voters: 3, environment: clock.environment });
+  const cluster = await TestCluster.start({
+    voters: 3,
+    environment: clock.environment,
+    hasQuickElections: true,
+  });
   const root = await cluster.client();
   const people = { name: 'people', kind: 'shamir', shares: 2, threshold: 2 };
   const { shares } = await root.call('seal.addSlot', people);

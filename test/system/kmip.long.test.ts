@@ -47,8 +47,6 @@ describe.runIf(hasKmipClients() && hasLoopbackNetwork() && softHsmInstalled)(
           replicas: ['west'],
           site,
           slots: [{ name: 'main', kind: 'pkcs11', ...slot }],
-          // A busy machine must not cause an election, because these clients don't retry.
-          config: { raft: { electionTicks: 80 } },
         }),
       );
       network = stack.use(await LoopbackNetwork.start());

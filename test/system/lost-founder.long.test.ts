@@ -9,7 +9,7 @@ const text = (answer: Readonly<Record<string, unknown>>) =>
   new TextDecoder().decode(answer['data'] as Uint8Array);
 
 test('a founder that lost its log founds no second cluster, and is caught up by the others', async () => {
-  await using cluster = await TestCluster.start({ voters: 3 });
+  await using cluster = await TestCluster.start({ voters: 3, hasQuickElections: true });
   const place = { mount: 'secret', path: 'team/db' };
   const client = await cluster.client();
   await client.call('kv.put', { ...place, data: secret('kept') });

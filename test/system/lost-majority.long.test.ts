@@ -26,7 +26,7 @@ async function keep(cluster: TestCluster, ...nodes: readonly number[]): Promise<
 
 describe('after the permanent loss of a majority', () => {
   test('one command on a remaining node lets the cluster continue, and the lost nodes cannot come back', async () => {
-    await using cluster = await TestCluster.start({ voters: 3 });
+    await using cluster = await TestCluster.start({ voters: 3, hasQuickElections: true });
     const client = await cluster.client();
     await keep(cluster, 3);
     const whole = async () => (await recover(cluster, 3, '--yes')).text;
@@ -75,7 +75,7 @@ describe('after the permanent loss of a majority', () => {
       const { module, label, environment = {} } = await hsm.makeToken('strongroom');
       const slot = { name: 'hsm', kind: 'pkcs11' as const, module, token: label };
       const slots = [{ ...slot, pinFile: hsm.pinFile(), environment: { ...environment } }];
-      await using cluster = await TestCluster.start({ voters: 3, slots });
+      await using cluster = await TestCluster.start({ voters: 3, slots, hasQuickElections: true });
       const client = await cluster.client();
       await keep(cluster, 3);
       await Promise.all([1, 2, 3].map((node) => cluster.node(node).stop('SIGKILL')));

@@ -8,7 +8,12 @@ describe('members at other addresses than before', () => {
   beforeAll(async () => {
     // A company's proxy, through which nodes aren't reachable.
     const environment = { https_proxy: 'http://127.0.0.1:9', no_proxy: '' };
-    cluster = await TestCluster.start({ voters: 3, replicas: ['west'], environment });
+    cluster = await TestCluster.start({
+      voters: 3,
+      replicas: ['west'],
+      environment,
+      hasQuickElections: true,
+    });
   });
   afterAll(() => cluster[Symbol.asyncDispose]());
 

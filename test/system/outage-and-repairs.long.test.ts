@@ -8,7 +8,12 @@ import { sendOnce } from '../harness/send-once.ts';
 
 test('cut-off nodes state their true age through an election, a restore and a recovery', async () => {
   const site = new Loopback(1);
-  await using cluster = await TestCluster.start({ voters: 3, replicas: ['west'], site });
+  await using cluster = await TestCluster.start({
+    voters: 3,
+    replicas: ['west'],
+    site,
+    hasQuickElections: true,
+  });
   const replica = cluster.node(4);
   const link = (node: NodeProcess, kind: 'pass' | 'cut', others = cluster.nodes) => {
     for (const { name } of others.filter((other) => other !== node)) {

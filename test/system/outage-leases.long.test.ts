@@ -20,8 +20,6 @@ test.runIf(hasPostgres)(
       voterRegions: ['east', 'east', 'east'],
       replicas: ['west'],
       names: [...VOTERS, 'west'],
-      // A busy machine must not cause an election, because the test's requests are sent once.
-      config: { raft: { electionTicks: 80 } },
       site,
       ended: () => site[Symbol.asyncDispose](),
     });

@@ -5,7 +5,7 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { expect, test } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { issue } from '../harness/certificates.ts';
-import { eventually, insist, TestCluster } from '../harness/cluster.ts';
+import { eventually, TestCluster } from '../harness/cluster.ts';
 import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
 
 /** Enough connections for each process to get some of them. */
@@ -179,7 +179,7 @@ test.skipIf(!softHsmInstalled)(
     await eventually(() => Promise.resolve(watching === CLIENTS), 'all of them watch');
     await client.kv.put('db', { a: 1 }, { mount: 'bank' });
     expect(await Promise.all(watched)).toEqual(Array(CLIENTS).fill('db'));
-    const read = clients.map((own) => insist(() => own.kv.get('db', { mount: 'bank' }), 'a read'));
+    const read = clients.map((own) => own.kv.get('db', { mount: 'bank' }));
     expect((await Promise.all(read)).map(({ data }) => data)).toEqual(
       Array(CLIENTS).fill({ a: 1 }),
     );

@@ -21,6 +21,7 @@ function operatorAt(cluster: TestCluster, ...nodes: number[]) {
 test('the leader returns to the preferred region, which survives a restore and follows a switch', async () => {
   await using cluster = await TestCluster.start({
     voters: 3,
+    hasQuickElections: true,
     voterRegions: ['east', 'west', 'asia'],
   });
   const operator = operatorAt(cluster, 1, 3);

@@ -67,6 +67,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start({
     slots: [{ name: 'hsm', kind: 'pkcs11', module, token: label, pinFile, environment }],
     voters: 2,
+    hasQuickElections: true,
     voterRegions: ['east', 'east'],
     replicas: ['west', 'west'],
     names: [...VOTERS, ...REPLICAS],

@@ -7,8 +7,7 @@ import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { askedBy, foundGuarded } from '../server/keys/dual-control/guarded-cluster.ts';
 
 test('the next leader carries forward after the state was erased, even without waiting time or flag', async () => {
-  // On a busy machine, the large values would otherwise cause an election before the state is erased.
-  const config = { log: { level: 'info' }, raft: { electionTicks: 100 } } as const;
+  const config = { log: { level: 'info' } } as const;
   await using cluster = await TestCluster.start({ voters: 3, config });
   const { client, ok, encrypt, states } = await restoringOperator(cluster);
   await ok('deleted waiting-time --set 0s');

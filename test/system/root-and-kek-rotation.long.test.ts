@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { StrongroomClient } from '../../src/client/index.ts';
-import { eventually, insist, TestCluster } from '../harness/cluster.ts';
+import { eventually, TestCluster } from '../harness/cluster.ts';
 import { PIN, SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
 import { Throttle } from '../harness/throttle.ts';
 
@@ -80,11 +80,10 @@ test.skipIf(!softHsmInstalled)(
     const roots = new Set([(await client.call('seal.status', {})).rootId]);
     const keks = new Set<string>();
     for (let round = 0; round < 3; round++) {
-      const { rootId } = await insist(() => client.call('seal.rotateRoot', {}), 'a new root');
+      const { rootId } = await client.call('seal.rotateRoot', {});
       roots.add(rootId);
       await load.goOn();
-      const rotateKek = () => client.call('seal.rotateKek', { slot: 'hsm' });
-      keks.add((await insist(rotateKek, 'a new KEK')).kekFingerprint);
+      keks.add((await client.call('seal.rotateKek', { slot: 'hsm' })).kekFingerprint);
       await load.goOn();
       // Restarts one node after the other, including the leader. Each uses the key that was just created.
       const node = cluster.node(round + 1);

@@ -370,7 +370,7 @@ test.each([
     for (const [name, bytes] of await filesIn(join(node.dataDir, 'state')))
       expect(name.endsWith('.log') && bytes.includes('integrity/salvage')).toBe(false);
     await node.start();
-    await insist(() => client.kv.put('later', { a: 3 }), 'the others serve');
+    await client.kv.put('later', { a: 3 });
     expect((await recover(cluster, 3, '--yes')).text).toContain('may have an intact one');
 
     // A voter that has lost its state finds no source in the salvaged node.

@@ -63,7 +63,7 @@ describe.skipIf(!softHsmInstalled)('the seal of a real cluster', () => {
     using newHsm = new SoftHsm();
     const before = await device(oldHsm, 'before');
     const after = await device(newHsm, 'after');
-    await using cluster = await TestCluster.start({ voters: 3 });
+    await using cluster = await TestCluster.start({ voters: 3, hasQuickElections: true });
     const client = await cluster.client();
     await client.call('kv.put', { ...place, data: bytes('kept') });
 

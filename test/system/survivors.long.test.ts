@@ -77,11 +77,11 @@ test('replicas of any region and id follow two recoveries, even if they were awa
 test('a learner, and a replica whose promotion was lost, follow a recovery during a CA rotation', async () => {
   await using cluster = await TestCluster.start({ voters: 2, replicas: ['west', 'asia'] });
   const client = await cluster.client();
-  await insist(() => client.call('cluster.demote', { node: 2 }), 'n2 is a learner');
+  await client.call('cluster.demote', { node: 2 });
   await client.call('seal.rotateCa', {});
   await expectSpread(cluster, 'kept', 1, 2, 3, 4);
   await cluster.node(4).stop();
-  await insist(() => client.call('cluster.promote', { node: 3 }), 'n3 votes');
+  await client.call('cluster.promote', { node: 3 });
   await expectSpread(cluster, 'lost', 1, 2, 3);
   await Promise.all([1, 2, 3].map((node) => cluster.node(node).stop('SIGKILL')));
   await cluster.node(4).start();
@@ -93,7 +93,7 @@ test('a learner, and a replica whose promotion was lost, follow a recovery durin
 });
 
 test('two voters of four both vote again, although they have restarted without a majority', async () => {
-  await using cluster = await TestCluster.start({ voters: 4 });
+  await using cluster = await TestCluster.start({ voters: 4, hasQuickElections: true });
   await expectSpread(cluster, 'kept', 1, 3, 4);
   for (const node of [3, 4, 2, 1]) await cluster.node(node).stop('SIGKILL');
   await Promise.all([3, 4].map((node) => cluster.node(node).start()));
@@ -104,7 +104,11 @@ test('two voters of four both vote again, although they have restarted without a
 });
 
 test('a write that only a replica still has survives, and the last voter follows that replica', async () => {
-  await using cluster = await TestCluster.start({ voters: 3, replicas: ['west'] });
+  await using cluster = await TestCluster.start({
+    voters: 3,
+    replicas: ['west'],
+    hasQuickElections: true,
+  });
   await cluster.node(3).stop();
   await expectSpread(cluster, 'kept', 1, 4);
   await Promise.all([1, 2].map((node) => cluster.node(node).stop('SIGKILL')));

@@ -40,9 +40,7 @@ test.skipIf(!hasPostgres)(
     await using postgres = await startPostgres();
     const { username, password, port } = postgres;
     const database = postgresAt(`postgresql://${username}:${password}@127.0.0.1:${port}`);
-    // The set-up doesn't retry, so a busy machine must not cause an election.
-    const config = { raft: { electionTicks: 100 } };
-    await using from = await TestCluster.start({ voters: 3, config });
+    await using from = await TestCluster.start({ voters: 3 });
     await using to = await TestCluster.start({ voters: 1 });
     const [here, there] = [apiOf(from), apiOf(to)];
     await here.write('sys/namespaces/shop');

@@ -8,6 +8,7 @@ import { eventually } from '../../../src/cli/local-cluster/index.ts';
 import { initSoftHsmToken, type TokenAddress } from '../../../src/hsm/index.ts';
 import type { NodeConfigInput } from '../../../src/server/config/index.ts';
 import { stepsOf } from '../manual/samples.ts';
+import { runningNodes } from '../running-nodes.ts';
 import { Company } from './company.ts';
 import { samplesIn } from './manual.ts';
 import { PASSPHRASE, People, SO_PIN } from './people.ts';
@@ -42,6 +43,7 @@ export class ProductionCluster implements AsyncDisposable {
   company!: Company;
   passedMs = 0;
   readonly #clock: NodeShim;
+  readonly #counted = runningNodes.add(NAMES.length);
   readonly #network = `127.${randomInt(1, 255)}.${randomInt(1, 255)}` as const;
 
   private constructor(folder: string, clock: NodeShim) {
@@ -248,6 +250,7 @@ export class ProductionCluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([...this.nodes.values()].map((node) => node.stop('SIGKILL')));
+    this.#counted[Symbol.dispose]();
     await this.company?.[Symbol.asyncDispose]();
   }
 }

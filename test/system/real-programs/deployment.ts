@@ -34,9 +34,7 @@ export const hasClientProgram = (name: string) =>
 
 /** Three voters with TLS behind one address, because none of these programs takes several. */
 export async function deploy(stack: AsyncDisposableStack) {
-  // A busy machine must not cause an election, because some of these programs don't retry.
-  const config = { raft: { electionTicks: 80 } };
-  const cluster = stack.use(await TestCluster.start({ voters: 3, config }));
+  const cluster = stack.use(await TestCluster.start({ voters: 3 }));
   const network = stack.use(await LoopbackNetwork.start());
   const client = await cluster.client();
   const leader = async () => cluster.node((await client.call('cluster.status', {})).leader);

@@ -39,7 +39,11 @@ async function setUp(cluster: TestCluster) {
 test(
   "a replica's clients see no fail-over, and a restore brings back keys but no revoked client",
   async () => {
-    await using cluster = await TestCluster.start({ voters: 3, replicas: ['far'] });
+    await using cluster = await TestCluster.start({
+      voters: 3,
+      replicas: ['far'],
+      hasQuickElections: true,
+    });
     const address = await openPort(cluster, 4);
     const { root, issue } = await setUp(cluster);
     const [credential, stolen] = [await issue(), await issue()];
