@@ -1,17 +1,22 @@
-import { existsSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { ChaosPlugins, pluginsOfNodes } from '../../../chaos/index.ts';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { buildPlugin, ChaosPlugins, PLUGIN_FILE, pluginsOfNodes } from '../../../chaos/index.ts';
 import { insist, TestCluster } from '../../harness/cluster.ts';
 import { strongroom } from '../../harness/command.ts';
 import { processesIn } from '../../harness/processes-in.ts';
 import { hasBubblewrap } from '../../harness/requirements.ts';
 import { BUILD_MS, hasGo } from './plugin-node.ts';
 
+let buildFolder: string;
+
 /** A cluster with the same plug-in at the mounts "a" and "b". */
 async function start(voters: number, settings: object = {}) {
   const plugins = { ...pluginsOfNodes, ...settings };
   const cluster = await TestCluster.start({ voters, config: { plugins } });
+  // Go doesn't link a program again that is up to date.
+  copyFileSync(join(buildFolder, PLUGIN_FILE), join(cluster.folder, PLUGIN_FILE));
   const files = await ChaosPlugins.start(cluster);
   onTestFinished(() => files[Symbol.asyncDispose]());
   const client = await cluster.client();
@@ -56,6 +61,12 @@ async function start(voters: number, settings: object = {}) {
 }
 
 describe.runIf(hasGo && process.platform === 'linux')('a plug-in', { timeout: BUILD_MS }, () => {
+  beforeAll(async () => {
+    buildFolder = mkdtempSync(join(tmpdir(), 'strongroom-test-'));
+    await buildPlugin(buildFolder);
+    return () => rmSync(buildFolder, { recursive: true });
+  }, BUILD_MS);
+
   it('that crashes, hangs or floods stops only its mount, is restarted, and shows in doctor', async () => {
     const { client, read, write, started, findings } = await start(1);
     await write('a', 'notes/kept', { text: 'kept' });
