@@ -4,12 +4,12 @@ import { runSimulation } from './run-simulation.ts';
 /** Each search begins at the seed that last found its bug, and continues if Raft or the simulation has changed since. */
 const SEARCHES = [
   ['a request for a read index confirms the leader', 'leaders', 1],
-  ['any round confirms all', 'leaders', 1],
+  ['any round confirms all', 'leaders', 70],
   ['read without the first commit of the term', 'leaders', 5],
   ['leader counts itself before its write is durable', 'leaders', 3],
   ['vote said before it is durable', 'leaders', 4],
-  ['a lost vote is no rollback', 'leaders', 1],
-  ['one voter may be missing from the reminders', 'leaders', 1],
+  ['a lost vote is no rollback', 'leaders', 117],
+  ['one voter may be missing from the reminders', 'leaders', 164],
   ['the last committed entry is no unapplied change', 'members', 28],
   ['a new leader overlooks an inherited change', 'members', 1],
   ['a snapshot brings members only to a new node', 'members', 4],
