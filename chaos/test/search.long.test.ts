@@ -3,7 +3,7 @@ import { runSimulation } from './run-simulation.ts';
 
 /** Each search begins at the seed that last found its bug, and continues if Raft or the simulation has changed since. */
 const SEARCHES = [
-  ['a request for a read index confirms the leader', 'leaders', 1],
+  ['a request for a read index confirms the leader', 'leaders', 379],
   ['any round confirms all', 'leaders', 70],
   ['read without the first commit of the term', 'leaders', 5],
   ['leader counts itself before its write is durable', 'leaders', 3],
