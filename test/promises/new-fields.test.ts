@@ -48,7 +48,9 @@ test('each declared warning has a field in the response, and an upgrade that can
   for (const { operation, request } of methods) {
     const declared = fieldsIn(operation.request, request.name).flatMap(({ since }) => since);
     for (const { release } of declared.filter((one) => typeof one === 'object')) {
-      expect(Object.keys(operation.response), operation.name).toContain('warnings');
+      expect(Object.keys(operation.response), `The response of ${operation.name}`).toContain(
+        'warnings',
+      );
       expect(withOwnFormat, `${operation.name} needs a new data format`).toContain(release);
     }
   }

@@ -24,7 +24,7 @@ test.each(guidesExcept(WITH_LONG_OPENING))('%s opens with a command or a file to
   const text = visibleText(path);
   expect(text).toMatch(SAMPLE);
   const opening = text.slice(0, text.search(SAMPLE)).replace(/^#.*/gm, '');
-  expect(countWords(opening), opening).toBeLessThanOrEqual(OPENING_WORDS_MAX);
+  expect(countWords(opening), `The opening: ${opening}`).toBeLessThanOrEqual(OPENING_WORDS_MAX);
 });
 
 test.each(guidesExcept(OVER_LIMIT))(`%s has at most ${GUIDE_WORDS_MAX} words`, (path) => {

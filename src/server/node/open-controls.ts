@@ -70,6 +70,7 @@ function openAccess(core: Core): ClusterAccess {
   const { calls } = core.exchange;
   return clusterAccessOf(core, keyring, calls, late.vault, {
     ...openLocalReads(core, { calls, keyring, vault: () => late.vault.ifSet() }, closers),
+    whenChecked: (signal) => core.integrity.checks.whenChecked(signal),
     prepareConsistency: (signal) => prepareFormat(core, 'consistency', signal),
     prepareSealWrap: (signal) => prepareSealWrap(core, signal),
     requireSealWrapLost: (epoch, signal) => requireSealWrapLost(core, epoch, signal),

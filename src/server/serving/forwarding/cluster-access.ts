@@ -15,12 +15,15 @@ const LEADERLESS_TIMEOUTS = 1.5;
 
 /** Connects the vault of the main process to Raft and the other nodes. */
 export function clusterAccessOf(
-  parts: Needs<'space' | 'store' | 'records' | 'participation' | 'integrity'>,
+  parts: Needs<'space' | 'store' | 'records' | 'participation'>,
   keyring: KeyringKeeper,
   calls: Pick<PeerCalls, 'forward' | 'forwardTo'>,
   vault: Late<RunningVault>,
   features: Required<
-    Pick<VaultBackend, 'prepareConsistency' | 'regions' | 'prepareSealWrap' | 'requireSealWrapLost'>
+    Pick<
+      VaultBackend,
+      'prepareConsistency' | 'regions' | 'prepareSealWrap' | 'requireSealWrapLost' | 'whenChecked'
+    >
   >,
 ): ClusterAccess {
   const { participation, identity, config, records } = parts;
@@ -32,7 +35,6 @@ export function clusterAccessOf(
     isDiskCritical: () => parts.space.isCritical,
     commit: (transaction, signal) => participation.commit(transaction, signal),
     confirmReads: (transaction, signal) => participation.confirmReads?.(transaction, signal),
-    whenChecked: (signal) => parts.integrity.checks.whenChecked(signal),
     freshen: (consistency, signal) => guard.freshen(consistency, signal),
     node: identity.node,
     region: identity.region,
