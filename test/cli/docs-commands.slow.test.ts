@@ -1,8 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { temporaryFolder } from '../harness/temporary-folder.ts';
-import { run } from './fake-io.ts';
+import { normaliseFlags } from '../../src/cli/input/arguments.ts';
+import { plainWords } from '../../src/cli/input/wanted-help.ts';
+import { processIo } from '../../src/cli/process-io.ts';
+import { createProgram } from '../../src/cli/program.ts';
 
 const pages = [
   'README.md',
@@ -15,10 +17,11 @@ const pages = [
 
 /** The commands on a page: inline code, and the lines of its shell blocks. */
 function commandsOf(page: string): readonly string[] {
-  const text = readFileSync(page, 'utf8');
-  const blocks = [...text.matchAll(/```(?:sh|bash|console)?\n([^]*?)```/g)].flatMap(
-    ([, block = '']) => block.replaceAll('\\\n', ' ').split('\n'),
-  );
+  // Tables escape the pipes in their cells.
+  const text = readFileSync(page, 'utf8').replaceAll('\\|', '|');
+  const blocks = [...text.matchAll(/```(\w*)\n([^]*?)```/g)]
+    .filter(([, language = '']) => ['', 'sh', 'bash', 'console'].includes(language))
+    .flatMap(([, , block = '']) => block.replaceAll('\\\n', ' ').split('\n'));
   const inline = [...text.matchAll(/`(strongroom [^`]+)`/g)].map(([, code = '']) => code);
   return [...blocks, ...inline].flatMap((line) => {
     const [, command] = /(?:^|[|(] ?|\$ |bin\/|&& )strongroom ([a-z][^|)#;&]*)/.exec(line) ?? [];
@@ -37,38 +40,41 @@ function commandsOf(page: string): readonly string[] {
 const wordsOf = (command: string) =>
   [...command.matchAll(/"[^"]*"|'[^']*'|\S+/g)].map(([word]) => word.replace(/^["']|["']$/g, ''));
 
-/** Files that a command may have written here, such as the baseline of a scan. */
-const written = () => readdirSync('.').filter((name) => name.startsWith('.strongroom-'));
+/** Parses a command without running it, and returns the CLI's complaint. */
+async function misuseOf(command: string): Promise<string> {
+  const words = wordsOf(command);
+  const io = { ...processIo(new AbortController().signal), out() {}, err() {} };
+  const outcome: Parameters<typeof createProgram>[1] = { status: 0 };
+  const program = createProgram(io, outcome, words).hook('preAction', () => {
+    throw new Error('The command is not run');
+  });
+  await program.parseAsync(normaliseFlags(plainWords(words)), { from: 'user' }).catch(() => {});
+  return outcome.misuse?.message ?? '';
+}
+
+/** Other complaints are expected, because placeholders stand for values, and some texts only name a command. */
+const MISTYPED = /unknown (?:option|command)|too many/;
 
 describe('the documentation', () => {
-  const before = written();
   const found = pages.flatMap((page) =>
-    commandsOf(page).map((command) => [page, command] as const),
+    commandsOf(page)
+      // It has commands and flags of its own, which `test/cli/vault.test.ts` tests.
+      .filter((command) => !/^vault\b/.test(command))
+      .map((command) => [page, command] as const),
   );
 
   it('has commands to check', () => {
     expect(found.length).toBeGreaterThan(40);
   });
 
-  it.each(found)(
-    '%s can be typed as written: strongroom %s',
-    async (_page, command) => {
-      const folder = temporaryFolder();
-      const words = wordsOf(command).map((word) => (word === 'FILE' ? join(folder, word) : word));
-      // Whatever their arguments, these would start something, or read the whole repository.
-      if (['up', 'down', 'server', 'chaos', 'completion', 'scan'].includes(words[0] ?? ''))
-        words.push('--help');
-      // It has commands and flags of its own, which `test/cli/vault.test.ts` tests.
-      if (words[0] === 'vault') return;
-      const { err } = await run(words);
-      // Placeholders are in the place of values, and some texts only name a command.
-      expect(err).not.toMatch(/unknown (?:option|command)|too many/);
-      // The first command that needs a node's code waits until it is loaded.
+  it.each(['kv got a', 'kv get a --fields b', 'status now'])(
+    'could not contain a mistake such as: strongroom %s',
+    async (command) => {
+      expect(await misuseOf(command)).toMatch(MISTYPED);
     },
-    120_000,
   );
 
-  it('leaves no files in the checkout when its commands run', () => {
-    expect(written()).toEqual(before);
+  it.each(found)('%s can be typed as written: strongroom %s', async (_page, command) => {
+    expect(await misuseOf(command)).not.toMatch(MISTYPED);
   });
 });
