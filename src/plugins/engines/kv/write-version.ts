@@ -8,7 +8,7 @@ import {
 import { copyWarnings } from './links/copy-warnings.ts';
 import { WHOLE } from './links/declaration.ts';
 import { PLAIN_READ } from './links/permissions.ts';
-import { refreshLinking, usesChanged } from './links/refresh.ts';
+import { refreshAfterWrite, usesChanged } from './links/refresh.ts';
 import type { WrittenContent } from './links/write-linked.ts';
 import { fieldsOf } from './merge-patch.ts';
 import {
@@ -73,7 +73,7 @@ export function writeVersion(
       : undefined;
   const mayEndLinks =
     typeof data === 'function' && base.versions.some((one) => one.writtenAs !== undefined);
-  const warnings =
+  let warnings =
     mayEndLinks && context.secrets !== undefined
       ? copyWarnings({ storage, mount, nowMs, secrets: context.secrets }, path, base, content)
       : [];
@@ -105,7 +105,10 @@ export function writeVersion(
     changedVersions: [version],
   };
   writeRecord(storage, mount, secret, record);
-  if (record.isSource === true) refreshLinking(context, path, matters);
+  if (record.isSource === true) {
+    const ofLinks = refreshAfterWrite(context, path, content, matters);
+    if (ofLinks.length > 0 && mayCompare(context, path)) warnings = [...warnings, ...ofLinks];
+  }
   return {
     version: { ...added, writtenBy: writerOf(record, version) },
     customMetadata: record.customMetadata,

@@ -48,6 +48,21 @@ describe('a link', () => {
     expect((await http.ask('GET /v1/secret/data/db', undefined, headers)).status).toBe(403);
   });
 
+  it('causes a warning when a write removes its field, but not another one', async () => {
+    const warned = [expect.stringContaining('1 secret links to this one')];
+    expect((await put('db', { host: 'db2' })).warnings).toBeUndefined();
+    expect((await patch('db', { host: null })).warnings).toEqual(warned);
+    expect((await put('db', { host: 'db3' })).warnings).toBeUndefined();
+    const renamed = await http.ask('POST /v1/secret/data/db', { data: { hostname: 'db3' } });
+    expect(renamed.json.warnings).toEqual(warned);
+  });
+
+  it('does not reveal the name of its field to a writer who may not read the source', async () => {
+    const token = await v.tokenWith(rule('data/db', 'update'));
+    const written = await v.call('kv.put', { ...at('db'), data: json({ guess: 1 }) }, { token });
+    expect(written.warnings).toBeUndefined();
+  });
+
   it('is never made of stored text', async () => {
     const data = { a: '${db#host}', b: 'db#host', links: { c: 'db#host' } };
     await put('api', data);

@@ -72,6 +72,28 @@ export function refreshLinking(
   return count + left.length;
 }
 
+/**
+ * Like `refreshLinking`, after a new version of the source.
+ * @returns warnings about the secrets that link to a field which that version lacks.
+ */
+export function refreshAfterWrite(
+  c: RefreshContext,
+  path: string,
+  content: VersionContent,
+  matters: Matters = () => true,
+): readonly string[] {
+  const { own, links } = openVersion(path, content);
+  // A link to a whole secret may supply any field.
+  const isMissing = (name: string) => !own.has(name) && !links.has(name) && !links.has(WHOLE);
+  let broken = 0;
+  refreshLinking(c, path, (use, permission) => {
+    if (!matters(use, permission)) return false;
+    if ([...use.fields].some(isMissing)) broken++;
+    return true;
+  });
+  return brokenWarnings(broken);
+}
+
 /** What the current version of a secret needs of others, and the size of its own data. */
 export function usesOf(c: SourceContext, sources: Sources, path: string) {
   const secret = new Secret(c.storage, c.mount, path);
