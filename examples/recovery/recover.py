@@ -263,7 +263,9 @@ def read_shares(paths):
     shares = set()
     for number, path in enumerate(paths, 1):
         try:
-            shares.update(map(parse_share, path.read_text("utf-8-sig").split()))
+            data = path.read_bytes()
+            encoding = "utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig"
+            shares.update(map(parse_share, data.decode(encoding).split()))
         except (OSError, *DAMAGE) as error:
             raise Refused(f"share file {number}: {reason(error)}") from None
     check(len({share.set for share in shares}) == 1, "it needs shares of exactly one set")

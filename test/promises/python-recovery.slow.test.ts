@@ -131,6 +131,13 @@ describe.runIf(hasModules && softHsmInstalled)('with a node of this build, Pytho
     expect(recover(file('new.snap'), encoded).status).toBe(0);
   });
 
+  test('accepts share files in UTF-16 of either byte order', () => {
+    const saved = (index: number) => Buffer.from(`\ufeff${shares[index]}\r\n`, 'utf16le');
+    writeFileSync(file('little.txt'), saved(0));
+    writeFileSync(file('big.txt'), saved(1).swap16());
+    expect(run(file('new.snap'), file('little.txt'), file('big.txt')).status).toBe(0);
+  });
+
   test('prints nothing from a file that was changed', () => {
     const { header, frames } = split(file('new.snap'));
     const older = split(file('old.snap'));
