@@ -18,6 +18,8 @@ import { type Connection, connections, retiredConnections } from './connections.
 import type { Databases } from './databases.ts';
 import { roots } from './records.ts';
 
+type Target = Pick<Connection, 'plugin' | 'details'>;
+
 /** Another connection with the same account. One server often has many databases but a single administrator. */
 export interface SharingConnection {
   readonly mount: MountRef;
@@ -51,13 +53,13 @@ export async function sharingConnections(
 }
 
 /**
- * Completes a login with the password from another connection of this mount to the same server, because only the vault
- * may know that password. The caller needs the right to change the other connection.
+ * Completes a login with the password from another connection of this mount to the same servers, because only the
+ * vault may know that password. The caller needs the right to change the other connection.
  */
 export async function withKnownPassword(
   databases: Databases,
   c: ProcedureContext,
-  target: Pick<Connection, 'plugin' | 'details'>,
+  target: Target,
   login: Login,
 ): Promise<Login> {
   const { result } = await c.transact(async (storage) => {
@@ -66,12 +68,25 @@ export async function withKnownPassword(
     for await (const [name, connection] of connections.all(at)) {
       const theirs = roots.read(at, connection.id)?.login;
       const isIt =
-        theirs?.username === login.username && databases.isSameServer(connection, target);
+        theirs?.username === login.username && hasAllServers(databases, connection, target);
       if (isIt && rights.may(`${c.mount.path}/config/${name}`, 'update')) return theirs;
     }
     return login;
   });
   return result;
+}
+
+/** One server in common is not enough, because a driver sends the password to each server that it tries. */
+function hasAllServers(databases: Databases, source: Target, target: Target): boolean {
+  const serversOf = ({ plugin, details }: Target) => {
+    const kind = databases.kindOf(plugin);
+    // With `mongodb+srv`, the same name stands for other hosts.
+    const protocol = kind.clientSettings?.(details).kind ?? plugin;
+    return kind.endpoints(details).map((endpoint) => `${protocol} ${endpoint}`);
+  };
+  const known = new Set(serversOf(source));
+  const wanted = serversOf(target);
+  return wanted.length > 0 && wanted.every((server) => known.has(server));
 }
 
 /** Writes a new password to all connections that used the previous one. */
