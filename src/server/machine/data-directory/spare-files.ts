@@ -7,7 +7,7 @@
  * that way.
  */
 import { existsSync } from 'node:fs';
-import { mkdir, open, readFile, rm, stat } from 'node:fs/promises';
+import { mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { hex, isReadFault, sha256, writeAtomically } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
@@ -22,6 +22,8 @@ const MODES = {
 } as const;
 type Name = keyof typeof MODES;
 
+/** The state has another name while a rebuild or a salvage replaces it. */
+const STATE_FOLDER = /^(?:state\b|salvage\.ready$)/;
 const NOT_TEXT = /\uFFFD|[^\P{Cc}\s]/u;
 
 interface Content {
@@ -67,7 +69,8 @@ export async function repairFromSpares(dataDir: string, log: Logger): Promise<vo
   };
   // Other files may have been deleted on purpose. Without this one, the node would replace its keys as if it were new.
   const identity = 'identity.json';
-  if (existsSync(join(dataDir, 'state')) && (await restoreIfMissing(dataDir, identity)))
+  const hasState = (await readdir(dataDir)).some((name) => STATE_FOLDER.test(name));
+  if (hasState && (await restoreIfMissing(dataDir, identity)))
     log.error(
       { file: identity },
       'A file is missing, and is restored from its spare: check the disk',

@@ -82,9 +82,12 @@ test('a deleted file does not come back', async () => {
   expect(await afterStart()).toBeUndefined();
 });
 
-test('a node that has a state gets its lost identity back, and so does not start as a new one', async () => {
-  const { dataDir, file, afterStart } = await written();
-  mkdirSync(join(dataDir, 'state'));
-  rmSync(file);
-  expect(await afterStart()).toBe(TEXT);
-});
+test.each(['state', 'state.damaged', 'salvage.ready'])(
+  'a node that has data in %s gets its lost identity back, and so does not start as a new one',
+  async (folder) => {
+    const { dataDir, file, afterStart } = await written();
+    mkdirSync(join(dataDir, folder));
+    rmSync(file);
+    expect(await afterStart()).toBe(TEXT);
+  },
+);
