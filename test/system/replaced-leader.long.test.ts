@@ -83,8 +83,11 @@ test.each(Object.entries(losses))(
         stale.kv.get('k', { timeoutMs }),
         stale.call('token.lookupSelf', {}, { token, timeoutMs }),
         stale.kv.put('k', { value: 'another second' }, { timeoutMs }),
+        // These find nothing to change there.
+        stale.call('lease.revoke', { leaseId: 'database/creds/app/new' }, { timeoutMs }),
+        stale.call('lease.revokePrefix', { prefix: 'database/creds' }, { timeoutMs }),
       ]);
-    const refused = Array(3).fill({ reason: { code: expect.stringMatching(UNAVAILABLE) } });
+    const refused = Array(5).fill({ reason: { code: expect.stringMatching(UNAVAILABLE) } });
     // The first requests are waiting when the leader resumes. The others arrive after it has met the voter.
     const waiting = attempts();
     await replaced.signal('SIGCONT');

@@ -21,12 +21,18 @@ export async function provenRefusal(
 ): Promise<unknown> {
   if (!dependsOnState(error)) return error;
   try {
-    await backend.freshen({ kind: 'linearizable' }, signal);
+    await proveLeadership(backend, signal);
+    return error;
   } catch (failure) {
     return failure;
   }
-  if (backend.isLeader()) return error;
-  return new StrongroomError(
+}
+
+/** Waits until a majority has confirmed this leader. @throws StrongroomError `raft.not-leader`, and those of `freshen` */
+export async function proveLeadership(backend: VaultBackend, signal: Cancellation): Promise<void> {
+  await backend.freshen({ kind: 'linearizable' }, signal);
+  if (backend.isLeader()) return;
+  throw new StrongroomError(
     'raft.not-leader',
     'Another node is now the leader, and must handle the request',
   );

@@ -22,7 +22,13 @@ export interface RunOptions<T> {
 }
 
 export type RunOutcome<T> =
-  | { readonly kind: 'done'; readonly result: T; readonly revision: number }
+  | {
+      readonly kind: 'done';
+      readonly result: T;
+      readonly revision: number;
+      /** Set if there was nothing to write, so that no majority has seen the transaction. */
+      readonly isUncommitted?: true;
+    }
   /** An earlier transaction with this request id had already succeeded. */
   | {
       readonly kind: 'replayed';
@@ -104,7 +110,7 @@ export class TransactionRunner {
     }
     if (transaction.writes.length === 0 && transaction.requestId === undefined) {
       await options.confirm?.(transaction, options.signal);
-      return { kind: 'done', result, revision: readAt };
+      return { kind: 'done', result, revision: readAt, isUncommitted: true };
     }
     const refund = options.admit?.(transaction);
     const outcome = await this.#commit(transaction, options.signal);
