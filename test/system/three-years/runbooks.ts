@@ -125,6 +125,7 @@ export const runbooks: Events = {
   async 'the keyring is rotated, and the disks are scrubbed'(life) {
     await life.cluster.follow('operations/key-rotation.md#Rotate the keyring');
     await life.manual('operations/scrub.md', 'operator scrub');
+    await life.manual('operations/verify.md', 'operator verify');
   },
 
   async 'an engine is removed by mistake'(life) {
