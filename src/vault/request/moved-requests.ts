@@ -41,17 +41,13 @@ export class MovedRequests {
 }
 
 /**
- * Whether the request can be sent to the new leader. It has to be a single transaction, or repeatable, because a part of
- * several could already be committed. Its token must have no limit of uses, because the new leader would
- * count a second use.
+ * Whether the request can be sent to the new leader. It has to be a single transaction, because a part of several could
+ * already be committed. Its token must have no limit of uses, because the new leader would count a second use.
  */
 export function mayMove(error: unknown, operation: Operation, caller: Caller | undefined): boolean {
   const isUncounted = (caller?.record.usesLeft ?? 0) === 0;
-  const { run, local } = operation;
-  // A procedure that followers may run has no effect but its result, such as a certificate.
-  const isRepeatable = run.kind === 'procedure' && local !== undefined;
   return (
-    (run.kind === 'write' || run.kind === 'login' || isRepeatable) &&
+    (operation.run.kind === 'write' || operation.run.kind === 'login') &&
     isUncounted &&
     hasCode(error, 'raft.not-leader')
   );

@@ -45,7 +45,20 @@ export function prepareOperation(
   const onFollower = writeOnFollower(deps, runParts, operation);
   const route: RunRequest = (request, payload) =>
     (deps.backend.isLeader() ? here : onFollower)(request, payload);
-  return holdDuringJump(deps, operation, route);
+  const held = holdDuringJump(deps, operation, route);
+  if (!needsProofFirst(operation)) return held;
+  return async (request, payload) => {
+    if (deps.backend.isLeader()) await deps.backend.freshen(LINEARIZABLE, request.signal);
+    return await held(request, payload);
+  };
+}
+
+/**
+ * Whether a majority must confirm the leader before the operation runs. These may succeed without a commit, for example
+ * if a lease exists only at the next leader. A proof afterwards would be too late for their effects outside the log.
+ */
+function needsProofFirst({ run, capability }: Operation): boolean {
+  return run.kind === 'procedure' || (run.kind === 'node' && capability === 'delete');
 }
 
 /** Forwards a request that names another node, and runs all others here. */

@@ -54,7 +54,7 @@ export async function runAudited(
     if (allowed.part !== undefined) response = allowed.part.limit(response);
   } catch (error) {
     const proven =
-      run.kind === 'node' ? error : await provenRefusal(error, backend, request.signal);
+      run.kind === 'write' ? await provenRefusal(error, backend, request.signal) : error;
     let failure = errorForCaller(deps, proven, allowed);
     // A record that only this node lacks would be valid again after its repair.
     if (doneWhen !== undefined && hasCode(failure, doneWhen.code))

@@ -145,7 +145,10 @@ export class WriteRunner {
             confirm: this.#confirm,
           };
           const outcome = await this.#runner.run<Payload>(work, options);
-          if (outcome.kind === 'done' && outcome.isUncommitted) await this.#proveCurrent(resolved);
+          // A replaced leader would confirm the deletion of a record that only its successor has. A request that a
+          // consistency rule has admitted may use older state.
+          if ('isUncommitted' in outcome && resolved.request.admitted === undefined)
+            await proveLeadership(this.#deps.backend, signal);
           context?.followUp();
           return this.#responseOf(outcome, resolved, requestId);
         }
@@ -238,6 +241,9 @@ export class WriteRunner {
       receipt: this.#receiptMaker(resolved, requestId),
       admit: resolved.issuing === undefined ? this.#growth.limitOf(resolved)?.admit : undefined,
     });
+    // A batch token needs no commit, so a replaced leader would issue it for a role that its successor has deleted.
+    if ('isUncommitted' in outcome && resolved.issuing === undefined)
+      await proveLeadership(this.#deps.backend, request.signal);
     return this.#responseOf(outcome, resolved, requestId);
   }
 
@@ -250,7 +256,6 @@ export class WriteRunner {
     const { request, operation } = resolved;
     const makeReceipt = this.#receiptMaker(resolved, requestId);
     let revision: number = this.#deps.backend.store.revision;
-    let isProven = false;
     const transact: ProcedureContext['transact'] = async (work, options) => {
       const responseOf = options?.answer;
       const outcome = await this.#runner.run(work, {
@@ -268,15 +273,10 @@ export class WriteRunner {
         );
       }
       revision = outcome.revision;
-      isProven ||= !outcome.isUncommitted;
       return outcome;
     };
-    const delegate: ProcedureContext['delegate'] = async (delegated) => {
-      const { payload } = await this.#handle(delegatedRequest(resolved, delegated));
-      // It has proved its own result, and may have committed, so the procedure must not be repeated.
-      isProven = true;
-      return payload;
-    };
+    const delegate: ProcedureContext['delegate'] = async (delegated) =>
+      (await this.#handle(delegatedRequest(resolved, delegated))).payload;
     const requireAllowed: ProcedureContext['requireAllowed'] = ({ exists, needsSudo }) => {
       invariant(isAuthorised(resolved), 'Policies apply only to callers with a token');
       const known = { checksExistence: false, exists: () => exists, needsSudo: () => needsSudo };
@@ -292,16 +292,7 @@ export class WriteRunner {
       admitLease: () => this.#quotas?.admitLease(operation, request, resolved.payload),
     });
     const response = await run.handle(context, resolved.payload);
-    if (!isProven) await this.#proveCurrent(resolved);
     return withRevision(response, revision);
-  }
-
-  /**
-   * Takes the place of a commit for a request that stored nothing. A replaced leader would otherwise confirm the deletion
-   * of a record that only its successor has, or sign for a revoked token. A consistency rule may have admitted older state.
-   */
-  async #proveCurrent({ request }: ResolvedRequest): Promise<void> {
-    if (request.admitted === undefined) await proveLeadership(this.#deps.backend, request.signal);
   }
 
   /** Checks the policies again, because the target may have been created or removed since the first check. */

@@ -22,9 +22,10 @@ beforeEach(async () => {
   await login();
   vault.set.leader = false;
   vault.set.forward = async (request) => {
-    vault.set.leader = true;
+    const { cutOff } = vault.set;
+    Object.assign(vault.set, { leader: true, cutOff: false });
     return await vault.other.handle(request).finally(() => {
-      vault.set.leader = false;
+      Object.assign(vault.set, { leader: false, cutOff });
     });
   };
   vault.forwarded.length = 0;
@@ -50,6 +51,12 @@ it('the leader decides for clients that want the latest state, or if this node m
   http.vault.set.cutOff = true;
   expect((await login()).status).toBe(200);
   expect(http.vault.forwarded).toHaveLength(2);
+});
+
+it('a leader without a majority issues no batch token, although that would store nothing', async () => {
+  Object.assign(http.vault.set, { leader: true, cutOff: true });
+  expect((await login(sphinx, { 'x-vault-token': '' })).status).toBe(503);
+  expect(http.vault.proposals).toEqual([]);
 });
 
 it('the leader decides a login while a jump of the clock is undecided on this node', async () => {

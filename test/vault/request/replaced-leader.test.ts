@@ -32,6 +32,7 @@ test.each([
   ['pki.deleteRole', { mount, name: 'new' }],
   ['lease.revoke', { leaseId: 'pki/issue/any/new' }],
   ['lease.revokePrefix', { prefix: 'pki/issue' }],
+  ['cluster.withdrawJoinToken', { id: '0'.repeat(32) }],
   ['lease.revokeForce', { prefix: 'pki/issue' }],
 ] as const)('%s needs a majority although it stores nothing', async (operation, payload) => {
   expect(await v.codeOf(operation, payload)).toBe('ok');
@@ -49,10 +50,9 @@ test.each([deletion, issuance])(
   },
 );
 
-test('a request that has committed needs no further round trip', async () => {
+test('a write that has committed needs no further round trip', async () => {
   let proofs = 0;
   v.set.onFreshen = () => proofs++;
   await v.call('pki.putRole', { mount, name: 'any', allowAnyName: true, keyType: 'ec' });
-  await v.call(...issuance);
   expect(proofs).toBe(0);
 });
