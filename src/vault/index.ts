@@ -92,15 +92,60 @@ export { mountAt, mountsOf, mountsWithDeleted } from './mounts/mount-at.ts';
 export { lifeTimes, lifeTimeWarnings } from './mounts/tuning.ts';
 export { movedAway } from './namespaces/moved-namespaces.ts';
 export { newPassword, warningsOfPolicy } from './password-policies/password-operations.ts';
-export { absentPolicies, isAboutAbsentPolicy } from './plugin/absent-policies.ts';
 export {
   IGNORED_PARAMETERS,
   REPLICATED_SECRET_IDS,
   UNFINISHED_UPGRADE,
   UNTESTED_PASSWORD,
 } from './plugin/advice.ts';
-export { authResponse } from './plugin/auth-response.ts';
-export { changedFields, changeOf } from './plugin/changed-fields.ts';
+export type {
+  DeclaredKey,
+  DeclaredKeys,
+  KeyScope,
+  UnseenKeys,
+} from './plugin/hooks/declared-keys.ts';
+export { type Delivering, deliveriesAt, forgetDeliveries } from './plugin/hooks/delivering.ts';
+export type { DutyContext } from './plugin/hooks/duty-context.ts';
+export { asDuty, type EndedContext } from './plugin/hooks/duty-context.ts';
+export type { Exported, ReadProtected } from './plugin/hooks/exported.ts';
+export type { ImportContext, Importer } from './plugin/hooks/importer.ts';
+export type { InForce } from './plugin/hooks/in-force.ts';
+export type {
+  DescribedSecret,
+  Ending,
+  Endings,
+  Inventoried,
+  SecretFacts,
+} from './plugin/hooks/inventoried.ts';
+export {
+  type IssuedLease,
+  type LeaseContext,
+  type LeaseKind,
+  leaseResponse,
+} from './plugin/hooks/lease-kind.ts';
+export {
+  type Outlet,
+  peopleOf,
+  type RecordsDeliveries,
+  resumeField,
+  type SetUp,
+  setUpAfter,
+  UNKNOWN_PERSON,
+} from './plugin/hooks/outlet.ts';
+export type { PendingChange, PendingRequest } from './plugin/hooks/pending-change.ts';
+export type { Recognised } from './plugin/hooks/recognised.ts';
+export type {
+  BackedUpSecret,
+  CopiedRecord,
+  RestoredSecrets,
+  SecretContext,
+  SecretPlan,
+} from './plugin/hooks/restored-secrets.ts';
+export type { Synced } from './plugin/hooks/synced.ts';
+export { authResponse } from './plugin/logins/auth-response.ts';
+export type { IssuedToken, ProofContext } from './plugin/logins/proof.ts';
+export type { TokenGrant } from './plugin/logins/token-grant.ts';
+export { failedCheck, withCheck, wrongCredentials } from './plugin/logins/wrong-credentials.ts';
 export {
   anyOrder,
   longPageFields,
@@ -110,24 +155,40 @@ export {
   revision,
   secretAsBody,
   sensitivePageFields,
-} from './plugin/common-fields.ts';
+} from './plugin/messages/common-fields.ts';
+export {
+  defaultHttpName,
+  httpNames,
+  isDuration,
+  SWITCHED_OFF_MS,
+} from './plugin/messages/http-names.ts';
+export {
+  checkMessage,
+  type MessageOf,
+  message,
+  nameOfMessage,
+  type ResponseFields,
+} from './plugin/messages/message.ts';
+export { messageJson, messageOfJson, requestText } from './plugin/messages/message-json.ts';
+export { pageOfItems } from './plugin/messages/page-of-items.ts';
+export { absentPolicies, isAboutAbsentPolicy } from './plugin/operations/absent-policies.ts';
 export type {
   CallContext,
   ProcedureContext,
   ReadContext,
   WriteContext,
-} from './plugin/contexts.ts';
-export type { DeclaredKey, DeclaredKeys, KeyScope, UnseenKeys } from './plugin/declared-keys.ts';
-export { defineOperation, type Operation } from './plugin/define-operation.ts';
-export { type Delivering, deliveriesAt, forgetDeliveries } from './plugin/delivering.ts';
-export { type DroppingContext, mayDropDamaged } from './plugin/drop-damaged.ts';
-export type { DutyContext } from './plugin/duty-context.ts';
-export { asDuty, type EndedContext } from './plugin/duty-context.ts';
-export type { Exported, ReadProtected } from './plugin/exported.ts';
-export { type GuardedAction, type Permit, permits } from './plugin/guarded-action.ts';
-export { defaultHttpName, httpNames, isDuration, SWITCHED_OFF_MS } from './plugin/http-names.ts';
-export type { ImportContext, Importer } from './plugin/importer.ts';
-export type { InForce } from './plugin/in-force.ts';
+} from './plugin/operations/contexts.ts';
+export { defineOperation, type Operation } from './plugin/operations/define-operation.ts';
+export { type GuardedAction, type Permit, permits } from './plugin/operations/guarded-action.ts';
+export { type NeededRule, neededRule } from './plugin/operations/needed-rule.ts';
+export type { FieldSpec, MessageSpec, OperationFace } from './plugin/operations/operation.ts';
+export { NEEDS_WRITE } from './plugin/operations/operation-run.ts';
+export { PORT_MARK, type PortClient } from './plugin/operations/port-client.ts';
+export type { PlainRequest, SecretGuard, SecretRef } from './plugin/operations/secret-guard.ts';
+export { testedParameters } from './plugin/operations/tested-parameters.ts';
+export type { Plugin, RecordKind, SecretEvent } from './plugin/plugin.ts';
+export { pluginError } from './plugin/plugin-errors.ts';
+export { type DroppingContext, mayDropDamaged } from './plugin/records/drop-damaged.ts';
 export {
   type CarryContext,
   type Change,
@@ -141,55 +202,14 @@ export {
   type RecordPair,
   type RestoreRule,
   rulesOf,
-} from './plugin/in-restore.ts';
-export type {
-  DescribedSecret,
-  Ending,
-  Endings,
-  Inventoried,
-  SecretFacts,
-} from './plugin/inventoried.ts';
-export {
-  type IssuedLease,
-  type LeaseContext,
-  type LeaseKind,
-  leaseResponse,
-} from './plugin/lease-kind.ts';
-export {
-  checkMessage,
-  type MessageOf,
-  message,
-  nameOfMessage,
-  type ResponseFields,
-} from './plugin/message.ts';
-export { messageJson, messageOfJson, requestText } from './plugin/message-json.ts';
+} from './plugin/records/in-restore.ts';
 export {
   MountRecords,
   type ReadsMount,
   storeOf,
   type WritesMount,
-} from './plugin/mount-records.ts';
-export { NamedRecords, type NameForm } from './plugin/named-records.ts';
-export { type NeededRule, neededRule } from './plugin/needed-rule.ts';
-export type { FieldSpec, MessageSpec, OperationFace } from './plugin/operation.ts';
-export { NEEDS_WRITE } from './plugin/operation-run.ts';
-export {
-  type Outlet,
-  peopleOf,
-  type RecordsDeliveries,
-  resumeField,
-  type SetUp,
-  setUpAfter,
-  UNKNOWN_PERSON,
-} from './plugin/outlet.ts';
-export { pageOfItems } from './plugin/page-of-items.ts';
-export type { PendingChange, PendingRequest } from './plugin/pending-change.ts';
-export type { Plugin, RecordKind, SecretEvent } from './plugin/plugin.ts';
-export { pluginError } from './plugin/plugin-errors.ts';
-export { PORT_MARK, type PortClient } from './plugin/port-client.ts';
-export type { IssuedToken, ProofContext } from './plugin/proof.ts';
-export type { Recognised } from './plugin/recognised.ts';
-export { eachAlone } from './plugin/record-store.ts';
+} from './plugin/records/mount-records.ts';
+export { eachAlone } from './plugin/records/record-store.ts';
 export {
   copyChange,
   decodePair,
@@ -204,24 +224,14 @@ export {
   namespaceOf,
   recordIn,
   spendableRule,
-} from './plugin/restore-rules.ts';
-export type {
-  BackedUpSecret,
-  CopiedRecord,
-  RestoredSecrets,
-  SecretContext,
-  SecretPlan,
-} from './plugin/restored-secrets.ts';
-export type { PlainRequest, SecretGuard, SecretRef } from './plugin/secret-guard.ts';
-export type { Synced } from './plugin/synced.ts';
+} from './plugin/records/restore-rules.ts';
+export { changedFields, changeOf } from './plugin/settings/changed-fields.ts';
+export { NamedRecords, type NameForm } from './plugin/settings/named-records.ts';
 export {
   isOutsideOnlyAfter,
   mayUseNodeIdentity,
   requireNodeIdentity,
-} from './plugin/tenant-guards.ts';
-export { testedParameters } from './plugin/tested-parameters.ts';
-export type { TokenGrant } from './plugin/token-grant.ts';
-export { failedCheck, withCheck, wrongCredentials } from './plugin/wrong-credentials.ts';
+} from './plugin/settings/tenant-guards.ts';
 export { filledTemplate } from './policy/fill-templates.ts';
 export { importedPolicy } from './policy/imported-policy.ts';
 export {

@@ -11,8 +11,8 @@ import {
   encodeMessage,
 } from '../../src/lib/wire/index.ts';
 import type { Operation } from '../../src/vault/index.ts';
-import { defaultHttpName } from '../../src/vault/plugin/http-names.ts';
-import { messageJson } from '../../src/vault/plugin/message-json.ts';
+import { defaultHttpName } from '../../src/vault/plugin/messages/http-names.ts';
+import { messageJson } from '../../src/vault/plugin/messages/message-json.ts';
 import type { VaultFixture } from '../harness/vault.ts';
 import type { FakeVault } from './fake-vault.ts';
 import { ApiFixture } from './fixture.ts';

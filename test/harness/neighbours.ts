@@ -2,7 +2,7 @@ import type { Payload } from '../../src/lib/index.ts';
 import { plugins } from '../../src/server/plugins.ts';
 import type { Write } from '../../src/store/index.ts';
 import type { Operation } from '../../src/vault/index.ts';
-import { templateParts } from '../../src/vault/plugin/path-template.ts';
+import { templateParts } from '../../src/vault/plugin/operations/path-template.ts';
 import { ENGINES } from './engine-things.ts';
 import { type Outside, startOutside } from './outside.ts';
 import { type Given, idIn, moreFor, type Owner, type Thing, textOf, thingsOf } from './things.ts';

@@ -1,5 +1,5 @@
 import { type Cancellation, StrongroomError } from '../../lib/index.ts';
-import type { DutyContext } from '../plugin/duty-context.ts';
+import type { DutyContext } from '../plugin/hooks/duty-context.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 
 export type Transact = DutyContext['transact'];

@@ -1,7 +1,7 @@
 import { StrongroomError } from '../../lib/index.ts';
-import { revision } from '../plugin/common-fields.ts';
-import { defineOperation } from '../plugin/define-operation.ts';
-import { message } from '../plugin/message.ts';
+import { revision } from '../plugin/messages/common-fields.ts';
+import { message } from '../plugin/messages/message.ts';
+import { defineOperation } from '../plugin/operations/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import type { Consent, Consents } from './consents.ts';
 

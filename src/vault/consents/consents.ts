@@ -19,7 +19,7 @@ import {
   StrongroomError,
 } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
-import type { GuardedAction, Permit, Quorum, Terms } from '../plugin/guarded-action.ts';
+import type { GuardedAction, Permit, Quorum, Terms } from '../plugin/operations/guarded-action.ts';
 import type { Caller } from '../records/caller.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import {

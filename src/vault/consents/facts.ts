@@ -1,6 +1,6 @@
 import { invalidRequest, type Payload } from '../../lib/index.ts';
-import type { GuardedAction } from '../plugin/guarded-action.ts';
-import type { MessageSpec } from '../plugin/operation.ts';
+import type { GuardedAction } from '../plugin/operations/guarded-action.ts';
+import type { MessageSpec } from '../plugin/operations/operation.ts';
 
 const FACTS_CHARS_MAX = 128 * 1024;
 /** A ceremony's transcript grows while it waits, and decides nothing under dual control. */

@@ -2,7 +2,7 @@ import type { Barrier, Uuid } from '../../barrier/index.ts';
 import type { Cancellation, StateAge } from '../../lib/index.ts';
 import type { RegionLink } from '../../replication/regions/index.ts';
 import type { Store, Transaction, TransactionResult } from '../../store/index.ts';
-import type { DeliveryListener } from '../plugin/delivering.ts';
+import type { DeliveryListener } from '../plugin/hooks/delivering.ts';
 import type { Consistency, VaultRequest, VaultResponse } from './vault.ts';
 
 export interface UnconfirmedRegion {

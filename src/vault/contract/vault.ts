@@ -3,8 +3,8 @@ import type {
   Admitted,
   RequestedConsistency as Consistency,
 } from '../../replication/regions/index.ts';
-import type { NeededRule } from '../plugin/needed-rule.ts';
-import type { OperationFace } from '../plugin/operation.ts';
+import type { NeededRule } from '../plugin/operations/needed-rule.ts';
+import type { OperationFace } from '../plugin/operations/operation.ts';
 import type { SecretEvent } from '../plugin/plugin.ts';
 import type { Capability, Factor } from '../policy/policy-rule.ts';
 import type { Caller } from '../records/caller.ts';

@@ -1,6 +1,6 @@
 import type { Payload } from '../../lib/index.ts';
 import type { VaultRequest, VaultResponse } from '../contract/vault.ts';
-import type { CallContext } from '../plugin/contexts.ts';
+import type { CallContext } from '../plugin/operations/contexts.ts';
 
 /** The other nodes, for data that only they have. */
 export interface OtherNodes {

@@ -2,8 +2,8 @@
 
 import { hex } from '../../lib/index.ts';
 import type { GoingBack } from '../going-back/going-back.ts';
-import type { KeyRule, RecordPair } from '../plugin/in-restore.ts';
-import { fingerprintsOf, firstName } from '../plugin/restore-rules.ts';
+import type { KeyRule, RecordPair } from '../plugin/records/in-restore.ts';
+import { fingerprintsOf, firstName } from '../plugin/records/restore-rules.ts';
 import { addDeletedItem, readItem, waitingItem } from '../records/deleted-item.ts';
 import { decodeRecord } from '../records/record-areas.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';

@@ -3,7 +3,7 @@ import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { GoingBack } from '../going-back/going-back.ts';
 import type { LeaseDeps } from '../leases/lease-deps.ts';
 import type { NamespaceDeletion } from '../namespaces/namespace-deletion.ts';
-import type { DutyContext } from '../plugin/duty-context.ts';
+import type { DutyContext } from '../plugin/hooks/duty-context.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';

@@ -1,7 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
 import { namedMount, policyPaths } from '../mounts/mount-path.ts';
-import type { ReadContext } from '../plugin/contexts.ts';
+import type { ReadContext } from '../plugin/operations/contexts.ts';
 import { type DeletedItem, itemArea, waitingItem } from '../records/deleted-item.ts';
 import { decodeRecord } from '../records/record-areas.ts';
 import type { StorageView } from '../storage/storage.ts';

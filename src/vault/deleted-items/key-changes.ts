@@ -1,7 +1,7 @@
 import { pathIn } from '../going-back/difference.ts';
 import { isOfMounts } from '../mounts/record-kinds.ts';
-import type { KeyRule, RecordAddress } from '../plugin/in-restore.ts';
-import { fingerprintsOf } from '../plugin/restore-rules.ts';
+import type { KeyRule, RecordAddress } from '../plugin/records/in-restore.ts';
+import { fingerprintsOf } from '../plugin/records/restore-rules.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { CheckedTransaction, Touched } from '../storage/commit-check.ts';
 import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';

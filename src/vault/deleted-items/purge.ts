@@ -3,7 +3,7 @@ import { fromHex } from '../../lib/index.ts';
 import { AT_ONCE_MS } from '../background-jobs/due-records.ts';
 import { mountOfId } from '../mounts/mount-at.ts';
 import { eraseMount } from '../mounts/unmount.ts';
-import type { EndedContext } from '../plugin/duty-context.ts';
+import type { EndedContext } from '../plugin/hooks/duty-context.ts';
 import { type DeletedItem, dropDeletedItem, putItem, readItem } from '../records/deleted-item.ts';
 import { resumePostponed } from '../records/hold.ts';
 import { mountRef } from '../records/mount-record.ts';

@@ -1,7 +1,7 @@
 /** The records of deleted keys stay in their own mount, so those of a seal-wrapped mount stay seal-wrapped. */
 import type { Uuid } from '../../barrier/index.ts';
 import { fromHex } from '../../lib/index.ts';
-import type { RecordAddress } from '../plugin/in-restore.ts';
+import type { RecordAddress } from '../plugin/records/in-restore.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord } from '../records/record-areas.ts';

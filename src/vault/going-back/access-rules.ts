@@ -7,7 +7,7 @@ import {
   effectiveRule,
 } from '../../replication/regions/index.ts';
 import { leaveTokens } from '../mounts/unmount.ts';
-import type { Change, RecordPair, RestoreRule } from '../plugin/in-restore.ts';
+import type { Change, RecordPair, RestoreRule } from '../plugin/records/in-restore.ts';
 import {
   copyChange,
   decodePair,
@@ -15,7 +15,7 @@ import {
   isDenying,
   type Label,
   namespaceOf,
-} from '../plugin/restore-rules.ts';
+} from '../plugin/records/restore-rules.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import { type MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';

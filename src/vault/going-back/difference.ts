@@ -1,7 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
-import type { DutyContext } from '../plugin/duty-context.ts';
-import type { Described, Meaning } from '../plugin/in-restore.ts';
-import type { RecordsDeliveries } from '../plugin/outlet.ts';
+import type { DutyContext } from '../plugin/hooks/duty-context.ts';
+import type { RecordsDeliveries } from '../plugin/hooks/outlet.ts';
+import type { Described, Meaning } from '../plugin/records/in-restore.ts';
 import type { MountRef } from '../records/mount-record.ts';
 
 /** `unreadable`: records that could not be compared, so anything may be in them. */

@@ -6,9 +6,9 @@
  */
 import { hex } from '../../lib/index.ts';
 import { leaveTokens } from '../mounts/unmount.ts';
-import { type MountState, rulesOf } from '../plugin/in-restore.ts';
 import type { Plugin } from '../plugin/plugin.ts';
-import { fingerprintsOf } from '../plugin/restore-rules.ts';
+import { type MountState, rulesOf } from '../plugin/records/in-restore.ts';
+import { fingerprintsOf } from '../plugin/records/restore-rules.ts';
 import { addDeletedItem, type DeletedItem, itemArea, itemPath } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { MountRecord, MountRef } from '../records/mount-record.ts';

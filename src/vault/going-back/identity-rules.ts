@@ -31,7 +31,12 @@ import {
   isOfAlias,
   type MergedEntity,
 } from '../identity/identity-records.ts';
-import type { CarryContext, MountState, RecordPair, RestoreRule } from '../plugin/in-restore.ts';
+import type {
+  CarryContext,
+  MountState,
+  RecordPair,
+  RestoreRule,
+} from '../plugin/records/in-restore.ts';
 import {
   copyChange,
   decodePair,
@@ -40,7 +45,7 @@ import {
   isDenying,
   type Label,
   namespaceOf,
-} from '../plugin/restore-rules.ts';
+} from '../plugin/records/restore-rules.ts';
 
 const ENTITY: Label = ['entity', 'identity/entity/name/{name}'];
 const GROUP: Label = ['group', 'identity/group/name/{name}'];

@@ -1,8 +1,8 @@
 /** The rules for quotas and the tuning of mounts. A limit that was lowered stays so, and one that was raised goes back. */
 import { isDeepStrictEqual } from 'node:util';
 import { lifeTimesOf } from '../mounts/life-times.ts';
-import type { Change, RecordPair, RestoreRule } from '../plugin/in-restore.ts';
-import { decodePair, describeChange } from '../plugin/restore-rules.ts';
+import type { Change, RecordPair, RestoreRule } from '../plugin/records/in-restore.ts';
+import { decodePair, describeChange } from '../plugin/records/restore-rules.ts';
 import type { MountRecord, MountTuning } from '../records/mount-record.ts';
 import {
   defaultLeaseQuotas,

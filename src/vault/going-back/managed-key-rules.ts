@@ -5,14 +5,14 @@ import {
   readKeyById,
   writeKeyById,
 } from '../managed-keys/key-record.ts';
-import type { CarryContext, InRestore, RecordPair } from '../plugin/in-restore.ts';
+import type { CarryContext, InRestore, RecordPair } from '../plugin/records/in-restore.ts';
 import {
   decodePair,
   describeChange,
   type Label,
   namedKeyRule,
   namespaceOf,
-} from '../plugin/restore-rules.ts';
+} from '../plugin/records/restore-rules.ts';
 import { systemKind } from '../records/record-areas.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 

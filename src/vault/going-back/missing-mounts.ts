@@ -1,5 +1,5 @@
 import { fromHex, hex, invariant, StrongroomError } from '../../lib/index.ts';
-import { firstName } from '../plugin/restore-rules.ts';
+import { firstName } from '../plugin/records/restore-rules.ts';
 import { addDeletedItem } from '../records/deleted-item.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';

@@ -1,4 +1,5 @@
 import { equalBytes, hasCode, StrongroomError } from '../../lib/index.ts';
+import type { RecordKind } from '../plugin/plugin.ts';
 import {
   type CarryContext,
   type Change,
@@ -7,9 +8,8 @@ import {
   type RecordAddress,
   type RecordPair,
   rulesOf,
-} from '../plugin/in-restore.ts';
-import type { RecordKind } from '../plugin/plugin.ts';
-import { fingerprintsOf } from '../plugin/restore-rules.ts';
+} from '../plugin/records/in-restore.ts';
+import { fingerprintsOf } from '../plugin/records/restore-rules.ts';
 import { encodeRecord } from '../records/record-areas.ts';
 import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';

@@ -2,8 +2,8 @@
 
 import { identityKind } from '../identity/identity-records.ts';
 import { issuerPath } from '../identity/oauth-profiles.ts';
-import type { InRestore } from '../plugin/in-restore.ts';
-import { grantRule, latestRule } from '../plugin/restore-rules.ts';
+import type { InRestore } from '../plugin/records/in-restore.ts';
+import { grantRule, latestRule } from '../plugin/records/restore-rules.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { OAuthProfile } from '../records/oauth-profile.ts';
 import { systemKind } from '../records/record-areas.ts';

@@ -1,4 +1,4 @@
-import { type MessageOf, message } from '../plugin/message.ts';
+import { type MessageOf, message } from '../plugin/messages/message.ts';
 
 /** The titles of a report's groups, the worst first: if the change is lost, and if it is carried forward. */
 const TITLES = {

@@ -1,7 +1,7 @@
 import { isSealWrapped, sealedRange, type Uuid } from '../../barrier/index.ts';
 import { type Cancellation, fromHex, hasCode, hex, StrongroomError } from '../../lib/index.ts';
-import { rulesOf } from '../plugin/in-restore.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
+import { rulesOf } from '../plugin/records/in-restore.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Uuid } from '../../barrier/index.ts';
 import { newUuid, type Random, StrongroomError } from '../../lib/index.ts';
-import type { LoginAlias } from '../plugin/token-grant.ts';
-import { wrongCredentials } from '../plugin/wrong-credentials.ts';
+import type { LoginAlias } from '../plugin/logins/token-grant.ts';
+import { wrongCredentials } from '../plugin/logins/wrong-credentials.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import {

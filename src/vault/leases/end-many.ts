@@ -1,6 +1,6 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
-import type { LeaseContext } from '../plugin/lease-kind.ts';
+import type { LeaseContext } from '../plugin/hooks/lease-kind.ts';
 import { isHeld } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { issuerId } from '../records/mount-record.ts';

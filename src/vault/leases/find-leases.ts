@@ -1,7 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import { leftMounts } from '../mounts/left-mounts.ts';
-import { authMountPath } from '../plugin/path-template.ts';
+import { authMountPath } from '../plugin/operations/path-template.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';

@@ -2,8 +2,8 @@ import { fromHex, hex, invalidRequest, randomLetters, StrongroomError } from '..
 import { notMounted } from '../mounts/mount-table.ts';
 import { lifeTimes } from '../mounts/tuning.ts';
 import { notFound as namespaceNotFound } from '../namespaces/namespace-registry.ts';
-import type { ProcedureContext } from '../plugin/contexts.ts';
-import type { IssuedLease, LeaseGrant } from '../plugin/lease-kind.ts';
+import type { IssuedLease, LeaseGrant } from '../plugin/hooks/lease-kind.ts';
+import type { ProcedureContext } from '../plugin/operations/contexts.ts';
 import type { Caller } from '../records/caller.ts';
 import type { LeaseRecord } from '../records/lease-record.ts';
 import type { MountRecord, MountRef } from '../records/mount-record.ts';

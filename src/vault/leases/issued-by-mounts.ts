@@ -1,5 +1,5 @@
 import { hasLeases, type IssuedByMounts } from '../mounts/unmount.ts';
-import { asDuty } from '../plugin/duty-context.ts';
+import { asDuty } from '../plugin/hooks/duty-context.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { notEnded, revokeWherePossible } from './end-many.ts';
 import { rangesBelow } from './find-leases.ts';

@@ -1,6 +1,6 @@
 import { backoffMs, hasCode, hex, StrongroomError } from '../../lib/index.ts';
 import type { LeaseDeferral } from '../../replication/regions/index.ts';
-import type { LeaseContext, LeaseKind } from '../plugin/lease-kind.ts';
+import type { LeaseContext, LeaseKind } from '../plugin/hooks/lease-kind.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { isHeld, requireNotHeld } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';

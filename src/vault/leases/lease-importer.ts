@@ -1,7 +1,7 @@
 import { hex } from '../../lib/index.ts';
 import { lifeTimesOf } from '../mounts/life-times.ts';
-import type { ImportContext, Importer } from '../plugin/importer.ts';
-import type { IssuedLease, LeaseKind } from '../plugin/lease-kind.ts';
+import type { ImportContext, Importer } from '../plugin/hooks/importer.ts';
+import type { IssuedLease, LeaseKind } from '../plugin/hooks/lease-kind.ts';
 import type { LeaseRecord } from '../records/lease-record.ts';
 import { pathSegments } from '../storage/paths.ts';
 import { importedToken, type TokenName } from '../tokens/token-importer.ts';

@@ -1,6 +1,6 @@
 import { fromHex, rethrowUnless } from '../../lib/index.ts';
-import type { RestoreRule } from '../plugin/in-restore.ts';
-import { copyChange, decodePair } from '../plugin/restore-rules.ts';
+import type { RestoreRule } from '../plugin/records/in-restore.ts';
+import { copyChange, decodePair } from '../plugin/records/restore-rules.ts';
 import type { LeaseRecord } from '../records/lease-record.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import { decodeRecord, systemKind } from '../records/record-areas.ts';

@@ -1,5 +1,10 @@
-import { anyOrder, moreField, revision, sensitivePageFields } from '../plugin/common-fields.ts';
-import { message } from '../plugin/message.ts';
+import {
+  anyOrder,
+  moreField,
+  revision,
+  sensitivePageFields,
+} from '../plugin/messages/common-fields.ts';
+import { message } from '../plugin/messages/message.ts';
 
 const leaseId = {
   type: 'string',

@@ -1,7 +1,7 @@
 import type { Timer } from '../../lib/index.ts';
 import type { LeftTokens } from '../mounts/unmount.ts';
-import { defineOperation, type Operation } from '../plugin/define-operation.ts';
-import type { DutyContext } from '../plugin/duty-context.ts';
+import type { DutyContext } from '../plugin/hooks/duty-context.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import type { Duty, Plugin } from '../plugin/plugin.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';

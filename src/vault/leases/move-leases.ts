@@ -1,7 +1,7 @@
 import { hex } from '../../lib/index.ts';
 import { putLeftMount, readLeftMount } from '../mounts/left-mounts.ts';
 import type { LeftTo } from '../mounts/unmount.ts';
-import type { LeaseContext } from '../plugin/lease-kind.ts';
+import type { LeaseContext } from '../plugin/hooks/lease-kind.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';

@@ -1,8 +1,8 @@
 import { hasCode } from '../../lib/index.ts';
-import { revision } from '../plugin/common-fields.ts';
-import type { ProcedureContext } from '../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../plugin/define-operation.ts';
-import { message } from '../plugin/message.ts';
+import { revision } from '../plugin/messages/common-fields.ts';
+import { message } from '../plugin/messages/message.ts';
+import type { ProcedureContext } from '../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import { requireNotHeld } from '../records/hold.ts';
 import { DAMAGED } from '../storage/damaged.ts';
 import type { StorageTransaction } from '../storage/storage.ts';

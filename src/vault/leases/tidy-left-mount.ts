@@ -1,7 +1,7 @@
 import { fromHex, StrongroomError } from '../../lib/index.ts';
 import { findLeftMount, putLeftMount, readLeftMount } from '../mounts/left-mounts.ts';
 import { hasLeases } from '../mounts/unmount.ts';
-import type { DutyContext } from '../plugin/duty-context.ts';
+import type { DutyContext } from '../plugin/hooks/duty-context.ts';
 import { waitingItem } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { systemArea, systemKind } from '../records/record-areas.ts';

@@ -1,5 +1,5 @@
 import type { Clock } from '../../lib/index.ts';
-import type { DutyContext } from '../plugin/duty-context.ts';
+import type { DutyContext } from '../plugin/hooks/duty-context.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { LeaseEnder } from './lease-ender.ts';

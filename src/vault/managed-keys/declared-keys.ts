@@ -1,4 +1,4 @@
-import type { DeclaredKeys } from '../plugin/declared-keys.ts';
+import type { DeclaredKeys } from '../plugin/hooks/declared-keys.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import type { StorageView } from '../storage/storage.ts';
 import { type KeyByIdRecord, readKeyById, readNamedKey } from './key-record.ts';

@@ -1,6 +1,6 @@
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
 import { rootNamespace } from '../namespaces/namespace-registry.ts';
-import type { WriteContext } from '../plugin/contexts.ts';
+import type { WriteContext } from '../plugin/operations/contexts.ts';
 import type { ManagedKey } from '../records/managed-key.ts';
 import type { ManagedKeys } from '../records/managed-keys.ts';
 import type { MountRef } from '../records/mount-record.ts';

@@ -1,6 +1,6 @@
 import { isSealWrapped, newMountId, type Uuid } from '../../barrier/index.ts';
 import { hasCode, hex, StrongroomError } from '../../lib/index.ts';
-import type { ProcedureContext } from '../plugin/contexts.ts';
+import type { ProcedureContext } from '../plugin/operations/contexts.ts';
 import type { Plugin, Successor } from '../plugin/plugin.ts';
 import { moveRule } from '../records/consistency-record.ts';
 import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';

@@ -1,7 +1,7 @@
-import { revision, textList, warnings } from '../plugin/common-fields.ts';
-import { defaultHttpName } from '../plugin/http-names.ts';
-import { message } from '../plugin/message.ts';
-import type { MessageSpec } from '../plugin/operation.ts';
+import { revision, textList, warnings } from '../plugin/messages/common-fields.ts';
+import { defaultHttpName } from '../plugin/messages/http-names.ts';
+import { message } from '../plugin/messages/message.ts';
+import type { MessageSpec } from '../plugin/operations/operation.ts';
 import { TOKEN_LIFE_MAX_MS } from '../records/token-record.ts';
 
 const path = {

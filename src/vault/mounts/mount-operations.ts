@@ -1,5 +1,5 @@
 import type { VaultBackend } from '../contract/vault-backend.ts';
-import { defineOperation, type Operation } from '../plugin/define-operation.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { addMount } from './add-mount.ts';
 import * as messages from './mount-messages.ts';

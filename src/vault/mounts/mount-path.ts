@@ -1,6 +1,6 @@
 import { isSealWrapped, type Uuid } from '../../barrier/index.ts';
 import { fromHex, StrongroomError } from '../../lib/index.ts';
-import { authMountPath } from '../plugin/path-template.ts';
+import { authMountPath } from '../plugin/operations/path-template.ts';
 import { accessorOf, type MountRecord } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { pathSegments } from '../storage/paths.ts';

@@ -1,7 +1,7 @@
 import { hasCode, type Payload } from '../../lib/index.ts';
-import type { Operation } from '../plugin/define-operation.ts';
-import { absent } from '../plugin/message.ts';
-import { templatesOf } from '../plugin/path-template.ts';
+import { absent } from '../plugin/messages/message.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
+import { templatesOf } from '../plugin/operations/path-template.ts';
 import type { PathUse } from '../policy/capabilities-at.ts';
 import { type Capability, folderPath, isOfFolder } from '../policy/policy-rule.ts';
 import type { MountRef } from '../records/mount-record.ts';

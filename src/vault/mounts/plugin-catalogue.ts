@@ -1,8 +1,8 @@
 import { invalidRequest } from '../../lib/index.ts';
-import { revision } from '../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../plugin/define-operation.ts';
-import type { ExternalCatalogue } from '../plugin/external-catalogue.ts';
-import { message } from '../plugin/message.ts';
+import type { ExternalCatalogue } from '../plugin/hooks/external-catalogue.ts';
+import { revision } from '../plugin/messages/common-fields.ts';
+import { message } from '../plugin/messages/message.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import type { StorageView } from '../storage/storage.ts';
 import type { Mountable } from './mount-path.ts';

@@ -1,5 +1,5 @@
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
-import { defineOperation, type Operation } from '../plugin/define-operation.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { pathSegments } from '../storage/paths.ts';

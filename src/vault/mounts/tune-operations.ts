@@ -1,7 +1,7 @@
 import { invalidRequest } from '../../lib/index.ts';
-import { revision } from '../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../plugin/define-operation.ts';
-import { authMountPath } from '../plugin/path-template.ts';
+import { revision } from '../plugin/messages/common-fields.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
+import { authMountPath } from '../plugin/operations/path-template.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';

@@ -1,9 +1,9 @@
 import type { Uuid } from '../../barrier/index.ts';
 import type { Payload } from '../../lib/index.ts';
 import { dropGroupAliasesAt, retainedAliases } from '../identity/drop-group.ts';
-import type { ProcedureContext } from '../plugin/contexts.ts';
-import { rulesOf } from '../plugin/in-restore.ts';
+import type { ProcedureContext } from '../plugin/operations/contexts.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import { rulesOf } from '../plugin/records/in-restore.ts';
 import { moveRule } from '../records/consistency-record.ts';
 import { type DeletionKeeper, itemArea } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';

@@ -1,9 +1,9 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
 import { changeResponse } from '../mounts/mount-messages.ts';
-import { revision } from '../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../plugin/define-operation.ts';
-import type { MessageSpec } from '../plugin/operation.ts';
+import { revision } from '../plugin/messages/common-fields.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../plugin/operations/operation.ts';
 import type { NamespaceRecord, NamespaceRef } from '../records/namespace-record.ts';
 import { encodeRecord } from '../records/record-areas.ts';
 import { namespaceSegments } from '../storage/paths.ts';

@@ -14,10 +14,10 @@ import {
   PAGE_LIMIT_MAX,
   pageOf,
   revision,
-} from '../plugin/common-fields.ts';
-import type { ProcedureContext } from '../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../plugin/define-operation.ts';
-import type { MessageSpec } from '../plugin/operation.ts';
+} from '../plugin/messages/common-fields.ts';
+import type { ProcedureContext } from '../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../plugin/operations/operation.ts';
 import { putDefaultPolicy } from '../policy-store/default-policy.ts';
 import type { DeletionKeeper } from '../records/deleted-item.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';

@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../lib/index.ts';
-import { asFolder, revision } from '../plugin/common-fields.ts';
-import { message } from '../plugin/message.ts';
+import { asFolder, revision } from '../plugin/messages/common-fields.ts';
+import { message } from '../plugin/messages/message.ts';
 import type { NamespaceRecord, NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import { checkName, namespaceSegments, pathSegments } from '../storage/paths.ts';

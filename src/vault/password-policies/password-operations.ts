@@ -1,9 +1,9 @@
 import { invalidRequest, type Random, RecentCache } from '../../lib/index.ts';
-import { revision } from '../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../plugin/define-operation.ts';
-import { message } from '../plugin/message.ts';
-import { NamedRecords } from '../plugin/named-records.ts';
-import { eachAlone, type ReadIn } from '../plugin/record-store.ts';
+import { revision } from '../plugin/messages/common-fields.ts';
+import { message } from '../plugin/messages/message.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
+import { eachAlone, type ReadIn } from '../plugin/records/record-store.ts';
+import { NamedRecords } from '../plugin/settings/named-records.ts';
 import { systemArea, systemKind } from '../records/record-areas.ts';
 import { generatePassword, type PasswordPolicy, parsePasswordPolicy } from './password-policy.ts';
 

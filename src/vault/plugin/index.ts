@@ -1,13 +1,18 @@
-export { PAGE_LIMIT_MAX, warnings } from './common-fields.ts';
 export type {
   AnsweredRequest,
   DeliveredVersion,
   DeliveryListener,
   Recipient,
-} from './delivering.ts';
-export type { DutyContext } from './duty-context.ts';
-export type { KnownExternal } from './external-catalogue.ts';
-export type { ValuesInForce } from './in-force.ts';
-export type { Ending } from './inventoried.ts';
-export type { Searching } from './searching.ts';
-export { type FoundName, type Passing, type Seen, VisibleNames } from './visible-names.ts';
+} from './hooks/delivering.ts';
+export type { DutyContext } from './hooks/duty-context.ts';
+export type { KnownExternal } from './hooks/external-catalogue.ts';
+export type { ValuesInForce } from './hooks/in-force.ts';
+export type { Ending } from './hooks/inventoried.ts';
+export type { Searching } from './hooks/searching.ts';
+export { PAGE_LIMIT_MAX, warnings } from './messages/common-fields.ts';
+export {
+  type FoundName,
+  type Passing,
+  type Seen,
+  VisibleNames,
+} from './operations/visible-names.ts';

@@ -7,9 +7,9 @@
 import { hash } from 'node:crypto';
 import type { Uuid } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
-import type { WriteContext } from '../plugin/contexts.ts';
+import type { WriteContext } from '../plugin/operations/contexts.ts';
 import type { RecordKind } from '../plugin/plugin.ts';
-import type { ReadIn } from '../plugin/record-store.ts';
+import type { ReadIn } from '../plugin/records/record-store.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';

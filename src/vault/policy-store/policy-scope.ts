@@ -1,5 +1,5 @@
-import type { Operation } from '../plugin/define-operation.ts';
-import { templatesOf } from '../plugin/path-template.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
+import { templatesOf } from '../plugin/operations/path-template.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';

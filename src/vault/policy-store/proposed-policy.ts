@@ -1,4 +1,4 @@
-import type { ReadContext } from '../plugin/contexts.ts';
+import type { ReadContext } from '../plugin/operations/contexts.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import { unstoredPolicy } from './default-policy.ts';

@@ -1,9 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import type { Operation } from '../plugin/define-operation.ts';
-import type { FieldSpec } from '../plugin/operation.ts';
-import { policyName } from '../plugin/request-parameters.ts';
-import { rollbackWarnings } from '../plugin/rollback-warnings.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
+import type { FieldSpec } from '../plugin/operations/operation.ts';
+import { policyName } from '../plugin/operations/request-parameters.ts';
+import { rollbackWarnings } from '../plugin/operations/rollback-warnings.ts';
 import { isLimited } from '../policy/acl.ts';
 import { everyCapability, type PolicyRule, type RuleRelease } from '../policy/policy-rule.ts';
 import { hasLimits, limitsOf } from '../policy/rule-limits.ts';

@@ -1,4 +1,4 @@
-import type { Operation } from '../plugin/define-operation.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 
 /** The path of an operation, and the capabilities that it needs there. */
 export interface PolicyRoute {

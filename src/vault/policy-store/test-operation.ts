@@ -1,6 +1,6 @@
-import { revision } from '../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../plugin/define-operation.ts';
-import { message } from '../plugin/message.ts';
+import { revision } from '../plugin/messages/common-fields.ts';
+import { message } from '../plugin/messages/message.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import { parsePolicy } from '../policy/parse-policy.ts';
 import { reportedCapabilities } from '../policy/policy-rule.ts';
 import { testPolicy } from '../policy/test-policy.ts';

@@ -1,7 +1,7 @@
 import { equalBytes, hasCode, hex, type StrongroomError } from '../../lib/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 import { pluginError } from '../plugin/plugin-errors.ts';
 import type { LeaseQuota } from '../records/quota-record.ts';
 import { systemKind } from '../records/record-areas.ts';

@@ -1,6 +1,6 @@
-import type { Operation } from '../plugin/define-operation.ts';
-import { NamedRecords } from '../plugin/named-records.ts';
-import { allTogether } from '../plugin/record-store.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
+import { allTogether } from '../plugin/records/record-store.ts';
+import { NamedRecords } from '../plugin/settings/named-records.ts';
 import { defaultLeaseQuotas, type LeaseQuota } from '../records/quota-record.ts';
 import * as messages from './quota-messages.ts';
 import { resolveQuotaPath } from './quota-path.ts';

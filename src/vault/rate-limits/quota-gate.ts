@@ -4,7 +4,7 @@ import type { VaultRequest } from '../contract/vault.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import {
   defaultLeaseQuotas,

@@ -1,7 +1,7 @@
 import type { Payload } from '../../lib/index.ts';
-import { revision } from '../plugin/common-fields.ts';
-import { message } from '../plugin/message.ts';
-import type { MessageSpec } from '../plugin/operation.ts';
+import { revision } from '../plugin/messages/common-fields.ts';
+import { message } from '../plugin/messages/message.ts';
+import type { MessageSpec } from '../plugin/operations/operation.ts';
 
 const name = { type: 'string', max: 128, about: 'The quota' } as const;
 const scope = {

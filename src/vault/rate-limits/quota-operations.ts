@@ -1,8 +1,8 @@
 import { isIP } from 'node:net';
-import { defineOperation, type Operation } from '../plugin/define-operation.ts';
-import type { MessageOf } from '../plugin/message.ts';
-import { NamedRecords } from '../plugin/named-records.ts';
-import { allTogether } from '../plugin/record-store.ts';
+import type { MessageOf } from '../plugin/messages/message.ts';
+import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
+import { allTogether } from '../plugin/records/record-store.ts';
+import { NamedRecords } from '../plugin/settings/named-records.ts';
 import { type Grouping, groupings, type RateQuota } from '../records/quota-record.ts';
 import type { StorageView } from '../storage/storage.ts';
 import { leaseQuotaOperations } from './lease-quota-operations.ts';

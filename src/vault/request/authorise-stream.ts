@@ -2,7 +2,7 @@ import { hasCode, invalidRequest, type Payload, StrongroomError } from '../../li
 import type { VaultRequest } from '../contract/vault.ts';
 import { requireHere } from '../namespaces/moved-namespaces.ts';
 import { notFound, requireUnlocked } from '../namespaces/namespace-registry.ts';
-import { checkMessage } from '../plugin/message.ts';
+import { checkMessage } from '../plugin/messages/message.ts';
 import type { Caller } from '../records/caller.ts';
 import { TransactionRunner } from '../storage/transaction-runner.ts';
 import { requireAddress } from '../tokens/authenticator.ts';

@@ -1,8 +1,8 @@
 import type { Payload, StrongroomError } from '../../lib/index.ts';
 import type { ApprovedRun } from '../contract/vault.ts';
 import { relativePath } from '../namespaces/namespace-registry.ts';
-import { neededCapability, type Operation } from '../plugin/define-operation.ts';
-import type { OtherPaths } from '../plugin/other-paths.ts';
+import { neededCapability, type Operation } from '../plugin/operations/define-operation.ts';
+import type { OtherPaths } from '../plugin/operations/other-paths.ts';
 import type { AclQuestion } from '../policy/acl.ts';
 import { folderPath, isOfFolder } from '../policy/policy-rule.ts';
 import { refusedQuestion } from '../policy/refused-question.ts';

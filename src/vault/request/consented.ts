@@ -1,7 +1,7 @@
 import { invariant, type Payload } from '../../lib/index.ts';
 import { withRequest } from '../consents/facts.ts';
 import type { VaultRequest } from '../contract/vault.ts';
-import type { GuardedAction, Permit } from '../plugin/guarded-action.ts';
+import type { GuardedAction, Permit } from '../plugin/operations/guarded-action.ts';
 import { endOf, type StreamEnd } from './authorise-stream.ts';
 import { HandlerContext } from './handler-context.ts';
 import type { RequestDeps } from './request-deps.ts';

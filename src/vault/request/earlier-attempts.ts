@@ -7,7 +7,7 @@ import {
   uncertainCode,
 } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 
 const REQUESTS_MAX = 20_000;
 

@@ -12,7 +12,7 @@ import type { Consistency, VaultRequest } from '../contract/vault.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 import { consistencySetting } from '../records/consistency-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { RecordCache } from '../storage/record-cache.ts';

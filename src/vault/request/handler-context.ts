@@ -3,7 +3,7 @@ import type { Logger } from '../../lib/telemetry/index.ts';
 import { leaseDeferralMsMax } from '../../replication/regions/index.ts';
 import { notMounted } from '../mounts/mount-table.ts';
 import { requireUnlocked } from '../namespaces/namespace-registry.ts';
-import type { SecretGuard } from '../plugin/secret-guard.ts';
+import type { SecretGuard } from '../plugin/operations/secret-guard.ts';
 import type { Caller } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';

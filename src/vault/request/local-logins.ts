@@ -3,7 +3,7 @@ import { hex, type Payload, RecentCache, StrongroomError } from '../../lib/index
 import { type Admitted, PROVEN } from '../../replication/regions/index.ts';
 import { lockoutOf } from '../core-operations/lockout/lockout-rule.ts';
 import { OutageLockout } from '../core-operations/lockout/outage-lockout.ts';
-import { failedCheck } from '../plugin/wrong-credentials.ts';
+import { failedCheck } from '../plugin/logins/wrong-credentials.ts';
 import type { LoginGuard } from '../rate-limits/login-guard.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { TokenRecord } from '../records/token-record.ts';

@@ -1,5 +1,5 @@
 import { hasCode, type Payload } from '../../lib/index.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 import { TransactionRunner } from '../storage/transaction-runner.ts';
 import { type CallerCheck, FOR_LEADER } from './caller-check.ts';
 import { requireFinal } from './recheck.ts';

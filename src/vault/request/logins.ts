@@ -9,7 +9,7 @@ import type { Counter } from '../../lib/telemetry/index.ts';
 import { Lockout } from '../core-operations/lockout/lockout.ts';
 import { lockoutOf } from '../core-operations/lockout/lockout-rule.ts';
 import { requireUnlocked } from '../namespaces/namespace-registry.ts';
-import { failedCheck, refusedLogin, wrongCredentials } from '../plugin/wrong-credentials.ts';
+import { failedCheck, refusedLogin, wrongCredentials } from '../plugin/logins/wrong-credentials.ts';
 import { LoginGuard } from '../rate-limits/login-guard.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';

@@ -3,7 +3,7 @@ import type { Vault } from '../contract/vault.ts';
 import { auditedHeadersOf } from '../core-operations/audit-api/header-record.ts';
 import { WrappingKey } from '../core-operations/wrapping/wrapping-key.ts';
 import { resolvePath } from '../namespaces/namespace-in-path.ts';
-import { neededRule } from '../plugin/needed-rule.ts';
+import { neededRule } from '../plugin/operations/needed-rule.ts';
 import { UNREADABLE, unlessUnreadable } from '../storage/unreadable.ts';
 import type { RequestDeps } from './request-deps.ts';
 

@@ -1,7 +1,7 @@
 import { hasCode, invariant, type Payload } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
-import type { CallContext } from '../plugin/contexts.ts';
-import { neededCapability, type Operation } from '../plugin/define-operation.ts';
+import type { CallContext } from '../plugin/operations/contexts.ts';
+import { neededCapability, type Operation } from '../plugin/operations/define-operation.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { type ResolvedRequest, withRevision } from './resolved-request.ts';
 

@@ -1,7 +1,7 @@
 import type { Payload } from '../../lib/index.ts';
-import type { ReadContext } from '../plugin/contexts.ts';
-import type { Operation } from '../plugin/define-operation.ts';
-import { type BoundRun, NEEDS_WRITE } from '../plugin/operation-run.ts';
+import type { ReadContext } from '../plugin/operations/contexts.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
+import { type BoundRun, NEEDS_WRITE } from '../plugin/operations/operation-run.ts';
 import type { AclQuestion } from '../policy/acl.ts';
 import { listFilter, type NameFilter, readableFields } from '../policy/response-part.ts';
 import type { Caller } from '../records/caller.ts';

@@ -7,7 +7,7 @@
  */
 import { timingSafeEqual } from 'node:crypto';
 import { hex, StrongroomError } from '../../lib/index.ts';
-import { PORT_MARK } from '../plugin/port-client.ts';
+import { PORT_MARK } from '../plugin/operations/port-client.ts';
 import { Acl } from '../policy/acl.ts';
 import type { Caller } from '../records/caller.ts';
 import { type TokenRecord, unstored } from '../records/token-record.ts';

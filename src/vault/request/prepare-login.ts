@@ -1,7 +1,7 @@
 import { hasCode, mayBeApplied, type StrongroomError } from '../../lib/index.ts';
 import { isUnproven } from '../../replication/regions/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { Logins } from './logins.ts';
 import { forwardToLeader, type RequestDeps, type RunRequest } from './request-deps.ts';
 import { resolveRequest } from './resolve-request.ts';

@@ -1,5 +1,5 @@
 import type { Consistency, VaultRequest } from '../contract/vault.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 import { FOR_LEADER } from './caller-check.ts';
 import { holdDuringJump } from './hold-during-jump.ts';
 import { prepareLocalWrite } from './local-writes.ts';

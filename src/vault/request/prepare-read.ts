@@ -1,8 +1,8 @@
 import { hasCode, type Payload } from '../../lib/index.ts';
 import type { Consistency } from '../contract/vault.ts';
-import type { Operation } from '../plugin/define-operation.ts';
-import { type BoundRun, NEEDS_WRITE } from '../plugin/operation-run.ts';
-import { writingRead } from '../plugin/writing-read.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
+import { type BoundRun, NEEDS_WRITE } from '../plugin/operations/operation-run.ts';
+import { writingRead } from '../plugin/operations/writing-read.ts';
 import { throwIfAborted } from '../storage/transaction-runner.ts';
 import type { ResponseBudget } from './backpressure/response-budget.ts';
 import { type CallerCheck, FOR_LEADER } from './caller-check.ts';

@@ -1,7 +1,7 @@
 import { type Clock, equalBytes, SharedLimit, StrongroomError } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
-import type { MountView, ProofContext } from '../plugin/proof.ts';
+import type { MountView, ProofContext } from '../plugin/logins/proof.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';

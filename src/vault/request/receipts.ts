@@ -14,8 +14,8 @@ import {
   StrongroomError,
   utf8Bytes,
 } from '../../lib/index.ts';
-import { absent } from '../plugin/message.ts';
-import type { FieldSpec, MessageSpec, OperationFace } from '../plugin/operation.ts';
+import { absent } from '../plugin/messages/message.ts';
+import type { FieldSpec, MessageSpec, OperationFace } from '../plugin/operations/operation.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';

@@ -1,5 +1,5 @@
 import { invariant, type Payload } from '../../lib/index.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 import type {
   GrantedCase,
   ListedNames,
@@ -7,7 +7,7 @@ import type {
   SecretAccess,
   SecretGuard,
   SecretRef,
-} from '../plugin/secret-guard.ts';
+} from '../plugin/operations/secret-guard.ts';
 import type { AclQuestion } from '../policy/acl.ts';
 import { refusedQuestion } from '../policy/refused-question.ts';
 import { listFilter, readableFields } from '../policy/response-part.ts';

@@ -5,8 +5,8 @@ import {
   readByApprovers,
   withSafeAddresses,
 } from '../core-operations/approvals/read-by-approvers.ts';
-import type { CallContext } from '../plugin/contexts.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import type { CallContext } from '../plugin/operations/contexts.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { RefusedQuestion } from '../policy/refused-question.ts';
 import { checkPolicyPath } from '../storage/paths.ts';
 import { PolicyRefusal } from '../tokens/policy-refusal.ts';

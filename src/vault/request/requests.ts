@@ -3,9 +3,9 @@ import { type OperationMetrics, RequestMetrics } from '../../lib/telemetry/index
 import { PROVEN } from '../../replication/regions/index.ts';
 import type { VaultRequest, VaultResponse } from '../contract/vault.ts';
 import { Traffic } from '../core-operations/traffic/traffic.ts';
-import type { Operation } from '../plugin/define-operation.ts';
-import { warningOfRollback } from '../plugin/rollback-warnings.ts';
-import { writingRead } from '../plugin/writing-read.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
+import { warningOfRollback } from '../plugin/operations/rollback-warnings.ts';
+import { writingRead } from '../plugin/operations/writing-read.ts';
 import { QuotaGate } from '../rate-limits/quota-gate.ts';
 import { TransactionRunner, throwIfAborted } from '../storage/transaction-runner.ts';
 import type { AuditedCall } from './audit-records/auditor.ts';

@@ -1,4 +1,4 @@
-import type { AlsoNeeded } from '../plugin/also-needed.ts';
+import type { AlsoNeeded } from '../plugin/operations/also-needed.ts';
 import type { AclQuestion } from '../policy/acl.ts';
 import type { Controlled } from '../policy/policy-rule.ts';
 import { refusedQuestion } from '../policy/refused-question.ts';

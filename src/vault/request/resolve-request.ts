@@ -1,8 +1,8 @@
 import { type Payload, StrongroomError } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import { requireHere } from '../namespaces/moved-namespaces.ts';
-import type { Operation } from '../plugin/define-operation.ts';
-import { checkMessage } from '../plugin/message.ts';
+import { checkMessage } from '../plugin/messages/message.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 import { checkPolicyPath } from '../storage/paths.ts';
 import type { RequestDeps } from './request-deps.ts';
 import type { ResolvedRequest } from './resolved-request.ts';

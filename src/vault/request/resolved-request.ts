@@ -1,6 +1,6 @@
 import { type Payload } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { Caller } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';

@@ -6,7 +6,7 @@ import {
   StrongroomError,
 } from '../../lib/index.ts';
 import type { Traffic, TrafficContext } from '../core-operations/traffic/traffic.ts';
-import { permits } from '../plugin/guarded-action.ts';
+import { permits } from '../plugin/operations/guarded-action.ts';
 import type { TurnBudget } from './backpressure/turn-budget.ts';
 import { mayNeedConsent, permitFor } from './consented.ts';
 import { type MovedRequests, mayMove } from './moved-requests.ts';

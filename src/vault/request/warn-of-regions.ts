@@ -1,6 +1,6 @@
 import { goDuration } from '../../lib/index.ts';
 import type { UnconfirmedRegion } from '../contract/vault-backend.ts';
-import type { Operation } from '../plugin/define-operation.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { RequestDeps } from './request-deps.ts';
 import type { AllowedRequest } from './resolved-request.ts';
 

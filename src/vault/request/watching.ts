@@ -5,7 +5,7 @@ import { type Vault, type WatchBatch } from '../contract/vault.ts';
 import { notMounted } from '../mounts/mount-table.ts';
 import { requireHere } from '../namespaces/moved-namespaces.ts';
 import { notFound, requireUnlocked } from '../namespaces/namespace-registry.ts';
-import { checkMessage } from '../plugin/message.ts';
+import { checkMessage } from '../plugin/messages/message.ts';
 import type { Plugin, RecordChange, SecretEvent } from '../plugin/plugin.ts';
 import type { AclQuestion } from '../policy/acl.ts';
 import type { Caller } from '../records/caller.ts';

@@ -9,9 +9,13 @@ import {
 import { greatestAgeMs } from '../../replication/regions/index.ts';
 import type { VaultRequest, VaultResponse } from '../contract/vault.ts';
 import { activePerson } from '../identity/active-person.ts';
-import type { DelegatedRequest, LoginContext, ProcedureContext } from '../plugin/contexts.ts';
-import type { BoundRun } from '../plugin/operation-run.ts';
-import type { CurrentGrant, ProofContext } from '../plugin/proof.ts';
+import type { CurrentGrant, ProofContext } from '../plugin/logins/proof.ts';
+import type {
+  DelegatedRequest,
+  LoginContext,
+  ProcedureContext,
+} from '../plugin/operations/contexts.ts';
+import type { BoundRun } from '../plugin/operations/operation-run.ts';
 import { countedRoleOf, type QuotaGate } from '../rate-limits/quota-gate.ts';
 import type { Caller } from '../records/caller.ts';
 import { MountStorage } from '../storage/mount-storage.ts';

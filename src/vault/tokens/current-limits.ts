@@ -1,6 +1,6 @@
 import { hasCode, StrongroomError } from '../../lib/index.ts';
 import { type LifeTimes, lifeTimesOfTokens } from '../mounts/life-times.ts';
-import type { CurrentGrant } from '../plugin/proof.ts';
+import type { CurrentGrant } from '../plugin/logins/proof.ts';
 import { DEFAULT_POLICY_NAME } from '../policy/default-policies.ts';
 import { TOKEN_TTL_MAX_MS, type TokenRecord } from '../records/token-record.ts';
 import type { StorageView } from '../storage/storage.ts';

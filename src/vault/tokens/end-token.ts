@@ -1,6 +1,6 @@
 import { hasCode } from '../../lib/index.ts';
 import type { Counter } from '../../lib/telemetry/index.ts';
-import type { DutyContext } from '../plugin/duty-context.ts';
+import type { DutyContext } from '../plugin/hooks/duty-context.ts';
 import type { Leftover } from '../plugin/plugin.ts';
 import { systemArea, systemKind } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';

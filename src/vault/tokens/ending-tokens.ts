@@ -1,4 +1,4 @@
-import type { Ending } from '../plugin/inventoried.ts';
+import type { Ending } from '../plugin/hooks/inventoried.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { TOKEN_TTL_MAX_MS, type TokenRecord } from '../records/token-record.ts';

@@ -2,7 +2,7 @@ import { invalidRequest } from '../../lib/index.ts';
 import type { Counter } from '../../lib/telemetry/index.ts';
 import type { OperationPaths } from '../mounts/operation-paths.ts';
 import { relativePath } from '../namespaces/namespace-registry.ts';
-import type { ReadContext } from '../plugin/contexts.ts';
+import type { ReadContext } from '../plugin/operations/contexts.ts';
 import type { Caller } from '../records/caller.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import type { Authenticator } from './authenticator.ts';

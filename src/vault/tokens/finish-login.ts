@@ -11,7 +11,7 @@ import { readGroup } from '../identity/groups.ts';
 import { identityOf } from '../identity/known-identity.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
-import type { TokenGrant } from '../plugin/token-grant.ts';
+import type { TokenGrant } from '../plugin/logins/token-grant.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { Authenticator } from './authenticator.ts';
 import { type IssuedToken, makeLoginToken } from './issue-token.ts';

@@ -4,9 +4,9 @@ import { putWaiting, wantedFactors } from '../identity/factors/waiting-login.ts'
 import { aliasMountOf } from '../identity/identity-records.ts';
 import { entityOfLogin } from '../identity/login-entity.ts';
 import { lifeTimes } from '../mounts/tuning.ts';
-import type { LoginContext } from '../plugin/contexts.ts';
-import type { TokenGrant } from '../plugin/token-grant.ts';
-import { wrongCredentials } from '../plugin/wrong-credentials.ts';
+import type { TokenGrant } from '../plugin/logins/token-grant.ts';
+import { wrongCredentials } from '../plugin/logins/wrong-credentials.ts';
+import type { LoginContext } from '../plugin/operations/contexts.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { checkPolicyName } from '../policy/policy-name.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';

@@ -1,7 +1,7 @@
 import { hasCode, invalidRequest, StrongroomError } from '../../lib/index.ts';
 import { TOKEN_MOUNT } from '../identity/identity-records.ts';
 import { entityOfLogin } from '../identity/login-entity.ts';
-import type { WriteContext } from '../plugin/contexts.ts';
+import type { WriteContext } from '../plugin/operations/contexts.ts';
 import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
 import type { TokenRecord } from '../records/token-record.ts';

@@ -1,7 +1,7 @@
 import { hex, invalidRequest, type Random, StrongroomError } from '../../lib/index.ts';
 import type { LifeTimes } from '../mounts/life-times.ts';
 import { inSeconds } from '../mounts/tuning.ts';
-import type { MessageOf } from '../plugin/message.ts';
+import type { MessageOf } from '../plugin/messages/message.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { checkPolicyName } from '../policy/policy-name.ts';
 import type { Caller } from '../records/caller.ts';

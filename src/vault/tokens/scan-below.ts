@@ -1,5 +1,5 @@
-import { PAGE_LIMIT_MAX, pageOf } from '../plugin/common-fields.ts';
-import type { ReadContext } from '../plugin/contexts.ts';
+import { PAGE_LIMIT_MAX, pageOf } from '../plugin/messages/common-fields.ts';
+import type { ReadContext } from '../plugin/operations/contexts.ts';
 import { folderPath } from '../policy/policy-rule.ts';
 import type { NameFilter } from '../policy/response-part.ts';
 import type { ListedPage, Listing, RecordArea } from '../storage/storage.ts';

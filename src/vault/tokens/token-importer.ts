@@ -2,7 +2,7 @@ import { equalBytes, fromHex, hex, invalidRequest } from '../../lib/index.ts';
 import { lifeTimesOf, lifeTimesOfTokens } from '../mounts/life-times.ts';
 import { mountAt } from '../mounts/mount-at.ts';
 import { read as readNamespace } from '../namespaces/stored-namespaces.ts';
-import type { ImportContext, Importer } from '../plugin/importer.ts';
+import type { ImportContext, Importer } from '../plugin/hooks/importer.ts';
 import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { checkPolicyName } from '../policy/policy-name.ts';
 import { issuerOf } from '../records/mount-record.ts';

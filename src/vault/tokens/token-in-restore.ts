@@ -1,5 +1,5 @@
-import type { RestoreRule } from '../plugin/in-restore.ts';
-import { decodePair } from '../plugin/restore-rules.ts';
+import type { RestoreRule } from '../plugin/records/in-restore.ts';
+import { decodePair } from '../plugin/records/restore-rules.ts';
 import { encodeRecord } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 

@@ -1,7 +1,7 @@
-import { tokenFields } from '../plugin/auth-response.ts';
-import { longPageFields, moreField, revision } from '../plugin/common-fields.ts';
-import { message } from '../plugin/message.ts';
-import type { MessageSpec } from '../plugin/operation.ts';
+import { tokenFields } from '../plugin/logins/auth-response.ts';
+import { longPageFields, moreField, revision } from '../plugin/messages/common-fields.ts';
+import { message } from '../plugin/messages/message.ts';
+import type { MessageSpec } from '../plugin/operations/operation.ts';
 
 const { token, accessor, meta, policies, entityId, identityPolicies } = tokenFields;
 

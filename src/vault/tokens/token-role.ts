@@ -1,9 +1,9 @@
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
-import { revision } from '../plugin/common-fields.ts';
-import { type MessageOf, message } from '../plugin/message.ts';
-import { NamedRecords } from '../plugin/named-records.ts';
-import type { MessageSpec } from '../plugin/operation.ts';
-import { eachAlone } from '../plugin/record-store.ts';
+import { revision } from '../plugin/messages/common-fields.ts';
+import { type MessageOf, message } from '../plugin/messages/message.ts';
+import type { MessageSpec } from '../plugin/operations/operation.ts';
+import { eachAlone } from '../plugin/records/record-store.ts';
+import { NamedRecords } from '../plugin/settings/named-records.ts';
 import { systemArea, systemKind } from '../records/record-areas.ts';
 
 const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Uuid } from '../../barrier/index.ts';
 import { equalBytes } from '../../lib/index.ts';
-import type { ReadContext } from '../plugin/contexts.ts';
+import type { ReadContext } from '../plugin/operations/contexts.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
 import { namespaceOfToken } from './token-name.ts';

@@ -7,7 +7,7 @@ import { allRoutes } from '../../../src/api/http/vault-api/all-routes.ts';
 import type { Payload } from '../../../src/lib/index.ts';
 import { allOperations } from '../../../src/server/plugins.ts';
 import type { Operation } from '../../../src/vault/index.ts';
-import { checkMessage } from '../../../src/vault/plugin/message.ts';
+import { checkMessage } from '../../../src/vault/plugin/messages/message.ts';
 import { type ParameterLimits, parameterFaults } from '../../../src/vault/policy/parameters.ts';
 import { aLeader } from '../fixture.ts';
 

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { allOperations } from '../../../src/server/plugins.ts';
 import { httpNames } from '../../../src/vault/index.ts';
-import type { Operation } from '../../../src/vault/plugin/define-operation.ts';
-import { checkMessage } from '../../../src/vault/plugin/message.ts';
+import { checkMessage } from '../../../src/vault/plugin/messages/message.ts';
+import type { Operation } from '../../../src/vault/plugin/operations/define-operation.ts';
 import { Acl } from '../../../src/vault/policy/acl.ts';
 import { parsePolicy } from '../../../src/vault/policy/index.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { allOperations } from '../../../src/server/plugins.ts';
-import type { Operation } from '../../../src/vault/plugin/define-operation.ts';
+import type { Operation } from '../../../src/vault/plugin/operations/define-operation.ts';
 
 const operations = [...allOperations().values()];
 const named = (isMeant: (one: Operation) => boolean) =>

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { hex, utf8Bytes } from '../../../src/lib/index.ts';
 import { putRequest } from '../../../src/plugins/engines/kv/messages.ts';
-import { checkMessage } from '../../../src/vault/plugin/message.ts';
-import type { FieldSpec, MessageSpec } from '../../../src/vault/plugin/operation.ts';
+import { checkMessage } from '../../../src/vault/plugin/messages/message.ts';
+import type { FieldSpec, MessageSpec } from '../../../src/vault/plugin/operations/operation.ts';
 import { scopedRequestId } from '../../../src/vault/request/receipts.ts';
 
 type Payload = Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { defineOperation, type Plugin, revision } from '../../../src/vault/index.ts';
-import { NEEDS_WRITE } from '../../../src/vault/plugin/operation-run.ts';
+import { NEEDS_WRITE } from '../../../src/vault/plugin/operations/operation-run.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
 const VISIT = 1;

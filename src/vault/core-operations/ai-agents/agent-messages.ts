@@ -1,7 +1,12 @@
 import { foldedName } from '../../identity/names.ts';
-import { longPageFields, moreField, revision, textList } from '../../plugin/common-fields.ts';
-import { message } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import {
+  longPageFields,
+  moreField,
+  revision,
+  textList,
+} from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 
 export const REGISTER = 'agent-registry/register';
 const REGISTRATION = 'agent-registry/registration';

@@ -9,11 +9,11 @@ import {
 import { readEntity } from '../../identity/entities.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
 import { foldedName } from '../../identity/names.ts';
-import type { ReadContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf } from '../../plugin/message.ts';
-import type { RequestScope } from '../../plugin/other-paths.ts';
-import { pageOfItems } from '../../plugin/page-of-items.ts';
+import type { MessageOf } from '../../plugin/messages/message.ts';
+import { pageOfItems } from '../../plugin/messages/page-of-items.ts';
+import type { ReadContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { RequestScope } from '../../plugin/operations/other-paths.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import * as messages from './agent-messages.ts';
 import { changeAiAgent } from './change-agent.ts';

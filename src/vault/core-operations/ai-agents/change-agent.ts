@@ -2,8 +2,8 @@ import { invalidRequest, newUuid, type StrongroomError } from '../../../lib/inde
 import { type AiAgentEntity, aiAgentByName, putAiAgent } from '../../identity/ai-agents.ts';
 import { readEntity } from '../../identity/entities.ts';
 import type { AiAgentRecord, EntityRecord } from '../../identity/identity-records.ts';
-import type { WriteContext } from '../../plugin/contexts.ts';
-import type { MessageOf } from '../../plugin/message.ts';
+import type { MessageOf } from '../../plugin/messages/message.ts';
+import type { WriteContext } from '../../plugin/operations/contexts.ts';
 import { ROOT_POLICY_NAME } from '../../policy/default-policies.ts';
 import { checkPolicyName } from '../../policy/policy-name.ts';
 import { SEGMENT_BYTES_MAX } from '../../storage/paths.ts';

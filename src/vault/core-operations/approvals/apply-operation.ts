@@ -1,4 +1,4 @@
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { notPossible, requireState } from './approvable-request.ts';
 import { type ApprovalDeps, finderIn } from './approval-deps.ts';
 import { applyResponse, one } from './approval-messages.ts';

@@ -1,5 +1,5 @@
 import { hex, type StrongroomError } from '../../../lib/index.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import type { Caller } from '../../records/caller.ts';
 import { ownName } from '../../tokens/known-name.ts';

@@ -1,7 +1,7 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import { revision } from '../../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import { Setting } from '../../records/setting.ts';
 import type { StorageView } from '../../storage/storage.ts';

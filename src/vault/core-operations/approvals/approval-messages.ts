@@ -1,6 +1,11 @@
-import { longPageFields, moreField, revision, warnings } from '../../plugin/common-fields.ts';
-import { message } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import {
+  longPageFields,
+  moreField,
+  revision,
+  warnings,
+} from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 import { participantFields } from './approvable-request.ts';
 
 /** The size limit of a stored request, which may include a secret to write and takes up space in the log. */

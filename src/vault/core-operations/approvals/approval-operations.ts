@@ -1,7 +1,7 @@
-import { pageOf } from '../../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { pageOf } from '../../plugin/messages/common-fields.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
-import { spendableRule } from '../../plugin/restore-rules.ts';
+import { spendableRule } from '../../plugin/records/restore-rules.ts';
 import { decodeRecord, systemArea, systemKind } from '../../records/record-areas.ts';
 import { applyOperation } from './apply-operation.ts';
 import { configOperations } from './approval-config.ts';

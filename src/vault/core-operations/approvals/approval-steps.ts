@@ -1,7 +1,7 @@
 import type { Payload } from '../../../lib/index.ts';
-import type { WriteContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import type { WriteContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 import {
   type ApprovableRequest,
   notPossible,

@@ -1,8 +1,8 @@
 import { hex, invalidRequest, type Payload } from '../../../lib/index.ts';
-import type { WriteContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { checkMessage } from '../../plugin/message.ts';
-import { messageJson, messageOfJson } from '../../plugin/message-json.ts';
+import { checkMessage } from '../../plugin/messages/message.ts';
+import { messageJson, messageOfJson } from '../../plugin/messages/message-json.ts';
+import type { WriteContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Factor } from '../../policy/policy-rule.ts';
 import type { RefusedQuestion } from '../../policy/refused-question.ts';
 import { permissionDenied } from '../../tokens/authenticator.ts';

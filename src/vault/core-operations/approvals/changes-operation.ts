@@ -1,9 +1,9 @@
 import { fromHex } from '../../../lib/index.ts';
 import { requireUnlocked } from '../../namespaces/namespace-registry.ts';
-import type { ReadContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { messageOfJson } from '../../plugin/message-json.ts';
-import type { PendingChange } from '../../plugin/pending-change.ts';
+import type { PendingChange } from '../../plugin/hooks/pending-change.ts';
+import { messageOfJson } from '../../plugin/messages/message-json.ts';
+import type { ReadContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { type ApprovalDeps, finderIn } from './approval-deps.ts';
 import { changesRequest, changesResponse } from './approval-messages.ts';
 import { isApproverFor } from './approval-request.ts';

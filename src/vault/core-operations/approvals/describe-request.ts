@@ -1,6 +1,6 @@
 import type { Uuid } from '../../../barrier/index.ts';
 import { hex } from '../../../lib/index.ts';
-import type { ReadContext } from '../../plugin/contexts.ts';
+import type { ReadContext } from '../../plugin/operations/contexts.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import { describeProgress } from './approvable-request.ts';
 import { type ApprovalDeps, finderIn } from './approval-deps.ts';

@@ -1,6 +1,6 @@
 import { fromHex, invalidRequest, type Payload, StrongroomError } from '../../../lib/index.ts';
-import type { Operation } from '../../plugin/define-operation.ts';
-import { messageJson, messageOfJson, requestText } from '../../plugin/message-json.ts';
+import { messageJson, messageOfJson, requestText } from '../../plugin/messages/message-json.ts';
+import type { Operation } from '../../plugin/operations/define-operation.ts';
 import { permissionDenied } from '../../tokens/authenticator.ts';
 import { namespaceOfToken } from '../../tokens/token-name.ts';
 import { notPossible } from './approvable-request.ts';

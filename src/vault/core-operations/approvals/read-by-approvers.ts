@@ -1,5 +1,5 @@
 import type { Payload } from '../../../lib/index.ts';
-import type { FieldSpec, MessageSpec } from '../../plugin/operation.ts';
+import type { FieldSpec, MessageSpec } from '../../plugin/operations/operation.ts';
 import { hideCredentials } from './hide-credentials.ts';
 
 const ADDRESS_FIELD = /^url$|Ur[il]$/;

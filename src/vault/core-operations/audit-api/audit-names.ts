@@ -1,4 +1,4 @@
-import type { CallContext } from '../../plugin/contexts.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
 
 /**
  * Finds the names behind the hashes in audit records, as far as the caller may list them. All paths begin with their

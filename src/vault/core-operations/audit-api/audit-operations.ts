@@ -1,8 +1,8 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import type { CallContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf, ResponseFields } from '../../plugin/message.ts';
-import type { OperationFace } from '../../plugin/operation.ts';
+import type { MessageOf, ResponseFields } from '../../plugin/messages/message.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { OperationFace } from '../../plugin/operations/operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { checkName } from '../../storage/paths.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';

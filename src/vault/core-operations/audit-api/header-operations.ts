@@ -1,8 +1,8 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import { revision } from '../../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { message } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 import { auditedHeaders } from './header-record.ts';
 
 const PATH = 'sys/config/auditing/request-headers';

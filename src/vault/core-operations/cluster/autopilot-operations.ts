@@ -1,9 +1,9 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import { changedFields, changeOf } from '../../plugin/changed-fields.ts';
-import { revision } from '../../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import type { MessageOf } from '../../plugin/messages/message.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
+import { changedFields, changeOf } from '../../plugin/settings/changed-fields.ts';
 import { Setting } from '../../records/setting.ts';
 
 const NO_EFFECT = 'No effect, because no member is ever removed automatically';

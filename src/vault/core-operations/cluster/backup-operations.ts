@@ -1,9 +1,9 @@
 import { StrongroomError } from '../../../lib/index.ts';
-import { revision } from '../../plugin/common-fields.ts';
-import type { ProcedureContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { type MessageOf, message, type ResponseFields } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { type MessageOf, message, type ResponseFields } from '../../plugin/messages/message.ts';
+import type { ProcedureContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 import type { ReplacedControls } from './replaced-operations.ts';
 
 /** Maximum number of records in one request. The size of the message limits their bytes. */

@@ -1,6 +1,6 @@
-import type { CallContext } from '../../plugin/contexts.ts';
-import type { GuardedAction } from '../../plugin/guarded-action.ts';
-import type { MessageOf, ReplyOf, ResponseFields } from '../../plugin/message.ts';
+import type { MessageOf, ReplyOf, ResponseFields } from '../../plugin/messages/message.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
+import type { GuardedAction } from '../../plugin/operations/guarded-action.ts';
 import type { OtherNodes } from '../other-nodes.ts';
 import type * as messages from './cluster-messages.ts';
 import type { DiscoveredNodes } from './discovery.ts';

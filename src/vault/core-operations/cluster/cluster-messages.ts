@@ -1,7 +1,7 @@
 import { restoreReport } from '../../going-back/restore-report.ts';
-import { revision, warnings } from '../../plugin/common-fields.ts';
-import { message } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision, warnings } from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 
 const serving = {
   serves: {

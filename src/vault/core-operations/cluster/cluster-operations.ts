@@ -1,6 +1,6 @@
 import { admissionInWords, durationInWords } from '../../consents/words.ts';
-import { alias } from '../../plugin/alias.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { alias } from '../../plugin/operations/alias.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { quotaErrors, quotaOperations } from '../../rate-limits/quota-operations.ts';
 import { lockoutOperations } from '../lockout/lockout-operations.ts';

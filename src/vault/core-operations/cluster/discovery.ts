@@ -1,8 +1,8 @@
-import { revision } from '../../plugin/common-fields.ts';
-import type { CallContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { message, type ResponseFields } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { message, type ResponseFields } from '../../plugin/messages/message.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 
 const node = message('DiscoveredNode', {
   name: { type: 'string', about: "The node's name" },

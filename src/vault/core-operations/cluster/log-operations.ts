@@ -1,8 +1,8 @@
 import { invalidRequest, StrongroomError, sleep, systemClock } from '../../../lib/index.ts';
 import type { LogLevel, LogLevels } from '../../../lib/telemetry/index.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { message } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { message } from '../../plugin/messages/message.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 
 /** Maps Vault's log levels to ours. Vault has more, and several names for some of them. */
 const levels: ReadonlyMap<string, LogLevel> = new Map([

@@ -1,9 +1,9 @@
 import type { LogLevels } from '../../../lib/telemetry/index.ts';
 import type { LifeTimes } from '../../mounts/life-times.ts';
-import { revision } from '../../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { message, type ReplyOf } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { message, type ReplyOf } from '../../plugin/messages/message.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 
 const nothing = {} as const satisfies MessageSpec;
 const metrics = {

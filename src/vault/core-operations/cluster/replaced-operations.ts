@@ -1,11 +1,11 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import { quotedNames } from '../../consents/words.ts';
 import { reportGroups as groups } from '../../going-back/restore-report.ts';
-import { revision } from '../../plugin/common-fields.ts';
-import type { CallContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { message, type ResponseFields } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { message, type ResponseFields } from '../../plugin/messages/message.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 
 const id = { type: 'string', max: 64, about: 'Id of the replaced state' } as const;
 

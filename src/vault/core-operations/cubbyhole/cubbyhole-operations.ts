@@ -1,6 +1,7 @@
 import { invalidRequest, StrongroomError, utf8Bytes } from '../../../lib/index.ts';
 import type { VaultBackend } from '../../contract/vault-backend.ts';
 import { CUBBYHOLE } from '../../leases/lease-store.ts';
+import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import {
   anyOrder,
   moreField,
@@ -8,10 +9,9 @@ import {
   revision,
   secretAsBody,
   sensitivePageFields,
-} from '../../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { ImportContext, Importer } from '../../plugin/importer.ts';
-import { message } from '../../plugin/message.ts';
+} from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { renewDefaultPolicies } from '../../policy-store/default-policy.ts';
 import type { Caller } from '../../records/caller.ts';

@@ -17,10 +17,10 @@ import {
   identityKind,
 } from '../../identity/identity-records.ts';
 import { aliasName } from '../../identity/names.ts';
-import type { ReadContext, WriteContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf } from '../../plugin/message.ts';
-import { pageOfItems } from '../../plugin/page-of-items.ts';
+import type { MessageOf } from '../../plugin/messages/message.ts';
+import { pageOfItems } from '../../plugin/messages/page-of-items.ts';
+import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { describeAlias } from './entity-operations.ts';
 import * as messages from './identity-messages.ts';
 import { checkTexts, invalid, notFound, requireRightTo } from './identity-settings.ts';

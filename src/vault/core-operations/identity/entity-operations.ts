@@ -7,9 +7,9 @@ import {
   identityKind,
 } from '../../identity/identity-records.ts';
 import { directGroups, groupsAbove } from '../../identity/known-identity.ts';
-import type { ReadContext, WriteContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf } from '../../plugin/message.ts';
+import type { MessageOf } from '../../plugin/messages/message.ts';
+import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import * as messages from './identity-messages.ts';
 import { identityOperations } from './identity-operations.ts';
 import { checkIdentityName, invalid, settingsOf } from './identity-settings.ts';

@@ -11,7 +11,7 @@ import {
   readSecret,
 } from '../../identity/factors/factor-records.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
-import type { ImportContext, Importer } from '../../plugin/importer.ts';
+import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import { encodeRecord } from '../../records/record-areas.ts';
 
 const method: Importer<Omit<FactorMethod, 'id' | 'createdAtMs' | 'updatedAtMs'>> = {

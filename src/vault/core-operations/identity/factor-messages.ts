@@ -1,5 +1,5 @@
-import { moreField, pageFields, revision } from '../../plugin/common-fields.ts';
-import { message } from '../../plugin/message.ts';
+import { moreField, pageFields, revision } from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
 
 const id = { type: 'string', max: 64, about: 'The id; empty: create a new one' } as const;
 const name = { type: 'string', max: 128, about: 'Its name, for people' } as const;

@@ -11,11 +11,11 @@ import {
 } from '../../identity/factors/factor-records.ts';
 import { newFactorSecret } from '../../identity/factors/new-factor-secret.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
-import type { ReadContext, WriteContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf } from '../../plugin/message.ts';
-import type { OperationFace } from '../../plugin/operation.ts';
-import { pageOfItems } from '../../plugin/page-of-items.ts';
+import type { MessageOf } from '../../plugin/messages/message.ts';
+import { pageOfItems } from '../../plugin/messages/page-of-items.ts';
+import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { OperationFace } from '../../plugin/operations/operation.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import type { KnownIdentity } from '../../records/known-identity.ts';
 import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';

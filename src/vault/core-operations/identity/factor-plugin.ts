@@ -1,10 +1,10 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import { type IdentityKind, identityArea, identityKind } from '../../identity/identity-records.ts';
-import { authResponse } from '../../plugin/auth-response.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { authResponse } from '../../plugin/logins/auth-response.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Plugin, RecordKind } from '../../plugin/plugin.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
-import { grantRule } from '../../plugin/restore-rules.ts';
+import { grantRule } from '../../plugin/records/restore-rules.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
 import { type FinishDeps, finishLogin } from '../../tokens/finish-login.ts';
 import { factorImporters } from './factor-importers.ts';

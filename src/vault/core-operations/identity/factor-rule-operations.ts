@@ -6,11 +6,11 @@ import {
   readRules,
 } from '../../identity/factors/factor-records.ts';
 import { readGroup } from '../../identity/groups.ts';
-import type { WriteContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf } from '../../plugin/message.ts';
-import { NamedRecords } from '../../plugin/named-records.ts';
-import { allTogether } from '../../plugin/record-store.ts';
+import type { MessageOf } from '../../plugin/messages/message.ts';
+import type { WriteContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import { allTogether } from '../../plugin/records/record-store.ts';
+import { NamedRecords } from '../../plugin/settings/named-records.ts';
 import * as messages from './factor-messages.ts';
 import { invalid } from './factor-operations.ts';
 import { mountOfAccessor } from './mount-of-accessor.ts';

@@ -14,10 +14,10 @@ import {
   identityArea,
   identityKind,
 } from '../../identity/identity-records.ts';
-import type { ReadContext, WriteContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf } from '../../plugin/message.ts';
-import { pageOfItems } from '../../plugin/page-of-items.ts';
+import type { MessageOf } from '../../plugin/messages/message.ts';
+import { pageOfItems } from '../../plugin/messages/page-of-items.ts';
+import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import * as messages from './identity-messages.ts';
 import { invalid, notFound, requireRightTo } from './identity-settings.ts';
 import { mountOfAccessor } from './mount-of-accessor.ts';

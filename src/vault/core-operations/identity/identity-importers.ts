@@ -34,7 +34,7 @@ import {
   TOKEN_MOUNT,
 } from '../../identity/identity-records.ts';
 import { aliasName, groupAliasKey } from '../../identity/names.ts';
-import type { ImportContext, Importer } from '../../plugin/importer.ts';
+import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import { encodeRecord } from '../../records/record-areas.ts';
 import { checkIdentityName, policiesOf } from './identity-settings.ts';
 import { mountOfAccessor } from './mount-of-accessor.ts';

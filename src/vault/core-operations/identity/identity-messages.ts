@@ -8,9 +8,9 @@ import {
   revision,
   textList,
   warnings,
-} from '../../plugin/common-fields.ts';
-import { message } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+} from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 
 const id = { type: 'string', max: 64, about: 'The id, which never changes' } as const;
 const name = {

@@ -6,12 +6,12 @@ import {
   identityArea,
 } from '../../identity/identity-records.ts';
 import { foldedName } from '../../identity/names.ts';
-import type { ReadContext, WriteContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf } from '../../plugin/message.ts';
-import type { MessageSpec, OperationFace } from '../../plugin/operation.ts';
-import type { RequestScope } from '../../plugin/other-paths.ts';
-import { pageOfItems } from '../../plugin/page-of-items.ts';
+import type { MessageOf } from '../../plugin/messages/message.ts';
+import { pageOfItems } from '../../plugin/messages/page-of-items.ts';
+import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec, OperationFace } from '../../plugin/operations/operation.ts';
+import type { RequestScope } from '../../plugin/operations/other-paths.ts';
 import type { StorageView } from '../../storage/storage.ts';
 import * as messages from './identity-messages.ts';
 import { namesInRules, notFound } from './identity-settings.ts';

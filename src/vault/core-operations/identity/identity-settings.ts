@@ -3,7 +3,7 @@ import { readEntity } from '../../identity/entities.ts';
 import { readGroup } from '../../identity/groups.ts';
 import { foldedName } from '../../identity/names.ts';
 import { relativePath } from '../../namespaces/namespace-registry.ts';
-import type { WriteContext } from '../../plugin/contexts.ts';
+import type { WriteContext } from '../../plugin/operations/contexts.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import { ROOT_POLICY_NAME } from '../../policy/default-policies.ts';
 import { checkPolicyName } from '../../policy/policy-name.ts';

@@ -2,9 +2,9 @@ import { entityIdOfAlias, entityIdOfName, readEntity } from '../../identity/enti
 import { groupIdOfAlias, groupIdOfName, readGroup } from '../../identity/groups.ts';
 import type { AliasMount } from '../../identity/identity-records.ts';
 import { aliasName } from '../../identity/names.ts';
-import type { ReadContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf } from '../../plugin/message.ts';
+import type { MessageOf } from '../../plugin/messages/message.ts';
+import type { ReadContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { aliasOf } from './alias-operations.ts';
 import { describeEntity } from './entity-operations.ts';
 import { groupOfAliasId } from './group-alias-operations.ts';

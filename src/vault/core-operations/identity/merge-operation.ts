@@ -1,6 +1,6 @@
 import { readEntity } from '../../identity/entities.ts';
 import { mergeEntities } from '../../identity/merge-entities.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import * as messages from './identity-messages.ts';
 import { invalid, requireRightTo } from './identity-settings.ts';
 

@@ -1,7 +1,7 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import { mountsOf } from '../../mounts/mount-at.ts';
 import { namespacesWithin } from '../../namespaces/namespaces-within.ts';
-import type { ProcedureContext } from '../../plugin/contexts.ts';
+import type { ProcedureContext } from '../../plugin/operations/contexts.ts';
 import { endHold, isHeld, isRestoredCopy, resumePostponed } from '../../records/hold.ts';
 import { mountedKind } from '../../records/lease-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';

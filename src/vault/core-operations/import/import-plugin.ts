@@ -13,10 +13,10 @@ import {
   StrongroomError,
   utf8Text,
 } from '../../../lib/index.ts';
-import { revision, warnings } from '../../plugin/common-fields.ts';
-import type { ProcedureContext, ReadContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { type MessageOf, message } from '../../plugin/message.ts';
+import { revision, warnings } from '../../plugin/messages/common-fields.ts';
+import { type MessageOf, message } from '../../plugin/messages/message.ts';
+import type { ProcedureContext, ReadContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { nameWithSlash } from '../identity/identity-messages.ts';
 import { lockoutImporter } from '../lockout/lockout-importer.ts';

@@ -7,7 +7,7 @@ import { ownMountOf, putOwnMount } from '../../mounts/own-mounts.ts';
 import { catalogueOf } from '../../mounts/plugin-catalogue.ts';
 import { type TuningRequest, tuned } from '../../mounts/tuning.ts';
 import { fullPath, read as readNamespace } from '../../namespaces/stored-namespaces.ts';
-import type { ImportContext, Importer } from '../../plugin/importer.ts';
+import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { beginHold, heldFor, setLoginsClosed } from '../../records/hold.ts';
 import { mountRef } from '../../records/mount-record.ts';

@@ -2,8 +2,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { InvariantError, invalidRequest, StrongroomError } from '../../../lib/index.ts';
 import { notMounted } from '../../mounts/mount-table.ts';
-import type { ProcedureContext } from '../../plugin/contexts.ts';
-import type { ImportContext, Importer } from '../../plugin/importer.ts';
+import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
+import type { ProcedureContext } from '../../plugin/operations/contexts.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { isHeld } from '../../records/hold.ts';
 import type { MountRef } from '../../records/mount-record.ts';

@@ -1,5 +1,5 @@
 import { mountAt } from '../../mounts/mount-at.ts';
-import type { ImportContext, Importer } from '../../plugin/importer.ts';
+import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import { countWrong, foldedLogin, forgetGuessed, type Guessed } from './guessed-names.ts';
 
 /** A name that another vault has locked. The item's name is the auth method's path, "/" and that name, percent-encoded. */

@@ -1,6 +1,6 @@
-import { revision } from '../../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { message } from '../../plugin/message.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { type MountRecord, type MountRef, mountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../../records/record-areas.ts';

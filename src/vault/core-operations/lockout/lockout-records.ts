@@ -1,5 +1,5 @@
 import type { Plugin } from '../../plugin/plugin.ts';
-import { latestRule } from '../../plugin/restore-rules.ts';
+import { latestRule } from '../../plugin/records/restore-rules.ts';
 import { mountedKind } from '../../records/lease-record.ts';
 import { tidyRow } from './guessed-names.ts';
 

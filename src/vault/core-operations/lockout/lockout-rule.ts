@@ -1,6 +1,6 @@
 import type { Payload } from '../../../lib/index.ts';
 import { hasLockoutRule, LOCKOUT_FAILURES_DEFAULT } from '../../mounts/tuning.ts';
-import type { Operation } from '../../plugin/define-operation.ts';
+import type { Operation } from '../../plugin/operations/define-operation.ts';
 import type { MountTuning } from '../../records/mount-record.ts';
 
 /** When a login name is locked, and for how long. */

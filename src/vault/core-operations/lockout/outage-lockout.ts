@@ -1,6 +1,6 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { type Clock, hex, KeyedMutex, type Payload, StrongroomError } from '../../../lib/index.ts';
-import { wrongCredentials } from '../../plugin/wrong-credentials.ts';
+import { wrongCredentials } from '../../plugin/logins/wrong-credentials.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import { findGuessed, foldedLogin, type Guessed } from './guessed-names.ts';
 import type { LockoutRule } from './lockout-rule.ts';

@@ -1,7 +1,7 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import { revision } from '../../plugin/common-fields.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { message } from '../../plugin/message.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 
 const PATH = 'sys/activation-flags';
 /** Features that must be activated in Vault. Here, they are always on. */

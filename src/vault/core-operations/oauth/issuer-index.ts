@@ -1,7 +1,7 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
 import { issuerPath } from '../../identity/oauth-profiles.ts';
-import type { WriteContext } from '../../plugin/contexts.ts';
+import type { WriteContext } from '../../plugin/operations/contexts.ts';
 import type { OAuthProfile } from '../../records/oauth-profile.ts';
 import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';
 

@@ -1,11 +1,11 @@
 import { invalidRequest, newUuid } from '../../../lib/index.ts';
 import type { SignedTokenVerifier } from '../../contract/signed-token-verifier.ts';
 import { mountOfProfile, PROFILES_PATH, profileArea } from '../../identity/oauth-profiles.ts';
-import { changedFields, changeOf } from '../../plugin/changed-fields.ts';
-import type { Operation } from '../../plugin/define-operation.ts';
-import { NamedRecords } from '../../plugin/named-records.ts';
-import { eachAlone } from '../../plugin/record-store.ts';
-import { isOutsideOnlyAfter } from '../../plugin/tenant-guards.ts';
+import type { Operation } from '../../plugin/operations/define-operation.ts';
+import { eachAlone } from '../../plugin/records/record-store.ts';
+import { changedFields, changeOf } from '../../plugin/settings/changed-fields.ts';
+import { NamedRecords } from '../../plugin/settings/named-records.ts';
+import { isOutsideOnlyAfter } from '../../plugin/settings/tenant-guards.ts';
 import { type OAuthProfile, trustedIssuer } from '../../records/oauth-profile.ts';
 import { checkProfile, warningsOfProfile } from './check-profile.ts';
 import { dropIssuer, putIssuer } from './issuer-index.ts';

@@ -1,6 +1,6 @@
-import { revision } from '../../plugin/common-fields.ts';
-import { message } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 
 const record = message('RecoveryRecord', {
   name: { type: 'string', about: 'Its name' },

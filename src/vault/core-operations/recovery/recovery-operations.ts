@@ -1,6 +1,6 @@
-import type { CallContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf, ResponseFields } from '../../plugin/message.ts';
+import type { MessageOf, ResponseFields } from '../../plugin/messages/message.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import * as messages from './recovery-messages.ts';
 import { type RootAttemptControls, rootAttemptOperations } from './root-attempt.ts';

@@ -1,8 +1,8 @@
-import { revision } from '../../plugin/common-fields.ts';
-import type { CallContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { type MessageOf, message, type ReplyOf } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { type MessageOf, message, type ReplyOf } from '../../plugin/messages/message.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 import { cancelRequest, shareRequest } from '../seal/rekey-messages.ts';
 
 const rootAttempt = message('RootAttempt', {

@@ -1,4 +1,4 @@
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { SealControls } from './seal-controls.ts';
 import * as messages from './seal-messages.ts';
 

@@ -1,6 +1,6 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import { records } from '../../namespaces/stored-namespaces.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { NamespaceRecord } from '../../records/namespace-record.ts';
 import { decodeRecord } from '../../records/record-areas.ts';
 import type { StorageView } from '../../storage/storage.ts';

@@ -1,5 +1,5 @@
-import type { CallContext } from '../../plugin/contexts.ts';
-import type { MessageOf, ReplyOf } from '../../plugin/message.ts';
+import type { MessageOf, ReplyOf } from '../../plugin/messages/message.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
 import type * as messages from './rekey-messages.ts';
 
 type Status = ReplyOf<typeof messages.rekeyStatus>;

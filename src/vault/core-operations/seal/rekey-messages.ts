@@ -1,6 +1,6 @@
-import { revision } from '../../plugin/common-fields.ts';
-import { message } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 
 const nonce = { type: 'string', max: 64, about: 'The nonce of this attempt' } as const;
 const SHARES_MAX = 255;

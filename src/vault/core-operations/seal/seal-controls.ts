@@ -1,8 +1,8 @@
 import type { Cancellation } from '../../../lib/index.ts';
-import type { CallContext } from '../../plugin/contexts.ts';
-import type { DeclaredKey, UnseenKeys } from '../../plugin/declared-keys.ts';
-import type { GuardedAction } from '../../plugin/guarded-action.ts';
-import type { MessageOf, ReplyOf } from '../../plugin/message.ts';
+import type { DeclaredKey, UnseenKeys } from '../../plugin/hooks/declared-keys.ts';
+import type { MessageOf, ReplyOf } from '../../plugin/messages/message.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
+import type { GuardedAction } from '../../plugin/operations/guarded-action.ts';
 import type { RekeyControls } from './rekey-controls.ts';
 import type * as messages from './seal-messages.ts';
 

@@ -1,6 +1,6 @@
-import { revision, warnings } from '../../plugin/common-fields.ts';
-import { message } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import { revision, warnings } from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
 
 const slot = message('SealSlotStatus', {
   name: { type: 'string', about: 'Name of the slot' },

@@ -1,6 +1,6 @@
-import { alias } from '../../plugin/alias.ts';
-import type { CallContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { alias } from '../../plugin/operations/alias.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { compromiseOperations } from './compromise-operations.ts';
 import { dualControlOperations } from './dual-control-operations.ts';

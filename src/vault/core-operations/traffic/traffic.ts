@@ -1,6 +1,6 @@
 import { type Clock, NumberMap, type Payload } from '../../../lib/index.ts';
 import type { VaultRequest } from '../../contract/vault.ts';
-import type { CallContext } from '../../plugin/contexts.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
 import type { Authenticator } from '../../tokens/authenticator.ts';
 import { ownName } from '../../tokens/known-name.ts';
 import { addTo, type Requester, type TrafficRow, TrafficWindow } from './traffic-window.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Uuid } from '../../../barrier/index.ts';
 import { lengthPrefixed, utf8Bytes } from '../../../lib/index.ts';
-import type { CallContext } from '../../plugin/contexts.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../../records/record-areas.ts';
 import type { StorageTransaction } from '../../storage/storage.ts';
 import { namespaceOfToken } from '../../tokens/token-name.ts';

@@ -7,12 +7,12 @@ import {
   type Payload,
   StrongroomError,
 } from '../../../lib/index.ts';
-import { revision } from '../../plugin/common-fields.ts';
-import type { CallContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { message } from '../../plugin/message.ts';
+import { revision } from '../../plugin/messages/common-fields.ts';
+import { message } from '../../plugin/messages/message.ts';
+import type { CallContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
-import { spendableRule } from '../../plugin/restore-rules.ts';
+import { spendableRule } from '../../plugin/records/restore-rules.ts';
 import { encodeRecord, systemKind } from '../../records/record-areas.ts';
 import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';

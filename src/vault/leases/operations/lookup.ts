@@ -1,7 +1,7 @@
 import { hasCode, hex } from '../../../lib/index.ts';
-import { pageOf } from '../../plugin/common-fields.ts';
-import type { ReadContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { pageOf } from '../../plugin/messages/common-fields.ts';
+import type { ReadContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { mountedKind } from '../../records/lease-record.ts';
 import { countedIn } from '../../records/stored-folders.ts';
 import { ListingPage } from '../../storage/children.ts';

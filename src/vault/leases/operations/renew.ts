@@ -1,10 +1,10 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import { lifeTimesOf } from '../../mounts/life-times.ts';
 import { inSeconds } from '../../mounts/tuning.ts';
-import type { ProcedureContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { asDuty } from '../../plugin/duty-context.ts';
-import { type LeaseKind, type RenewedLease } from '../../plugin/lease-kind.ts';
+import { asDuty } from '../../plugin/hooks/duty-context.ts';
+import { type LeaseKind, type RenewedLease } from '../../plugin/hooks/lease-kind.ts';
+import type { ProcedureContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { LeaseRecord } from '../../records/lease-record.ts';
 import { TOKEN_TTL_MAX_MS } from '../../records/token-record.ts';
 import { type StorageTransaction } from '../../storage/storage.ts';

@@ -1,6 +1,6 @@
-import type { ProcedureContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { asDuty } from '../../plugin/duty-context.ts';
+import { asDuty } from '../../plugin/hooks/duty-context.ts';
+import type { ProcedureContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { requireNotHeld } from '../../records/hold.ts';
 import { DAMAGED } from '../../storage/damaged.ts';
 import type { StorageTransaction } from '../../storage/storage.ts';

@@ -1,5 +1,5 @@
 import type { Payload } from '../../../lib/index.ts';
-import type { FieldSpec, MessageSpec } from '../../plugin/operation.ts';
+import type { FieldSpec, MessageSpec } from '../../plugin/operations/operation.ts';
 
 /**
  * Returns the keyed hash that replaces a sensitive value in the audit log. Equal values have equal hashes on all nodes,

@@ -8,9 +8,9 @@ import {
 import type { Logger, Metrics } from '../../../lib/telemetry/index.ts';
 import { type AuditRecord, type AuditSink, sinksThatCount } from '../../contract/audit-sink.ts';
 import type { VaultRequest } from '../../contract/vault.ts';
-import type { OperationFace } from '../../plugin/operation.ts';
-import { templateFor, templateParts } from '../../plugin/path-template.ts';
-import { failedCheck } from '../../plugin/wrong-credentials.ts';
+import { failedCheck } from '../../plugin/logins/wrong-credentials.ts';
+import type { OperationFace } from '../../plugin/operations/operation.ts';
+import { templateFor, templateParts } from '../../plugin/operations/path-template.ts';
 import type { Caller } from '../../records/caller.ts';
 import type { KnownAiAgent, KnownIdentity } from '../../records/known-identity.ts';
 import type { MountRef } from '../../records/mount-record.ts';

@@ -1,5 +1,5 @@
 import type { Payload } from '../../../lib/index.ts';
-import type { OperationFace } from '../../plugin/operation.ts';
+import type { OperationFace } from '../../plugin/operations/operation.ts';
 import type { Caller } from '../../records/caller.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import { type AuditHasher, hashedJson } from './audit-hash.ts';

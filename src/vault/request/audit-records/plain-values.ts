@@ -1,6 +1,6 @@
 import type { Payload } from '../../../lib/index.ts';
-import { httpNames } from '../../plugin/http-names.ts';
-import type { FieldSpec, MessageSpec } from '../../plugin/operation.ts';
+import { httpNames } from '../../plugin/messages/http-names.ts';
+import type { FieldSpec, MessageSpec } from '../../plugin/operations/operation.ts';
 import { isDefault, isRecord } from './audit-hash.ts';
 import { jsonValues, type KeyedValue } from './json-values.ts';
 import { VALUES_MAX } from './value-hashes.ts';

@@ -1,6 +1,6 @@
 import { type Clock, hex, type Random, StrongroomError } from '../../../lib/index.ts';
 import type { NamespaceRegistry } from '../../namespaces/namespace-registry.ts';
-import type { Delivery } from '../../plugin/outlet.ts';
+import type { Delivery } from '../../plugin/hooks/outlet.ts';
 import type { Auditor } from './auditor.ts';
 import { TouchedSecrets } from './touched-secrets.ts';
 

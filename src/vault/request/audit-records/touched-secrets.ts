@@ -1,4 +1,4 @@
-import type { GrantedCase, SecretAccess, SecretRef } from '../../plugin/secret-guard.ts';
+import type { GrantedCase, SecretAccess, SecretRef } from '../../plugin/operations/secret-guard.ts';
 import type { AuditHasher } from './audit-hash.ts';
 
 /** The most characters of `touched` in one record, which has to stay below the limit of a line. */

@@ -1,5 +1,5 @@
 import type { Payload } from '../../../lib/index.ts';
-import type { OperationFace } from '../../plugin/operation.ts';
+import type { OperationFace } from '../../plugin/operations/operation.ts';
 import type { AuditHasher } from './audit-hash.ts';
 
 interface Recorded {

@@ -2,7 +2,7 @@ import { aliasEpoch } from '../../identity/alias-epoch.ts';
 import { entityIdOfAlias } from '../../identity/entities.ts';
 import { groupIdOfAlias } from '../../identity/groups.ts';
 import { aliasMountOf } from '../../identity/identity-records.ts';
-import type { TokenGrant } from '../../plugin/token-grant.ts';
+import type { TokenGrant } from '../../plugin/logins/token-grant.ts';
 import { type OutageStamp, type TokenRecord, unstored } from '../../records/token-record.ts';
 import type { OpenTransaction } from '../../storage/storage-transaction.ts';
 import { countClient } from '../client-records.ts';

@@ -1,6 +1,6 @@
 import { hasCode } from '../../../lib/index.ts';
 import type { SignedClaims } from '../../contract/signed-token-verifier.ts';
-import { wrongCredentials } from '../../plugin/wrong-credentials.ts';
+import { wrongCredentials } from '../../plugin/logins/wrong-credentials.ts';
 import { Acl } from '../../policy/acl.ts';
 import { AlternativeAcl } from '../../policy/alternative-acl.ts';
 import { fillTemplates, type TemplateFacts } from '../../policy/fill-templates.ts';

@@ -1,5 +1,5 @@
 import type { SignedClaims } from '../../contract/signed-token-verifier.ts';
-import { wrongCredentials } from '../../plugin/wrong-credentials.ts';
+import { wrongCredentials } from '../../plugin/logins/wrong-credentials.ts';
 import { issuerKey, type OAuthProfile } from '../../records/oauth-profile.ts';
 
 /** Limit on a name in a token. Aliases can't be longer. */

@@ -2,8 +2,8 @@ import { RecentCache, SharedLimit, StrongroomError } from '../../../lib/index.ts
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { SignedClaims, SignedTokenVerifier } from '../../contract/signed-token-verifier.ts';
 import type { OAuthProfiles } from '../../identity/oauth-profiles.ts';
+import { failedCheck, wrongCredentials } from '../../plugin/logins/wrong-credentials.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
-import { failedCheck, wrongCredentials } from '../../plugin/wrong-credentials.ts';
 import { DEFAULT_POLICY_NAME } from '../../policy/default-policies.ts';
 import type { Caller } from '../../records/caller.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';

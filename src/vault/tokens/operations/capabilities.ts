@@ -1,5 +1,5 @@
 import { relativePath } from '../../namespaces/namespace-registry.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { capabilitiesAt } from '../../policy/capabilities-at.ts';
 import { findToken, type TokenDeps } from '../find-token.ts';
 import * as messages from '../token-messages.ts';

@@ -1,7 +1,7 @@
 import { hasCode } from '../../../lib/index.ts';
-import { pageOf } from '../../plugin/common-fields.ts';
-import type { ReadContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { pageOf } from '../../plugin/messages/common-fields.ts';
+import type { ReadContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Caller } from '../../records/caller.ts';
 import { systemArea, systemKind } from '../../records/record-areas.ts';
 import { unlessDamaged } from '../../storage/damaged.ts';

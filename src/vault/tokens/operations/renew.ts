@@ -1,8 +1,8 @@
 import { activePerson } from '../../identity/active-person.ts';
-import { authResponse } from '../../plugin/auth-response.ts';
-import type { WriteContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
-import { type CurrentGrant } from '../../plugin/proof.ts';
+import { authResponse } from '../../plugin/logins/auth-response.ts';
+import { type CurrentGrant } from '../../plugin/logins/proof.ts';
+import type { WriteContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Caller } from '../../records/caller.ts';
 import { TOKEN_TTL_MAX_MS } from '../../records/token-record.ts';
 import { isBatchToken } from '../batch-token.ts';

@@ -1,7 +1,7 @@
 import { hasCode, invalidRequest, StrongroomError } from '../../../lib/index.ts';
 import { relativePath } from '../../namespaces/namespace-registry.ts';
-import type { WriteContext } from '../../plugin/contexts.ts';
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import type { WriteContext } from '../../plugin/operations/contexts.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Caller } from '../../records/caller.ts';
 import { systemArea, systemKind } from '../../records/record-areas.ts';
 import type { TokenRecord } from '../../records/token-record.ts';

@@ -1,8 +1,8 @@
 import { invalidRequest, StrongroomError } from '../../../lib/index.ts';
-import { changedFields, changeOf } from '../../plugin/changed-fields.ts';
-import type { Operation } from '../../plugin/define-operation.ts';
-import type { MessageOf } from '../../plugin/message.ts';
-import type { MessageSpec } from '../../plugin/operation.ts';
+import type { MessageOf } from '../../plugin/messages/message.ts';
+import type { Operation } from '../../plugin/operations/define-operation.ts';
+import type { MessageSpec } from '../../plugin/operations/operation.ts';
+import { changedFields, changeOf } from '../../plugin/settings/changed-fields.ts';
 import { TOKEN_LIFE_MAX_MS } from '../../records/token-record.ts';
 import { checkName } from '../../storage/paths.ts';
 import { checkNetworks } from '../bound-addresses.ts';

@@ -1,4 +1,4 @@
-import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
+import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { TokenDeps } from '../find-token.ts';
 import { changeResponse, selfRequest } from '../token-messages.ts';
 

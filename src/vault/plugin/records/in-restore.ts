@@ -1,0 +1,161 @@
+/**
+ * How a kind of record declares what going back in time means for it. A rule compares one record in a source state with
+ * the same record in a target state, and describes what the target lacks. See docs/design/going-back.md.
+ */
+import type { MountRef } from '../../records/mount-record.ts';
+import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
+import type { DutyContext } from '../hooks/duty-context.ts';
+import type { RecordsDeliveries } from '../hooks/outlet.ts';
+
+export type InRestore =
+  /** Ordinary data, which goes back. */
+  | 'data'
+  /** An index or another dependent record. The rules of the kind with this number move it. */
+  | { readonly partOf: number }
+  /** A setting or note that mirrors need. Those that the target lacks are copied before the mount's first mirror. */
+  | { readonly partOf: number; readonly isBrought: true }
+  | (RestoreRules & { [One in Meaning]: Required<Pick<RestoreRules, One>> }[Meaning]);
+
+export type Meaning = 'key' | 'mirror' | 'revocation';
+
+export interface RestoreRules {
+  /** The record holds key material that cannot be made again. */
+  readonly key?: KeyRule;
+  /** The record follows something outside the vault, such as a password, an account or a counter. */
+  readonly mirror?: MirrorRule;
+  /** The record grants or restricts access, so an older version may allow more. */
+  readonly revocation?: RevocationRule;
+}
+
+export interface RestoreRule {
+  /**
+   * Returns undefined if the target lacks nothing, which must be so after the change was carried. It is called for each
+   * record of the source that differs in the target. A mirror or revocation also gets those that the source has deleted.
+   */
+  compare(pair: RecordPair): Change | undefined | Promise<Change | undefined>;
+}
+
+export interface KeyRule extends RestoreRule {
+  /** The secret material in a record, in any stable form; empty if it has none. It is called at each write. */
+  material(path: readonly string[], value: Uint8Array): readonly (string | Uint8Array)[];
+  describe(c: MountState, path: readonly string[], value: Uint8Array): Described;
+  /** Set if rotations discard material that nobody needs again, so that only a deletion is a loss. */
+  readonly dropsOldMaterial?: true;
+  /** The other records that `compare` and its change read from the source, such as the key's settings. */
+  needs?(c: MountState, path: readonly string[], value: Uint8Array): readonly RecordAddress[];
+}
+
+export interface MirrorRule extends RestoreRule {
+  /** For a record with a password or another credential of an outside server. */
+  readonly password?: PasswordRule;
+  /**
+   * For a counter that must never go back: called for each record after every whole restore.
+   * @param replaced the record before the restore; undefined if there was none, or it is unknown.
+   */
+  continueCounter?(
+    c: RestoredMount<StorageTransaction>,
+    path: readonly string[],
+    replaced: Uint8Array | undefined,
+  ): void;
+}
+
+export interface PasswordRule extends Pick<KeyRule, 'material'> {
+  describe(
+    c: MountState,
+    path: readonly string[],
+    value: Uint8Array,
+  ): Described | Promise<Described>;
+  /** Whether an outside server knows this password at all; by default it does. */
+  isKnownOutside?(c: MountState, path: readonly string[]): boolean;
+  /** The command that stores or sets a working password. */
+  readonly repair: (mount: string, described: Described) => string;
+  /**
+   * Logs in with the stored password, and changes nothing at the server. Absent if the server offers no way to try.
+   * @returns false if the server refuses it. @throws StrongroomError if the server cannot tell.
+   */
+  readonly works?: (
+    c: DutyContext & RecordsDeliveries,
+    path: readonly string[],
+    value: Uint8Array,
+  ) => Promise<boolean>;
+}
+
+export interface RevocationRule extends RestoreRule {
+  /**
+   * For credentials that can be used up: whether a snapshot may bring back an older version of this one, even if
+   * nothing is carried forward. Credentials that no longer exist are never brought back.
+   */
+  isUnspent?(c: RestoredMount<StorageView>, path: readonly string[], value: Uint8Array): boolean;
+}
+
+/** One mount in one state. */
+export interface MountState<Storage = StorageView> {
+  readonly storage: Storage;
+  readonly mount: MountRef;
+}
+
+/** A mount during a whole restore, when its entry may already be gone. */
+interface RestoredMount<Storage> {
+  readonly storage: Storage;
+  readonly mount: Pick<MountRef, 'area'>;
+  readonly nowMs: number;
+}
+
+export interface RecordAddress {
+  readonly kind: number;
+  readonly path: readonly string[];
+}
+
+/** A key or password as people know it. The records of one key have the same description. */
+export interface Described {
+  /** Such as "transit key". */
+  readonly noun: string;
+  readonly name: string;
+  /** Its path in policies, below the mount. */
+  readonly policyPath: string;
+}
+
+/** One record in both states. The value is undefined where the record is absent, or damaged in the target. */
+export interface RecordPair extends RecordAddress {
+  readonly source: MountState & { readonly value: Uint8Array | undefined };
+  readonly target: MountState & { readonly value: Uint8Array | undefined };
+  /** False if the target's record was written after the two states parted. */
+  readonly isSourceLater: boolean;
+  /** The same for another record of the target's mount. */
+  isSourceLaterAt(record: RecordAddress): Promise<boolean>;
+  /** The name that the operator has chosen for a key. */
+  readonly newName: string | undefined;
+  /** The newest data format that may be stored, for `allows`. It stays the same during a comparison. */
+  readonly allowedFormat: number;
+  readonly nowMs: number;
+}
+
+export interface Change {
+  /** The thing and what happened to it, without secrets: "entity alice, disabled". */
+  readonly what: string;
+  /** Its path in policies, below the mount. */
+  readonly policyPath: string;
+  /** The name that a key gets, because its own is taken. */
+  readonly renamedTo?: string | undefined;
+  /** A whole restore sees to it even if nothing is carried forward. */
+  readonly isAutomatic?: boolean;
+  /** `carry` makes only one step, so the record is then compared again. */
+  readonly isPartial?: boolean;
+  /** Writes the change in one transaction. Absent if the change can only be reported. */
+  readonly carry?: ((c: CarryContext) => void | Promise<void>) | undefined;
+}
+
+/** The target, in a transaction. */
+export interface CarryContext extends MountState<StorageTransaction> {
+  /** Makes a record what it is in the source, with its deadline. It is deleted if the source lacks it. */
+  copy(kind: number, path: readonly string[]): Promise<void>;
+  /** Like `copy`, unless the target has the record. */
+  copyIfAbsent(kind: number, path: readonly string[]): Promise<void>;
+  /** Writes a record and leaves its deadline as it is. */
+  write(kind: number, path: readonly string[], record: object): Promise<void>;
+}
+
+/** The rules of a kind. Data and dependent records have none. */
+export function rulesOf({ inRestore }: { readonly inRestore: InRestore }): RestoreRules {
+  return inRestore === 'data' || 'partOf' in inRestore ? {} : inRestore;
+}

@@ -1,0 +1,42 @@
+import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';
+import { eachAlone, type ReadIn, type RecordStore, type WriteIn } from './record-store.ts';
+
+export type ReadsMount = ReadIn<'mount'>;
+export type WritesMount = WriteIn<'mount'>;
+
+/** Records of one kind below a mount, for internal data. See `NamedRecords` for records that people name. */
+export class MountRecords<Stored extends object> {
+  readonly #kind: number;
+
+  constructor(kind: number) {
+    this.#kind = kind;
+  }
+
+  read({ storage, mount }: ReadsMount, ...path: readonly string[]): Stored | undefined {
+    const bytes = storage.get(mount.area(this.#kind), path);
+    return bytes === undefined ? undefined : decodeRecord<Stored>(bytes);
+  }
+
+  /** Writes a record. @param dueAtMs its deadline; 0 for none. */
+  write(
+    { storage, mount }: WritesMount,
+    path: readonly string[],
+    stored: Stored,
+    dueAtMs = 0,
+  ): void {
+    const options = dueAtMs === 0 ? {} : { expiresAtMs: dueAtMs };
+    storage.put(mount.area(this.#kind), path, encodeRecord(stored), options);
+  }
+
+  delete({ storage, mount }: WritesMount, ...path: readonly string[]): void {
+    storage.delete(mount.area(this.#kind), path);
+  }
+
+  async isAny({ storage, mount }: WritesMount): Promise<boolean> {
+    return (await storage.list(mount.area(this.#kind), [], { limit: 1 })).names.length > 0;
+  }
+}
+
+/** The store for `NamedRecords` of one kind in a mount. */
+export const storeOf = <Stored extends object>(kind: number): RecordStore<Stored, 'mount'> =>
+  eachAlone<Stored, 'mount'>(({ mount }) => mount.area(kind));
