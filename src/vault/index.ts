@@ -228,6 +228,12 @@ export {
 export { changedFields, changeOf } from './plugin/settings/changed-fields.ts';
 export { NamedRecords, type NameForm } from './plugin/settings/named-records.ts';
 export {
+  requestOf,
+  type SettingKind,
+  settingKinds,
+  valuesOf,
+} from './plugin/settings/setting-kinds.ts';
+export {
   isOutsideOnlyAfter,
   mayUseNodeIdentity,
   requireNodeIdentity,

@@ -83,6 +83,7 @@ export function mountConfig<Stored extends object>(options: {
         summary: options.summaries[0],
         pathTemplate,
         capability: 'update',
+        setting: {},
         auth,
         http,
         request: { mount: mountField, ...request } as MessageSpec,

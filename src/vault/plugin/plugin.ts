@@ -152,6 +152,8 @@ export interface Plugin {
   readonly catalogue?: ExternalCatalogue;
   readonly about: string;
   readonly operations: readonly Operation[];
+  /** The writes that change no setting, by the last part of their names: "issue". Deletes and patches count, logins don't. */
+  readonly actions?: readonly string[];
   /** Lists what a request would change, as far as the caller may know. It yields nothing for unknown operations. */
   readonly changesOf?: (c: ReadContext, request: PendingRequest) => AsyncIterable<PendingChange>;
   /** The plug-in's own error codes, each of which begins with its type. */

@@ -4,5 +4,12 @@ import type { Operation } from './define-operation.ts';
 export function alias(operation: Operation, name: string, pathTemplate: string): Operation {
   const { namedBy: _, ...same } = operation;
   const summary = `${same.summary} (\`${same.name}\` under the path \`${pathTemplate}\`)`;
-  return { ...same, name, summary, pathTemplate, policyPath: () => pathTemplate };
+  return {
+    ...same,
+    name,
+    summary,
+    pathTemplate,
+    setting: undefined,
+    policyPath: () => pathTemplate,
+  };
 }

@@ -8,6 +8,7 @@ import type { NamespaceRef } from '../../records/namespace-record.ts';
 import type { StorageView } from '../../storage/storage.ts';
 import { warnings } from '../messages/common-fields.ts';
 import type { MessageOf, ResponseFields } from '../messages/message.ts';
+import type { Setting } from '../settings/setting.ts';
 import { grantsPolicies, warningOfAbsent } from './absent-policies.ts';
 import type { AlsoNeeded } from './also-needed.ts';
 import type { ReadContext } from './contexts.ts';
@@ -43,6 +44,8 @@ export interface OperationOptions<
   readonly namedBy?: { readonly [Name in keyof Request & string]?: string };
   readonly capability: OperationFace['capability'];
   readonly access?: 'token' | 'anonymous';
+  /** For the write of a whole setting, such as a role. */
+  readonly setting?: Setting | undefined;
   /** For operations that only the engine's own port sends: identifies its client. Tokens are refused. */
   portClient?(c: PortClientContext, request: MessageOf<Request>): PortClient | undefined;
   /** Requires `sudo` in addition to the capability: always, or for some requests. */
@@ -187,6 +190,7 @@ export interface Operation extends OperationFace {
    * works outside the log or shows something only once.
    */
   readonly repeat: 'always' | 'by-id' | 'never';
+  readonly setting: Setting | undefined;
   readonly portClient:
     | ((c: PortClientContext, request: Payload) => PortClient | undefined)
     | undefined;
@@ -292,6 +296,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     capability: options.capability,
     access: options.run.kind === 'login' ? 'anonymous' : (options.access ?? 'token'),
     effect,
+    setting: options.setting,
     isRepeatableLogin: run.kind === 'login' && run.onAnyNode !== undefined,
     ...(options.streams === undefined ? {} : { streams: options.streams }),
     ...(options.http === undefined ? {} : { http: options.http }),

@@ -24,6 +24,7 @@ import { templateParts } from '../operations/path-template.ts';
 import { pluginError } from '../plugin-errors.ts';
 import { mayDropDamaged } from '../records/drop-damaged.ts';
 import type { ListIn, OwnerKind, ReadIn, RecordStore, WriteIn } from '../records/record-store.ts';
+import type { Setting } from './setting.ts';
 
 /** The rule for names of records. */
 export interface NameForm {
@@ -59,6 +60,8 @@ interface NamedRecordsOptions<Stored extends object, Owner extends OwnerKind> {
   /** Named messages for responses; by default they contain only a revision. */
   readonly answers?: { readonly put?: MessageSpec; readonly delete?: MessageSpec };
   readonly names?: NameForm;
+  /** More about the setting; false for records that are none, such as keys. */
+  readonly setting?: Setting | false;
   readonly rootNamespaceOnly?: boolean;
   readonly isCreatedByEither?: boolean;
   readonly isReadAt?: string;
@@ -408,11 +411,12 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
   }
 
   #putFace(summary: string, addsData = true) {
-    const { request, http, isCreatedByEither = false } = this.#options;
+    const { request, http, isCreatedByEither = false, setting = {} } = this.#options;
     return {
       ...this.#face('put'),
       http,
       summary,
+      setting: setting || undefined,
       // For the vault's own records, `update` is enough to create one.
       capability: 'mount' in request ? 'create-or-update' : 'update',
       addsData,

@@ -1,0 +1,80 @@
+import { invariant, isPayload, type Payload } from '../../../lib/index.ts';
+import { textList, textMap } from '../messages/common-fields.ts';
+import { absent } from '../messages/message.ts';
+import type { Operation } from '../operations/define-operation.ts';
+import type { MessageSpec } from '../operations/operation.ts';
+import { templateParts } from '../operations/path-template.ts';
+import type { Setting } from './setting.ts';
+
+/** A kind of setting with its operations. */
+export interface SettingKind {
+  readonly declared: Setting;
+  readonly put: Operation;
+  readonly get: Operation;
+  readonly list: Operation | undefined;
+  readonly delete: Operation | undefined;
+  /** All operations that change such a setting. */
+  readonly writes: readonly Operation[];
+  /** The fields of `put`, without those of its path and the transient ones. */
+  readonly fields: MessageSpec;
+}
+
+/** Finds the declared kinds of settings. @throws InvariantError if one can't be read, which is a bug. */
+export function settingKinds(operations: ReadonlyMap<string, Operation>): readonly SettingKind[] {
+  const byPath = new Map(
+    [...operations.values()]
+      .reverse()
+      .map((one) => [`${one.engine} ${one.capability} ${one.pathTemplate}`, one]),
+  );
+  const named = (name: string) => {
+    const found = operations.get(name);
+    invariant(found !== undefined, 'A setting names an unknown operation', { name });
+    return found;
+  };
+  return [...operations.values()].flatMap((put) => {
+    const declared = put.setting;
+    if (declared === undefined) return [];
+    const sibling = (capability: string, name?: string, path = put.pathTemplate) =>
+      name === undefined ? byPath.get(`${put.engine} ${capability} ${path}`) : named(name);
+    const get = sibling('read', declared.readBy);
+    invariant(get?.run.kind === 'read', 'A setting needs a read', { name: put.name });
+    const list = sibling('list', declared.listedBy, put.pathTemplate.replace(/\/\{\w+\}$/, ''));
+    const remove = sibling('delete', declared.deletedBy);
+    const others = (declared.alsoChangedBy ?? []).map(named);
+    const writes = [put, sibling('patch'), remove, ...others].filter((one) => one !== undefined);
+    return [{ declared, put, get, list, delete: remove, writes, fields: ownFields(put, declared) }];
+  });
+}
+
+/** The values that a read has returned, by the names of the write's fields. Fields that it never shows are absent. */
+export function valuesOf({ declared, get, fields }: SettingKind, response: Payload): Payload {
+  const converted = declared.writtenAs?.(response) ?? {};
+  const values = Object.keys(fields).map((name): [string, unknown] => {
+    if (name in converted) return [name, converted[name]];
+    const shown = get.response[name];
+    return [name, shown && (response[name] ?? absent(shown))];
+  });
+  return Object.fromEntries(values.filter(([, value]) => value !== undefined));
+}
+
+/** The fields of the request that writes these values. */
+export function requestOf({ fields }: SettingKind, values: Payload): Payload {
+  const sent = Object.entries(values).map(([name, value]): [string, unknown] => {
+    const type = fields[name]?.type;
+    const wrapper = typeof type === 'object' && 'message' in type ? type.message : undefined;
+    if (wrapper === textList && Array.isArray(value)) return [name, { items: value }];
+    const isPlainMap = isPayload(value) && !isPayload(value['entries']);
+    return [name, wrapper === textMap && isPlainMap ? { entries: value } : value];
+  });
+  return Object.fromEntries(sent);
+}
+
+function ownFields({ request, pathTemplate }: Operation, { transient = [] }: Setting): MessageSpec {
+  const inPath = templateParts(pathTemplate).filter((_, at) => at % 2 === 1);
+  const others = new Set([...inPath, ...transient, 'cas']);
+  return Object.fromEntries(
+    Object.entries(request).filter(
+      ([name, { olderNameFor }]) => !others.has(name) && olderNameFor === undefined,
+    ),
+  );
+}

@@ -1,0 +1,26 @@
+import type { Payload } from '../../../lib/index.ts';
+import type { ReadContext } from '../operations/contexts.ts';
+
+/**
+ * Declares that an operation writes a whole setting, such as a role (docs/design/settings.md). The operations that read,
+ * patch and delete it are found at the same path, and its list at the folder above.
+ */
+export interface Setting {
+  /** The names of those operations, if they have other paths. */
+  readonly readBy?: string;
+  readonly listedBy?: string;
+  readonly deletedBy?: string;
+  /** The names of other operations that change it, such as those for a single field. */
+  readonly alsoChangedBy?: readonly string[];
+  /**
+   * Returns the request that reads the target of a write, if the write names it with other fields. It is called before
+   * and after the write. Undefined means that the target doesn't exist.
+   */
+  targetOf?(c: ReadContext, request: Payload, response?: Payload): Payload | undefined;
+  /** Returns the fields that the read shows under other names or in other forms than the write takes them. */
+  writtenAs?(response: Payload): Payload;
+  /** Fields that the vault changes by itself, or that steer only one write. Histories and files leave them out. */
+  readonly transient?: readonly string[];
+  /** The fields that name other settings, each with the operation that writes those. */
+  readonly refersTo?: Readonly<Record<string, string>>;
+}
