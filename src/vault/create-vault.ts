@@ -22,6 +22,7 @@ import type { Delivery } from './plugin/hooks/outlet.ts';
 import type { Operation } from './plugin/operations/define-operation.ts';
 import type { Plugin } from './plugin/plugin.ts';
 import { learnErrors } from './plugin/plugin-errors.ts';
+import { settingKinds } from './plugin/settings/setting-kinds.ts';
 import { AclSource } from './policy-store/acl-source.ts';
 import { Auditor } from './request/audit-records/auditor.ts';
 import { recordDelivery } from './request/audit-records/record-delivery.ts';
@@ -31,6 +32,7 @@ import { Requests } from './request/requests.ts';
 import {
   authoriseOnBehalf,
   detailsForApprovers,
+  readingContext,
   requestOnBehalf,
 } from './request/requests-on-behalf.ts';
 import { type FullVault, runningVault } from './running-vault.ts';
@@ -63,7 +65,8 @@ export function createVault<Features extends VaultFeatures>(
     new DutyWorker({ ...state, plugins, recordDelivery: core.recordDelivery }),
   );
   const { refusals } = features;
-  const requests = late.requests.set(new Requests({ ...core, operations, refusals }));
+  const settings = settingKinds(operations);
+  const requests = late.requests.set(new Requests({ ...core, operations, settings, refusals }));
   const survival = createSurvival(core, plugins);
   return runningVault(options, { core, features, worker, survival, goingBack, requests });
 }
@@ -151,6 +154,12 @@ function createPlugins(
     approvals: approvalDeps(options, core, late),
     imports: { ...core, prepare, rehearse },
     damage: core,
+    history: {
+      ...core,
+      kinds: () => late.requests.get().deps.settings,
+      asReader: (c, { kind, target }) =>
+        readingContext(late.requests.get().deps, c, kind.get, target),
+    },
     consistency: core,
     factors: core,
     deletion,

@@ -131,6 +131,8 @@ export const errorTable = {
   'policy.invalid': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },
   'policy.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
   'policy.version-not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
+  'config.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
+  'config.check-and-set-mismatch': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
   'policy.check-and-set-mismatch': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
   'policy.check-and-set-required': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
   'policy.protected': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },

@@ -39,6 +39,7 @@ import { type RecoveryControls, recoveryPlugin } from './recovery/recovery-opera
 import { type ConsistencyDeps, consistencyPlugin } from './regions/consistency-operations.ts';
 import type { SealControls } from './seal/seal-controls.ts';
 import { sealPlugin } from './seal/seal-operations.ts';
+import { type HistoryDeps, historyPlugin } from './settings/history-plugin.ts';
 import { type WrappingDeps, wrappingPlugin } from './wrapping/wrapping-operations.ts';
 
 /** The dependencies of the vault's own operations. */
@@ -52,6 +53,7 @@ export interface OwnParts {
   readonly consistency: ConsistencyDeps;
   readonly damage: DamageDeps;
   readonly deleted: DeletedDeps;
+  readonly history: HistoryDeps;
   readonly backend: VaultBackend;
   readonly consents: Consents;
   readonly deletion: NamespaceDeletion;
@@ -126,6 +128,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     importPlugin(parts.imports),
     damagePlugin(parts.damage),
     deletedPlugin(parts.deleted),
+    historyPlugin(parts.history),
     consistencyPlugin(parts.consistency),
   ];
 }
@@ -147,6 +150,7 @@ export function declaredPlugins(others: readonly Plugin[]): readonly Plugin[] {
     imports: idle,
     damage: idle,
     deleted: idle,
+    history: idle,
     consistency: idle,
     backend: idle,
     deletion: idle,

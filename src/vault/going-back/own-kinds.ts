@@ -109,6 +109,7 @@ export const ownKinds: readonly DeclaredKind[] = [
   ...declared(mountedKind, {
     deletedKey: BY_PLUGIN,
     removal: 'data',
+    settingHistory: BY_PLUGIN,
     lease: BY_PLUGIN,
     stuckLease: ofLease,
     waitingLease: ofLease,

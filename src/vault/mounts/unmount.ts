@@ -165,8 +165,17 @@ export async function eraseMount(
   dropConversion(storage, namespace, mount, plugin?.successor);
   for (const { number } of Object.values(plugin?.records ?? {}))
     if (!isLeft || !needs.includes(number)) storage.deleteBelow(mount.area(number), []);
-  const { leakedValue, hold, importNote, guessedNames, deletedKey, removal } = mountedKind;
-  for (const own of [leakedValue, hold, importNote, guessedNames, deletedKey, removal])
+  const { leakedValue, hold, importNote, guessedNames, deletedKey, removal, settingHistory } =
+    mountedKind;
+  for (const own of [
+    leakedValue,
+    hold,
+    importNote,
+    guessedNames,
+    deletedKey,
+    removal,
+    settingHistory,
+  ])
     storage.deleteBelow(mount.area(own), []);
   storage.deleteBelow(itemArea(namespace), ['key', record.uuid]);
   storage.deleteBelow(retainedAliases(namespace), [record.uuid]);

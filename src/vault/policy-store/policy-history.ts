@@ -10,6 +10,7 @@ import { StrongroomError } from '../../lib/index.ts';
 import type { WriteContext } from '../plugin/operations/contexts.ts';
 import type { RecordKind } from '../plugin/plugin.ts';
 import type { ReadIn } from '../plugin/records/record-store.ts';
+import { type Author, authorOf } from '../records/author.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';
@@ -19,7 +20,7 @@ const VERSIONS_MAX = 20;
 /** Limit on all versions of a policy together. The latest is always stored. */
 const HISTORY_BYTES_MAX = 640 * 1024;
 /** How long the versions of a deleted policy stay. Programs may create and delete a policy for each job. */
-const AFTER_DELETION_MS = 90 * DAY_MS;
+export const AFTER_DELETION_MS = 90 * DAY_MS;
 
 export interface PolicyVersion {
   readonly version: number;
@@ -32,6 +33,8 @@ export interface PolicyVersion {
   /** 0 and "" if the vault itself or an earlier release made the change. */
   readonly writtenAtMs: number;
   readonly writtenBy: string;
+  /** Absent in the versions of earlier releases. */
+  readonly author?: Author;
 }
 
 interface HistoryRecord {
@@ -98,16 +101,27 @@ export function addVersion(
     ...(text !== undefined && (isTooLarge ? { digest: hash('sha256', text) } : { text, releases })),
     writtenAtMs: c.nowMs,
     writtenBy,
+    author: authorOf(c.caller),
   };
+  const versions = latestVersions(before, added, Math.min(limitBytes, HISTORY_BYTES_MAX));
+  const deadline = text === undefined ? { expiresAtMs: c.nowMs + AFTER_DELETION_MS } : {};
+  c.storage.put(areaOf(c.namespace.uuid), [name], encodeRecord({ versions }), deadline);
+}
+
+/** Appends a version, and drops the oldest ones beyond the limits. */
+export function latestVersions<Version extends object>(
+  before: readonly Version[],
+  added: Version,
+  bytesMax: number,
+): readonly Version[] {
   const versions = [added];
   let bytes = encodeRecord(added).length;
   for (const older of before.slice(1 - VERSIONS_MAX).reverse()) {
     bytes += encodeRecord(older).length;
-    if (bytes > Math.min(limitBytes, HISTORY_BYTES_MAX)) break;
+    if (bytes > bytesMax) break;
     versions.unshift(older);
   }
-  const deadline = text === undefined ? { expiresAtMs: c.nowMs + AFTER_DELETION_MS } : {};
-  c.storage.put(areaOf(c.namespace.uuid), [name], encodeRecord({ versions }), deadline);
+  return versions;
 }
 
 /** The number of the version in force; 0 if the policy doesn't exist. */

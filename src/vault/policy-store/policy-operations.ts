@@ -153,7 +153,12 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
       delete: 'Deletes a policy; tokens with this policy lose its permissions',
       describe(record, c, own) {
         if (own === ROOT_POLICY_NAME) throw isProtected('read: it allows everything');
-        const { text: _, releases: _marks, ...latest } = versionsOf(c, own, record).at(-1) ?? {};
+        const {
+          text: _,
+          releases: _marks,
+          author: _author,
+          ...latest
+        } = versionsOf(c, own, record).at(-1) ?? {};
         return {
           name: own,
           policy: record.text,

@@ -25,6 +25,8 @@ export const mountedKind = {
   deletedKey: 242,
   /** An empty record in a deleted mount that waits. It tells watches and indexes of the deletion. */
   removal: 243,
+  /** The versions of each setting, by the hash of its path. The vault's own settings have this kind, too. */
+  settingHistory: 244,
 } as const;
 
 /** A lease that an engine issued. */

@@ -5,13 +5,14 @@ import {
   readByApprovers,
   withSafeAddresses,
 } from '../core-operations/approvals/read-by-approvers.ts';
-import type { CallContext } from '../plugin/operations/contexts.ts';
+import type { CallContext, ReadContext } from '../plugin/operations/contexts.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { RefusedQuestion } from '../policy/refused-question.ts';
 import { checkPolicyPath } from '../storage/paths.ts';
 import { PolicyRefusal } from '../tokens/policy-refusal.ts';
 import { hashedJson } from './audit-records/audit-hash.ts';
 import { authoriseRequest } from './authorise-request.ts';
+import { HandlerContext } from './handler-context.ts';
 import type { RequestDeps } from './request-deps.ts';
 
 type Sender = Pick<CallContext, 'signal' | 'correlationId' | 'remoteAddress'>;
@@ -39,9 +40,35 @@ export function authoriseOnBehalf(
   }
 }
 
+/** The context in which the caller's own read would run. One that needs approval or wrapping is refused. @throws StrongroomError */
+export function readingContext(
+  deps: RequestDeps,
+  c: ReadContext,
+  operation: Operation,
+  payload: Payload,
+): ReadContext {
+  const { namespace, signal, remoteAddress, nowMs } = c;
+  const sender = { signal, remoteAddress, correlationId: '' };
+  const request = requestOnBehalf({ operation, payload, namespace }, sender);
+  const policyPath = checkPolicyPath(operation.policyPath(payload));
+  const resolved = { request, operation, payload, namespace, policyPath, nowMs };
+  try {
+    const allowed = authoriseRequest(deps, resolved, c.caller, { wasMade: () => false });
+    return new HandlerContext(deps, allowed, c.storage);
+  } catch (error) {
+    if (!(error instanceof PolicyRefusal) || error.question.because !== 'approval') throw error;
+    throw new PolicyRefusal({ ...error.question, because: 'capability' });
+  }
+}
+
 /** The request as the person would send it. It has no token, because the approval by others identifies them. */
 export function requestOnBehalf(
-  { operation, payload, namespace, approved }: RequestOnBehalf,
+  {
+    operation,
+    payload,
+    namespace,
+    approved,
+  }: Omit<RequestOnBehalf, 'approved'> & Pick<VaultRequest, 'approved'>,
   { signal, correlationId, remoteAddress }: Sender,
 ): VaultRequest {
   return {

@@ -37,6 +37,7 @@ import {
   type ResolvedRequest,
   withRevision,
 } from './resolved-request.ts';
+import { kindsByWrite, SettingWrite } from './setting-writes.ts';
 import { StoredIds } from './stored-ids.ts';
 
 type Identified = ResolvedRequest & { readonly caller?: Caller | undefined };
@@ -64,6 +65,7 @@ export class WriteRunner {
   readonly #growth: GrowthGuard;
   readonly #confirm: RunOptions<Payload>['confirm'] = (transaction, signal) =>
     this.#deps.backend.confirmReads?.(transaction, signal);
+  readonly #settings: ReturnType<typeof kindsByWrite>;
   readonly #proofs: Proofs;
   readonly #renewals: Renewals;
   readonly #handle: (request: VaultRequest) => Promise<VaultResponse>;
@@ -82,6 +84,7 @@ export class WriteRunner {
     this.#handle = handle;
     this.#ids = new StoredIds(deps);
     this.#growth = new GrowthGuard(deps.backend);
+    this.#settings = kindsByWrite(deps.settings);
     this.#proofs = new Proofs(deps);
     this.#renewals = new Renewals(deps);
     this.#deps = deps;
@@ -123,6 +126,8 @@ export class WriteRunner {
       const { run, name } = resolved.operation;
       const limit = this.#growth.limitOf(resolved);
       if ('beforeCommit' in resolved) return await this.#login(resolved, requestId);
+      const kinds = this.#settings.get(name);
+      const setting = kinds && new SettingWrite(kinds, resolved);
       switch (run.kind) {
         case 'write': {
           // The transaction is awaited in this function, because every additional async function costs another promise.
@@ -133,6 +138,10 @@ export class WriteRunner {
             const known = new WritingContext(this.#deps, resolved, storage);
             known.growthBytesMax = limit?.bytesMax;
             context = known;
+            if (setting !== undefined)
+              return setting
+                .admit(known)
+                .then(() => setting.transact(known, () => run.handle(known, resolved.payload)));
             if (proven === undefined) return run.handle(known, resolved.payload);
             return proven.requireSame(storage).then(() => {
               const grant = proven.found(storage);
@@ -157,7 +166,7 @@ export class WriteRunner {
           return this.#responseOf(outcome, resolved, requestId);
         }
         case 'procedure':
-          return await this.#runProcedure(resolved, run, requestId, limit);
+          return await this.#runProcedure(resolved, run, requestId, limit, setting);
         case 'read':
         case 'login':
         case 'node':
@@ -256,13 +265,21 @@ export class WriteRunner {
     run: Extract<BoundRun, { readonly kind: 'procedure' }>,
     requestId: Uint8Array | undefined,
     limit: GrowthLimit | undefined,
+    setting: SettingWrite | undefined,
   ): Promise<Payload> {
     const { request, operation } = resolved;
     const makeReceipt = this.#receiptMaker(resolved, requestId);
     let revision: number = this.#deps.backend.store.revision;
     const transact: ProcedureContext['transact'] = async (work, options) => {
       const responseOf = options?.answer;
-      const outcome = await this.#runner.run(work, {
+      let attempt: WritingContext | undefined;
+      const watched: typeof work = (storage) => {
+        if (setting === undefined) return work(storage);
+        attempt = new WritingContext(this.#deps, resolved, storage);
+        attempt.growthBytesMax = limit?.bytesMax;
+        return setting.transact(attempt, () => work(storage));
+      };
+      const outcome = await this.#runner.run(watched, {
         signal: request.signal,
         admit: limit?.admit,
         confirm: this.#confirm,
@@ -276,6 +293,7 @@ export class WriteRunner {
           `The result of ${operation.name} is not known here: an earlier attempt succeeded, retry`,
         );
       }
+      attempt?.followUp();
       revision = outcome.revision;
       return outcome;
     };
@@ -295,6 +313,10 @@ export class WriteRunner {
       recordDelivery: this.#deps.recordDelivery,
       admitLease: () => this.#quotas?.admitLease(operation, request, resolved.payload),
     });
+    if (setting !== undefined) {
+      using storage = this.#deps.storage.view();
+      await setting.admit(new HandlerContext(this.#deps, resolved, storage));
+    }
     const response = await run.handle(context, resolved.payload);
     return withRevision(response, revision);
   }

@@ -49,6 +49,7 @@ const COPIED: ReadonlySet<number> = new Set([
   ...Object.values(identityKind).filter((kind) => !PASSING.includes(kind)),
   systemKind.policy,
   systemKind.policyHistory,
+  mountedKind.settingHistory,
   systemKind.mount,
   systemKind.ownMount,
   systemKind.tokenRole,

@@ -25,6 +25,7 @@ const EXPORTED_EVERYWHERE: readonly (keyof typeof everywhere)[] = [
   'awayServer',
   'importNote',
   'deletedKey',
+  'settingHistory',
 ];
 const EXPORTED_OWN: Readonly<Record<'all' | 'archive', readonly (keyof typeof own)[]>> = {
   all: [

@@ -9,6 +9,7 @@ import type { StorageView } from '../../storage/storage.ts';
 import { warnings } from '../messages/common-fields.ts';
 import type { MessageOf, ResponseFields } from '../messages/message.ts';
 import type { Setting } from '../settings/setting.ts';
+import { withSteeringFields } from '../settings/setting-fields.ts';
 import { grantsPolicies, warningOfAbsent } from './absent-policies.ts';
 import type { AlsoNeeded } from './also-needed.ts';
 import type { ReadContext } from './contexts.ts';
@@ -274,6 +275,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     pathTemplate: options.pathTemplate,
     ...(namedBy === undefined ? {} : { namedBy }),
   };
+  const fields = options.setting ? withSteeringFields(options.request) : options.request;
   const fromTemplate = pathFinder({ ...path, request: options.request });
   // The cast drops the messages' types. This is safe, because the vault checks each request against the same
   // declaration.
@@ -301,7 +303,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     ...(options.streams === undefined ? {} : { streams: options.streams }),
     ...(options.http === undefined ? {} : { http: options.http }),
     repeat: options.repeat ?? (effect === 'read' ? 'always' : 'by-id'),
-    request: options.request,
+    request: fields,
     response:
       isGranting && !('warnings' in options.response)
         ? { ...options.response, warnings }
@@ -316,9 +318,9 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
       ((request, scope) => options.alsoNeeds?.(typed(request), scope) ?? { access: [] }),
     byFields: options.byFields as Operation['byFields'],
     filtersNames: options.filtersNames ?? false,
-    parameters: (request) => providedParameters(options.request, inPath, request),
+    parameters: (request) => providedParameters(fields, inPath, request),
     parameterFields: new ParameterFields(
-      () => declaredParameters(options.request, inPath, options.guardedParameters?.own),
+      () => declaredParameters(fields, inPath, options.guardedParameters?.own),
       options.guardedParameters?.supplied,
     ),
     // The vault's own operations have no mount, and don't look at it.

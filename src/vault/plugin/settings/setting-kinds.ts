@@ -5,6 +5,7 @@ import type { Operation } from '../operations/define-operation.ts';
 import type { MessageSpec } from '../operations/operation.ts';
 import { templateParts } from '../operations/path-template.ts';
 import type { Setting } from './setting.ts';
+import { steeringFields } from './setting-fields.ts';
 
 /** A kind of setting with its operations. */
 export interface SettingKind {
@@ -71,7 +72,7 @@ export function requestOf({ fields }: SettingKind, values: Payload): Payload {
 
 function ownFields({ request, pathTemplate }: Operation, { transient = [] }: Setting): MessageSpec {
   const inPath = templateParts(pathTemplate).filter((_, at) => at % 2 === 1);
-  const others = new Set([...inPath, ...transient, 'cas']);
+  const others = new Set([...inPath, ...transient, ...Object.keys(steeringFields)]);
   return Object.fromEntries(
     Object.entries(request).filter(
       ([name, { olderNameFor }]) => !others.has(name) && olderNameFor === undefined,

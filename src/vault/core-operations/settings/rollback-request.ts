@@ -1,0 +1,52 @@
+import { invalidRequest, type Payload, StrongroomError } from '../../../lib/index.ts';
+import { absent } from '../../plugin/messages/message.ts';
+import { messageJson } from '../../plugin/messages/message-json.ts';
+import { requestOf } from '../../plugin/settings/setting-kinds.ts';
+import { differingFields, fieldChanges, fieldName, isRecordedWhole } from './recorded-values.ts';
+import { type SettingVersion, versionInForce } from './setting-history.ts';
+import { namingFields, type SettingRef } from './setting-ref.ts';
+
+interface History {
+  readonly setting: SettingRef;
+  readonly current: Payload | undefined;
+  readonly versions: readonly SettingVersion[];
+}
+
+/** Builds the ordinary write that brings a version back. @param number 0: the previous version. @throws StrongroomError */
+export function rollbackRequest({ setting, current, versions }: History, number: number) {
+  const { kind } = setting;
+  const wanted =
+    number === 0
+      ? versions.slice(0, -1).findLast(({ values }) => values !== undefined)
+      : versions.find(({ version }) => version === number);
+  if (wanted?.values === undefined)
+    throw new StrongroomError(
+      'config.not-found',
+      `Cannot roll back: the history has no ${number === 0 ? 'previous version' : `values for version ${number}`}`,
+    );
+  // Without its credentials, a connection might log in anonymously, or as the node.
+  const lost = current ? [] : versions.flatMap(({ credentials = [] }) => credentials);
+  const latest = versions.at(-1)?.values;
+  // Unchanged fields are sent too, because some writes replace the whole setting.
+  const values = { ...current };
+  for (const name of differingFields(latest ?? {}, wanted.values)) {
+    const type = kind.fields[name]?.type;
+    if (type !== undefined) values[name] = wanted.values[name] ?? absent({ type }) ?? {};
+    if (!isRecordedWhole(values[name])) lost.push(name);
+  }
+  if (lost.length > 0)
+    throw invalidRequest(
+      `Cannot roll back: the history does not hold ${[...new Set(lost)].map((name) => fieldName(kind, name)).join(', ')}. Write the setting again`,
+    );
+  const request = {
+    ...requestOf(kind, values),
+    ...namingFields(setting),
+    cas: versionInForce(versions),
+  };
+  return {
+    version: wanted.version,
+    operation: kind.put.name,
+    request: JSON.stringify(messageJson(request)),
+    changes: fieldChanges(kind, latest, wanted.values),
+  };
+}

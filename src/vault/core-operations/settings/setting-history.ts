@@ -1,0 +1,125 @@
+/**
+ * The versions of a setting. They are one record in the setting's own mount, so they move, wait, are seal-wrapped and are
+ * purged with it. Earlier releases ignore the record, so the setting itself decides what is current.
+ */
+import { hash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import type { Payload } from '../../../lib/index.ts';
+import { systemMount } from '../../mounts/record-kinds.ts';
+import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
+import type { RecordKind } from '../../plugin/plugin.ts';
+import { MountRecords } from '../../plugin/records/mount-records.ts';
+import type { SettingKind } from '../../plugin/settings/setting-kinds.ts';
+import {
+  AFTER_DELETION_MS,
+  latestVersions,
+  versionsOf,
+} from '../../policy-store/policy-history.ts';
+import { policies } from '../../policy-store/policy-operations.ts';
+import { type Author, authorOf } from '../../records/author.ts';
+import { mountedKind } from '../../records/lease-record.ts';
+import type { MountRef } from '../../records/mount-record.ts';
+import { DAMAGED, unlessProvedDamaged } from '../../storage/damaged.ts';
+import { recordedValues } from './recorded-values.ts';
+import { pathOf, type SettingRef } from './setting-ref.ts';
+
+const HISTORY_BYTES_MAX = 400 * 1024;
+/** The handlers of policies store their versions themselves, in the form that earlier releases read and write. */
+export const POLICY_KIND = 'policy.put';
+
+export interface SettingVersion {
+  readonly version: number;
+  /** Absent if this version is a deletion. */
+  readonly values?: Payload | undefined;
+  /** The names of the credentials that were set. */
+  readonly credentials?: readonly string[];
+  /** 0, and no author, if no request to this release made the change. */
+  readonly writtenAtMs: number;
+  readonly author?: Author | undefined;
+}
+
+export interface HistoryRecord {
+  /** The name of the setting's write. */
+  readonly kind: string;
+  /** Its field `mount` is outdated after a move. */
+  readonly target: Payload;
+  readonly versions: readonly SettingVersion[];
+}
+
+const histories = new MountRecords<HistoryRecord>(mountedKind.settingHistory);
+
+export const historyKind: RecordKind = {
+  number: mountedKind.settingHistory,
+  inRestore: 'data',
+  ended: ({ mount, settle }, path) =>
+    settle((storage) => histories.delete({ storage, mount }, ...path)),
+};
+
+/** The versions of a setting, the oldest first. The last one has the `current` values. */
+export function historyOf(
+  c: ReadContext,
+  setting: SettingRef,
+  current: Payload | undefined,
+): readonly SettingVersion[] {
+  if (setting.kind.put.name === POLICY_KIND) return policyVersions(c, setting);
+  const { mount, name } = locationOf(c, setting);
+  // A damaged history starts again, because it must not keep a setting from being changed.
+  const record = unlessProvedDamaged(() => histories.read({ storage: c.storage, mount }, name));
+  const versions = record === DAMAGED ? [] : (record?.versions ?? []);
+  const values = current && recordedValues(current);
+  if (isDeepStrictEqual(versions.at(-1)?.values, values)) return versions;
+  return [...versions, { version: nextNumber(versions), values, writtenAtMs: 0 }];
+}
+
+/** The number that `cas` must have; 0 if the setting doesn't exist. */
+export function versionInForce(versions: readonly SettingVersion[]): number {
+  const last = versions.at(-1);
+  return last?.values === undefined ? 0 : last.version;
+}
+
+export function recordVersion(
+  c: WriteContext,
+  setting: SettingRef,
+  before: Payload | undefined,
+  after: Payload | undefined,
+  credentials: readonly string[],
+): void {
+  const earlier = historyOf(c, setting, before);
+  const added: SettingVersion = {
+    version: nextNumber(earlier),
+    values: after && recordedValues(after),
+    ...(credentials.length > 0 && { credentials }),
+    writtenAtMs: c.nowMs,
+    author: authorOf(c.caller),
+  };
+  const versions = latestVersions(earlier, added, HISTORY_BYTES_MAX);
+  const record = { kind: setting.kind.put.name, target: setting.target, versions };
+  const { mount, name } = locationOf(c, setting);
+  const dueAtMs = after === undefined ? c.nowMs + AFTER_DELETION_MS : 0;
+  histories.write({ storage: c.storage, mount }, [name], record, dueAtMs);
+}
+
+/** The mount that stores a kind of setting. */
+export function ownerOf(c: ReadContext, { get }: SettingKind): MountRef {
+  return get.engine === undefined ? systemMount(c.namespace.uuid) : c.mount;
+}
+
+/** The path is hashed, because it may be longer or deeper than the name of a record. */
+function locationOf(c: ReadContext, setting: SettingRef) {
+  const mount = ownerOf(c, setting.kind);
+  return { mount, name: hash('sha256', pathOf(setting).slice(mount.path.length), 'base64url') };
+}
+
+function nextNumber(versions: readonly SettingVersion[]): number {
+  return (versions.at(-1)?.version ?? 0) + 1;
+}
+
+function policyVersions(c: ReadContext, { target }: SettingRef): readonly SettingVersion[] {
+  const name = policies.spelled(String(target['name']));
+  return versionsOf(c, name, policies.read(c, name)).map((one) => ({
+    version: one.version,
+    values: one.text === undefined ? undefined : { policy: one.text },
+    writtenAtMs: one.writtenAtMs,
+    author: one.author ?? { name: one.writtenBy },
+  }));
+}

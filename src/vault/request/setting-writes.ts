@@ -1,0 +1,156 @@
+/** The one path of every request that changes a setting (docs/design/settings.md). */
+import { isDeepStrictEqual } from 'node:util';
+import {
+  ANY_CODE,
+  isPayload,
+  type Payload,
+  rethrowUnless,
+  StrongroomError,
+} from '../../lib/index.ts';
+import { isEmpty } from '../core-operations/settings/recorded-values.ts';
+import {
+  historyOf,
+  POLICY_KIND,
+  recordVersion,
+  versionInForce,
+} from '../core-operations/settings/setting-history.ts';
+import {
+  pathOf,
+  readValues,
+  type SettingRef,
+  settingOf,
+} from '../core-operations/settings/setting-ref.ts';
+import type { ReadContext, WriteContext } from '../plugin/operations/contexts.ts';
+import type { SettingKind } from '../plugin/settings/setting-kinds.ts';
+import type { AllowedRequest } from './resolved-request.ts';
+
+/** A setting at one point of a transaction. */
+interface State {
+  readonly setting: SettingRef;
+  /** Undefined if it doesn't exist. */
+  readonly values: Payload | undefined;
+  readonly stored: object | undefined;
+}
+
+/** The kinds of settings that each operation changes, by its name. */
+export function kindsByWrite(
+  kinds: readonly SettingKind[],
+): ReadonlyMap<string, readonly SettingKind[]> {
+  const byWrite = new Map<string, readonly SettingKind[]>();
+  for (const kind of kinds.filter(({ put }) => put.name !== POLICY_KIND))
+    for (const { name } of kind.writes) byWrite.set(name, [...(byWrite.get(name) ?? []), kind]);
+  return byWrite;
+}
+
+/** One request that changes settings. A procedure may have several transactions, each with several attempts. */
+export class SettingWrite {
+  readonly #kinds: readonly SettingKind[];
+  readonly #request: AllowedRequest;
+  /** Whether an earlier transaction of this request has committed a change. */
+  #hasChanged = false;
+
+  constructor(kinds: readonly SettingKind[], request: AllowedRequest) {
+    this.#kinds = kinds;
+    this.#request = request;
+  }
+
+  /** Checks the request before its handler runs, because that may call another server. @throws StrongroomError */
+  async admit(c: ReadContext): Promise<void> {
+    const { payload } = this.#request;
+    for (const kind of this.#kinds.filter((one) => this.#hasCas(one))) {
+      const setting = settingOf(c, kind, payload);
+      this.#requireVersion(c, setting, setting && (await readValues(c, setting)));
+    }
+  }
+
+  /** Runs the work of one transaction, and records what it has changed. @throws StrongroomError */
+  async transact<T>(c: WriteContext, work: () => T | Promise<T>): Promise<T> {
+    const states = [];
+    for (const kind of this.#kinds) states.push({ kind, before: await this.#stateOf(c, kind) });
+    const result = await work();
+    for (const { kind, before } of states) {
+      const after = await this.#stateOf(c, kind, isPayload(result) ? result : undefined);
+      // A rename, or a deletion by id, leaves the old path.
+      const isSame = before && after && pathOf(before.setting) === pathOf(after.setting);
+      if (before && !isSame)
+        this.#record(c, before, await stateIfReadable(c, () => before.setting));
+      this.#record(c, isSame ? before : undefined, after);
+    }
+    return result;
+  }
+
+  #record(c: WriteContext, before: State | undefined, after: State | undefined): void {
+    if (after === undefined) return;
+    const { setting, values } = after;
+    const isChanged = !isDeepStrictEqual(before?.values, values);
+    const isStored = isChanged || !isDeepStrictEqual(before?.stored, after.stored);
+    const credentials =
+      isStored && values && !this.#hasChanged ? this.#credentialsBeside(values) : [];
+    if (!isChanged && credentials.length === 0) return;
+    // Another request may have changed the setting since the procedure was admitted.
+    if (
+      this.#request.operation.run.kind === 'procedure' &&
+      !this.#hasChanged &&
+      this.#hasCas(setting.kind)
+    )
+      this.#requireVersion(c, setting, before?.values);
+    c.afterCommit(() => {
+      this.#hasChanged = true;
+    });
+    // On a nearly full disk, the history must not keep anybody from taking access away.
+    if (c.growthBytesMax === undefined)
+      recordVersion(c, setting, before?.values, values, credentials);
+  }
+
+  /** The secret fields of the request that no read returns. */
+  #credentialsBeside(values: Payload): readonly string[] {
+    const { operation, payload } = this.#request;
+    return Object.entries(operation.request)
+      .filter(([name, { sensitive }]) => sensitive && !(name in values) && !isEmpty(payload[name]))
+      .map(([name]) => name)
+      .filter((name) => !operation.pathTemplate.includes(`{${name}}`));
+  }
+
+  #stateOf(c: ReadContext, kind: SettingKind, response?: Payload): Promise<State | undefined> {
+    return stateIfReadable(c, () => settingOf(c, kind, this.#request.payload, response));
+  }
+
+  #hasCas(kind: SettingKind): boolean {
+    const { operation, payload } = this.#request;
+    return (
+      payload['cas'] !== undefined && (this.#kinds.length === 1 || kind.put.name === operation.name)
+    );
+  }
+
+  #requireVersion(
+    c: ReadContext,
+    setting: SettingRef | undefined,
+    values: Payload | undefined,
+  ): void {
+    const current = setting ? versionInForce(historyOf(c, setting, values)) : 0;
+    const cas = Number(this.#request.payload['cas']);
+    if (cas === current) return;
+    const expected = cas === 0 ? 'a new setting' : `version ${cas}`;
+    const found = current === 0 ? 'it does not exist' : `its current version is ${current}`;
+    throw new StrongroomError(
+      'config.check-and-set-mismatch',
+      `Cannot write the setting: check-and-set expected ${expected}, but ${found}`,
+    );
+  }
+}
+
+/** A damaged or misnamed setting has no state, so that the handler alone decides whether it can be repaired. */
+async function stateIfReadable(
+  c: ReadContext,
+  find: () => SettingRef | undefined,
+): Promise<State | undefined> {
+  try {
+    const setting = find();
+    if (setting === undefined) return undefined;
+    const values = await readValues(c, setting);
+    return { setting, values, stored: setting.kind.declared.stored?.(c, setting.target) };
+  } catch (error) {
+    rethrowUnless(error, ANY_CODE);
+    return undefined;
+  }
+}

@@ -1,0 +1,165 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { kindOfKey } from '../../../../src/barrier/index.ts';
+import { mountedKind } from '../../../../src/vault/index.ts';
+import { startVault, type VaultFixture } from '../../../harness/vault.ts';
+import {
+  afterJobs,
+  allow,
+  DAY_MS,
+  DENIED,
+  pluginsOf,
+} from '../../deleted-items/deleted-fixture.ts';
+
+const role = { mount: 'approle', role: 'web' };
+const ROLE = 'auth/approle/role/web';
+const MISMATCH = 'config.check-and-set-mismatch';
+
+async function start(): Promise<VaultFixture> {
+  const v = await startVault({ plugins: pluginsOf('approle', 'userpass') });
+  onTestFinished(async () => await v[Symbol.asyncDispose]());
+  for (const type of ['approle', 'userpass'])
+    await v.call('namespace.enableAuth', { path: type, type });
+  await v.call('approle.putRole', { ...role, tokenTtlMs: 60_000 });
+  return v;
+}
+
+const versionsAt = async (v: VaultFixture, path = ROLE) =>
+  (await v.call('config.history', { path })).versions;
+
+async function rollBack(v: VaultFixture, path = ROLE, token = v.rootToken): Promise<string> {
+  const { operation, request } = await v.call('config.planRollback', { path }, { token });
+  return await v.codeOf(operation, JSON.parse(request), { token });
+}
+
+it('a history names the field, the time and the entity, whatever the token is called', async () => {
+  const v = await start();
+  await v.call('policy.put', { name: 'all', policy: allow('*', 'create', 'update') });
+  const ana = { mount: 'userpass', user: 'ana', password: 'correct horse' };
+  await v.call('userpass.putUser', { ...ana, tokenPolicies: { items: ['all'] } });
+  const login = await v.call('userpass.login', ana);
+  const { token } = await v.call(
+    'token.create',
+    { displayName: 'terraform' },
+    { token: login.token },
+  );
+  await v.call('approle.putRole', { ...role, role: 'WEB', tokenTtlMs: 3_600_000 }, { token });
+  await v.call('policy.put', { name: 'p', policy: allow('a', 'read') }, { token });
+  const author = { writtenBy: 'ana', entityId: login.entityId, writtenAtMs: v.clock.wallMs() };
+  const changes = [{ field: 'token_ttl', before: '1m0s', after: '1h0m0s' }];
+  expect(await versionsAt(v)).toMatchObject([
+    { action: 'created' },
+    { ...author, action: 'changed', changes },
+  ]);
+  expect(await versionsAt(v, 'sys/policies/acl/p')).toMatchObject([author]);
+});
+
+it('only one of two writers with the same version succeeds, also on different leaders', async () => {
+  const v = await start();
+  expect(await v.codeOf('approle.putRole', { ...role, cas: 0 })).toBe(MISMATCH);
+  v.set.beforeCommit = async () =>
+    void (await v.callOther('approle.putRole', { ...role, cas: 1, tokenNumUses: 1 }));
+  expect(await v.codeOf('approle.putRole', { ...role, cas: 1, tokenNumUses: 2 })).toBe(MISMATCH);
+  await v.call('approle.deleteRole', role);
+  await v.call('approle.putRole', { ...role, cas: 0 });
+  expect(await v.codeOf('approle.putRole', { ...role, cas: 1 })).toBe(MISMATCH);
+});
+
+it('a caller sees only the histories of settings that they may read, and needs the write to roll back', async () => {
+  const v = await start();
+  await v.call('approle.putRole', { ...role, tokenNumUses: 3 });
+  await v.call('approle.putRole', { ...role, role: 'other' });
+  const token = await v.tokenWith(allow('sys/config/*', 'read') + allow(ROLE, 'read'));
+  const { versions } = await v.call('config.listChanges', {}, { token });
+  expect(versions.map(({ path }) => path)).toEqual([ROLE, ROLE]);
+  for (const path of [
+    'auth/approle/role/other',
+    'auth/approle/role/absent',
+    'auth/absent/role/web',
+  ])
+    for (const operation of ['config.history', 'config.planRollback'] as const)
+      expect(await v.codeOf(operation, { path }, { token })).toBe(DENIED);
+  expect(await rollBack(v, ROLE, token)).toBe(DENIED);
+  expect(await rollBack(v, ROLE, await v.tokenWith(allow(ROLE, 'read', 'update')))).toBe('ok');
+  expect(await v.call('approle.getRole', role)).toMatchObject({
+    tokenNumUses: 0,
+    tokenTtlMs: 60_000,
+  });
+});
+
+it('a rule that denies a setting also holds for another spelling of its name', async () => {
+  const v = await start();
+  const token = await v.tokenWith(allow('auth/*', 'read') + allow(ROLE, 'deny'));
+  expect(await v.codeOf('config.history', { path: 'auth/approle/role/WEB' }, { token })).toBe(
+    DENIED,
+  );
+});
+
+it('a history moves with its mount, and holds the latest twenty versions', async () => {
+  const v = await start();
+  for (let uses = 1; uses <= 25; uses++)
+    await v.call('approle.putRole', { ...role, tokenNumUses: uses });
+  await v.call('namespace.remount', { from: 'auth/approle', to: 'auth/team/apps' });
+  const versions = await versionsAt(v, 'auth/team/apps/role/web');
+  expect(versions).toHaveLength(20);
+  expect(versions[0]).toMatchObject({ version: 7, action: 'oldest' });
+  expect((await v.call('config.listChanges', { prefix: 'auth/team' })).versions).toEqual(versions);
+});
+
+it('the pages of the changes contain each setting once', async () => {
+  const v = await start();
+  const names = ['a', 'b', 'c', 'd', 'e'];
+  for (const name of names)
+    await v.call('policy.put', { name, policy: `# ${'x'.repeat(300_000)}\n` });
+  const pages: string[][] = [];
+  for (let from = ''; pages.length === 0 || (from !== '' && pages.length < 9); ) {
+    const page = await v.call('config.listChanges', { from });
+    pages.push(
+      page.versions.map(({ path }) => path).filter((path) => !path.startsWith('sys/auth/')),
+    );
+    from = page.next;
+  }
+  expect(pages).toHaveLength(3);
+  expect(pages.flat().sort()).toEqual([ROLE, ...names.map((name) => `sys/policies/acl/${name}`)]);
+});
+
+it('a change on a nearly full disk succeeds, and shows without an author', async () => {
+  const v = await start();
+  v.set.hasRoom = false;
+  await v.call('approle.putRoleField', { ...role, field: 'token-num-uses', tokenNumUses: 1 });
+  v.set.hasRoom = true;
+  expect((await versionsAt(v)).at(-1)).toMatchObject({ version: 2, writtenBy: '', writtenAtMs: 0 });
+  expect(await v.codeOf('approle.putRole', { ...role, cas: 1 })).toBe(MISMATCH);
+});
+
+it('the history of a deleted setting is removed after 90 days, unless it was written again', async () => {
+  const v = await start();
+  await v.call('approle.putRole', { ...role, role: 'job' });
+  for (const name of ['web', 'job']) await v.call('approle.deleteRole', { ...role, role: name });
+  expect(await rollBack(v)).toBe('ok');
+  v.clock.advance(91 * DAY_MS);
+  await afterJobs(v, async () => expect(await versionsAt(v, 'auth/approle/role/job')).toEqual([]));
+  expect((await versionsAt(v)).map(({ action }) => action)).toEqual([
+    'created',
+    'deleted',
+    'created',
+  ]);
+});
+
+it('a new password is recorded by its name only, and a deleted user is not rolled back without it', async () => {
+  const v = await start();
+  const user = { mount: 'userpass', user: 'ana' };
+  for (const password of ['first-secret', 'second-secret'])
+    await v.call('userpass.putUser', { ...user, password });
+  const versions = await versionsAt(v, 'auth/userpass/users/ana');
+  expect(versions.at(-1)).toMatchObject({ version: 2, changes: [], credentials: ['password'] });
+  expect(JSON.stringify(versions)).not.toContain('-secret');
+  await v.call('userpass.deleteUser', user);
+  await expect(rollBack(v, 'auth/userpass/users/ana')).rejects.toThrow('does not hold password');
+});
+
+it('a write that changes nothing stores no version', async () => {
+  const v = await start();
+  await v.call('approle.putRole', { ...role, tokenTtlMs: 60_000 });
+  const kinds = v.proposals.at(-1)?.writes.map((write) => 'key' in write && kindOfKey(write.key));
+  expect(kinds).not.toContain(mountedKind.settingHistory);
+});
