@@ -145,6 +145,7 @@ function createPlugins(
   const { engines, prepareUse: prepare, rehearse } = options;
   const leases = leaseDeps(core);
   const deletion = new NamespaceDeletion(core.backend, core.storage, core.runner);
+  const kinds = () => late.requests.get().deps.settings;
   const own: OwnParts = {
     ...options,
     ...core,
@@ -156,7 +157,7 @@ function createPlugins(
     damage: core,
     history: {
       ...core,
-      kinds: () => late.requests.get().deps.settings,
+      kinds,
       asReader: (c, { kind, target }) =>
         readingContext(late.requests.get().deps, c, kind.get, target),
     },
@@ -167,6 +168,7 @@ function createPlugins(
       ...core,
       leases,
       deletion,
+      kinds,
       namespacesBelowMax: options.namespacesBelowMax,
       goingBack: () => late.goingBack.get(),
       recordsReturn: features.recordsReturn,

@@ -3,6 +3,7 @@ import type {
   Admitted,
   RequestedConsistency as Consistency,
 } from '../../replication/regions/index.ts';
+import type { DelegatedRequest } from '../plugin/operations/contexts.ts';
 import type { NeededRule } from '../plugin/operations/needed-rule.ts';
 import type { OperationFace } from '../plugin/operations/operation.ts';
 import type { SecretEvent } from '../plugin/plugin.ts';
@@ -70,6 +71,8 @@ export interface VaultRequest {
   readonly isCounted?: boolean;
   /** Set for a request that others have approved. Only the vault itself can set it. */
   readonly approved?: ApprovedRun | undefined;
+  /** Only the vault itself can set it. */
+  readonly undeleted?: DelegatedRequest['undeleted'];
   readonly notes?: ResponseNotes | undefined;
   /** Set once the state is fresh enough under the operator's setting. Only the vault itself can set it. */
   readonly admitted?: Admitted | undefined;

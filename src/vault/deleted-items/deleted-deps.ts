@@ -5,6 +5,7 @@ import type { LeaseDeps } from '../leases/lease-deps.ts';
 import type { NamespaceDeletion } from '../namespaces/namespace-deletion.ts';
 import type { DutyContext } from '../plugin/hooks/duty-context.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import type { SettingKind } from '../plugin/settings/setting-kinds.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
@@ -17,6 +18,7 @@ export interface DeletedDeps {
   readonly runner: TransactionRunner;
   readonly engines: readonly Plugin[];
   readonly goingBack: () => GoingBack;
+  readonly kinds: () => readonly SettingKind[];
   readonly leases: LeaseDeps;
   readonly deletion: NamespaceDeletion;
   readonly namespacesBelowMax: number | undefined;

@@ -17,6 +17,7 @@ import { pathSegments } from '../storage/paths.ts';
 import { CallerRights } from '../tokens/caller-rights.ts';
 import { deletedKeyRule } from './carried-keys.ts';
 import type { DeletedDeps } from './deleted-deps.ts';
+import { undeleteSetting } from './deleted-settings.ts';
 import {
   allItems,
   bare,
@@ -42,7 +43,7 @@ const deletedItem = message('DeletedItem', {
   id: { type: 'string', about: 'Identifies the item' },
   type: {
     type: 'string',
-    about: '"engine", "auth", "namespace", "key", or "state" from before a restore',
+    about: '"engine", "auth", "namespace", "key", "setting", or "state" from before a restore',
   },
   namespace: { type: 'string', about: 'The namespace that contained it; empty: the root' },
   path: {
@@ -69,13 +70,19 @@ export function deletedPlugin(deps: DeletedDeps): Plugin {
   return {
     kind: 'system',
     type: 'deleted',
-    about: 'Deleted engines, auth methods, namespaces and keys, which wait until they are purged.',
+    about:
+      'Deleted engines, auth methods, namespaces, keys, roles and groups, which wait until they are purged.',
     operations: [list(deps), listOverdue(deps), undelete(deps), purge(deps), ...config(deps)],
     duties: [{ name: 'running-time', run: countTime }],
     records: {
       deletedKey: {
         number: mountedKind.deletedKey,
         inRestore: { key: deletedKeyRule(deps.goingBack) },
+      },
+      deletedSetting: {
+        number: systemKind.deletedSetting,
+        inRestore: 'data',
+        ended: (c, _path, value) => itemDue(deps, c, decodeRecord<DeletedItem>(value)),
       },
       deletedItem: {
         number: systemKind.deletedItem,
@@ -189,6 +196,7 @@ function undelete(deps: DeletedDeps): Operation {
           throw invalidRequest(
             `Cannot undelete a whole state. "strongroom operator snapshot carry-forward ${item.id}" brings back its keys, and "take-back" all of it`,
           );
+        if (item.type === 'setting') return await undeleteSetting(deps, c, item, name);
         if (item.type === 'key') return await undeleteKeys(deps, c, item, name);
         return { path: await undeleteNamespace(deps, c, item, name) };
       },
@@ -330,6 +338,7 @@ function described({ deletedItems }: DeletedDeps, namespace: NamespaceRef, item:
 function descriptionOf(item: DeletedItem): string {
   if (item.type === 'state') return 'replaced state';
   if (item.type === 'namespace') return 'namespace';
+  if (item.type === 'setting') return item.noun;
   if (item.type === 'key' && item.count > 1) return `${item.count} ${item.noun}s`;
   if (item.type === 'key')
     return item.path.endsWith(item.name) ? item.noun : `${item.noun} ${item.name}`;

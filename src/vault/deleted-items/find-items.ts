@@ -4,7 +4,7 @@ import { namedMount, policyPaths } from '../mounts/mount-path.ts';
 import type { ReadContext } from '../plugin/operations/contexts.ts';
 import { type DeletedItem, itemArea, waitingItem } from '../records/deleted-item.ts';
 import { decodeRecord } from '../records/record-areas.ts';
-import type { StorageView } from '../storage/storage.ts';
+import type { RecordArea, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import { CallerRights } from '../tokens/caller-rights.ts';
 
@@ -20,15 +20,20 @@ export async function* allItems(
   after?: readonly string[],
 ): AsyncIterable<DeletedItem> {
   using view = storage.view();
-  for await (const { value } of view.walkPast(itemArea(namespace), [], after)) {
-    const item = value && decodeRecord<DeletedItem>(value);
-    if (item !== undefined && item.phase === undefined) yield item;
+  async function* entries(area: RecordArea, from: typeof after) {
+    for await (const { value } of view.walkPast(area, [], from)) {
+      const item = value && decodeRecord<DeletedItem>(value);
+      if (item !== undefined && item.phase === undefined) yield item;
+    }
   }
+  const isAtSettings = after?.[0] === 'setting';
+  if (!isAtSettings) yield* entries(itemArea(namespace), after);
+  yield* entries(itemArea(namespace, 'setting'), isAtSettings ? after : undefined);
 }
 
 /** The path at which policies allow creating and deleting the thing. */
 export function policyPathOf({ type, path }: Pick<DeletedItem, 'type' | 'path'>): string {
-  if (type === 'key') return path;
+  if (type === 'key' || type === 'setting') return path;
   if (type === 'state') return 'sys/storage/raft/snapshot';
   if (type === 'namespace') return `sys/namespaces/${path}`;
   const named = namedMount('secrets', path);
@@ -88,7 +93,8 @@ export function requireWaiting(storage: StorageView, namespace: Uuid, item: Dele
 
 function itemOfId(storage: StorageAccess, namespace: Uuid, id: string): DeletedItem | undefined {
   using view = storage.view();
-  if (id.includes('-')) return waitingItem(view, namespace, 'key', id);
+  if (id.includes('-'))
+    return waitingItem(view, namespace, 'key', id) ?? waitingItem(view, namespace, 'setting', id);
   return (
     waitingItem(view, namespace, 'mount', id) ??
     waitingItem(view, namespace, 'namespace', id) ??

@@ -10,6 +10,7 @@ import { mountRef } from '../records/mount-record.ts';
 import type { Effect, StorageTransaction } from '../storage/storage.ts';
 import type { DeletedDeps, WorkContext } from './deleted-deps.ts';
 import { isTimedPurgeGuarded } from './deleted-items.ts';
+import { eraseSetting } from './deleted-settings.ts';
 import { eraseSaved } from './saved-keys.ts';
 
 /** An overdue item is checked this often, because dual control may have been turned off. */
@@ -78,6 +79,7 @@ export async function finishPurge(
       const removed = { namespace, path: item.path, record: item.mount, nowMs };
       await eraseMount(storage, removed, deps.engines, needs);
     }
+    if (item.type === 'setting') eraseSetting(storage, namespace, item);
     if (item.type === 'key') await eraseSaved(storage, namespace, item.id);
     dropDeletedItem(storage, namespace, item);
     return true;

@@ -53,6 +53,7 @@ export const ownKinds: readonly DeclaredKind[] = [
     openedAnswer: BY_PLUGIN,
     leftTokens: BY_PLUGIN,
     deletedItem: BY_PLUGIN,
+    deletedSetting: BY_PLUGIN,
     deletedGroupAlias: { partOf: systemKind.deletedItem },
     stagedRestore: BY_PLUGIN,
     leftMount: BY_PLUGIN,
@@ -109,6 +110,7 @@ export const ownKinds: readonly DeclaredKind[] = [
   ...declared(mountedKind, {
     deletedKey: BY_PLUGIN,
     removal: 'data',
+    savedSetting: 'data',
     settingHistory: BY_PLUGIN,
     lease: BY_PLUGIN,
     stuckLease: ofLease,

@@ -141,6 +141,17 @@ async function holdsKeys(
   return plugin === undefined || plugin.hostsExternal === true;
 }
 
+const ERASED_KINDS = [
+  'leakedValue',
+  'hold',
+  'importNote',
+  'guessedNames',
+  'deletedKey',
+  'removal',
+  'settingHistory',
+  'savedSetting',
+] as const;
+
 interface RemovedMount {
   readonly namespace: Uuid;
   readonly path: string;
@@ -165,19 +176,9 @@ export async function eraseMount(
   dropConversion(storage, namespace, mount, plugin?.successor);
   for (const { number } of Object.values(plugin?.records ?? {}))
     if (!isLeft || !needs.includes(number)) storage.deleteBelow(mount.area(number), []);
-  const { leakedValue, hold, importNote, guessedNames, deletedKey, removal, settingHistory } =
-    mountedKind;
-  for (const own of [
-    leakedValue,
-    hold,
-    importNote,
-    guessedNames,
-    deletedKey,
-    removal,
-    settingHistory,
-  ])
-    storage.deleteBelow(mount.area(own), []);
-  storage.deleteBelow(itemArea(namespace), ['key', record.uuid]);
+  for (const own of ERASED_KINDS) storage.deleteBelow(mount.area(mountedKind[own]), []);
+  for (const type of ['key', 'setting'] as const)
+    storage.deleteBelow(itemArea(namespace, type), [type, record.uuid]);
   storage.deleteBelow(retainedAliases(namespace), [record.uuid]);
   return isLeft;
 }

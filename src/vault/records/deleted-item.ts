@@ -10,7 +10,7 @@ const PAGE = 1_000;
 
 /** Something that was deleted, and can be brought back. */
 export type Deletion = {
-  /** The id of the mount or namespace in hex. For keys, the id of their mount, "-" and a suffix. */
+  /** The id of the mount or namespace in hex. For keys and settings, the id of their mount, "-" and a suffix. */
   readonly id: string;
   /** Its last path in the namespace. For several keys, the part of the path that they share. */
   readonly path: string;
@@ -32,6 +32,7 @@ export type Deletion = {
     }
   /** The state that a whole restore has replaced. The node stores and erases it. */
   | { readonly type: 'state' }
+  | { readonly type: 'setting'; readonly noun: string }
   | {
       readonly type: 'key';
       readonly noun: string;
@@ -60,8 +61,8 @@ export interface DeletionKeeper {
   add(storage: StorageTransaction, namespace: Uuid, deletion: Deletion): void;
 }
 
-export function itemArea(namespace: Uuid) {
-  return systemArea(namespace, systemKind.deletedItem);
+export function itemArea(namespace: Uuid, type?: Deletion['type']) {
+  return systemArea(namespace, systemKind[type === 'setting' ? 'deletedSetting' : 'deletedItem']);
 }
 
 /** The entries of one mount's keys share a folder, so that they are erased with the mount. */
@@ -75,7 +76,7 @@ export function readItem<Type extends Deletion['type']>(
   namespace: Uuid,
   item: { readonly type: Type; readonly id: string },
 ): DeletedItem<Type> | undefined {
-  const bytes = storage.get(itemArea(namespace), itemPath(item));
+  const bytes = storage.get(itemArea(namespace, item.type), itemPath(item));
   return bytes && decodeRecord<DeletedItem<Type>>(bytes);
 }
 
@@ -85,7 +86,9 @@ export function putItem(
   item: DeletedItem,
   dueAtMs: number,
 ): void {
-  storage.put(itemArea(namespace), itemPath(item), encodeRecord(item), { expiresAtMs: dueAtMs });
+  storage.put(itemArea(namespace, item.type), itemPath(item), encodeRecord(item), {
+    expiresAtMs: dueAtMs,
+  });
 }
 
 /** Adds an entry without reading the running time. It is due at once, so that the leader begins its wait. */
@@ -103,7 +106,7 @@ export function dropDeletedItem(
   namespace: Uuid,
   item: Pick<Deletion, 'type' | 'id'>,
 ): void {
-  storage.delete(itemArea(namespace), itemPath(item));
+  storage.delete(itemArea(namespace, item.type), itemPath(item));
 }
 
 export function waitingItem<Type extends Deletion['type']>(

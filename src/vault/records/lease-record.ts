@@ -27,6 +27,8 @@ export const mountedKind = {
   removal: 243,
   /** The versions of each setting, by the hash of its path. The vault's own settings have this kind, too. */
   settingHistory: 244,
+  /** The values of deleted roles and groups, by the suffix of their item's id. */
+  savedSetting: 245,
 } as const;
 
 /** A lease that an engine issued. */

@@ -85,6 +85,8 @@ export const systemKind = {
   deletedItem: 105,
   /** The group aliases of deleted auth methods, by the ids of the mount and the group. */
   deletedGroupAlias: 106,
+  /** Like `deletedItem`, for roles and groups, whose entries 0.3.0 would misread. */
+  deletedSetting: 107,
   /** The unfinished copies of partial restores, by their ids. In the root namespace only. */
   stagedRestore: 115,
 } as const;

@@ -1,4 +1,4 @@
-import { type Cancellation, type Random, StrongroomError } from '../../lib/index.ts';
+import { type Cancellation, type Payload, type Random, StrongroomError } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import { leaseDeferralMsMax } from '../../replication/regions/index.ts';
 import { notMounted } from '../mounts/mount-table.ts';
@@ -66,6 +66,10 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
 
   get approvedRevision(): number | undefined {
     return this.#allowed.request.approved?.revision;
+  }
+
+  get undeleted(): Payload | undefined {
+    return this.#allowed.request.undeleted?.hidden;
   }
 
   get inOutage(): boolean {

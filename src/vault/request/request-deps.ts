@@ -1,4 +1,4 @@
-import type { Clock, Payload, Random } from '../../lib/index.ts';
+import { type Clock, type Payload, type Random, StrongroomError } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import type { Consents } from '../consents/consents.ts';
 import type { VaultRequest } from '../contract/vault.ts';
@@ -10,6 +10,7 @@ import type { RecordsDeliveries } from '../plugin/hooks/outlet.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { SettingKind } from '../plugin/settings/setting-kinds.ts';
 import type { AclSource } from '../policy-store/acl-source.ts';
+import type { DeletionKeeper } from '../records/deleted-item.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
@@ -19,6 +20,7 @@ import type { FreshnessRules } from './freshness-rules.ts';
 export interface RequestDeps extends RecordsDeliveries {
   readonly operations: ReadonlyMap<string, Operation>;
   readonly settings: readonly SettingKind[];
+  readonly deletedItems: DeletionKeeper;
   readonly backend: VaultBackend;
   readonly storage: StorageAccess;
   readonly records: RecordCache;
@@ -43,6 +45,8 @@ export async function forwardToLeader(
   { backend }: RequestDeps,
   request: VaultRequest,
 ): Promise<Payload> {
+  if (request.undeleted !== undefined)
+    throw new StrongroomError('raft.not-leader', 'Cannot undelete: the leader has changed, retry');
   // The request may run here again, if this node becomes the leader.
   const plain = request.admitted === undefined ? request : { ...request, admitted: undefined };
   return (await backend.forward(plain)).payload;

@@ -9,7 +9,7 @@ import type { CallContext, ReadContext } from '../plugin/operations/contexts.ts'
 import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { RefusedQuestion } from '../policy/refused-question.ts';
 import { checkPolicyPath } from '../storage/paths.ts';
-import { PolicyRefusal } from '../tokens/policy-refusal.ts';
+import { PolicyRefusal, withoutApproval } from '../tokens/policy-refusal.ts';
 import { hashedJson } from './audit-records/audit-hash.ts';
 import { authoriseRequest } from './authorise-request.ts';
 import { HandlerContext } from './handler-context.ts';
@@ -56,8 +56,7 @@ export function readingContext(
     const allowed = authoriseRequest(deps, resolved, c.caller, { wasMade: () => false });
     return new HandlerContext(deps, allowed, c.storage);
   } catch (error) {
-    if (!(error instanceof PolicyRefusal) || error.question.because !== 'approval') throw error;
-    throw new PolicyRefusal({ ...error.question, because: 'capability' });
+    throw withoutApproval(error);
   }
 }
 

@@ -10,18 +10,22 @@ import {
 import { isEmpty } from '../core-operations/settings/recorded-values.ts';
 import {
   historyOf,
+  ownerOf,
   POLICY_KIND,
   recordVersion,
   versionInForce,
 } from '../core-operations/settings/setting-history.ts';
 import {
+  namingFields,
   pathOf,
   readValues,
   type SettingRef,
   settingOf,
 } from '../core-operations/settings/setting-ref.ts';
+import { retainSetting } from '../deleted-items/deleted-settings.ts';
 import type { ReadContext, WriteContext } from '../plugin/operations/contexts.ts';
 import type { SettingKind } from '../plugin/settings/setting-kinds.ts';
+import type { RequestDeps } from './request-deps.ts';
 import type { AllowedRequest } from './resolved-request.ts';
 
 /** A setting at one point of a transaction. */
@@ -44,12 +48,14 @@ export function kindsByWrite(
 
 /** One request that changes settings. A procedure may have several transactions, each with several attempts. */
 export class SettingWrite {
+  readonly #deps: RequestDeps;
   readonly #kinds: readonly SettingKind[];
   readonly #request: AllowedRequest;
   /** Whether an earlier transaction of this request has committed a change. */
   #hasChanged = false;
 
-  constructor(kinds: readonly SettingKind[], request: AllowedRequest) {
+  constructor(deps: RequestDeps, kinds: readonly SettingKind[], request: AllowedRequest) {
+    this.#deps = deps;
     this.#kinds = kinds;
     this.#request = request;
   }
@@ -67,6 +73,8 @@ export class SettingWrite {
   async transact<T>(c: WriteContext, work: () => T | Promise<T>): Promise<T> {
     const states = [];
     for (const kind of this.#kinds) states.push({ kind, before: await this.#stateOf(c, kind) });
+    for (const { kind, before } of states)
+      if (before && kind.delete?.name === this.#request.operation.name) this.#retain(c, before);
     const result = await work();
     for (const { kind, before } of states) {
       const after = await this.#stateOf(c, kind, isPayload(result) ? result : undefined);
@@ -94,12 +102,25 @@ export class SettingWrite {
       this.#hasCas(setting.kind)
     )
       this.#requireVersion(c, setting, before?.values);
+    if (!this.#hasChanged) this.#request.request.undeleted?.settle(c.storage);
     c.afterCommit(() => {
       this.#hasChanged = true;
     });
     // On a nearly full disk, the history must not keep anybody from taking access away.
     if (c.growthBytesMax === undefined)
       recordVersion(c, setting, before?.values, values, credentials);
+  }
+
+  /** The deletion of a role or group is one transaction, so nothing is retained if the handler refuses it. */
+  #retain(c: WriteContext, { setting, values }: State): void {
+    if (values === undefined || this.#request.operation.run.kind !== 'write') return;
+    const { kind, target } = setting;
+    retainSetting(c, this.#deps.deletedItems, kind, {
+      mount: ownerOf(c, kind),
+      path: pathOf(setting),
+      values: { ...values, ...namingFields(setting) },
+      hidden: kind.declared.undelete?.save(c, target),
+    });
   }
 
   /** The secret fields of the request that no read returns. */

@@ -127,7 +127,7 @@ export class WriteRunner {
       const limit = this.#growth.limitOf(resolved);
       if ('beforeCommit' in resolved) return await this.#login(resolved, requestId);
       const kinds = this.#settings.get(name);
-      const setting = kinds && new SettingWrite(kinds, resolved);
+      const setting = kinds && new SettingWrite(this.#deps, kinds, resolved);
       switch (run.kind) {
         case 'write': {
           // The transaction is awaited in this function, because every additional async function costs another promise.
@@ -372,7 +372,7 @@ export class WriteRunner {
 /** Builds a delegated request, with the client's address, trace and deadline, but only the new credentials. */
 function delegatedRequest(
   { request, namespace }: AllowedRequest,
-  { operation, payload, token, clientCertificates, asCallerIn }: DelegatedRequest,
+  { operation, payload, token, clientCertificates, asCallerIn, undeleted }: DelegatedRequest,
 ): VaultRequest {
   const { correlationId, traceparent, traceId, remoteAddress, signal } = request;
   return {
@@ -380,6 +380,7 @@ function delegatedRequest(
     payload,
     token: asCallerIn === undefined ? token : request.token,
     clientCertificates,
+    undeleted,
     namespace: (asCallerIn ?? namespace).path,
     requestId: undefined,
     consistency: undefined,

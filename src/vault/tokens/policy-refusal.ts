@@ -28,3 +28,9 @@ function approvalNeeded(): StrongroomError {
     { details: { because: 'approval' } },
   );
 }
+
+/** For the error of a further request that a handler makes. Others can approve only the request that the caller has sent. */
+export function withoutApproval(error: unknown): unknown {
+  if (!(error instanceof PolicyRefusal) || error.question.because !== 'approval') return error;
+  return new PolicyRefusal({ ...error.question, because: 'capability' });
+}

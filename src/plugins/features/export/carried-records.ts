@@ -55,7 +55,11 @@ const COPIED: ReadonlySet<number> = new Set([
   systemKind.tokenRole,
   systemKind.brokeredService,
 ]);
-const DELETED: readonly number[] = [systemKind.deletedItem, systemKind.deletedGroupAlias];
+const DELETED: readonly number[] = [
+  systemKind.deletedItem,
+  systemKind.deletedSetting,
+  systemKind.deletedGroupAlias,
+];
 const LEASE_KINDS: readonly number[] = [
   mountedKind.lease,
   mountedKind.stuckLease,
@@ -124,6 +128,7 @@ export class Copy {
   readonly carry: Carry = ({ ref, mounts }, record) => {
     const { kind } = record;
     const id = hex(record.mount);
+    if (kind === mountedKind.savedSetting) return undefined;
     if (id === SYSTEM ? DELETED.includes(kind) : kind === mountedKind.deletedKey) return undefined;
     if (id === SYSTEM) return this.#own(ref, record);
     const mount = mounts.get(id);

@@ -25,6 +25,7 @@ const EXPORTED_EVERYWHERE: readonly (keyof typeof everywhere)[] = [
   'awayServer',
   'importNote',
   'deletedKey',
+  'savedSetting',
   'settingHistory',
 ];
 const EXPORTED_OWN: Readonly<Record<'all' | 'archive', readonly (keyof typeof own)[]>> = {
@@ -33,6 +34,7 @@ const EXPORTED_OWN: Readonly<Record<'all' | 'archive', readonly (keyof typeof ow
     'namespaceId',
     'deletion',
     'deletedItem',
+    'deletedSetting',
     'deletedGroupAlias',
     'accessor',
     'child',

@@ -7,7 +7,7 @@ import { message } from '../../plugin/messages/message.ts';
 import type { ReadContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
-import type { SettingKind } from '../../plugin/settings/setting-kinds.ts';
+import { mountField, type SettingKind } from '../../plugin/settings/setting-kinds.ts';
 import { mountedKind } from '../../records/lease-record.ts';
 import { decodeRecord, systemKind } from '../../records/record-areas.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
@@ -23,14 +23,7 @@ import {
   type SettingVersion,
   versionInForce,
 } from './setting-history.ts';
-import {
-  mountField,
-  pathOf,
-  readValues,
-  type SettingRef,
-  settingAt,
-  settingOf,
-} from './setting-ref.ts';
+import { pathOf, readValues, type SettingRef, settingAt, settingOf } from './setting-ref.ts';
 
 export interface HistoryDeps {
   readonly storage: StorageAccess;

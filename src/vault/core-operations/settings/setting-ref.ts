@@ -3,7 +3,7 @@ import { checkMessage } from '../../plugin/messages/message.ts';
 import type { ReadContext } from '../../plugin/operations/contexts.ts';
 import { NEEDS_WRITE } from '../../plugin/operations/operation-run.ts';
 import { templateParts, templatesOf } from '../../plugin/operations/path-template.ts';
-import { type SettingKind, valuesOf } from '../../plugin/settings/setting-kinds.ts';
+import { mountField, type SettingKind, valuesOf } from '../../plugin/settings/setting-kinds.ts';
 import type { MountOfPath } from '../../records/mount-record.ts';
 
 /** One setting, which need not exist. */
@@ -55,11 +55,6 @@ export function settingAt(
   return undefined;
 }
 
-/** The field with which requests name the mount at this path. */
-export function mountField(path: string): Payload {
-  return { mount: path.replace(/^auth\//, '') };
-}
-
 /** Reads the values of a setting; undefined if it doesn't exist. @throws StrongroomError */
 export async function readValues(
   c: ReadContext,
@@ -68,7 +63,7 @@ export async function readValues(
   const { run, name } = kind.get;
   invariant(run.kind === 'read', 'A setting has a read', { name });
   try {
-    const response = await run.handle(c, target);
+    const response = await (kind.declared.read?.(c, target) ?? run.handle(c, target));
     const isAbsent = response === NEEDS_WRITE || Object.keys(response).length === 0;
     return isAbsent ? undefined : valuesOf(kind, response);
   } catch (error) {

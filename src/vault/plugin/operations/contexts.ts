@@ -87,6 +87,8 @@ export interface ReadContext extends AuthorisedContext<StorageView> {
 export interface WriteContext extends AuthorisedContext<StorageTransaction> {
   /** How much the write may add to the state while a disk is nearly full; otherwise undefined. */
   readonly growthBytesMax?: number | undefined;
+  /** If the write brings back a deleted setting: what its declaration has saved. */
+  readonly undeleted?: Payload | undefined;
   /** Runs on this node after the commit and before the response, for example to wake a duty. */
   afterCommit(task: () => void): void;
 }
@@ -98,6 +100,10 @@ export interface DelegatedRequest {
   readonly token?: string;
   /** Sends it to this namespace with the token of the first request. */
   readonly asCallerIn?: NamespaceRef;
+  /** For the write that brings back a deleted setting. `settle` runs in the transaction that creates it. */
+  readonly undeleted?:
+    | { readonly hidden: Payload; settle(storage: StorageTransaction): void }
+    | undefined;
   /** The client's certificates as DER, its own first. The engine must have checked that the client has the key. */
   readonly clientCertificates?: readonly Uint8Array[];
 }

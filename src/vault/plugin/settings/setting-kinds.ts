@@ -70,6 +70,11 @@ export function requestOf({ fields }: SettingKind, values: Payload): Payload {
   return Object.fromEntries(sent);
 }
 
+/** The field with which requests name the mount at this path. */
+export function mountField(path: string): Payload {
+  return { mount: path.replace(/^auth\//, '') };
+}
+
 function ownFields({ request, pathTemplate }: Operation, { transient = [] }: Setting): MessageSpec {
   const inPath = templateParts(pathTemplate).filter((_, at) => at % 2 === 1);
   const others = new Set([...inPath, ...transient, ...Object.keys(steeringFields)]);

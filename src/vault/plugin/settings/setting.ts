@@ -17,6 +17,19 @@ export interface Setting {
    * and after the write. Undefined means that the target doesn't exist.
    */
   targetOf?(c: ReadContext, request: Payload, response?: Payload): Payload | undefined;
+  /** Replaces the read's handler where that would read too much for a transaction. Undefined: the handler runs. */
+  read?(c: ReadContext, target: Payload): Payload | undefined;
+  /** For a role or group that needs more than its values to return after a deletion. */
+  readonly undelete?: {
+    /** Saves what no read shows or no write takes, such as an id. The write's handler gets it as `c.undeleted`. */
+    save(c: ReadContext, target: Payload): Payload;
+    /** Returns the values that must differ now, and says what does not return. */
+    adapt?(
+      c: Pick<ReadContext, 'storage' | 'namespace'>,
+      values: Payload,
+      saved: Payload,
+    ): { readonly values?: Payload; readonly warnings: readonly string[] };
+  };
   /** Returns the fields that the read shows under other names or in other forms than the write takes them. */
   writtenAs?(response: Payload): Payload;
   /** Fields that the vault changes by itself, or that steer only one write. Histories and files leave them out. */
