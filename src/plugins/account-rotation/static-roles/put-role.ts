@@ -37,6 +37,10 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
   const { engine: type, request, fields, kinds } = roles.options;
   return defineOperation({
     name: `${type}.putStaticRole`,
+    setting: {
+      transient: ['skipImportRotation'],
+      ...(type === 'database' && { refersTo: { dbName: 'database.putConnection' } }),
+    },
     summary:
       'Creates or updates a static role, whose password the vault rotates now and on a schedule',
     pathTemplate: roles.path,

@@ -83,6 +83,7 @@ export const ROLE = 'auth/{mount}/role/{role}';
 export const roles = new NamedRecords<Role>({
   type: 'approle',
   what: 'Role',
+  setting: { alsoChangedBy: ['approle.putRoleField', 'approle.deleteRoleField'] },
   path: ROLE,
   request: roleRequest,
   names: roleNames,

@@ -35,6 +35,7 @@ export function aws(clock: Clock = systemClock): Plugin {
     kind: 'auth',
     type: 'aws',
     about: 'Logs programs in with their role or user in AWS.',
+    actions: ['rotateRoot', 'test'],
     operations: [
       login(),
       ...roleOperations(),

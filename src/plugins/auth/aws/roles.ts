@@ -122,6 +122,7 @@ type RoleInput = MessageOf<typeof changeFields>;
 function putRole(): Operation {
   return defineOperation({
     name: 'aws.putRole',
+    setting: {},
     summary: 'Creates a role for callers from AWS, or changes the given settings',
     pathTemplate: roles.path,
     capability: 'create-or-update',

@@ -119,6 +119,7 @@ export class RevokedCertificates {
     return [
       defineOperation({
         name: 'cert.putCrl',
+        setting: { writtenAs: (list) => (list['url'] ? { crl: '' } : {}) },
         summary: 'Sets the revocation list of a CA',
         pathTemplate: path,
         exists: (storage, mount, { name }) => lists.read({ storage, mount }, name) !== undefined,

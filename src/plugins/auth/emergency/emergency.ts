@@ -43,6 +43,7 @@ export function emergency(outlet: StepListener = nobodyListens): Plugin {
     type: 'emergency',
     about:
       'Emergency (break-glass) access: grants extra permissions for a short time, after others have approved it; each use is reviewed.',
+    actions: ['ask', 'approve', 'refuse', 'review'],
     operations: [...roleOperations(), ...requestOperations(), login()],
     errors: {
       'emergency.not-found': status(404, 'NOT_FOUND'),

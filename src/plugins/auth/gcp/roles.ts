@@ -86,6 +86,10 @@ export interface GcpRole extends TokenSettings, MessageOf<typeof fields> {
 export const roles = new NamedRecords<GcpRole>({
   type: 'gcp',
   what: 'Role',
+  setting: {
+    alsoChangedBy: ['gcp.editServiceAccounts', 'gcp.editLabels'],
+    transient: Object.keys(OLDER),
+  },
   path: 'auth/{mount}/role/{name}',
   request: { mount: mountField, name: nameField },
   names: roleNames,

@@ -62,6 +62,7 @@ export function configOperations(outside: Reach): readonly Operation[] {
     defineOperation({
       ...face,
       name: 'github.configureLogin',
+      setting: {},
       summary: 'Configures the organization whose members can log in',
       capability: 'update',
       addsData: true,

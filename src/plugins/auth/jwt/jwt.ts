@@ -35,6 +35,7 @@ export function jwt(
       type === 'jwt'
         ? 'Logs callers in with a signed token (JWT) of an identity provider.'
         : 'The same as jwt, under its usual name for logins with a browser.',
+    actions: ['test'],
     operations: [
       login(type, ring, roles),
       ...browserOperations(type, ring, roles),

@@ -79,6 +79,7 @@ export function kubernetes(isLenient = false, allowAddresses = new Networks([]))
     kind: 'auth',
     type: auth,
     about: 'Logs pods in with the token of their service account.',
+    actions: ['test'],
     operations: [
       login({ isLenient, outside }),
       putRole(isLenient),

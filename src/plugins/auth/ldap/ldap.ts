@@ -85,6 +85,7 @@ export function ldap(isLenient = false, allowAddresses = new Networks([])): Plug
     kind: 'auth',
     type: auth,
     about: 'Logs users in with their username and password in a directory (LDAP).',
+    actions: ['test'],
     operations: [
       login(rules),
       ...configOperations(rules),

@@ -20,6 +20,7 @@ export function userpass(): Plugin {
     kind: 'auth',
     type: auth,
     about: 'Logs users in with a username and a password.',
+    actions: ['putPassword'],
     operations: [login(passwords), ...userOperations(passwords)],
     errors: { 'userpass.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: {

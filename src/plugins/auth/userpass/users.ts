@@ -49,6 +49,7 @@ const passwordHash = {
 export const users = new NamedRecords<User>({
   type: 'userpass',
   what: 'User',
+  setting: { alsoChangedBy: ['userpass.putPolicies'] },
   path,
   request: named,
   names: roleNames,

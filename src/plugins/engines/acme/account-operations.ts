@@ -39,6 +39,7 @@ export function accountOperations(deps: AcmeDeps): readonly Operation[] {
     defineOperation({
       ...face,
       name: 'acme.configure',
+      setting: {},
       summary: 'Chooses the CA, and registers or updates the account there',
       capability: 'update',
       addsData: true,

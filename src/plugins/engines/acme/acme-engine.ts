@@ -55,6 +55,7 @@ export function acmeEngine({
       },
     }),
     errors: { 'acme.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+    actions: ['revoke', 'renew'],
     operations: [...accountOperations(deps), ...zoneOperations(deps), ...certOperations()],
   };
 }

@@ -48,6 +48,7 @@ export function awsEngine({
     watching: watchedKeys,
     importers: { lease: userImporter(deps), staticRole: staticRoleImporter },
     leases: { user: userLease(deps), session: sessionLease },
+    actions: ['rotateRoot', 'issue', 'issueFor', 'sweep'],
     operations: [
       ...rootOperations(deps, random),
       rotateRoot,

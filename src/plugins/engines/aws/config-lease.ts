@@ -26,6 +26,7 @@ export function leaseOperations(): readonly Operation[] {
     defineOperation({
       ...face,
       name: 'awscredentials.putTimes',
+      setting: {},
       summary: 'Sets the lease TTL of IAM users',
       capability: 'update',
       request: { mount: mountField, ...fields },

@@ -45,6 +45,7 @@ export function rootOperations(deps: AwsDeps, random: Random): readonly Operatio
       ...face,
       http,
       name: 'awscredentials.putRoot',
+      setting: {},
       summary: 'Configures the AWS account and the key of the vault there',
       capability: 'update',
       addsData: true,

@@ -100,6 +100,7 @@ export function staticRoleOperations(deps: AwsDeps, rotator: KeyRotator): readon
 function putStaticRole(deps: AwsDeps, rotator: KeyRotator): Operation {
   return defineOperation({
     name: 'awscredentials.putStaticRole',
+    setting: {},
     summary:
       "Creates or updates a static role, whose IAM user's key the vault rotates now and periodically",
     pathTemplate: staticRoles.path,

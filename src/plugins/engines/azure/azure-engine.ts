@@ -32,6 +32,7 @@ export function azureEngine({
     errors: { 'azurecredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: azureImporters(deps),
     leases: { secret: secretLease(deps), application: principalLease(deps) },
+    actions: ['rotateRoot', 'issue', 'sweep'],
     operations: [
       ...configOperations(),
       rotateRoot,

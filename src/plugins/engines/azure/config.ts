@@ -143,6 +143,7 @@ export function configOperations(): readonly Operation[] {
       ...face,
       http,
       name: 'azurecredentials.configure',
+      setting: {},
       summary: "Configures the vault's own application in Azure",
       capability: 'update',
       addsData: true,

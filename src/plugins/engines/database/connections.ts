@@ -1,5 +1,6 @@
-import { invalidRequest, isLike, type StrongroomError } from '../../../lib/index.ts';
+import { invalidRequest, isLike, type Payload, type StrongroomError } from '../../../lib/index.ts';
 import {
+  changedFields,
   decodeRecord,
   MountRecords,
   NamedRecords,
@@ -103,6 +104,19 @@ function describeDetails(details: Details, username: string): object {
     else visible[name] = isTime ? `${Number(value) / 1000}s` : value;
   }
   return username === '' ? visible : { ...visible, username };
+}
+
+/** Reverses `describeDetails`. An address that it hides stays absent. */
+export function writtenDetails({ connectionDetails }: Payload): Payload {
+  const shown: Payload = JSON.parse(String(connectionDetails));
+  const written = Object.keys(detailFields).map((field) => {
+    const value = shown[settingName(field)];
+    const isTime = field.endsWith('Ms') && typeof value === 'string';
+    if (isTime) return [field, Math.round(Number.parseFloat(value) * 1000)];
+    return [field, value === -1 ? NO_IDLE : value];
+  });
+  const details = changedFields(detailFields, Object.fromEntries(written), undefined);
+  return { ...details, connectionUrl: shown['connection_url'], username: shown['username'] ?? '' };
 }
 
 /** @throws StrongroomError `request.invalid` */

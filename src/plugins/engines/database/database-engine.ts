@@ -96,6 +96,7 @@ export function databaseEngine({
     inForce,
     importers: databaseImporters(databases),
     leases: { login: loginLease(databases) },
+    actions: ['rotateRoot', 'sweep', 'reset', 'reload', 'login', 'rotateRole', 'takeBackRole'],
     operations: [
       putConnection(databases, prepareUse),
       ...connections.others({

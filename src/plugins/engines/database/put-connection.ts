@@ -28,7 +28,7 @@ import {
 import { mountField, warningsField } from '../common-fields.ts';
 import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { type Details, detailFields, secretFields, settingName } from './connection-fields.ts';
-import { type Connection, connections, retireConnection } from './connections.ts';
+import { type Connection, connections, retireConnection, writtenDetails } from './connections.ts';
 import type { DatabaseKind } from './database-kind.ts';
 import type { Databases } from './databases.ts';
 import { changedSettings } from './external-kind.ts';
@@ -100,6 +100,7 @@ type ConnectionRequest = MessageOf<typeof request>;
 export function putConnection(databases: Databases, prepareUse = alwaysPrepared): Operation {
   return defineOperation({
     name: 'database.putConnection',
+    setting: { refersTo: { passwordPolicy: 'policy.putPassword' }, writtenAs: writtenDetails },
     summary: "Configures a database connection, after testing the vault's credentials",
     pathTemplate: connections.path,
     capability: 'create-or-update',

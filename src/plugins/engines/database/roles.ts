@@ -38,6 +38,7 @@ export interface Role extends MessageOf<typeof fields>, CredentialFields {
 export const roles = engineRoles<Role>('database', kinds.role, {
   names: recordNames,
   readableFields: fields,
+  setting: { refersTo: { dbName: 'database.putConnection' } },
 });
 
 /** The operations for database roles. A write keeps the values of settings that it leaves out. */

@@ -85,6 +85,15 @@ export function directoryEngine({
     inForce,
     watching,
     leases: { account: accountLease(parts), lent: checkOutLease(parts) },
+    actions: [
+      'rotateRoot',
+      'makeAccount',
+      'rotateRole',
+      'takeBackRole',
+      'checkOut',
+      'checkIn',
+      'forceCheckIn',
+    ],
     operations: [
       putConfig(directories),
       getConfig(),

@@ -64,6 +64,7 @@ export function configOperations(): readonly Operation[] {
     defineOperation({
       ...face,
       name: 'github.configure',
+      setting: {},
       summary: 'Configures the GitHub App that issues tokens',
       capability: 'update',
       addsData: true,

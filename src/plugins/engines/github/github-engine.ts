@@ -20,6 +20,7 @@ export function githubEngine({
     records: recordKinds(kinds, { role: mountSetup, config: forLeases, token: forLeases }),
     errors: { 'github.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     leases: { token: tokenLease(deps) },
+    actions: ['issue'],
     operations: [...configOperations(), ...roleOperations(), issueToken(deps)],
   };
 }

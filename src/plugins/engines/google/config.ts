@@ -117,6 +117,7 @@ export function configOperations(): readonly Operation[] {
     defineOperation({
       ...face,
       name: 'gcpcredentials.configure',
+      setting: {},
       summary: "Configures the vault's own service account",
       capability: 'update',
       addsData: true,

@@ -126,6 +126,7 @@ export function caOperations(prepareUse: PrepareUse): readonly Operation[] {
     defineOperation({
       ...writing,
       name: 'kmip.updateCa',
+      setting: { isOfKeys: true },
       summary: "Changes the scope and role of an imported CA's clients",
       pathTemplate: namedCas.path,
       request: { ...named, ...mappingFields },

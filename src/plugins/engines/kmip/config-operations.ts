@@ -100,6 +100,7 @@ export function configOperations(prepareUse: PrepareUse): readonly Operation[] {
     defineOperation({
       ...atConfig,
       name: 'kmip.putConfig',
+      setting: {},
       summary: 'Changes the settings, and generates the default CA the first time',
       capability: 'create-or-update',
       isCreatedByEither: true,

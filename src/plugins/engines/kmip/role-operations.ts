@@ -99,6 +99,7 @@ export function roleOperations(): readonly Operation[] {
     defineOperation({
       ...atRole,
       name: 'kmip.putRole',
+      setting: {},
       summary: 'Creates or changes a role, which decides what its clients may do',
       capability: 'create-or-update',
       exists: (storage, mount, { scope, role }) =>

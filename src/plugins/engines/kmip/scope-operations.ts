@@ -65,6 +65,7 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
     defineOperation({
       ...atScope,
       name: 'kmip.putScope',
+      setting: {},
       summary: 'Creates or changes a scope, whose objects only its own clients can reach',
       capability: 'create-or-update',
       isCreatedByEither: true,

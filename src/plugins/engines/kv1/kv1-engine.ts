@@ -43,6 +43,7 @@ export function kv1Engine(): Plugin {
     kind: 'secrets',
     type: engine,
     about: 'Secrets without versions (KV version 1). `data` is a JSON object in UTF-8.',
+    actions: ['put', 'delete', 'move', 'copy', 'import'],
     operations: [
       put(),
       namingFolders(secretNames, get()),

@@ -78,6 +78,7 @@ const NO_LEASES = 'no_store and generate_lease exclude each other; there will be
 export const roleOperations: readonly Operation[] = [
   defineOperation({
     name: 'pki.putRole',
+    setting: { stored: (c, { name }) => roles.read(c, String(name)) },
     summary: 'Creates or replaces a role, which says what certificates can be issued',
     pathTemplate: roles.path,
     capability: 'create-or-update',

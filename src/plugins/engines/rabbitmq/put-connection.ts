@@ -76,6 +76,7 @@ const request = {
 export function putConnection(known: Brokers): Operation {
   return defineOperation({
     name: 'rabbitmq.putConnection',
+    setting: { refersTo: { passwordPolicy: 'policy.putPassword' } },
     summary: "Configures the broker, after testing the vault's credentials",
     pathTemplate: CONNECTION_PATH,
     capability: 'update',

@@ -43,6 +43,7 @@ export function rabbitmqEngine({
     errors: { 'rabbitmq.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { lease: loginImporter(brokers) },
     leases: { login: loginLease(brokers) },
+    actions: ['rotateRoot', 'login'],
     operations: [
       putConnection(brokers),
       getConnection(),
@@ -102,6 +103,7 @@ function timesOperations(): readonly Operation[] {
     defineOperation({
       ...face,
       name: 'rabbitmq.putTimes',
+      setting: {},
       summary: 'Sets the lease TTL of credentials',
       capability: 'update',
       request: { mount: mountField, ...lifetimeFields },

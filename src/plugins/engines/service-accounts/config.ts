@@ -18,6 +18,7 @@ export function configOperations(): readonly Operation[] {
   return [
     defineOperation({
       name: `${engine}.configure`,
+      setting: {},
       summary: "Configures the Kubernetes cluster and the vault's token for it",
       pathTemplate,
       capability: 'update',

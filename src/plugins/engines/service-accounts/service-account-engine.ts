@@ -26,6 +26,7 @@ export function serviceAccountEngine(allowAddresses = new Networks([])): Plugin 
     errors: { 'serviceaccount.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { lease: tokenImporter(outside) },
     leases: { token: tokenLease(outside) },
+    actions: ['check', 'makeToken'],
     operations: [
       ...configOperations(),
       checkEnvironment(),

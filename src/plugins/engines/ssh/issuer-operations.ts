@@ -312,6 +312,7 @@ function defaultIssuer(): readonly Operation[] {
     defineOperation({
       ...shared,
       name: 'ssh.setDefaultIssuer',
+      setting: { isOfKeys: true },
       summary: 'Sets the default issuer',
       capability: 'update',
       request: { mount, default: field },

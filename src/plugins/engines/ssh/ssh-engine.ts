@@ -34,6 +34,15 @@ export function sshEngine(managed: ManagedKeys): Plugin {
     errors: { 'ssh.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { issuer: issuerImporter, ...passwordImporters },
     leases: { password: passwordLease },
+    actions: [
+      'putAuthority',
+      'deleteAuthority',
+      'importIssuer',
+      'renameIssuer',
+      'deleteIssuer',
+      'createPassword',
+      'verifyPassword',
+    ],
     operations: [
       ...roleOperations(),
       ...issuerOperations(managed),

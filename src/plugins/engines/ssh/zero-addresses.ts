@@ -35,6 +35,7 @@ export function zeroAddressOperations(): readonly Operation[] {
     defineOperation({
       ...shared,
       name: 'ssh.putZeroAddress',
+      setting: { refersTo: { roles: 'ssh.putRole' } },
       summary: 'Sets the roles whose one-time passwords work for any host',
       capability: 'update',
       request: { mount: mountField, roles: field },

@@ -14,6 +14,7 @@ export function totpEngine(): Plugin {
     keys: declaredKeys,
     records: { key: { number: KEY, inRestore: keyInRestore, exportedTo: 'all' } },
     errors: { 'totp.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+    actions: ['putKey', 'deleteKey', 'checkCode'],
     operations: [
       putKey(),
       ...keys.others({

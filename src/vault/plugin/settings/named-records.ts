@@ -412,11 +412,12 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
 
   #putFace(summary: string, addsData = true) {
     const { request, http, isCreatedByEither = false, setting = {} } = this.#options;
+    const stored = (c: object, payload: Payload) => this.read(this.#in(c), this.#nameIn(payload));
     return {
       ...this.#face('put'),
       http,
       summary,
-      setting: setting || undefined,
+      setting: setting ? { stored, ...setting } : undefined,
       // For the vault's own records, `update` is enough to create one.
       capability: 'mount' in request ? 'create-or-update' : 'update',
       addsData,

@@ -1,5 +1,6 @@
 import type { Payload } from '../../../lib/index.ts';
 import type { ReadContext } from '../operations/contexts.ts';
+import { type ReadIn } from '../records/record-store.ts';
 
 /**
  * Declares that an operation writes a whole setting, such as a role (docs/design/settings.md). The operations that read,
@@ -32,6 +33,10 @@ export interface Setting {
   };
   /** Returns the fields that the read shows under other names or in other forms than the write takes them. */
   writtenAs?(response: Payload): Payload;
+  /** Returns the stored record that a request writes, with its credentials; undefined if there is none. */
+  stored?(c: ReadIn<'mount'> & ReadIn<'namespace'>, request: Payload): object | undefined;
+  /** It configures or names keys, which other operations generate. So a file must neither create nor delete it. */
+  readonly isOfKeys?: true;
   /** Fields that the vault changes by itself, or that steer only one write. Histories and files leave them out. */
   readonly transient?: readonly string[];
   /** The fields that name other settings, each with the operation that writes those. */

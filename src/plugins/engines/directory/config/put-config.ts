@@ -69,6 +69,10 @@ type ConfigRequest = MessageOf<typeof request>;
 export function putConfig(directories: Directories): Operation {
   return defineOperation({
     name: 'directory.configure',
+    setting: {
+      refersTo: { passwordPolicy: 'policy.putPassword' },
+      transient: ['verifyConnection'],
+    },
     summary: "Configures the directory, after testing the vault's credentials",
     pathTemplate: '{mount}/config',
     capability: 'create-or-update',

@@ -37,6 +37,7 @@ const AT_ONCE = 8;
 export function putSet(parts: Parts): Operation {
   return defineOperation({
     name: 'directory.putLibrary',
+    setting: {},
     summary:
       'Creates or changes a library of shared accounts, each of which can be checked out by one user at a time',
     pathTemplate: sets.path,

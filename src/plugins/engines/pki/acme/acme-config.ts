@@ -77,6 +77,7 @@ export const acmeConfigOperations: readonly Operation[] = [
   }),
   defineOperation({
     name: 'pki.putAcmeConfig',
+    setting: { refersTo: { allowedRoles: 'pki.putRole' } },
     summary: 'Changes the ACME settings',
     pathTemplate: '{mount}/config/acme',
     capability: 'update',

@@ -29,6 +29,7 @@ export const readCrlConfig: Operation = defineOperation({
 
 export const putCrlConfig: Operation = defineOperation({
   name: 'pki.putCrlConfig',
+  setting: {},
   summary: 'Changes the settings for revocation lists; omitted fields keep their values',
   pathTemplate: '{mount}/config/crl',
   capability: 'update',

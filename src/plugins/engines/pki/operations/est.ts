@@ -87,6 +87,7 @@ export const estOperations: readonly Operation[] = [
   defineOperation({
     ...configFace,
     name: 'pki.putEstConfig',
+    setting: {},
     summary: 'Changes the EST settings; omitted fields keep their values',
     capability: 'update',
     request: { mount, ...changeOf(fields) },

@@ -173,6 +173,14 @@ export const getIssuer: Operation = defineOperation({
 export const putIssuerSettings: Operation = defineOperation({
   ...face,
   name: 'pki.putIssuer',
+  setting: {
+    isOfKeys: true,
+    // The write may change the name by which the request refers to the issuer.
+    targetOf(c, request, response) {
+      const found = findIssuer(c, String(response?.['issuerId'] ?? request['issuerRef']));
+      return found && { mount: request['mount'], issuerRef: found.id };
+    },
+  },
   summary: 'Sets all settings of an issuer; omitted fields get their defaults',
   capability: 'update',
   request: { mount, issuerRef, ...changes },

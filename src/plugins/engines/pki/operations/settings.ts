@@ -78,6 +78,7 @@ export const settingOperations: readonly Operation[] = [
   defineOperation({
     ...ofUrls,
     name: 'pki.putUrls',
+    setting: {},
     summary: 'Sets the issuer, CRL and OCSP URLs that are written into certificates',
     capability: 'update',
     request: { mount, ...changeOf(urls) },
@@ -105,6 +106,7 @@ export const settingOperations: readonly Operation[] = [
   defineOperation({
     ...ofCluster,
     name: 'pki.putCluster',
+    setting: {},
     summary: 'Sets the URLs of the mount',
     capability: 'update',
     request: { mount, ...changeOf(clusterFields) },
@@ -135,6 +137,7 @@ export const settingOperations: readonly Operation[] = [
   defineOperation({
     ...ofIssuers,
     name: 'pki.putIssuersConfig',
+    setting: { isOfKeys: true },
     summary: 'Sets the default issuer',
     capability: 'update',
     http: { alsoAt: ['{mount}/root/replace'] },
@@ -167,6 +170,7 @@ export const settingOperations: readonly Operation[] = [
   defineOperation({
     ...ofKeys,
     name: 'pki.putKeysConfig',
+    setting: { isOfKeys: true },
     summary: 'Sets the default key',
     capability: 'update',
     request: { mount, ...keysFields },

@@ -133,6 +133,7 @@ export const tidyOperations: readonly Operation[] = [
   defineOperation({
     ...auto,
     name: 'pki.putAutoTidy',
+    setting: {},
     summary: 'Changes the auto-tidy settings; omitted fields keep their values',
     capability: 'update',
     request: { mount, ...changeOf(autoTidyFields) },

@@ -82,6 +82,7 @@ export const scepConfigOperations: readonly Operation[] = [
   }),
   defineOperation({
     name: 'pki.putScepConfig',
+    setting: {},
     summary: 'Changes the SCEP settings',
     pathTemplate: '{mount}/config/scep',
     capability: 'update',

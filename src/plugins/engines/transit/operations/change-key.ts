@@ -46,6 +46,7 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
     summary: 'Changes the given settings of a key',
     request: { ...keyFields, ...settings },
     consent: exportAction,
+    setting: { readBy: 'transit.getKey', listedBy: 'transit.listKeys', isOfKeys: true },
     run: {
       kind: 'write',
       handle: (c, request) => changed(c, request.name, (key) => configured(key, request)),

@@ -56,6 +56,7 @@ export const settingOperations: readonly Operation[] = [
   defineOperation({
     ...keyConfig,
     name: 'transit.putSettings',
+    setting: {},
     summary: 'Changes the settings for all keys of the mount',
     capability: 'update',
     request: { mount, disableUpsert },
@@ -75,6 +76,7 @@ export const settingOperations: readonly Operation[] = [
   defineOperation({
     ...cacheConfig,
     name: 'transit.putCacheSettings',
+    setting: {},
     summary: 'Stores a cache size, which has no effect',
     capability: 'update',
     request: { mount, size },
