@@ -228,6 +228,7 @@ export {
 export { changedFields, changeOf } from './plugin/settings/changed-fields.ts';
 export { NamedRecords, type NameForm } from './plugin/settings/named-records.ts';
 export {
+  removedKeys,
   requestOf,
   type SettingKind,
   settingKinds,

@@ -80,6 +80,7 @@ function engine(external: ExternalPlugins): Plugin {
     kind: 'secrets',
     type: ENGINE,
     about: 'Secrets engines that are external plug-ins.',
+    actions: ['read', 'list', 'write', 'patch', 'delete', 'help', 'open'],
     errors: {
       'plugin.refused': { grpc: 'INVALID_ARGUMENT', http: 400, retry: 'never' },
       'plugin.denied': { grpc: 'PERMISSION_DENIED', http: 403, retry: 'never' },
@@ -124,6 +125,7 @@ function authMethod(external: ExternalPlugins): Plugin {
     type: AUTH,
     importers: { entry: entryImporter(external), logins: loginsImporter },
     about: 'Auth methods that are external plug-ins.',
+    actions: ['read', 'list', 'write', 'patch', 'delete', 'help'],
     operations: [
       ...mountOperations(external, AUTH),
       defineOperation({

@@ -60,6 +60,7 @@ export function consentPlugin(consents: Consents): Plugin {
     kind: 'system',
     type: 'consent',
     about: "The custodians' consent to an action that dual control guards.",
+    actions: ['agree', 'takeBack', 'withdraw'],
     operations: [
       defineOperation({
         name: 'consent.list',

@@ -94,6 +94,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
       type: 'namespace',
       about:
         'Namespaces, which are tenants with their own key, and the engines and auth methods mounted in them.',
+      actions: ['lock', 'unlock', 'reloadPlugins', 'remount'],
       operations: [
         ...namespaceOperations(backend, deletion, namespacesBelowMax, {
           ...issued,

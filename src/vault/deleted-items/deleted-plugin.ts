@@ -72,6 +72,7 @@ export function deletedPlugin(deps: DeletedDeps): Plugin {
     type: 'deleted',
     about:
       'Deleted engines, auth methods, namespaces, keys, roles and groups, which wait until they are purged.',
+    actions: ['undelete', 'purge'],
     operations: [list(deps), listOverdue(deps), undelete(deps), purge(deps), ...config(deps)],
     duties: [{ name: 'running-time', run: countTime }],
     records: {
@@ -296,6 +297,7 @@ function config(deps: DeletedDeps): readonly Operation[] {
       capability: 'update',
       needsSudo: () => true,
       rootNamespaceOnly: true,
+      setting: {},
       request: { waitingTimeMs: { ...waitingTimeMs, max: WAITING_MS_MAX, optional: true } },
       response: { revision, waitingTimeMs, warnings },
       run: {

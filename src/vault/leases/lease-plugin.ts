@@ -28,6 +28,7 @@ export function leasePlugin(deps: LeaseDeps): Plugin {
     type: 'lease',
     about:
       'Leases of credentials that engines issue for a limited time: look them up, renew and revoke them.',
+    actions: ['renew', 'revoke', 'revokePrefix', 'revokeForce', 'tidy'],
     operations: [
       ...lookupOperations(deps),
       renewOperation(deps),

@@ -119,6 +119,7 @@ export function managedKeyPlugin(hsms: HsmKeys): Plugin {
         rootNamespaceOnly: true,
         addsData: true,
         http,
+        setting: { transient: ['pin', 'slot'] },
         request: { ...request, ...settingFields },
         response: { revision, warnings },
         run: { kind: 'procedure', handle: (c, requested) => putKey(c, hsms, requested) },

@@ -2,6 +2,7 @@ import { revision, textList, warnings } from '../plugin/messages/common-fields.t
 import { defaultHttpName } from '../plugin/messages/http-names.ts';
 import { message } from '../plugin/messages/message.ts';
 import type { MessageSpec } from '../plugin/operations/operation.ts';
+import { steeringFields } from '../plugin/settings/setting-fields.ts';
 import { TOKEN_LIFE_MAX_MS } from '../records/token-record.ts';
 
 const path = {
@@ -133,6 +134,7 @@ export const mountRequest = message('MountRequest', {
   sealWrap,
   ...inConfig(tuning),
   pluginVersion,
+  ...steeringFields,
 });
 const kmipType = {
   release: '0.2.1',
@@ -149,6 +151,7 @@ export const tuneRequest = message('MountTuneRequest', {
   options,
   ...tuning,
   pluginVersion,
+  ...steeringFields,
 });
 export const mountResponse = message('MountResponse', {
   revision,

@@ -1,6 +1,8 @@
+import { isPayload } from '../../lib/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import { removedKeys } from '../plugin/settings/setting-kinds.ts';
 import { addMount } from './add-mount.ts';
 import * as messages from './mount-messages.ts';
 import { describedMounts, type Mountable, policyPaths } from './mount-path.ts';
@@ -79,6 +81,16 @@ function mountOperation(
     pathTemplate: `${policyPaths[kind]}/{path}`,
     capability: 'update',
     addsData: true,
+    setting: {
+      listedBy: kind === 'auth' ? 'namespace.listAuth' : 'namespace.listMounts',
+      updatedBy: kind === 'auth' ? 'namespace.tuneAuth' : 'namespace.tuneMount',
+      refersTo: { allowedManagedKeys: 'hsm.putKey' },
+      resets({ options }, current) {
+        if (!isPayload(options)) return {};
+        const emptied = removedKeys(options, current['options']).map((key) => [key, '']);
+        return { options: { ...options, ...Object.fromEntries(emptied) } };
+      },
+    },
     needsSudo: () => kind === 'auth',
     request: kind === 'auth' ? messages.mountRequest : messages.mountEngineRequest,
     response: messages.mountResponse,

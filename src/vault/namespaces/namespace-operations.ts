@@ -18,6 +18,7 @@ import {
 import type { ProcedureContext } from '../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import type { MessageSpec } from '../plugin/operations/operation.ts';
+import { removedKeys } from '../plugin/settings/setting-kinds.ts';
 import { putDefaultPolicy } from '../policy-store/default-policy.ts';
 import type { DeletionKeeper } from '../records/deleted-item.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
@@ -76,6 +77,13 @@ export function namespaceOperations(
       pathTemplate: PATH,
       capability: 'update',
       addsData: true,
+      setting: {
+        updatedBy: 'namespace.patch',
+        resets(values, current) {
+          const remove = removedKeys(values['customMetadata'], current['customMetadata']);
+          return remove.length === 0 ? {} : { remove };
+        },
+      },
       request,
       response,
       run: {

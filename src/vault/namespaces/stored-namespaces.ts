@@ -1,6 +1,7 @@
 import { invalidRequest } from '../../lib/index.ts';
 import { asFolder, revision } from '../plugin/messages/common-fields.ts';
 import { message } from '../plugin/messages/message.ts';
+import { steeringFields } from '../plugin/settings/setting-fields.ts';
 import type { NamespaceRecord, NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import { checkName, namespaceSegments, pathSegments } from '../storage/paths.ts';
@@ -21,6 +22,7 @@ export const customMetadata = {
 export const request = message('NamespaceRequest', {
   path: { type: 'string', max: 1024, about: 'Below the request\'s namespace, such as "team-a"' },
   customMetadata: { ...customMetadata, about: 'Custom metadata of a new namespace (create only)' },
+  ...steeringFields,
 });
 
 export const response = message(

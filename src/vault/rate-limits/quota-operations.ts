@@ -78,6 +78,10 @@ function settingsOperations(): readonly Operation[] {
       name: 'cluster.putQuotaSettings',
       summary: 'Changes the general settings for quotas; omitted fields keep their values',
       capability: 'update',
+      setting: {
+        transient: ['setsExempt'],
+        resets: (values) => ({ setsExempt: 'exempt' in values }),
+      },
       request: messages.putSettingsRequest,
       response: messages.change,
       run: {

@@ -21,6 +21,7 @@ export function tokenPlugin(deps: TokenDeps & EndTokenDeps): Plugin {
     kind: 'system',
     type: 'token',
     about: 'Tokens, which authenticate callers: create, look up, renew and revoke them.',
+    actions: ['create', 'renew', 'renewSelf', 'revoke', 'revokeOrphan', 'revokeSelf', 'tidy'],
     operations: [
       createOperation(deps),
       ...lookupOperations(deps),

@@ -40,6 +40,7 @@ export function bookmarkPlugin(): Plugin {
     kind: 'system',
     type: 'bookmark',
     about: 'Secrets that a user has opened or marked, shown only to them.',
+    actions: ['put'],
     operations: [
       defineOperation({
         name: 'bookmark.list',

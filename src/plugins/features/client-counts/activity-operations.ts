@@ -77,6 +77,7 @@ function settingsOperations(): readonly Operation[] {
       pathTemplate: `${PATH}/config`,
       capability: 'update',
       rootNamespaceOnly: true,
+      setting: {},
       request: messages.putSettingsRequest,
       response: { revision },
       run: {

@@ -38,6 +38,7 @@ export function compromisePlugin(core: VaultCore): Plugin {
     kind: 'system',
     type: 'compromise',
     about: 'The tokens, keys and passwords that an operator must replace after a leaked root key.',
+    actions: ['dismiss', 'revokeTokens'],
     records: {
       leakList: { number: kinds.list, inRestore: 'data' },
       leakMark: { number: kinds.mark, inRestore: 'data' },

@@ -61,6 +61,7 @@ function corsOperations(): readonly Operation[] {
       name: 'cors.set',
       summary: 'Allows requests from web pages of these sites only',
       capability: 'update',
+      setting: { targetOf: ({ storage }) => corsSetting.read(storage) && {} },
       request: setRequest,
       response: change,
       run: {

@@ -43,6 +43,7 @@ export function driftPlugin(deliveries: DeliveryListener | undefined): Plugin {
     type: 'drift',
     about:
       "Shows which program has which version of a secret. The names of programs aren't checked and grant no permissions.",
+    actions: ['forget'],
     errors: { 'drift.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     operations: [
       reportOperation(deliveries, delivering),

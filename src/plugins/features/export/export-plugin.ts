@@ -18,6 +18,17 @@ export function exportPlugin(deps: ExportDeps): Plugin & { forget(): void } {
     kind: 'system',
     type: 'export',
     about: 'Exports secrets and keys, and moves namespaces between clusters.',
+    actions: [
+      'askConsent',
+      'agree',
+      'withdrawConsent',
+      'send',
+      'page',
+      'finishMove',
+      'cancelMove',
+      'receive',
+      'discardArrival',
+    ],
     errors: {
       'export.no-consent': { grpc: 'PERMISSION_DENIED', http: 403, retry: 'never' },
       'export.interrupted': { grpc: 'ABORTED', http: 409, retry: 'never' },

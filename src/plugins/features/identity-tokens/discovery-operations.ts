@@ -82,6 +82,7 @@ function configOperations(): readonly Operation[] {
       summary: 'Sets the issuer of identity tokens',
       pathTemplate: `${PATH}/config`,
       capability: 'update',
+      setting: {},
       request: messages.configureRequest,
       response: messages.change,
       http: { warnsInBody: true },

@@ -19,6 +19,7 @@ export function issuerPlugin(deps: IssuerDeps): Plugin {
     kind: 'system',
     type: 'issuer',
     about: 'Signed identity tokens, which other programs can verify.',
+    actions: ['rotateKey'],
     keys: declaredKeys,
     operations: [
       ...keyOperations(),

@@ -55,6 +55,7 @@ export function keyOperations(): readonly Operation[] {
       exists: (storage, _, { name }, namespace) =>
         keys.read({ storage, namespace }, name) !== undefined,
       addsData: true,
+      setting: { refersTo: { allowedClientIds: 'provider.putClient' } },
       request: messages.putKeyRequest,
       response: messages.change,
       run: { kind: 'write', handle: (c, request) => changeKey(c, request) },

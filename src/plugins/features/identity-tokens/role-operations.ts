@@ -24,6 +24,7 @@ const roles = new NamedRecords<TokenRole, 'namespace'>({
   request: messages.named,
   store: eachAlone(({ namespace }) => identityArea(namespace.uuid, identityKind.tokenRole)),
   readableFields: messages.role,
+  setting: { refersTo: { key: 'issuer.putKey' } },
   answers: { put: messages.change },
 });
 

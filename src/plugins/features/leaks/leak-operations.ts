@@ -96,6 +96,7 @@ export function leakOperations(deps: LeakDeps, engines: readonly Plugin[]): read
       summary: 'Sets whether stored values of this namespace are recognised',
       pathTemplate: CONFIG,
       capability: 'update',
+      setting: {},
       request: { enabled: { type: 'bool', about: 'Whether they are recognised; off by default' } },
       response: configResponse,
       run: {

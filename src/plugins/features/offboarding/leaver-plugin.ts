@@ -90,6 +90,7 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
     kind: 'system',
     type: 'leaver',
     about: 'Offboarding: revokes everything that a departing user holds.',
+    actions: ['end'],
     errors: {
       'leaver.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'leaver.is-caller': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },

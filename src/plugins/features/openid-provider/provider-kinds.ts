@@ -19,6 +19,9 @@ export const providers = new NamedRecords<Provider, 'namespace'>({
   store: eachAlone(({ namespace }) => identityArea(namespace.uuid, identityKind.provider)),
   readableFields: messages.readableProvider,
   listed: messages.listedProvider,
+  setting: {
+    refersTo: { allowedClientIds: 'provider.putClient', scopesSupported: 'provider.putScope' },
+  },
   http: { warnsInBody: true },
   builtIn: { default: { issuer: '', allowedClientIds: ['*'], scopesSupported: [] } },
 });
@@ -41,6 +44,9 @@ export const assignments = new NamedRecords<Assignment, 'namespace'>({
   path: 'identity/oidc/assignment/{name}',
   store: eachAlone(({ namespace }) => identityArea(namespace.uuid, identityKind.assignment)),
   readableFields: messages.assignment,
+  setting: {
+    refersTo: { entityIds: 'identity.putEntityByName', groupIds: 'identity.putGroupByName' },
+  },
   builtIn: { [ALL]: { entityIds: ['*'], groupIds: ['*'] } },
 });
 
@@ -51,4 +57,5 @@ export const applications = new NamedRecords<Application, 'namespace'>({
   store: eachAlone(({ namespace }) => identityArea(namespace.uuid, identityKind.application)),
   readableFields: messages.client,
   listed: messages.listedClient,
+  setting: { refersTo: { key: 'issuer.putKey', assignments: 'provider.putAssignment' } },
 });

@@ -15,6 +15,7 @@ export function providerPlugin(deps: ProviderDeps): Plugin {
     kind: 'system',
     type: 'provider',
     about: 'Logs users in to applications (OpenID Connect).',
+    actions: ['authorize', 'redeem'],
     operations: [
       ...settingOperations(deps.address),
       authorizeOperation(),

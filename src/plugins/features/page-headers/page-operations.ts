@@ -77,6 +77,12 @@ function pageOperations(): readonly Operation[] {
       summary: 'Sets a header for web pages outside the API',
       pathTemplate: `${PATH}/{name}`,
       capability: 'update',
+      setting: {
+        targetOf({ storage }, request) {
+          const found = pageHeaders.find(storage, String(request['name']));
+          return found && { name: found.name };
+        },
+      },
       request: { name, values },
       response: change,
       run: {

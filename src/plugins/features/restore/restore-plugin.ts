@@ -46,6 +46,7 @@ export function restorePlugin(deps: RestoreDeps): Plugin & { forget(): void } {
     kind: 'system',
     type: 'restore',
     about: 'Restores one mount, namespace, key, secret or policy from a backup.',
+    actions: ['open', 'upload', 'close', 'begin', 'step', 'release'],
     errors: {
       'restore.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'restore.refused': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },

@@ -1,4 +1,4 @@
-import type { Payload } from '../../../lib/index.ts';
+import { isPayload, type Payload } from '../../../lib/index.ts';
 import {
   changeOf,
   defineOperation,
@@ -6,6 +6,7 @@ import {
   type Operation,
   type Plugin,
   type ReadContext,
+  removedKeys,
   resumeField,
   revision,
   setUpAfter,
@@ -47,12 +48,29 @@ import type { Syncer } from './syncer.ts';
 import { testOperation } from './test-destination.ts';
 
 const DESTINATIONS_MAX = 256;
+
+const setting: Operation['setting'] = {
+  transient: ['tagsToRemove', 'resume'],
+  targetOf({ storage, namespace }, { type, name }) {
+    const found = destinationAt(storage, namespace.uuid, [type, name].join('/'));
+    return found?.ending === undefined ? { type, name } : undefined;
+  },
+  writtenAs({ connectionDetails, options }) {
+    const shown = [connectionDetails, options].filter(isPayload).flatMap(Object.entries);
+    return Object.fromEntries(shown.filter(([field]) => !messages.credentialFields.has(field)));
+  },
+  resets: (values, current) => ({
+    tagsToRemove: removedKeys(values['customTags'], current['customTags']),
+  }),
+};
+
 /** `sync.*`: copies of secrets in other stores, as in Vault's API. */
 export function syncPlugin({ copier }: { readonly copier: Syncer }): Plugin {
   return {
     kind: 'system',
     type: 'sync',
     about: 'Secret sync: syncs secrets to external destinations, such as GitHub Actions secrets.',
+    actions: ['setAssociation', 'removeAssociation', 'testDestination'],
     errors: {
       'sync.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'sync.in-use': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
@@ -125,7 +143,7 @@ function putOperation(copier: Syncer, how: 'put' | 'patch'): Operation {
     summary: how === 'put' ? 'Creates or updates a sync destination' : 'Updates a sync destination',
     pathTemplate: PATH,
     capability: how === 'put' ? 'create-or-update' : 'patch',
-    ...(how === 'patch' ? {} : { exists: isThere }),
+    ...(how === 'patch' ? {} : { exists: isThere, setting }),
     http: messages.refusedSettings,
     request: {
       ...messages.destinationFields,

@@ -7,6 +7,7 @@ import {
 } from '../../plugin/messages/common-fields.ts';
 import { message } from '../../plugin/messages/message.ts';
 import type { MessageSpec } from '../../plugin/operations/operation.ts';
+import { steeringFields } from '../../plugin/settings/setting-fields.ts';
 
 export const REGISTER = 'agent-registry/register';
 const REGISTRATION = 'agent-registry/registration';
@@ -55,7 +56,12 @@ const settings = {
   },
 } as const satisfies MessageSpec;
 
-export const putRequest = message('AgentPutRequest', { id, displayName, ...settings });
+export const putRequest = message('AgentPutRequest', {
+  id,
+  displayName,
+  ...settings,
+  ...steeringFields,
+});
 export const putByNameRequest = message('AgentPutByNameRequest', { displayName, ...settings });
 export const made = message('AgentMadeResponse', {
   revision,

@@ -14,6 +14,7 @@ import { pageOfItems } from '../../plugin/messages/page-of-items.ts';
 import type { ReadContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { RequestScope } from '../../plugin/operations/other-paths.ts';
+import { text } from '../../plugin/operations/path-template.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import * as messages from './agent-messages.ts';
 import { changeAiAgent } from './change-agent.ts';
@@ -105,6 +106,16 @@ function putOperations(): readonly Operation[] {
       name: 'registry.putAgentByName',
       summary: 'Registers an AI agent under a name, or changes its registration',
       pathTemplate: namedBy.displayName,
+      setting: {
+        readBy: 'registry.getAgent',
+        deletedBy: 'registry.deleteAgent',
+        alsoChangedBy: ['registry.register', 'registry.putAgentById'],
+        refersTo: { entityId: 'identity.putEntityByName' },
+        targetOf(c, { id, displayName }) {
+          const found = find(c, { id: text(id), displayName: text(displayName).trim() });
+          return found && { id: '', displayName: found.agent.displayName, entityId: '' };
+        },
+      },
       request: messages.putByNameRequest,
       response: messages.made,
       run: {

@@ -48,6 +48,7 @@ export function configOperations(): readonly Operation[] {
       name: 'approval.configure',
       summary: 'Sets the maximum time for requests that need approval',
       capability: 'update',
+      setting: {},
       request: { maxTtlMs },
       response: { revision },
       run: {

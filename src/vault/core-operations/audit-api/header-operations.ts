@@ -1,4 +1,4 @@
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, isPayload } from '../../../lib/index.ts';
 import { revision } from '../../plugin/messages/common-fields.ts';
 import { message } from '../../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
@@ -53,6 +53,15 @@ export function headerOperations(): readonly Operation[] {
       summary: 'Includes a request header in audit records, credentials only as a hash',
       pathTemplate: `${PATH}/{name}`,
       capability: 'update',
+      setting: {
+        readBy: 'audit.headers',
+        listedBy: 'audit.headers',
+        targetOf({ storage }, request) {
+          const found = auditedHeaders.find(storage, String(request['name']));
+          return found && { name: found.name };
+        },
+        writtenAs: ({ headers }) => [headers].flat().find(isPayload) ?? {},
+      },
       request: { name, hmac },
       response: change,
       run: {

@@ -51,6 +51,7 @@ export function autopilotOperations(): readonly Operation[] {
       name: 'cluster.putAutopilot',
       summary: "Stores settings of Vault's autopilot for existing programs; they have no effect",
       capability: 'update',
+      setting: {},
       request: changeOf(fields),
       response: { revision },
       run: {

@@ -54,6 +54,7 @@ export function cubbyholePlugin(deps: CubbyholeDeps): Plugin {
     kind: 'system',
     type: 'cubbyhole',
     about: 'Private storage of a token, which is deleted with it.',
+    actions: ['put', 'delete'],
     operations: [put(), get(), list(), remove()],
     importers: { secret: importer },
     duties: [

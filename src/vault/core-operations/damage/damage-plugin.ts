@@ -66,6 +66,7 @@ export function damagePlugin(deps: DamageDeps): Plugin {
     kind: 'system',
     type: 'damage',
     about: 'Stored records that cannot be decrypted.',
+    actions: ['find', 'delete'],
     operations: [
       defineOperation({
         ...shared,

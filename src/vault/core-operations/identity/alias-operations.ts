@@ -21,6 +21,7 @@ import type { MessageOf } from '../../plugin/messages/message.ts';
 import { pageOfItems } from '../../plugin/messages/page-of-items.ts';
 import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import { type Setting } from '../../plugin/settings/setting.ts';
 import { describeAlias } from './entity-operations.ts';
 import * as messages from './identity-messages.ts';
 import { checkTexts, invalid, notFound, requireRightTo } from './identity-settings.ts';
@@ -33,6 +34,21 @@ const olderById = { alsoAt: [`${OLDER_PATH}/id/{id}`] } as const;
 type AliasChange = MessageOf<typeof messages.putEntityAliasRequest>;
 type FoundAlias = { readonly entity: EntityRecord; readonly alias: AliasRecord };
 
+const setting: Setting = {
+  readBy: 'identity.getEntityAlias',
+  listedBy: 'identity.listEntityAliases',
+  deletedBy: 'identity.deleteEntityAlias',
+  alsoChangedBy: ['identity.putEntityAliasById'],
+  identifiedBy: ['mountAccessor', 'name'],
+  transient: ['id', 'profileName', 'issuer', 'externalId'],
+  refersTo: { canonicalId: 'identity.putEntityByName', mountAccessor: 'namespace.enableAuth' },
+  writtenAs: ({ entityId }) => ({ canonicalId: entityId }),
+  targetOf(_, request, response) {
+    const id = response?.['id'] ?? request['id'];
+    return id ? { id } : undefined;
+  },
+};
+
 /** Operations on aliases, the names of entities in auth methods. */
 export function aliasOperations(): readonly Operation[] {
   const put = (name: string, pathTemplate: string, about: string) =>
@@ -43,6 +59,7 @@ export function aliasOperations(): readonly Operation[] {
       alsoAt: [PATH, OLDER_PATH].flatMap((template) => [template, `${template}/id/{id}`]),
       capability: 'update',
       addsData: true,
+      setting: pathTemplate === PATH ? setting : undefined,
       http: { alsoAt: [pathTemplate.replace(PATH, OLDER_PATH)] },
       request: messages.putEntityAliasRequest,
       response: messages.madeAlias,
@@ -162,7 +179,7 @@ async function putAlias(c: WriteContext, input: AliasChange) {
 }
 
 /** Finds the mount of an alias for an OAuth issuer, whose names are aliases like those of auth methods. */
-function ofIssuer({ storage, namespace }: WriteContext, request: AliasChange): AliasChange {
+function ofIssuer({ storage, namespace }: ReadContext, request: AliasChange): AliasChange {
   if (request.profileName + request.issuer === '') return request;
   const { accessor } = mountOfIssuer(storage, namespace, request);
   if (!['', accessor].includes(request.mountAccessor))

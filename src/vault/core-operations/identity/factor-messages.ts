@@ -1,5 +1,6 @@
 import { moreField, pageFields, revision } from '../../plugin/messages/common-fields.ts';
 import { message } from '../../plugin/messages/message.ts';
+import { steeringFields } from '../../plugin/settings/setting-fields.ts';
 
 const id = { type: 'string', max: 64, about: 'The id; empty: create a new one' } as const;
 const name = { type: 'string', max: 128, about: 'Its name, for people' } as const;
@@ -34,6 +35,7 @@ const form = {
 export const change = message('MfaChangeResponse', { revision });
 export const byId = message('MfaMethodRequest', { id });
 export const putMethodRequest = {
+  ...steeringFields,
   id: { ...id, httpName: [] },
   name: { ...name, httpName: 'method_name' },
   ...form,

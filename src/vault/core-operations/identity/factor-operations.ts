@@ -13,10 +13,12 @@ import { newFactorSecret } from '../../identity/factors/new-factor-secret.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
 import type { MessageOf } from '../../plugin/messages/message.ts';
 import { pageOfItems } from '../../plugin/messages/page-of-items.ts';
-import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
+import { type ReadContext, type WriteContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { OperationFace } from '../../plugin/operations/operation.ts';
+import { text } from '../../plugin/operations/path-template.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
+import { type Setting } from '../../plugin/settings/setting.ts';
 import type { KnownIdentity } from '../../records/known-identity.ts';
 import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';
 import * as messages from './factor-messages.ts';
@@ -31,6 +33,18 @@ export function factorOperations(): readonly Operation[] {
   return [...methodOperations(), ...secretOperations()];
 }
 
+const setting: Setting = {
+  readBy: 'mfa.getMethod',
+  deletedBy: 'mfa.deleteMethod',
+  alsoChangedBy: ['mfa.putMethodById'],
+  identifiedBy: ['name'],
+  transient: ['id'],
+  targetOf(_, request, response) {
+    const id = response?.['id'] ?? request['id'];
+    return id ? { id } : undefined;
+  },
+};
+
 function methodOperations(): readonly Operation[] {
   const put = (operation: string, pathTemplate: string, http: OperationFace['http'] = {}) =>
     defineOperation({
@@ -40,6 +54,7 @@ function methodOperations(): readonly Operation[] {
       alsoAt: [METHODS, `${METHODS}/{id}`],
       capability: 'update',
       addsData: true,
+      setting: pathTemplate === METHODS ? setting : undefined,
       http,
       request: messages.putMethodRequest,
       response: messages.madeMethod,
@@ -144,7 +159,7 @@ async function changeMethod(c: WriteContext, request: MessageOf<typeof messages.
   return { id: method.id };
 }
 
-async function methodOfName({ storage, namespace }: WriteContext, name: string) {
+async function methodOfName({ storage, namespace }: ReadContext, name: string) {
   const area = identityArea(namespace.uuid, identityKind.factorMethod);
   for await (const { value } of storage.walk(area, [])) {
     const method = decodeRecord<FactorMethod>(value);

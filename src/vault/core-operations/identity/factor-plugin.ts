@@ -23,6 +23,15 @@ export function factorPlugin(deps: FactorDeps): Plugin {
     kind: 'system',
     type: 'mfa',
     about: 'One-time passwords as a second factor of logins.',
+    actions: [
+      'generate',
+      'adminGenerate',
+      'adminDestroy',
+      'offerOwn',
+      'proveOwn',
+      'removeOwn',
+      'validate',
+    ],
     operations: [
       ...factorOperations(),
       ...ownFactorOperations(),

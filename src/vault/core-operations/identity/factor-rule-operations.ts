@@ -33,6 +33,14 @@ const rules = new NamedRecords<FactorRule, 'namespace'>({
     },
   }),
   readableFields: messages.rule,
+  setting: {
+    refersTo: {
+      methodIds: 'mfa.putMethod',
+      accessors: 'namespace.enableAuth',
+      groupIds: 'identity.putGroupByName',
+      entityIds: 'identity.putEntityByName',
+    },
+  },
   answers: { put: messages.change, delete: messages.change },
 });
 

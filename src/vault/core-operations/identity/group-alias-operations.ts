@@ -18,11 +18,27 @@ import type { MessageOf } from '../../plugin/messages/message.ts';
 import { pageOfItems } from '../../plugin/messages/page-of-items.ts';
 import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import { type Setting } from '../../plugin/settings/setting.ts';
 import * as messages from './identity-messages.ts';
 import { invalid, notFound, requireRightTo } from './identity-settings.ts';
 import { mountOfAccessor } from './mount-of-accessor.ts';
 
 const PATH = 'identity/group-alias';
+
+const setting: Setting = {
+  readBy: 'identity.getGroupAlias',
+  listedBy: 'identity.listGroupAliases',
+  deletedBy: 'identity.deleteGroupAlias',
+  alsoChangedBy: ['identity.putGroupAliasById'],
+  identifiedBy: ['mountAccessor', 'name'],
+  transient: ['id', 'customMetadata'],
+  refersTo: { canonicalId: 'identity.putGroupByName', mountAccessor: 'namespace.enableAuth' },
+  writtenAs: ({ groupId }) => ({ canonicalId: groupId }),
+  targetOf(_, request, response) {
+    const id = response?.['id'] ?? request['id'];
+    return id ? { id } : undefined;
+  },
+};
 
 /** Operations on group aliases, the names of groups in auth methods. */
 export function groupAliasOperations(): readonly Operation[] {
@@ -34,6 +50,7 @@ export function groupAliasOperations(): readonly Operation[] {
       alsoAt: [PATH, `${PATH}/id/{id}`],
       capability: 'update',
       addsData: true,
+      setting: pathTemplate === PATH ? setting : undefined,
       request: messages.putAliasRequest,
       response: messages.madeAlias,
       run: { kind: 'write', handle: (c, request) => putAlias(c, request) },

@@ -5,6 +5,7 @@ import { type GroupRecord, identityKind } from '../../identity/identity-records.
 import type { MessageOf } from '../../plugin/messages/message.ts';
 import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
 import type { Operation } from '../../plugin/operations/define-operation.ts';
+import { text } from '../../plugin/operations/path-template.ts';
 import { describeGroupAlias } from './group-alias-operations.ts';
 import * as messages from './identity-messages.ts';
 import { identityOperations } from './identity-operations.ts';
@@ -28,6 +29,25 @@ export function groupOperations(): readonly Operation[] {
     request: messages.putGroupRequest,
     writeResponse: messages.made,
     readResponse: messages.group,
+    setting: {
+      refersTo: {
+        memberEntityIds: 'identity.putEntityByName',
+        memberGroupIds: 'identity.putGroupByName',
+      },
+      read({ storage, namespace: { uuid } }, { id, name }) {
+        const known = text(id) || groupIdOfName(storage, uuid, text(name));
+        const group = known === undefined ? undefined : readGroup(storage, uuid, known);
+        return group?.type === 'external' ? { ...group } : undefined;
+      },
+      writtenAs({ type, memberEntityIds }) {
+        // Logins decide the members of an external group.
+        if (type === 'external') return { memberEntityIds: [], memberGroupIds: [] };
+        // Writing a truncated list back would remove the other members.
+        const isTruncated =
+          Array.isArray(memberEntityIds) && memberEntityIds.length >= LISTED_MEMBERS_MAX;
+        return isTruncated ? { memberEntityIds: undefined } : {};
+      },
+    },
     kinds: [identityKind.group, identityKind.groupName],
     idOfName: groupIdOfName,
     read: readGroup,

@@ -11,6 +11,7 @@ import {
 } from '../../plugin/messages/common-fields.ts';
 import { message } from '../../plugin/messages/message.ts';
 import type { MessageSpec } from '../../plugin/operations/operation.ts';
+import { steeringFields } from '../../plugin/settings/setting-fields.ts';
 
 const id = { type: 'string', max: 64, about: 'The id, which never changes' } as const;
 const name = {
@@ -95,6 +96,7 @@ export const putEntityRequest = message('EntityPutRequest', {
   name: { ...name, since: nameWithSlash },
   ...settings,
   disabled: { type: 'bool', optional: true, about: 'Whether its logins and tokens are refused' },
+  ...steeringFields,
 });
 
 export const alias = message(
@@ -220,6 +222,7 @@ export const putAliasRequest = message('AliasPutRequest', {
     optional: true,
     about: 'Metadata that policies can use',
   },
+  ...steeringFields,
 });
 
 export const putEntityAliasRequest = message('EntityAliasPutRequest', {
@@ -235,6 +238,7 @@ export const putEntityAliasRequest = message('EntityAliasPutRequest', {
     max: 1024,
     about: 'The name in the tokens of that issuer; empty: the name',
   },
+  ...steeringFields,
 });
 
 export const madeAlias = message('AliasMadeResponse', {
@@ -266,6 +270,7 @@ export const putGroupRequest = message('GroupPutRequest', {
     optional: true,
     about: 'All member groups; absent: unchanged',
   },
+  ...steeringFields,
 });
 
 export const groupAlias = message(

@@ -12,6 +12,8 @@ import type { ReadContext, WriteContext } from '../../plugin/operations/contexts
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { MessageSpec, OperationFace } from '../../plugin/operations/operation.ts';
 import type { RequestScope } from '../../plugin/operations/other-paths.ts';
+import { text } from '../../plugin/operations/path-template.ts';
+import { type Setting } from '../../plugin/settings/setting.ts';
 import type { StorageView } from '../../storage/storage.ts';
 import * as messages from './identity-messages.ts';
 import { namesInRules, notFound } from './identity-settings.ts';
@@ -33,6 +35,7 @@ interface IdentityRecords<Stored extends IdentityRecord, Request extends Message
   /** The response to a write. */
   readonly writeResponse: MessageSpec;
   readonly readResponse: MessageSpec;
+  readonly setting?: Setting;
   /** The kinds of their records by id and by name. */
   readonly kinds: readonly [byId: IdentityKind, byName: IdentityKind];
   idOfName(storage: StorageView, namespace: Uuid, name: string): string | undefined;
@@ -66,9 +69,23 @@ export function identityOperations<
     return { id: found?.id ?? null, name: names.length === 0 ? null : names };
   };
   const at = { pathTemplate: namedBy.id, namedBy, knownAs } as const;
+  const setting: Setting = {
+    ...of.setting,
+    readBy: `identity.get${what}`,
+    listedBy: `identity.list${of.all}`,
+    deletedBy: `identity.delete${what}`,
+    alsoChangedBy: [`identity.put${what}`, `identity.put${what}ById`],
+    transient: ['id'],
+    targetOf(c, request, response) {
+      const id = text(response?.['id'] ?? request['id']);
+      const name = text(request['name']).trim();
+      const found = id + name === '' ? undefined : find(c, { id, name });
+      return found && { id: '', name: found.name };
+    },
+  };
   const put = (
     name: string,
-    face: Pick<OperationFace, 'pathTemplate' | 'namedBy'>,
+    face: Pick<OperationFace, 'pathTemplate' | 'namedBy'> & { readonly setting?: Setting },
     about: string,
   ) =>
     defineOperation({
@@ -96,7 +113,11 @@ export function identityOperations<
       { pathTemplate: namedBy.id, namedBy: { id: namedBy.id } },
       ', by its id',
     ),
-    put(`identity.put${what}ByName`, { pathTemplate: namedBy.name, namedBy }, ', by its name'),
+    put(
+      `identity.put${what}ByName`,
+      { pathTemplate: namedBy.name, namedBy, setting },
+      ', by its name',
+    ),
     defineOperation({
       name: `identity.get${what}`,
       summary: summaries.get,

@@ -15,6 +15,7 @@ export function identityPlugin(storage: StorageAccess): Plugin {
     kind: 'system',
     type: 'identity',
     about: 'People, programs and their groups, whichever auth methods they use.',
+    actions: ['deleteEntities', 'mergeEntities', 'tidyEntities'],
     operations: [
       ...entityOperations(),
       ...aliasOperations(),

@@ -98,6 +98,7 @@ export function importPlugin(deps: ImportDeps): Plugin {
     type: 'import',
     about:
       'The move from a snapshot of Vault or OpenBao. `strongroom import snapshot` calls these operations, and their items may change between releases.',
+    actions: ['begin', 'store', 'missed', 'finish', 'cutOver', 'rehearse'],
     operations: [
       status(),
       begin(deps),

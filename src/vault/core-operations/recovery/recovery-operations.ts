@@ -64,6 +64,15 @@ export function recoveryPlugin(recovery: RecoveryControls): Plugin {
     kind: 'system',
     type: 'recovery',
     about: 'Recovers a cluster without a usable token, or without its majority.',
+    actions: [
+      'generateRoot',
+      'giveShare',
+      'writeOff',
+      'declareGone',
+      'startRoot',
+      'cancelRoot',
+      'agreeToRoot',
+    ],
     operations: [
       ...recoveryOperations(recovery),
       ...rootAttemptOperations(() => recovery.rootAttempt),

@@ -82,6 +82,7 @@ export function consistencyPlugin(deps: ConsistencyDeps): Plugin {
     kind: 'system',
     type: 'consistency',
     about: 'How fresh reads must be, and how long a region that is cut off keeps serving.',
+    actions: ['set', 'delete'],
     operations: [getOperation(deps), setOperation(deps), deleteOperation(deps)],
   };
 }

@@ -62,6 +62,7 @@ export function scheduleOperations(): readonly Operation[] {
       name: 'seal.putRotationSchedule',
       summary: 'Sets how often the keyring is rotated automatically',
       capability: 'update',
+      setting: {},
       request: {
         intervalMs: {
           ...intervalMs,

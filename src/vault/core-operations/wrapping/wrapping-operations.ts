@@ -94,6 +94,7 @@ export function wrappingPlugin(deps: WrappingDeps, approvals: ApprovalDeps): Plu
     kind: 'system',
     type: 'wrapping',
     about: 'Wrapped responses, which can be unwrapped once.',
+    actions: ['wrap', 'lookup', 'unwrap', 'rewrap'],
     operations: [
       wrap(deps),
       lookup(deps, approvals),

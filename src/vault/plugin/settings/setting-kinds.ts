@@ -41,8 +41,10 @@ export function settingKinds(operations: ReadonlyMap<string, Operation>): readon
     invariant(get?.run.kind === 'read', 'A setting needs a read', { name: put.name });
     const list = sibling('list', declared.listedBy, put.pathTemplate.replace(/\/\{\w+\}$/, ''));
     const remove = sibling('delete', declared.deletedBy);
-    const others = (declared.alsoChangedBy ?? []).map(named);
-    const writes = [put, sibling('patch'), remove, ...others].filter((one) => one !== undefined);
+    const others = [declared.updatedBy ?? [], declared.alsoChangedBy ?? []].flat().map(named);
+    const writes = [...new Set([put, sibling('patch'), remove, ...others])].filter(
+      (one) => one !== undefined,
+    );
     return [{ declared, put, get, list, delete: remove, writes, fields: ownFields(put, declared) }];
   });
 }
@@ -58,9 +60,14 @@ export function valuesOf({ declared, get, fields }: SettingKind, response: Paylo
   return Object.fromEntries(values.filter(([, value]) => value !== undefined));
 }
 
-/** The fields of the request that writes these values. */
-export function requestOf({ fields }: SettingKind, values: Payload): Payload {
-  const sent = Object.entries(values).map(([name, value]): [string, unknown] => {
+/** The fields of the request that writes these values, in place of the current ones. */
+export function requestOf(
+  { declared, fields }: SettingKind,
+  values: Payload,
+  current: Payload = {},
+): Payload {
+  const complete = { ...values, ...declared.resets?.(values, current) };
+  const sent = Object.entries(complete).map(([name, value]): [string, unknown] => {
     const type = fields[name]?.type;
     const wrapper = typeof type === 'object' && 'message' in type ? type.message : undefined;
     if (wrapper === textList && Array.isArray(value)) return [name, { items: value }];
@@ -83,4 +90,10 @@ function ownFields({ request, pathTemplate }: Operation, { transient = [] }: Set
       ([name, { olderNameFor }]) => !others.has(name) && olderNameFor === undefined,
     ),
   );
+}
+
+/** For `resets`: the keys of a current map that the wanted one lacks. */
+export function removedKeys(wanted: unknown, current: unknown): readonly string[] {
+  if (!isPayload(wanted) || !isPayload(current)) return [];
+  return Object.keys(current).filter((key) => !Object.hasOwn(wanted, key));
 }

@@ -11,6 +11,10 @@ export interface Setting {
   readonly readBy?: string;
   readonly listedBy?: string;
   readonly deletedBy?: string;
+  /** The operation that changes an existing one, if this write only creates it. Fields that it lacks are permanent. */
+  readonly updatedBy?: string;
+  /** If its path has a generated id: the fields by which a write without that id finds or creates it. */
+  readonly identifiedBy?: readonly string[];
   /** The names of other operations that change it, such as those for a single field. */
   readonly alsoChangedBy?: readonly string[];
   /**
@@ -37,6 +41,8 @@ export interface Setting {
   stored?(c: ReadIn<'mount'> & ReadIn<'namespace'>, request: Payload): object | undefined;
   /** It configures or names keys, which other operations generate. So a file must neither create nor delete it. */
   readonly isOfKeys?: true;
+  /** Returns the fields that make a write remove what `values` lacks, if it would otherwise merge them with `current`. */
+  resets?(values: Payload, current: Payload): Payload;
   /** Fields that the vault changes by itself, or that steer only one write. Histories and files leave them out. */
   readonly transient?: readonly string[];
   /** The fields that name other settings, each with the operation that writes those. */

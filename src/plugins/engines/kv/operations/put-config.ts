@@ -9,6 +9,11 @@ export const putConfig = defineOperation({
   pathTemplate: '{mount}/config',
   capability: 'update',
   engine: 'kv',
+  setting: {
+    transient: ['resetOfflineTtl'],
+    resets: (values, current) =>
+      'offlineTtlMs' in current ? { resetOfflineTtl: !('offlineTtlMs' in values) } : {},
+  },
   request: messages.putConfigRequest,
   response: messages.changeResponse,
   run: {

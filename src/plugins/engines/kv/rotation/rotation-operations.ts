@@ -85,6 +85,11 @@ function putRotation({ hooks, random, order }: RotationDeps): Operation {
     capability: 'create-or-update',
     engine: 'kv',
     exists: (storage, mount, { path }) => rotations.read({ storage, mount }, path) !== undefined,
+    setting: {
+      listedBy: 'kv.listRotations',
+      transient: ['resume'],
+      refersTo: { passwordPolicy: 'policy.putPassword' },
+    },
     request: {
       ...location,
       ...changeOf(rotationFields),
