@@ -226,7 +226,9 @@ export {
   spendableRule,
 } from './plugin/records/restore-rules.ts';
 export { changedFields, changeOf } from './plugin/settings/changed-fields.ts';
-export { NamedRecords, type NameForm } from './plugin/settings/named-records.ts';
+export { authMountField, engineMountField, MountSetting } from './plugin/settings/mount-setting.ts';
+export { NamedRecords } from './plugin/settings/named-records.ts';
+export type { NameForm } from './plugin/settings/record-options.ts';
 export {
   removedKeys,
   requestOf,

@@ -1,11 +1,7 @@
 import { invalidRequest } from '../../lib/index.ts';
-import type { NameForm } from '../../vault/index.ts';
+import { authMountField, type NameForm } from '../../vault/index.ts';
 
-export const mountField = {
-  type: 'string',
-  max: 512,
-  about: 'Path of the auth method below "auth/"',
-} as const;
+export const mountField = authMountField;
 export const nameField = {
   type: 'string',
   max: 128,

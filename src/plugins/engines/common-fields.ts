@@ -1,11 +1,7 @@
 import { invalidRequest } from '../../lib/index.ts';
-import type { NameForm } from '../../vault/index.ts';
+import { engineMountField, type NameForm } from '../../vault/index.ts';
 
-export const mountField = {
-  type: 'string',
-  max: 512,
-  about: 'Where the engine is mounted',
-} as const;
+export const mountField = engineMountField;
 export const roleField = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
 export const warningsField = { type: { list: 'string' }, about: 'Warnings' } as const;
 

@@ -17,6 +17,7 @@ import {
   nextRotationMs,
   planOf,
   type RotatingKey,
+  type RotationPlan,
   TRY_MS,
 } from '../account-rotation/index.ts';
 import { mountField } from './common-fields.ts';
@@ -34,6 +35,14 @@ export const ownKeyFields = {
   },
   disableAutomatedRotation: { type: 'bool', about: 'Rotate it only on request' },
 } as const satisfies MessageSpec;
+
+/** A stored plan as these fields. */
+export const planFieldsOf = (plan: Required<RotationPlan>) => ({
+  rotationPeriodMs: plan.periodMs,
+  rotationSchedule: plan.schedule,
+  rotationWindowMs: plan.windowMs,
+  disableAutomatedRotation: plan.isOff,
+});
 
 type Planned = Parameters<typeof planOf>[0] & { readonly disableAutomatedRotation: boolean };
 

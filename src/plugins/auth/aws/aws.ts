@@ -15,13 +15,13 @@ import { callerOf } from './caller.ts';
 import { callerRequest } from './caller-request.ts';
 import {
   type ClientConfig,
-  clientConfigOf,
+  clientConfig,
   clientOperations,
   kinds,
   retriesOf,
 } from './client-config.ts';
 import { lookUp } from './iam.ts';
-import { aliasOf, identityConfigOf, identityOperations } from './identity-config.ts';
+import { aliasOf, identityConfig, identityOperations } from './identity-config.ts';
 import { type Caller, isBound, needsPath } from './principal.ts';
 import { type AwsRole, boundOf, roleIdsImporter, roleOperations, roles } from './roles.ts';
 import { OwnKey } from './rotate-root.ts';
@@ -112,13 +112,13 @@ function login(): Operation {
       async prove(c, input) {
         // Fails early for an unknown role, which saves a request to AWS.
         if (input.role !== '') roleOf(c, input.role);
-        const config = clientConfigOf(c.storage, c.mount);
+        const config = clientConfig.current(c);
         const request = callerRequest(config, input, c.nowMs);
         const caller = await callerOf(request, { ...c, retries: retriesOf(config) });
         const name = (input.role || caller.name).toLowerCase();
         const role = roleOf(c, name);
         const fullArn = await requireBound(c, config, role, caller);
-        const alias = aliasOf(identityConfigOf(c.storage, c.mount), caller, role.roleId);
+        const alias = aliasOf(identityConfig.current(c), caller, role.roleId);
         const subject: Subject = { role: name, caller, fullArn };
         return (login) =>
           login.issueToken({
@@ -134,7 +134,7 @@ function login(): Operation {
         const { role, caller, fullArn } = JSON.parse(token.subject) as Subject;
         // The caller's path is unknown if the token was imported, or if its login didn't need it.
         if (fullArn === undefined)
-          await requireBound(c, clientConfigOf(c.storage, c.mount), roleOf(c, role), caller);
+          await requireBound(c, clientConfig.current(c), roleOf(c, role), caller);
         else if (!isBound(boundOf(roleOf(c, role)), caller, fullArn)) throw notBound();
         return grantOf(roleOf(c, role));
       },

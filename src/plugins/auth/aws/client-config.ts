@@ -8,14 +8,11 @@ import {
 } from '../../../outbound/aws/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
-  defineOperation,
   type MessageOf,
   type MessageSpec,
-  revision,
+  MountSetting,
   type WriteContext,
 } from '../../../vault/index.ts';
-import { mountConfig } from '../mount-config.ts';
-import { mountField } from '../names.ts';
 
 /** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { client: 1, role: 2, identity: 3, account: 4, key: 5 } as const;
@@ -62,19 +59,6 @@ export const clientFields = {
   },
 } as const satisfies MessageSpec;
 
-export const USUAL: ClientConfig = {
-  accessKey: '',
-  secretKey: '',
-  nodeIdentity: '',
-  stsEndpoint: '',
-  stsRegion: '',
-  useStsRegionFromClient: false,
-  iamEndpoint: '',
-  iamServerIdHeaderValue: '',
-  allowedStsHeaderValues: [],
-  maxRetries: RETRIES_BY_DEFAULT,
-};
-
 const why = 'the vault uses the key in access_key and secret_key, or node_identity';
 /** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
@@ -84,50 +68,31 @@ const fixed = {
   identity_token_ttl: { is: 0, or: ['0s'], why },
 };
 
-const config = mountConfig<ClientConfig>({
-  auth: 'aws',
+/** Without a client configuration, logins use the global STS. */
+export const clientConfig = new MountSetting<ClientConfig>({
+  type: 'aws',
+  path: 'auth/{mount}/config/client',
   kind: kinds.client,
-  path: 'config/client',
-  summaries: [
-    'Configures how the vault calls AWS to check logins',
-    'Shows the AWS client configuration, but never the secret key',
-  ],
   fields: clientFields,
-  responseOnly: { accessKey: clientFields.accessKey },
+  readableFields: { accessKey: clientFields.accessKey },
   http: { fixed },
-  usual: USUAL,
-  checked(input, { namespace, caller }) {
-    if (input.nodeIdentity !== '' && namespace.path !== '')
-      throw invalidRequest('Only the root namespace may use the identity of the node');
-    return validConfig(input, { caller });
-  },
+  defaults: { maxRetries: RETRIES_BY_DEFAULT },
 });
 
-/** Returns the client configuration or its defaults. Without one, logins use the global STS. */
-export function clientConfigOf(...at: Parameters<typeof config.read>): ClientConfig {
-  return config.read(...at) ?? USUAL;
-}
-
-export const { write: writeClientConfig } = config;
-
 export const clientOperations = [
-  ...config.operations,
-  defineOperation({
-    name: 'aws.deleteConfig',
-    summary: 'Deletes the configuration for AWS, including the key; logins then use the global STS',
-    pathTemplate: 'auth/{mount}/config/client',
-    capability: 'delete',
-    auth: 'aws',
-    request: { mount: mountField },
-    response: { revision },
-    run: {
-      kind: 'write',
-      handle({ storage, mount }) {
-        storage.delete(mount.area(kinds.client), ['config']);
-        return {};
-      },
+  clientConfig.configure({
+    name: 'configure',
+    summary: 'Configures how the vault calls AWS to check logins',
+    checked(input, { c: { namespace, caller } }) {
+      if (input.nodeIdentity !== '' && namespace.path !== '')
+        throw invalidRequest('Only the root namespace may use the identity of the node');
+      return validConfig(input, { caller });
     },
   }),
+  clientConfig.show('Shows the AWS client configuration, but never the secret key'),
+  clientConfig.remove(
+    'Deletes the configuration for AWS, including the key; logins then use the global STS',
+  ),
 ];
 
 /** @throws StrongroomError `request.invalid` */

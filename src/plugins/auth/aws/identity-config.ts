@@ -1,15 +1,10 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import type { MessageSpec } from '../../../vault/index.ts';
-import { mountConfig } from '../mount-config.ts';
+import { type MessageOf, type MessageSpec, MountSetting } from '../../../vault/index.ts';
 import { chosenMetadata } from '../outside/chosen-metadata.ts';
 import { kinds } from './client-config.ts';
 import type { Caller } from './principal.ts';
 
-export interface IdentityConfig {
-  readonly iamAlias: string;
-  readonly iamMetadata: readonly string[];
-  readonly ec2Metadata: readonly string[];
-}
+export type IdentityConfig = MessageOf<typeof fields>;
 
 const ALIASES = ['role_id', 'unique_id', 'canonical_arn', 'full_arn'];
 const BY_DEFAULT = ['account_id', 'auth_type'];
@@ -17,8 +12,6 @@ const BY_DEFAULT = ['account_id', 'auth_type'];
 const OF_INSTANCES = ['inferred_aws_region', 'inferred_entity_id', 'inferred_entity_type'];
 const METADATA = [...BY_DEFAULT, 'canonical_arn', 'client_arn', 'client_user_id', ...OF_INSTANCES];
 const EC2_METADATA = [...BY_DEFAULT, 'ami_id', 'instance_id', 'region'];
-
-const USUAL: IdentityConfig = { iamAlias: 'role_id', iamMetadata: BY_DEFAULT, ec2Metadata: [] };
 
 const fields = {
   iamAlias: {
@@ -43,35 +36,33 @@ const fixed = {
   ec2_alias: { is: 'role_id', why },
 };
 
-const config = mountConfig<IdentityConfig>({
-  auth: 'aws',
+export const identityConfig = new MountSetting<IdentityConfig>({
+  type: 'aws',
+  path: 'auth/{mount}/config/identity',
   kind: kinds.identity,
-  path: 'config/identity',
-  what: 'Identity',
-  summaries: [
-    'Configures how callers from AWS are identified',
-    'Shows how callers from AWS are identified',
-  ],
+  what: 'IdentityConfig',
   fields,
   http: { fixed },
-  usual: USUAL,
-  showsDefaults: true,
-  checked({ iamAlias, iamMetadata, ec2Metadata }) {
-    if (!ALIASES.includes(iamAlias))
-      throw invalidRequest(`iamAlias must be one of ${ALIASES.join(', ')}`);
-    return {
-      iamAlias,
-      iamMetadata: chosenMetadata('iamMetadata', iamMetadata, METADATA, BY_DEFAULT),
-      ec2Metadata: chosenMetadata('ec2_metadata', ec2Metadata, EC2_METADATA, BY_DEFAULT),
-    };
-  },
+  defaults: { iamAlias: 'role_id', iamMetadata: BY_DEFAULT },
+  ifUnset: 'defaults',
 });
 
-export const identityOperations = config.operations;
-
-export function identityConfigOf(...at: Parameters<typeof config.read>): IdentityConfig {
-  return config.read(...at) ?? USUAL;
-}
+export const identityOperations = [
+  identityConfig.configure({
+    name: 'configureIdentity',
+    summary: 'Configures how callers from AWS are identified',
+    checked({ iamAlias, iamMetadata, ec2Metadata }) {
+      if (!ALIASES.includes(iamAlias))
+        throw invalidRequest(`iamAlias must be one of ${ALIASES.join(', ')}`);
+      return {
+        iamAlias,
+        iamMetadata: chosenMetadata('iamMetadata', iamMetadata, METADATA, BY_DEFAULT),
+        ec2Metadata: chosenMetadata('ec2_metadata', ec2Metadata, EC2_METADATA, BY_DEFAULT),
+      };
+    },
+  }),
+  identityConfig.show('Shows how callers from AWS are identified'),
+];
 
 /** The name and metadata of a caller, as configured. */
 export function aliasOf(

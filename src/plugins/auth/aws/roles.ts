@@ -3,7 +3,6 @@ import {
   absentPolicies,
   changedFields,
   changeOf,
-  defineOperation,
   eachAlone,
   type Importer,
   type MessageOf,
@@ -11,9 +10,7 @@ import {
   NamedRecords,
   type Operation,
   type ProcedureContext,
-  revision,
 } from '../../../vault/index.ts';
-import { warnings } from '../mount-config.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
   readableTokenSettings,
@@ -22,7 +19,7 @@ import {
   tokenSettings,
 } from '../token-settings.ts';
 import { accountRoles } from './account-roles.ts';
-import { type ClientConfig, clientConfigOf, kinds } from './client-config.ts';
+import { type ClientConfig, clientConfig, kinds } from './client-config.ts';
 import { lookUp } from './iam.ts';
 import { type Bound, isPattern, pathless, principalOf } from './principal.ts';
 
@@ -120,53 +117,40 @@ type RoleInput = MessageOf<typeof changeFields>;
 
 /** Writes a role. Its principals are looked up in IAM between two transactions. */
 function putRole(): Operation {
-  return defineOperation({
-    name: 'aws.putRole',
-    setting: {},
+  return roles.putOutside({
     summary: 'Creates a role for callers from AWS, or changes the given settings',
-    pathTemplate: roles.path,
-    capability: 'create-or-update',
-    auth: 'aws',
-    exists: (storage, mount, { name }) => roles.read({ storage, mount }, name) !== undefined,
-    http: { fixed },
-    request: { mount: mountField, name: nameField, ...changeFields },
-    response: { revision, warnings },
-    run: {
-      kind: 'procedure',
-      async handle(c, request) {
-        const { mount } = c;
-        const name = roles.spelled(request.name);
-        const { result: known } = await c.transact((storage) => ({
-          before: roles.read({ storage, mount }, name),
-          config: clientConfigOf(storage, mount),
-        }));
-        const wanted = changedRole(request, known.before);
-        // Writing the principals again looks up their ids again, as in Vault.
-        const isSame =
-          request.boundIamPrincipalArn === undefined && request.resolveAwsUniqueIds === undefined;
-        const uniqueIds =
-          isSame && known.before !== undefined
-            ? known.before.uniqueIds
-            : await uniqueIdsOf(c, wanted, known.config);
-        const { result: notes } = await c.transact((storage) => {
-          const to = { storage, mount };
-          const before = roles.read(to, name);
-          const role = changedRole(request, before);
-          const isLookedUp =
-            role.boundIamPrincipalArn.join() === wanted.boundIamPrincipalArn.join();
-          if (!isLookedUp || role.resolveAwsUniqueIds !== wanted.resolveAwsUniqueIds)
-            throw invalidRequest('Cannot write the role: it was changed concurrently, retry');
-          roles.write(to, name, {
-            ...role,
-            uniqueIds,
-            roleId: before?.roleId ?? newUuid(c.random),
-          });
-          return request.tokenPolicies === undefined
-            ? []
-            : absentPolicies(storage, c.namespace, role.tokenPolicies);
+    requestFields: changeFields,
+    async put(c, request, name) {
+      const { mount } = c;
+      const { result: known } = await c.transact((storage) => ({
+        before: roles.read({ storage, mount }, name),
+        config: clientConfig.current({ storage, mount }),
+      }));
+      const wanted = changedRole(request, known.before);
+      // Writing the principals again looks up their ids again, as in Vault.
+      const isSame =
+        request.boundIamPrincipalArn === undefined && request.resolveAwsUniqueIds === undefined;
+      const uniqueIds =
+        isSame && known.before !== undefined
+          ? known.before.uniqueIds
+          : await uniqueIdsOf(c, wanted, known.config);
+      const { result: notes } = await c.transact((storage) => {
+        const to = { storage, mount };
+        const before = roles.read(to, name);
+        const role = changedRole(request, before);
+        const isLookedUp = role.boundIamPrincipalArn.join() === wanted.boundIamPrincipalArn.join();
+        if (!isLookedUp || role.resolveAwsUniqueIds !== wanted.resolveAwsUniqueIds)
+          throw invalidRequest('Cannot write the role: it was changed concurrently, retry');
+        roles.write(to, name, {
+          ...role,
+          uniqueIds,
+          roleId: before?.roleId ?? newUuid(c.random),
         });
-        return { warnings: notes };
-      },
+        return request.tokenPolicies === undefined
+          ? []
+          : absentPolicies(storage, c.namespace, role.tokenPolicies);
+      });
+      return notes;
     },
   });
 }

@@ -35,11 +35,10 @@ import {
 import { mountField } from '../names.ts';
 import {
   type ClientConfig,
-  clientConfigOf,
+  clientConfig,
   configuredSts,
   kinds,
   retriesOf,
-  writeClientConfig,
 } from './client-config.ts';
 import { iamEndpoint } from './iam.ts';
 
@@ -82,7 +81,9 @@ export class OwnKey {
         kind: 'procedure',
         handle: async (c) => {
           const { mount } = c;
-          const { result: config } = await c.transact((storage) => clientConfigOf(storage, mount));
+          const { result: config } = await c.transact((storage) =>
+            clientConfig.current({ storage, mount }),
+          );
           if (config.accessKey === '')
             throw invalidRequest('There is no key to rotate: set access_key and secret_key first');
           const rotation = this.#rotation(mount, config);
@@ -136,7 +137,7 @@ export class OwnKey {
       changesOutside: () => true,
       ended: async (c) => {
         const { mount } = c;
-        const config = await c.transact((storage) => clientConfigOf(storage, mount));
+        const config = await c.transact((storage) => clientConfig.current({ storage, mount }));
         const isDone = await c.transact((storage) => {
           const at = { storage, mount };
           const isOther = progress.read(at, ONLY)?.keyId !== config.accessKey;
@@ -163,7 +164,7 @@ export class OwnKey {
             : keyServer(config, credentialsOf(current), this.#clock).remove(id, signal),
       },
       read(storage) {
-        const { accessKey: id, secretKey: secret } = clientConfigOf(storage, mount);
+        const { accessKey: id, secretKey: secret } = clientConfig.current({ storage, mount });
         if (id === '') return undefined;
         const { keyId, ...stored } = progress.read({ storage, mount }, ONLY) ?? {
           keyId: id,
@@ -176,13 +177,16 @@ export class OwnKey {
       },
       write(storage, { key, ...rest }, wakeAtMs) {
         if (key === undefined) return;
-        const before = clientConfigOf(storage, mount);
+        const before = clientConfig.current({ storage, mount });
         if (before.accessKey !== key.id)
-          writeClientConfig(storage, mount, {
-            ...before,
-            accessKey: key.id,
-            secretKey: key.secret,
-          });
+          clientConfig.save(
+            { storage, mount },
+            {
+              ...before,
+              accessKey: key.id,
+              secretKey: key.secret,
+            },
+          );
         const at = { storage, mount };
         if (wakeOfKey(rest, rotation) === 0) progress.delete(at, ONLY);
         else progress.write(at, [ONLY], { ...rest, keyId: key.id }, wakeAtMs);

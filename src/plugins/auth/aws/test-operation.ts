@@ -1,16 +1,10 @@
 import { hasCode, StrongroomError } from '../../../lib/index.ts';
 import { GLOBAL_STS, queryRequest } from '../../../outbound/aws/index.ts';
-import {
-  changedFields,
-  changeOf,
-  defineOperation,
-  type Operation,
-  revision,
-} from '../../../vault/index.ts';
+import { changeOf, defineOperation, type Operation, revision } from '../../../vault/index.ts';
 import { wrongSetting } from '../outside/wrong-setting.ts';
 import { type AwsCallOptions, callAws } from './call-aws.ts';
 import { callerOf } from './caller.ts';
-import { clientFields, USUAL, validConfig } from './client-config.ts';
+import { clientConfig, clientFields, validConfig } from './client-config.ts';
 
 const RESPONSE_MS_MAX = 10_000;
 const FIELDS = { Action: 'GetCallerIdentity', Version: '2011-06-15' };
@@ -31,10 +25,7 @@ export function testOperation(): Operation {
     run: {
       kind: 'procedure',
       async handle(c, input) {
-        const config = validConfig(
-          { ...USUAL, ...changedFields(clientFields, input, undefined, USUAL) },
-          c,
-        );
+        const config = validConfig(clientConfig.draft(input), c);
         if (config.stsEndpoint === '')
           throw wrongSetting('stsEndpoint', 'Specify the STS endpoint to test');
         // No default STS is used here, so the test only contacts a server that the request names.

@@ -10,7 +10,7 @@ import {
 import { mountField, nameField } from '../names.ts';
 import { grantOf, policiesOf } from '../token-settings.ts';
 import type { Caller } from './caller.ts';
-import { type AzureConfig, configOf, configOperations, kinds } from './config.ts';
+import { type AzureConfig, azureConfig, configOperations, kinds } from './config.ts';
 import { roleOperations, roles } from './roles.ts';
 import { TenantKeys } from './tenant-keys.ts';
 
@@ -113,7 +113,7 @@ function roleOf(c: ProofContext, name: string) {
 }
 
 function configFor(c: ProofContext): AzureConfig {
-  const config = configOf(c.storage, c.mount);
+  const config = azureConfig.read(c);
   if (config === undefined) throw wrongCredentials('The auth method is not configured yet');
   return config;
 }

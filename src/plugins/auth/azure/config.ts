@@ -2,14 +2,11 @@ import { durationMs, invalidRequest } from '../../../lib/index.ts';
 import { AZURE_CLOUDS, type AzureCloud, azureCloud } from '../../../outbound/azure/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
-  defineOperation,
   type MessageOf,
   type MessageSpec,
-  revision,
+  MountSetting,
   type WriteContext,
 } from '../../../vault/index.ts';
-import { mountConfig } from '../mount-config.ts';
-import { mountField } from '../names.ts';
 
 /** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2 } as const;
@@ -67,55 +64,28 @@ const fixed = {
   identity_token_ttl: { is: 0, or: ['0s'], why },
 };
 
-const config = mountConfig<AzureConfig>({
-  auth: 'azure',
+export const azureConfig = new MountSetting<AzureConfig>({
+  type: 'azure',
+  path: 'auth/{mount}/config',
   kind: kinds.config,
-  summaries: [
-    'Sets whose identities can log in, and how the vault calls Azure to check them',
-    'Shows the configuration, but never the secret',
-  ],
   fields,
   http: { fixed },
-  usual: {
-    tenantId: '',
-    resource: '',
-    environment: '',
-    clientId: '',
-    clientSecret: '',
-    useManagedIdentity: false,
-    customEndpoint: {},
-    maxRetries: 0,
-    retryDelayMs: 4_000,
-    maxRetryDelayMs: 60_000,
-  },
-  checked: validConfig,
-  warnings: ({ resource, environment }) =>
-    resource.replace(/\/$/, '') === azureCloud(environment)?.management ? [FOR_AZURE] : [],
+  defaults: { retryDelayMs: 4_000, maxRetryDelayMs: 60_000 },
 });
 
 const FOR_AZURE =
   'With this resource, programs send the vault a token with which it could manage Azure for them. Register an application for the vault, and use its URI';
 
-export const { read: configOf } = config;
-
 export const configOperations = [
-  ...config.operations,
-  defineOperation({
-    name: 'azure.deleteConfig',
-    summary: 'Deletes the configuration for Azure, so nobody can log in',
-    pathTemplate: 'auth/{mount}/config',
-    capability: 'delete',
-    auth: 'azure',
-    request: { mount: mountField },
-    response: { revision },
-    run: {
-      kind: 'write',
-      handle({ storage, mount }) {
-        storage.delete(mount.area(kinds.config), ['config']);
-        return {};
-      },
-    },
+  azureConfig.configure({
+    name: 'configure',
+    summary: 'Sets whose identities can log in, and how the vault calls Azure to check them',
+    checked: (wanted, { c }) => validConfig(wanted, c),
+    warnings: ({ resource, environment }) =>
+      resource.replace(/\/$/, '') === azureCloud(environment)?.management ? [FOR_AZURE] : [],
   }),
+  azureConfig.show('Shows the configuration, but never the secret'),
+  azureConfig.remove('Deletes the configuration for Azure, so nobody can log in'),
 ];
 
 /** The addresses of the configured cloud, without "/" at the end. */

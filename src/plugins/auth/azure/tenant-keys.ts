@@ -1,4 +1,4 @@
-import { type JwtConfig, USUAL } from '../jwt/config.ts';
+import { type JwtConfig, jwtConfig } from '../jwt/config.ts';
 import { KeyRing, type Keys, readKeysOf, readObject } from '../jwt/keys.ts';
 import { type AzureConfig, cloudOf } from './config.ts';
 
@@ -21,7 +21,7 @@ export class TenantKeys {
     // Tokens name the id of their tenant. If a domain is configured, only its metadata has that id.
     const isDomain = tenant.includes('.');
     const source = {
-      ...USUAL,
+      ...jwtConfig.defaults,
       jwksUrl: `${authority}/${tenant}/discovery${version}/keys`,
       oidcDiscoveryUrl: isDomain ? `${authority}/${tenant}${version}` : '',
     };
@@ -36,7 +36,7 @@ export class TenantKeys {
 
 /** Unlike the standard requires, the issuer in Azure's metadata is not the address of that metadata. */
 async function readWithIssuer({ oidcDiscoveryUrl, jwksUrl }: JwtConfig): Promise<Keys> {
-  const keys = await readKeysOf({ ...USUAL, jwksUrl }, undefined);
+  const keys = await readKeysOf({ ...jwtConfig.defaults, jwksUrl }, undefined);
   if (oidcDiscoveryUrl === '') return keys;
   const { issuer } = await readObject(`${oidcDiscoveryUrl}/.well-known/openid-configuration`, {
     signal: AbortSignal.timeout(FETCH_MS_MAX),

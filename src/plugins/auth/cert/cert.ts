@@ -7,13 +7,13 @@ import {
   grantRule,
   IMPORTED_LOGIN,
   latestRule,
+  MountSetting,
   type Operation,
   type Plugin,
   type ProofContext,
   type TokenGrant,
   wrongCredentials,
 } from '../../../vault/index.ts';
-import { mountConfig } from '../mount-config.ts';
 import { mountField, nameField } from '../names.ts';
 import { requireSamePolicies } from '../renewal.ts';
 import { grantOf, policiesOf } from '../token-settings.ts';
@@ -52,7 +52,8 @@ export function cert(
       login(new CertificateChecker(reader, revoked, { allowsLoopback, outside })),
       ...roleOperations(reader),
       ...revoked.operations(),
-      ...config.operations,
+      config.configure({ name: 'configure', summary: 'Sets how certificates are checked' }),
+      config.show('Shows how certificates are checked'),
     ],
     errors: { 'cert.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { list: listImporter },
@@ -180,7 +181,7 @@ function login(checker: CertificateChecker): Operation {
           const [{ der }] = presented;
           const aliasName = aliasNameOf(presented[0]);
           const certificateMetadata = metadataOf(role, presented[0]);
-          const { enableIdentityAliasMetadata = false } = config.read(c.storage, c.mount) ?? {};
+          const { enableIdentityAliasMetadata } = config.current(c);
           const metadata = enableIdentityAliasMetadata ? certificateMetadata : {};
           const grant: TokenGrant = {
             ...grantOf(role),
@@ -205,7 +206,7 @@ function login(checker: CertificateChecker): Operation {
           subject === IMPORTED_LOGIN
             ? IDENTIFYING.every((name) => shown[name] === (meta[name] ?? ''))
             : fingerprint(presented[0].der) === subject;
-        if (!isSame && !(config.read(c.storage, c.mount)?.disableBinding ?? false))
+        if (!isSame && !config.current(c).disableBinding)
           throw wrongCredentials('The certificate differs from the one used to log in');
         requireSamePolicies(role, policies);
         return grantOf(role);
@@ -231,10 +232,10 @@ function fingerprint(der: Uint8Array): string {
   return hex(createHash('sha256').update(der).digest());
 }
 
-const config = mountConfig<CertConfig>({
-  auth,
+const config = new MountSetting<CertConfig>({
+  type: auth,
+  path: 'auth/{mount}/config',
   kind: kinds.config,
-  summaries: ['Sets how certificates are checked', 'Shows how certificates are checked'],
   fields: {
     disableBinding: {
       type: 'bool',
@@ -245,7 +246,5 @@ const config = mountConfig<CertConfig>({
       about: 'The alias gets the names in the certificate as metadata, which policies can use',
     },
   },
-  usual: { disableBinding: false, enableIdentityAliasMetadata: false },
-  showsDefaults: true,
-  checked: (stored) => stored,
+  ifUnset: 'defaults',
 });

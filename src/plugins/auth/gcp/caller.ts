@@ -1,6 +1,6 @@
 import type { JWTPayload } from 'jose';
 import { type ProofContext, wrongCredentials } from '../../../vault/index.ts';
-import { USUAL } from '../jwt/config.ts';
+import { jwtConfig } from '../jwt/config.ts';
 import { type KeyRing, UnexpectedResponse } from '../jwt/keys.ts';
 import { verifiedClaims } from '../jwt/verify.ts';
 import { type GcpConfig, serverOf } from './config.ts';
@@ -53,7 +53,7 @@ export async function callerOf(
   if (!isOfGoogle && !EMAIL.test(sub) && !UNIQUE_ID.test(sub))
     throw wrongCredentials('The token is neither from Google nor from a service account');
   const path = isOfGoogle ? 'oauth2/v3/certs' : `service_accounts/v1/metadata/jwk/${sub}`;
-  const source = { ...USUAL, jwksUrl: `${serverOf(config, 'api')}/${path}` };
+  const source = { ...jwtConfig.defaults, jwksUrl: `${serverOf(config, 'api')}/${path}` };
   const keysOf = (isMissing: boolean) =>
     (isOfGoogle ? rings.google : rings.accounts)
       .keysOf(source, nowMs, isMissing)

@@ -1,8 +1,12 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import { googleKeyIn, requireGoogleAlone, serverAddress } from '../../../outbound/google/index.ts';
-import { type MessageOf, type MessageSpec, type WriteContext } from '../../../vault/index.ts';
-import { mountConfig } from '../mount-config.ts';
+import {
+  type MessageOf,
+  type MessageSpec,
+  MountSetting,
+  type WriteContext,
+} from '../../../vault/index.ts';
 import { chosenMetadata } from '../outside/chosen-metadata.ts';
 
 /** The kinds of records. They are stored on disk, so never renumber them. */
@@ -37,6 +41,7 @@ const alias = (other: string, whose: string) =>
   ({
     type: 'string',
     max: 64,
+    choices: ['role_id', other],
     about: `What identifies ${whose}: "role_id" (one alias for all callers of a role) or "${other}"`,
   }) as const;
 
@@ -83,29 +88,21 @@ const fixed = {
   disable_automated_rotation: { is: false, or: [true], why: noRotation },
 };
 
-const USUAL: GcpConfig = {
-  credentials: '',
-  useInstanceIdentity: false,
-  iamAlias: 'role_id',
-  iamMetadata: OF_ACCOUNTS,
-  gceAlias: 'role_id',
-  gceMetadata: OF_INSTANCES,
-  customEndpoint: {},
-};
-
-const config = mountConfig<GcpConfig>({
-  auth: 'gcp',
+/** Logins need no configuration, because Google publishes the keys for its tokens. */
+export const gcpConfig = new MountSetting<GcpConfig>({
+  type: 'gcp',
+  path: 'auth/{mount}/config',
   kind: kinds.config,
-  summaries: [
-    'Configures how the vault calls Google to check logins',
-    'Shows the configuration, but never the key',
-  ],
   fields,
-  responseOnly: ofCredentials,
   http: { fixed },
-  usual: USUAL,
-  showsDefaults: true,
-  checked: validConfig,
+  readableFields: ofCredentials,
+  defaults: {
+    iamAlias: 'role_id',
+    iamMetadata: OF_ACCOUNTS,
+    gceAlias: 'role_id',
+    gceMetadata: OF_INSTANCES,
+  },
+  ifUnset: 'defaults',
   describe({ credentials }) {
     if (credentials === '') return {};
     const { email, keyId, projectId } = googleKeyIn(credentials);
@@ -113,12 +110,14 @@ const config = mountConfig<GcpConfig>({
   },
 });
 
-export const configOperations = config.operations;
-
-/** Returns the configuration or its defaults. Logins need none, because Google publishes the keys for its tokens. */
-export function configOf(...at: Parameters<typeof config.read>): GcpConfig {
-  return config.read(...at) ?? USUAL;
-}
+export const configOperations = [
+  gcpConfig.configure({
+    name: 'configure',
+    summary: 'Configures how the vault calls Google to check logins',
+    checked: (wanted, { c }) => validConfig(wanted, c),
+  }),
+  gcpConfig.show('Shows the configuration, but never the key'),
+];
 
 /** The address of one of Google's servers, without "/" at the end. */
 export function serverOf({ customEndpoint }: GcpConfig, name: keyof typeof SERVERS): string {
@@ -130,7 +129,7 @@ function validConfig(
   input: GcpConfig,
   { namespace, caller }: Pick<WriteContext, 'namespace' | 'caller'>,
 ): GcpConfig {
-  const { credentials, useInstanceIdentity, customEndpoint, iamAlias, gceAlias } = input;
+  const { credentials, useInstanceIdentity, customEndpoint } = input;
   const key = credentials === '' ? undefined : googleKeyIn(credentials);
   // A tenant has no rights on the node, so its settings must not lead to the node's machine.
   if (caller.namespace.path !== '') requireGoogleAlone(key, customEndpoint);
@@ -138,10 +137,6 @@ function validConfig(
     throw invalidRequest('Set either credentials or use_instance_identity, not both');
   if (useInstanceIdentity && namespace.path !== '')
     throw invalidRequest('Only the root namespace may use the identity of the node');
-  if (!['role_id', 'unique_id'].includes(iamAlias))
-    throw invalidRequest('iam_alias must be "role_id" or "unique_id"');
-  if (!['role_id', 'instance_id'].includes(gceAlias))
-    throw invalidRequest('gce_alias must be "role_id" or "instance_id"');
   for (const [name, address] of Object.entries(customEndpoint)) {
     if (!Object.hasOwn(SERVERS, name))
       throw invalidRequest(`custom_endpoint may contain only ${Object.keys(SERVERS).join(', ')}`);

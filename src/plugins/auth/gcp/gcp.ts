@@ -12,7 +12,7 @@ import { mountField, nameField } from '../names.ts';
 import { grantOf, policiesOf } from '../token-settings.ts';
 import type { Admitted } from './admission.ts';
 import type { Caller } from './caller.ts';
-import { configOf, configOperations, type GcpConfig, kinds } from './config.ts';
+import { configOperations, type GcpConfig, gcpConfig, kinds } from './config.ts';
 import { type GcpRole, roleIdsImporter, roleOperations, roles } from './roles.ts';
 
 /** Logs in service accounts and instances of Google Cloud, with tokens that Google or they themselves have signed. */
@@ -71,7 +71,7 @@ function login(): Operation {
       async prove(c, request) {
         const name = request.role.toLowerCase();
         const role = roleOf(c, name);
-        const config = configOf(c.storage, c.mount);
+        const config = gcpConfig.current(c);
         // Imported on demand, so a node starts without the library for signed tokens.
         const { callerOf } = await import('./caller.ts');
         const selfSignedMsMax = role.maxJwtExpMs;
@@ -106,7 +106,7 @@ function roleOf(c: ProofContext, name: string): GcpRole {
 /** The caller's identity in the vault. @throws StrongroomError `auth.wrong-credentials` if the role doesn't accept them. */
 async function identityOf(c: ProofContext, { role: name, caller }: Subject) {
   const role = roleOf(c, name);
-  const config = configOf(c.storage, c.mount);
+  const config = gcpConfig.current(c);
   const { admit } = await import('./admission.ts');
   const { googleClient } = await import('./google-client.ts');
   const found = await admit(role, caller, googleClient(config, c));

@@ -4,18 +4,14 @@ import {
   absentPolicies,
   changedFields,
   changeOf,
-  defineOperation,
   isOutsideOnlyAfter,
   type MessageOf,
   type MessageSpec,
-  MountRecords,
+  MountSetting,
   type Operation,
   type ProcedureContext,
   type ReadsMount,
-  revision,
 } from '../../../vault/index.ts';
-import { warnings } from '../mount-config.ts';
-import { mountField } from '../names.ts';
 import {
   readableTokenSettings,
   settingsFrom,
@@ -37,19 +33,21 @@ const fields = {
   },
 } as const satisfies MessageSpec;
 
-const request = { mount: mountField, ...changeOf(fields), ...tokenSettings } as const;
+const request = { ...changeOf(fields), ...tokenSettings } as const;
 
 export interface LoginConfig extends MessageOf<typeof fields>, TokenSettings {
   /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly: boolean;
 }
 
-const ONLY = 'config';
-const configs = new MountRecords<LoginConfig>(kinds.config);
-
-export function configOf(c: ReadsMount): LoginConfig | undefined {
-  return configs.read(c, ONLY);
-}
+export const loginConfig = new MountSetting<LoginConfig>({
+  type: 'github',
+  path: 'auth/{mount}/config',
+  kind: kinds.config,
+  what: 'LoginConfig',
+  fields,
+  readableFields: readableTokenSettings,
+});
 
 /** @param outside the addresses that a tenant's server may have. */
 export function serverOf({ baseUrl, isOutsideOnly }: LoginConfig, outside: Reach): GithubServer {
@@ -57,66 +55,42 @@ export function serverOf({ baseUrl, isOutsideOnly }: LoginConfig, outside: Reach
 }
 
 export function configOperations(outside: Reach): readonly Operation[] {
-  const face = { pathTemplate: 'auth/{mount}/config', auth: 'github' } as const;
   return [
-    defineOperation({
-      ...face,
-      name: 'github.configureLogin',
-      setting: {},
+    loginConfig.putOutside({
+      name: 'configureLogin',
       summary: 'Configures the organization whose members can log in',
-      capability: 'update',
       addsData: true,
-      request,
-      response: { revision, warnings },
-      run: {
-        kind: 'procedure',
-        async handle(c, input) {
-          const wantedIn = (storage: ReadsMount['storage']) =>
-            changedConfig(c, input, configOf({ storage, mount: c.mount }));
-          const { result: first } = await c.transact(wantedIn);
-          const api = new GithubApi(
-            { log: c.log, signal: asAbortSignal(c.signal) },
-            serverOf(first, outside),
-            '',
+      requestFields: request,
+      async put(c, input) {
+        const wantedIn = (storage: ReadsMount['storage']) =>
+          changedConfig(c, input, loginConfig.read({ storage, mount: c.mount }));
+        const { result: first } = await c.transact(wantedIn);
+        const api = new GithubApi(
+          { log: c.log, signal: asAbortSignal(c.signal) },
+          serverOf(first, outside),
+          '',
+        );
+        const organizationId =
+          first.organizationId || (await api.organizationId(first.organization));
+        if (organizationId === undefined)
+          throw invalidRequest(
+            'GitHub shows no such organization: check its name, or set organization_id',
           );
-          const organizationId =
-            first.organizationId || (await api.organizationId(first.organization));
-          if (organizationId === undefined)
-            throw invalidRequest(
-              'GitHub shows no such organization: check its name, or set organization_id',
-            );
-          const { result: absent } = await c.transact((storage) => {
-            // The id belongs to the name and server for which it was found, whatever was written meanwhile.
-            const { organization, baseUrl } = first;
-            const config = { ...wantedIn(storage), organization, baseUrl, organizationId };
-            configs.write({ storage, mount: c.mount }, [ONLY], config);
-            return absentPolicies(
-              storage,
-              c.namespace,
-              input.tokenPolicies ? config.tokenPolicies : [],
-            );
-          });
-          return { warnings: absent };
-        },
+        const { result: absent } = await c.transact((storage) => {
+          // The id belongs to the name and server for which it was found, whatever was written meanwhile.
+          const { organization, baseUrl } = first;
+          const config = { ...wantedIn(storage), organization, baseUrl, organizationId };
+          loginConfig.save({ storage, mount: c.mount }, config);
+          return absentPolicies(
+            storage,
+            c.namespace,
+            input.tokenPolicies ? config.tokenPolicies : [],
+          );
+        });
+        return absent;
       },
     }),
-    defineOperation({
-      ...face,
-      name: 'github.getLoginConfig',
-      summary: 'Shows the organization whose members can log in',
-      capability: 'read',
-      request: { mount: mountField },
-      response: { revision, ...fields, ...readableTokenSettings },
-      run: {
-        kind: 'read',
-        handle(c) {
-          const found = configOf(c);
-          if (found === undefined) return {};
-          const { isOutsideOnly: _, ...shown } = found;
-          return shown;
-        },
-      },
-    }),
+    loginConfig.show('Shows the organization whose members can log in'),
   ];
 }
 

@@ -13,7 +13,7 @@ import {
 import { mountField } from '../names.ts';
 import { requireSamePolicies } from '../renewal.ts';
 import { grantOf, policiesOf } from '../token-settings.ts';
-import { configOf, configOperations, kinds, serverOf } from './config.ts';
+import { configOperations, kinds, loginConfig, serverOf } from './config.ts';
 import { GithubApi } from './github-api.ts';
 import { mappedPolicies, mappingOperations } from './mappings.ts';
 
@@ -90,7 +90,7 @@ function login(outside: Reach): Operation {
 
 /** Asks GitHub whose token this is. @throws StrongroomError `auth.wrong-credentials`, `github.unavailable` */
 async function grantFor(c: ProofContext, token: string, outside: Reach) {
-  const config = configOf(c);
+  const config = loginConfig.read(c);
   if (config === undefined) throw wrongCredentials('The auth method is not configured');
   if (!/^[\x21-\x7e]+$/.test(token)) throw wrongCredentials('No token of GitHub was sent');
   const api = new GithubApi(c, serverOf(config, outside), token);

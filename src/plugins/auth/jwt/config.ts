@@ -1,8 +1,12 @@
 import { createPublicKey } from 'node:crypto';
 import { invalidRequest } from '../../../lib/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
-import { isOutsideOnlyAfter, type MessageSpec, type Operation } from '../../../vault/index.ts';
-import { mountConfig } from '../mount-config.ts';
+import {
+  type MessageOf,
+  type MessageSpec,
+  MountSetting,
+  type Operation,
+} from '../../../vault/index.ts';
 
 /** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2, spent: 3 } as const;
@@ -11,19 +15,7 @@ export const kinds = { config: 1, role: 2, spent: 3 } as const;
 export const ALGORITHMS: readonly string[] =
   'RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA Ed25519'.split(' ');
 
-export interface JwtConfig {
-  readonly oidcDiscoveryUrl: string;
-  readonly oidcDiscoveryCaPem: string;
-  readonly oidcClientId: string;
-  readonly oidcClientSecret: string;
-  readonly jwksUrl: string;
-  readonly jwksCaPem: string;
-  readonly jwtValidationPubkeys: readonly string[];
-  readonly jwtSupportedAlgs: readonly string[];
-  readonly boundIssuer: string;
-  readonly defaultRole: string;
-  readonly oidcResponseMode: string;
-  readonly oidcResponseTypes: readonly string[];
+export interface JwtConfig extends MessageOf<typeof fields> {
   /** The key that encrypts the login state, which the browser carries. */
   readonly stateKey: string;
   /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
@@ -65,53 +57,33 @@ const fixed = {
   },
 };
 
-export const USUAL: JwtConfig = {
-  oidcDiscoveryUrl: '',
-  oidcDiscoveryCaPem: '',
-  oidcClientId: '',
-  oidcClientSecret: '',
-  jwksUrl: '',
-  jwksCaPem: '',
-  jwtValidationPubkeys: [],
-  jwtSupportedAlgs: [],
-  boundIssuer: '',
-  defaultRole: '',
-  oidcResponseMode: '',
-  oidcResponseTypes: [],
-  stateKey: '',
-  isOutsideOnly: false,
-};
-
-const configOfType = (auth: string) =>
-  mountConfig<JwtConfig>({
-    auth,
+const configOfType = (type: string) =>
+  new MountSetting<JwtConfig>({
+    type,
+    path: 'auth/{mount}/config',
     kind: kinds.config,
-    summaries: [
-      'Sets which issuer is trusted, and where its keys are',
-      'Shows the configuration, but never the client secret',
-    ],
     fields,
     http: { fixed },
-    usual: USUAL,
-    checked(stored, c, request, before) {
-      requireValid(stored);
-      return {
-        ...stored,
-        stateKey: stored.stateKey || Buffer.from(c.random.bytes(32)).toString('base64'),
-        isOutsideOnly: isOutsideOnlyAfter(c, {
-          addresses: ['oidcDiscoveryUrl', 'jwksUrl'],
-          request,
-          before,
-          after: stored,
-        }),
-      };
-    },
+    defaults: { stateKey: '', isOutsideOnly: false },
   });
 
-export const { read: configOf } = configOfType('jwt');
+export const jwtConfig = configOfType('jwt');
 
-export function configOperations(auth: string): readonly Operation[] {
-  return configOfType(auth).operations;
+export function configOperations(type: string): readonly Operation[] {
+  const config = configOfType(type);
+  return [
+    config.configure({
+      name: 'configure',
+      summary: 'Sets which issuer is trusted, and where its keys are',
+      reach: { addresses: ['oidcDiscoveryUrl', 'jwksUrl'] },
+      checked(wanted, { c }) {
+        requireValid(wanted);
+        const stateKey = wanted.stateKey || Buffer.from(c.random.bytes(32)).toString('base64');
+        return { ...wanted, stateKey };
+      },
+    }),
+    config.show('Shows the configuration, but never the client secret'),
+  ];
 }
 
 /** @throws StrongroomError `request.invalid` */

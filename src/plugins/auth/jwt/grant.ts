@@ -8,7 +8,7 @@ import {
 } from '../../../vault/index.ts';
 import { grantOf } from '../token-settings.ts';
 import { type Claims, identityOf } from './claims.ts';
-import { configOf } from './config.ts';
+import { jwtConfig } from './config.ts';
 import type { JwtRole, JwtRoles } from './roles.ts';
 
 /** Limit for the claims of a login, because each token stores them. */
@@ -42,7 +42,7 @@ export function grantTo(
 export function renewal(roles: JwtRoles) {
   return (c: ProofContext, token: IssuedToken) => {
     const role = roles.forLogin(c, token.meta['role'] ?? '');
-    if (role === undefined || configOf(c.storage, c.mount) === undefined)
+    if (role === undefined || jwtConfig.read(c) === undefined)
       throw wrongCredentials('The role was deleted');
     if (token.subject !== IMPORTED_LOGIN)
       identityOf(role, JSON.parse(token.subject || '{}') as Claims);

@@ -10,7 +10,7 @@ import {
 } from '../../../vault/index.ts';
 import { mountField, nameField } from '../names.ts';
 import { policiesOf } from '../token-settings.ts';
-import { configOf, configOperations, kinds } from './config.ts';
+import { configOperations, jwtConfig, kinds } from './config.ts';
 import { grantTo, renewal } from './grant.ts';
 import { KeyRing } from './keys.ts';
 import { browserOperations } from './oidc.ts';
@@ -84,7 +84,7 @@ function login(type: string, ring: KeyRing, roles: JwtRoles): Operation {
       jwt: { type: 'string', sensitive: true, max: 65_536, about: 'The signed token' },
     },
     response: authResponse,
-    roleOf: (storage, mount, { role }) => role || configOf(storage, mount)?.defaultRole,
+    roleOf: (storage, mount, { role }) => role || jwtConfig.read({ storage, mount })?.defaultRole,
     run: {
       kind: 'login',
       onAnyNode: true,
@@ -95,7 +95,7 @@ function login(type: string, ring: KeyRing, roles: JwtRoles): Operation {
           : role;
       },
       async prove(c, request) {
-        const config = configOf(c.storage, c.mount);
+        const config = jwtConfig.read(c);
         const name = (request.role || config?.defaultRole || '').toLowerCase();
         const role = roles.forLogin(c, name);
         if (config === undefined || role?.roleType !== 'jwt')

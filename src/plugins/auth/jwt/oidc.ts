@@ -14,7 +14,7 @@ import {
 import { mountField, nameField } from '../names.ts';
 import { addressNamedBy, requestJson } from '../outside/request-json.ts';
 import type { Claims } from './claims.ts';
-import { configOf, type JwtConfig, kinds } from './config.ts';
+import { type JwtConfig, jwtConfig, kinds } from './config.ts';
 import { grantTo, renewal } from './grant.ts';
 import type { Issuer, KeyRing } from './keys.ts';
 import { redeemCode } from './redeem-code.ts';
@@ -141,7 +141,7 @@ function finish(type: string, ring: KeyRing, roles: JwtRoles): Operation {
     run: {
       kind: 'login',
       async prove(c, request) {
-        const config = configOf(c.storage, c.mount);
+        const config = jwtConfig.read(c);
         const state = config && (await (await states()).open(request.state, config, c.nowMs));
         if (config === undefined || state === undefined)
           throw wrongCredentials('The login was not started here, or has expired');
@@ -172,7 +172,7 @@ function finish(type: string, ring: KeyRing, roles: JwtRoles): Operation {
 
 /** @throws StrongroomError `auth.wrong-credentials` */
 function settingsOf(c: ProofContext, roles: JwtRoles, requested: string) {
-  const config = configOf(c.storage, c.mount);
+  const config = jwtConfig.read(c);
   const name = (requested || config?.defaultRole || '').toLowerCase();
   const role = roles.read(c, name);
   const isForBrowsers = role?.roleType === 'oidc' && config?.oidcClientId !== '';

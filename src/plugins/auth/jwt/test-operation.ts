@@ -1,14 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import type { Reach } from '../../../lib/index.ts';
-import {
-  changedFields,
-  changeOf,
-  defineOperation,
-  type Operation,
-  revision,
-} from '../../../vault/index.ts';
+import { changeOf, defineOperation, type Operation, revision } from '../../../vault/index.ts';
 import { noServerAt, wrongSetting } from '../outside/wrong-setting.ts';
-import { fields, type JwtConfig, requireValid, USUAL } from './config.ts';
+import { fields, type JwtConfig, jwtConfig, requireValid } from './config.ts';
 import { type Issuer, type KeyRing, readKeysOf } from './keys.ts';
 import { redeemCode } from './redeem-code.ts';
 
@@ -36,7 +30,7 @@ export function testOperation(type: string, ring: KeyRing): Operation {
     run: {
       kind: 'procedure',
       async handle({ caller }, { redirectUri, ...request }) {
-        const config = { ...USUAL, ...changedFields(fields, request, undefined, USUAL) };
+        const config = jwtConfig.draft(request);
         requireValid(config);
         const reach = ring.reachOf({ ...config, isOutsideOnly: caller.namespace.path !== '' });
         const address = config.oidcDiscoveryUrl || config.jwksUrl;

@@ -3,23 +3,17 @@ import { invalidRequest, type Payload } from '../../../lib/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
   isOutsideOnlyAfter,
+  type MessageOf,
   type MessageSpec,
+  MountSetting,
   pluginError,
   type WriteContext,
 } from '../../../vault/index.ts';
-import { mountConfig } from '../mount-config.ts';
 
 /** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2 } as const;
 
-export interface KubernetesConfig {
-  readonly kubernetesHost: string;
-  readonly kubernetesCaCert: string;
-  readonly tokenReviewerJwt: string;
-  readonly pemKeys: readonly string[];
-  readonly issuer: string;
-  readonly disableLocalCaJwt: boolean;
-  readonly disableIssValidation: boolean;
+export interface KubernetesConfig extends MessageOf<typeof fields> {
   /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
   readonly isOutsideOnly: boolean;
 }
@@ -43,31 +37,25 @@ const fixed = {
   use_annotations_as_alias_metadata: { is: false, why: 'annotations are not read' },
 };
 
-export const USUAL: KubernetesConfig = {
-  kubernetesHost: '',
-  kubernetesCaCert: '',
-  tokenReviewerJwt: '',
-  pemKeys: [],
-  issuer: '',
-  disableLocalCaJwt: false,
-  disableIssValidation: false,
-  isOutsideOnly: false,
-};
-
-export const { read: configOf, operations: configOperations } = mountConfig<KubernetesConfig>({
-  auth: 'kubernetes',
+export const kubernetesConfig = new MountSetting<KubernetesConfig>({
+  type: 'kubernetes',
+  path: 'auth/{mount}/config',
   kind: kinds.config,
-  summaries: [
-    'Configures the Kubernetes cluster that checks service accounts',
-    'Shows the configuration, but never the token',
-  ],
   fields,
-  responseOnly: { tokenReviewerJwtSet: { type: 'bool', about: 'Whether it is set' } },
   http: { fixed },
-  usual: USUAL,
-  checked: validConfig,
+  defaults: { isOutsideOnly: false },
+  readableFields: { tokenReviewerJwtSet: { type: 'bool', about: 'Whether it is set' } },
   describe: ({ tokenReviewerJwt }) => ({ tokenReviewerJwtSet: tokenReviewerJwt !== '' }),
 });
+
+export const configOperations = [
+  kubernetesConfig.configure({
+    name: 'configure',
+    summary: 'Configures the Kubernetes cluster that checks service accounts',
+    checked: (wanted, { c, request, before }) => validConfig(wanted, c, request, before),
+  }),
+  kubernetesConfig.show('Shows the configuration, but never the token'),
+];
 
 /** @throws StrongroomError `request.invalid`, `kubernetes.bad-reviewer` */
 export function validConfig(

@@ -25,7 +25,7 @@ import {
   type TokenSettings,
   tokenSettings,
 } from '../token-settings.ts';
-import { configOf, configOperations, kinds } from './config.ts';
+import { configOperations, kinds, kubernetesConfig } from './config.ts';
 import { labelsOfSelector } from './namespace-selector.ts';
 import type { ServiceAccount } from './service-account.ts';
 import { testOperation } from './test-operation.ts';
@@ -119,7 +119,7 @@ async function admit(
   { isLenient, outside }: LoginRules,
 ): Promise<{ readonly role: Role; readonly account: ServiceAccount }> {
   const role = roles.read(c, name);
-  const config = configOf(c.storage, c.mount);
+  const config = kubernetesConfig.read(c);
   if (role === undefined || config === undefined || token === '')
     throw wrongCredentials('There is no such role, or no token was sent');
   if (isOpenToAll(role))

@@ -1,13 +1,7 @@
 import type { Reach } from '../../../lib/index.ts';
-import {
-  changedFields,
-  changeOf,
-  defineOperation,
-  type Operation,
-  revision,
-} from '../../../vault/index.ts';
+import { changeOf, defineOperation, type Operation, revision } from '../../../vault/index.ts';
 import { noServerAt, wrongSetting } from '../outside/wrong-setting.ts';
-import { fields, USUAL, validConfig } from './config.ts';
+import { fields, kubernetesConfig, validConfig } from './config.ts';
 
 const RESPONSE_MS_MAX = 10_000;
 /** A made-up token for the test, which belongs to no account. */
@@ -29,11 +23,7 @@ export function testOperation(outside: Reach): Operation {
     run: {
       kind: 'procedure',
       async handle(c, request) {
-        const config = validConfig(
-          { ...USUAL, ...changedFields(fields, request, undefined, USUAL) },
-          c,
-          request,
-        );
+        const config = validConfig(kubernetesConfig.draft(request), c, request);
         const { kubernetesHost: host } = config;
         if (host === '') return { reviews: false };
         // Imported on demand, so a node starts without this library.

@@ -1,5 +1,4 @@
-import { invalidRequest, Networks, type Payload, type Reach } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
+import { invalidRequest, type Payload, type Reach } from '../../../lib/index.ts';
 import {
   checkSettings,
   connectionFlags,
@@ -11,14 +10,12 @@ import {
   warningsOfSettings,
 } from '../../../outbound/ldap/index.ts';
 import {
-  isOutsideOnlyAfter,
   isSameSecret,
   type MessageSpec,
+  MountSetting,
   type Operation,
 } from '../../../vault/index.ts';
-import { mountConfig } from '../mount-config.ts';
 import {
-  type RequestedSettings,
   readableTokenSettings,
   settingsFrom,
   type TokenSettings,
@@ -77,31 +74,18 @@ export interface LdapConfig extends Texts, Flags, DirectorySettings, TokenSettin
 }
 
 /** Vault's defaults. */
-export const USUAL: LdapConfig = {
+const defaults = {
   url: 'ldap://127.0.0.1',
-  certificate: '',
-  binddn: '',
-  bindpass: '',
   writtenBindpass: '',
   nextBindpass: '',
   clientTlsCert: '',
   clientTlsKey: '',
-  userdn: '',
   userattr: 'cn',
   userfilter: '({{.UserAttr}}={{.Username}})',
-  upndomain: '',
-  groupdn: '',
   groupfilter: '(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))',
   groupattr: 'cn',
   tlsMinVersion: 'tls12',
   tlsMaxVersion: 'tls13',
-  starttls: false,
-  insecureTls: false,
-  discoverdn: false,
-  usernameAsAlias: false,
-  caseSensitiveNames: false,
-  useTokenGroups: false,
-  anonymousGroupSearch: false,
   denyNullBind: true,
   connectionTimeoutMs: 10_000,
   requestTimeoutMs: 10_000,
@@ -130,16 +114,22 @@ export interface DirectoryRules {
   readonly outside: Reach;
 }
 
-const configFor = ({ isLenient, outside }: DirectoryRules) =>
-  mountConfig<LdapConfig>({
-    auth: 'ldap',
-    kind: kinds.config,
-    summaries: [
-      'Configures the directory and how users and groups are found in it',
-      'Shows the configuration, but never the password',
-    ],
-    fields,
-    requestOnly: {
+export const ldapConfig = new MountSetting<LdapConfig>({
+  type: 'ldap',
+  path: 'auth/{mount}/config',
+  kind: kinds.config,
+  fields,
+  http: { fixed },
+  readableFields: readableTokenSettings,
+  defaults,
+  ifUnset: 'defaults',
+});
+
+export function configOperations({ isLenient, outside }: DirectoryRules): readonly Operation[] {
+  const put = ldapConfig.configure({
+    name: 'configure',
+    summary: 'Configures the directory and how users and groups are found in it',
+    moreFields: {
       ...tokenSettings,
       clientTlsCert: {
         ...text('The client certificate for the directory, in PEM', 65_536),
@@ -147,32 +137,26 @@ const configFor = ({ isLenient, outside }: DirectoryRules) =>
       },
       clientTlsKey: { ...text('Its private key, in PEM', 65_536), sensitive: true, optional: true },
     },
-    responseOnly: readableTokenSettings,
-    warnings: (config, request) => [
-      ...warningsOf(config, request),
-      ...reachWarnings(config, outside),
-    ],
-    http: { fixed },
-    usual: USUAL,
-    showsDefaults: true,
-    async checked(wanted, c, request, before) {
+    reach: { addresses: ['url'], boundTo: ['binddn'] },
+    async checked(wanted, { request, before }) {
       const stored = {
         ...withRotatedPassword(wanted, before),
-        ...settingsFrom(request as RequestedSettings, before),
+        ...settingsFrom(request, before),
+        clientTlsCert: request.clientTlsCert ?? wanted.clientTlsCert,
+        clientTlsKey: request.clientTlsKey ?? wanted.clientTlsKey,
         // Attributes have no letter case, and clients compare what they read back with Vault's spelling.
         userattr: wanted.userattr.toLowerCase(),
-        isOutsideOnly: isOutsideOnlyAfter(c, {
-          addresses: ['url'],
-          boundTo: ['binddn'],
-          request,
-          before,
-          after: wanted,
-        }),
       };
       await requireValid(stored, isLenient);
       return stored;
     },
+    warnings: (config, _, request) => [
+      ...warningsOf(config, request),
+      ...reachWarnings(config, outside),
+    ],
   });
+  return [put, ldapConfig.show('Shows the configuration, but never the password')];
+}
 
 /** @throws StrongroomError `request.invalid` */
 export async function requireValid(config: LdapConfig, isLenient: boolean): Promise<void> {
@@ -181,7 +165,7 @@ export async function requireValid(config: LdapConfig, isLenient: boolean): Prom
   const { isFilter } = await import('./filter.ts');
   for (const name of ['userfilter', 'groupfilter'] as const)
     if (config[name] !== '' && !isFilter(config[name]))
-      throw invalidRequest(`${name} is not a filter such as ${USUAL[name]}`);
+      throw invalidRequest(`${name} is not a filter such as ${defaults[name]}`);
 }
 
 /** Keeps the password that the vault has rotated, if a tool writes the original one again. */
@@ -192,15 +176,6 @@ function withRotatedPassword(wanted: LdapConfig, before: LdapConfig | undefined)
     before.writtenBindpass !== '' && isSameSecret(bindpass, before.writtenBindpass);
   if (isAsWritten) return { ...wanted, bindpass: before.bindpass };
   return isSameSecret(bindpass, before.bindpass) ? wanted : { ...wanted, ...UNCHANGED };
-}
-
-export const { read: configOf, write: writeConfig } = configFor({
-  isLenient: false,
-  outside: outsideReach(new Networks([])),
-});
-
-export function configOperations(rules: DirectoryRules): readonly Operation[] {
-  return configFor(rules).operations;
 }
 
 /** Warns about addresses that the node will not connect to, because nobody could log in. */

@@ -30,11 +30,11 @@ import { mountField, nameField, namesLike } from '../names.ts';
 import { requireSamePolicies } from '../renewal.ts';
 import { grantOf, policiesOf } from '../token-settings.ts';
 import {
-  configOf,
   configOperations,
   type DirectoryRules,
   kinds,
   type LdapConfig,
+  ldapConfig,
 } from './config.ts';
 import type * as directory from './directory.ts';
 import { testOperation } from './test-operation.ts';
@@ -189,7 +189,7 @@ function configForLogin(
   { storage, mount }: Pick<ProofContext, 'storage' | 'mount'>,
   { isLenient, outside }: DirectoryRules,
 ): LdapConfig {
-  const config = configOf(storage, mount);
+  const config = ldapConfig.read({ storage, mount });
   if (config === undefined) throw wrongCredentials('The auth method is not configured');
   // The setting may have been accepted by another node, or by this one with another configuration.
   if (isOpenToOthers(config) && !isLenient)

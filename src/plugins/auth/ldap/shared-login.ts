@@ -1,5 +1,10 @@
-import { isSameSecret, type MountRef, type StorageTransaction } from '../../../vault/index.ts';
-import { configOf, writeConfig } from './config.ts';
+import {
+  isSameSecret,
+  type MountRef,
+  type ReadsMount,
+  type StorageTransaction,
+} from '../../../vault/index.ts';
+import { ldapConfig } from './config.ts';
 
 interface Password {
   readonly password: string;
@@ -10,21 +15,22 @@ interface Password {
  */
 export const ldapLogins = {
   type: 'ldap',
-  read: configOf,
+  read: (storage: ReadsMount['storage'], mount: MountRef) => ldapConfig.read({ storage, mount }),
   follow(
     storage: StorageTransaction,
     mount: MountRef,
     previous: Password,
     { login, next }: { readonly login: Password; readonly next?: Password },
   ): void {
-    const config = configOf(storage, mount);
+    const config = ldapConfig.read({ storage, mount });
     if (config === undefined || !isSameSecret(config.bindpass, previous.password)) return;
     const isChanged = !isSameSecret(login.password, previous.password);
-    writeConfig(storage, mount, {
+    const changed = {
       ...config,
       bindpass: login.password,
       writtenBindpass: config.writtenBindpass || (isChanged ? previous.password : ''),
       nextBindpass: next?.password ?? '',
-    });
+    };
+    ldapConfig.save({ storage, mount }, changed);
   },
 };

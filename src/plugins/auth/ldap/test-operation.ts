@@ -1,11 +1,5 @@
-import {
-  changedFields,
-  changeOf,
-  defineOperation,
-  type Operation,
-  revision,
-} from '../../../vault/index.ts';
-import { type DirectoryRules, fields, requireValid, USUAL } from './config.ts';
+import { changeOf, defineOperation, type Operation, revision } from '../../../vault/index.ts';
+import { type DirectoryRules, fields, ldapConfig, requireValid } from './config.ts';
 
 /** `ldap.test`: a form can try its settings before it saves them. Nothing is stored, here or in the directory. */
 export function testOperation(rules: DirectoryRules): Operation {
@@ -34,7 +28,7 @@ export function testOperation(rules: DirectoryRules): Operation {
     run: {
       kind: 'procedure',
       async handle(c, { user, password, ...request }) {
-        const config = { ...USUAL, ...changedFields(fields, request, undefined, USUAL) };
+        const config = ldapConfig.draft(request);
         await requireValid(config, rules.isLenient);
         // Imported on demand, so a node starts without this library.
         const { trySettings } = await import('./try-settings.ts');

@@ -7,7 +7,7 @@ import {
   type TrustedIssuer,
   wrongCredentials,
 } from '../../../vault/index.ts';
-import { ALGORITHMS, USUAL } from '../jwt/config.ts';
+import { ALGORITHMS, jwtConfig } from '../jwt/config.ts';
 import { KeyRing, type Keys } from '../jwt/keys.ts';
 
 /** Verifies signed tokens that are used without a login, with the keys that their issuers publish. */
@@ -20,7 +20,11 @@ export function signedTokenVerifier(allowAddresses?: Networks): SignedTokenVerif
       const keysOf = (isMissing: boolean) =>
         jwksUrl === ''
           ? keysByName(issuer)
-          : ring.keysOf({ ...USUAL, jwksUrl, jwksCaPem, isOutsideOnly }, nowMs, isMissing);
+          : ring.keysOf(
+              { ...jwtConfig.defaults, jwksUrl, jwksCaPem, isOutsideOnly },
+              nowMs,
+              isMissing,
+            );
       // Imported on demand, so a node starts without the library for signed tokens.
       const { algorithmsOf, verifiedClaims } = await import('../jwt/verify.ts');
       const { claims } = await verifiedClaims(token, keysOf, () => ({

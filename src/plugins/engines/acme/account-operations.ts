@@ -11,12 +11,11 @@ import {
   type ProcedureContext,
   revision,
 } from '../../../vault/index.ts';
-import { mountField, warningsField } from '../common-fields.ts';
+import { mountField } from '../common-fields.ts';
 import { configFields } from './fields.ts';
-import { type AcmeDeps, accounts, ONLY, renewals, requireAccount } from './records.ts';
+import { type AcmeDeps, caAccount, renewals, requireAccount } from './records.ts';
 
 const configRequest = {
-  mount: mountField,
   ...changeOf(configFields),
   eabKid: {
     type: 'string',
@@ -34,44 +33,15 @@ const configRequest = {
 } as const;
 
 export function accountOperations(deps: AcmeDeps): readonly Operation[] {
-  const face = { pathTemplate: '{mount}/config', engine: 'acme' } as const;
   return [
-    defineOperation({
-      ...face,
-      name: 'acme.configure',
-      setting: {},
+    caAccount.putOutside({
+      name: 'configure',
       summary: 'Chooses the CA, and registers or updates the account there',
-      capability: 'update',
       addsData: true,
-      request: configRequest,
-      response: { revision, warnings: warningsField },
-      run: { kind: 'procedure', handle: (c, request) => configure(deps, c, request) },
+      requestFields: configRequest,
+      put: (c, request) => configure(deps, c, request),
     }),
-    defineOperation({
-      ...face,
-      name: 'acme.getConfig',
-      summary: 'Shows the CA and the account, but never its key',
-      capability: 'read',
-      request: { mount: mountField },
-      response: {
-        revision,
-        ...configFields,
-        accountUrl: {
-          type: 'string',
-          about: 'The account, as `accounturi` of a CAA record names it',
-        },
-      },
-      run: {
-        kind: 'read',
-        handle(c) {
-          const account = accounts.read(c, ONLY);
-          return {
-            ...changedFields(configFields, {}, account),
-            accountUrl: account?.accountUrl ?? '',
-          };
-        },
-      },
-    }),
+    caAccount.show('Shows the CA and the account, but never its key'),
     defineOperation({
       name: 'acme.revoke',
       summary: 'Has the CA revoke a certificate of the account',
@@ -109,9 +79,9 @@ async function configure(
   deps: AcmeDeps,
   c: ProcedureContext,
   request: MessageOf<typeof configRequest>,
-): Promise<{ readonly warnings: readonly string[] }> {
+): Promise<readonly string[]> {
   const { mount } = c;
-  const { result: before } = await c.transact((storage) => accounts.read({ storage, mount }, ONLY));
+  const { result: before } = await c.transact((storage) => caAccount.read({ storage, mount }));
   const isSameCa = (request.directoryUrl ?? before?.directoryUrl) === before?.directoryUrl;
   // Another CA has other terms.
   const config = changedFields(
@@ -149,10 +119,10 @@ async function configure(
     asAbortSignal(c.signal),
   );
   const { result: hasCerts } = await c.transact((storage) => {
-    accounts.write({ storage, mount }, [ONLY], account);
+    caAccount.save({ storage, mount }, account);
     return renewals.isAny({ storage, mount });
   });
   const warning =
     'Certificates of the previous CA stay until they are due: renew them to replace them now';
-  return { warnings: hasCerts && !isSameCa ? [warning] : [] };
+  return hasCerts && !isSameCa ? [warning] : [];
 }

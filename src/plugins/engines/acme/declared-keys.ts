@@ -1,9 +1,9 @@
 import { type DeclaredKeys, decodeRecord } from '../../../vault/index.ts';
-import { accounts, type Cert, kinds, ONLY, renewals } from './records.ts';
+import { type Cert, caAccount, kinds, renewals } from './records.ts';
 
 /** Lists the account's key, and those of the ordered certificates. */
 export const declaredKeys: DeclaredKeys = async function* (at) {
-  if (accounts.read(at, ONLY) !== undefined)
+  if (caAccount.read(at) !== undefined)
     yield { seenAt: 'config', algorithm: 'ecdsa-p256', purpose: 'ACME account' };
   for await (const { path, value } of at.storage.walk(at.mount.area(kinds.cert), [])) {
     const name = path.join('/');

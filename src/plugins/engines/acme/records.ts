@@ -3,6 +3,7 @@ import { type Clock, invalidRequest, type Reach } from '../../../lib/index.ts';
 import {
   type MessageOf,
   MountRecords,
+  MountSetting,
   message,
   NamedRecords,
   type ReadsMount,
@@ -13,7 +14,7 @@ import { mountField, recordNames } from '../common-fields.ts';
 import type { PrepareUse } from '../first-use.ts';
 import {
   certFields,
-  type configFields,
+  configFields,
   type credentialFields,
   statusFields,
   zoneFields,
@@ -130,8 +131,18 @@ const isZone = (name: string): boolean => isDomain(name.replace(/^_acme-challeng
 export const challengeName = (domain: string): string =>
   `_acme-challenge.${domain.replace(/^\*\./, '')}`;
 
-export const ONLY = 'account';
-export const accounts = new MountRecords<Account>(kinds.account);
+export const caAccount = new MountSetting<Account>({
+  type: 'acme',
+  path: '{mount}/config',
+  kind: kinds.account,
+  onlyName: 'account',
+  fields: configFields,
+  readableFields: {
+    accountUrl: { type: 'string', about: 'The account, as `accounturi` of a CAA record names it' },
+  },
+  defaults: { accountUrl: '' },
+  ifUnset: 'defaults',
+});
 export const renewals = new MountRecords<Renewal>(kinds.renewal);
 export const txtRecords = new MountRecords<TxtRecord & { readonly dueAtMs: number }>(
   kinds.txtRecord,
@@ -177,7 +188,7 @@ export const certs = new NamedRecords<Cert>({
 
 /** @throws StrongroomError `request.invalid` */
 export function requireAccount(c: ReadsMount): Account {
-  const found = accounts.read(c, ONLY);
+  const found = caAccount.read(c);
   if (found === undefined)
     throw invalidRequest('No CA is configured: write config of this mount first');
   return found;

@@ -52,7 +52,7 @@ export function awsEngine({
     operations: [
       ...rootOperations(deps, random),
       rotateRoot,
-      ...leaseOperations(),
+      ...leaseOperations,
       ...roleOperations(),
       ...issuingOperations(deps, random),
       ...staticRoleOperations(deps, rotator),

@@ -4,31 +4,26 @@ import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
   changedFields,
   changeOf,
-  defineOperation,
   isOutsideOnlyAfter,
   type MessageOf,
+  MountSetting,
   type Operation,
   type ProcedureContext,
   requireNodeIdentity,
-  revision,
 } from '../../../vault/index.ts';
 import { checkPlan, orphanedKeyWarnings, planOf, wakeOfKey } from '../../account-rotation/index.ts';
 import { mountIdentity, mountTokens } from '../../features/index.ts';
-import { mountField, warningsField } from '../common-fields.ts';
 import { ownKeyDueMs } from '../own-key.ts';
 import { accountOf, rootKeys } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
 import { DEFAULT_TEMPLATE, namesOf } from './names.ts';
-import { type AwsRoot, ONLY, rootOf, roots, userLeases } from './records.ts';
+import { type AwsRoot, kinds, ONLY, rootOf, roots, userLeases } from './records.ts';
 import { fixedRootFields, RETRIES_BY_DEFAULT, RETRIES_MAX, rootFields } from './root-fields.ts';
 import { staticKeys } from './static-keys.ts';
 
 const LOOKUP_TIMEOUT_MS = 10_000;
-const face = { pathTemplate: '{mount}/config/root', engine: 'awscredentials' } as const;
-const http = { fixed: fixedRootFields } as const;
 
 const request = {
-  mount: mountField,
   ...changeOf(rootFields),
   secretKey: {
     type: 'string',
@@ -39,38 +34,31 @@ const request = {
   },
 } as const;
 
+const rootConfig = new MountSetting<AwsRoot>({
+  type: 'awscredentials',
+  path: '{mount}/config/root',
+  kind: kinds.root,
+  what: 'Root',
+  http: { fixed: fixedRootFields },
+  setting: {
+    stored: (c) => rootOf(c) && { ...rootOf(c), secretKey: rootKeys.read(c, ONLY)?.key?.secret },
+  },
+  readableFields: rootFields,
+  describe: (root, c) => ({
+    usernameTemplate: root.usernameTemplate || DEFAULT_TEMPLATE,
+    accessKey: rootKeys.read(c, ONLY)?.key?.id ?? '',
+  }),
+});
+
 export function rootOperations(deps: AwsDeps, random: Random): readonly Operation[] {
   return [
-    defineOperation({
-      ...face,
-      http,
-      name: 'awscredentials.putRoot',
-      setting: {},
+    rootConfig.putOutside({
       summary: 'Configures the AWS account and the key of the vault there',
-      capability: 'update',
       addsData: true,
-      request,
-      response: { revision, warnings: warningsField },
-      run: { kind: 'procedure', handle: (c, request) => putRoot(deps, random, c, request) },
+      requestFields: request,
+      put: (c, input) => putRoot(deps, random, c, input),
     }),
-    defineOperation({
-      ...face,
-      http,
-      name: 'awscredentials.getRoot',
-      summary: 'Shows the configuration, but never the secret key',
-      capability: 'read',
-      request: { mount: mountField },
-      response: { revision, ...rootFields },
-      run: {
-        kind: 'read',
-        handle(c) {
-          const root = rootOf(c);
-          if (root === undefined) return {};
-          const usernameTemplate = root.usernameTemplate || DEFAULT_TEMPLATE;
-          return { ...root, usernameTemplate, accessKey: rootKeys.read(c, ONLY)?.key?.id ?? '' };
-        },
-      },
-    }),
+    rootConfig.show('Shows the configuration, but never the secret key'),
   ];
 }
 
@@ -79,7 +67,7 @@ async function putRoot(
   random: Random,
   c: ProcedureContext,
   input: MessageOf<typeof request>,
-): Promise<{ readonly warnings: readonly string[] }> {
+): Promise<readonly string[]> {
   const { mount } = c;
   const { result: before } = await c.transact((storage) => ({
     root: rootOf({ storage, mount }),
@@ -157,7 +145,7 @@ async function putRoot(
     rootKeys.write(at, [ONLY], changed, wakeOfKey(changed, { keepsFormer: false }));
     return own === stored ? [] : orphanedKeyWarnings(stored);
   });
-  return { warnings: [...warnings, ...left] };
+  return [...warnings, ...left];
 }
 
 /**

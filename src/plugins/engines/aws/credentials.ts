@@ -16,9 +16,10 @@ import { mountField, roleField } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { accountOf, knownRoot, knownRootToRevoke } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
+import { times } from './config-lease.ts';
 import { dropUser, hasUser, makeUser } from './iam-users.ts';
 import { namesOf } from './names.ts';
-import { kinds, ONLY, times, userLeases } from './records.ts';
+import { kinds, userLeases } from './records.ts';
 import { requireRole, roles, SESSION_MS_MIN } from './roles.ts';
 import { chosenArn, newSession } from './sessions.ts';
 
@@ -44,7 +45,7 @@ export function userLease(deps: AwsDeps): TypedLeaseKind<UserLease> {
     needs: [kinds.root, kinds.rootKey, kinds.user],
     currentLimits(c, [, ...name]) {
       const role = roles.read(c, name.join('/'));
-      return role?.credentialType === 'iam_user' ? (times.read(c, ONLY) ?? {}) : undefined;
+      return role?.credentialType === 'iam_user' ? (times.read(c) ?? {}) : undefined;
     },
     async revoke(c, { data }) {
       const { username, madeAtMs } = data;
@@ -135,7 +136,7 @@ async function issue(
   const { mount } = c;
   const { result: found } = await c.transact((storage) => {
     const at = { storage, mount };
-    return { role: requireRole(at, input.name), known: knownRoot(at), lasts: times.read(at, ONLY) };
+    return { role: requireRole(at, input.name), known: knownRoot(at), lasts: times.read(at) };
   });
   const { role, known, lasts = { ttlMs: 0, maxTtlMs: 0 } } = found;
   const account = accountOf(deps, known);

@@ -34,9 +34,6 @@ export interface AwsRoot extends Omit<MessageOf<typeof rootFields>, 'accessKey'>
 }
 
 export const roots = new MountRecords<AwsRoot>(kinds.root);
-export const times = new MountRecords<{ readonly ttlMs: number; readonly maxTtlMs: number }>(
-  kinds.times,
-);
 export const userLeases = new MountRecords<{ readonly lease: string }>(kinds.user);
 
 export function rootOf(c: ReadsMount): AwsRoot | undefined {

@@ -7,16 +7,13 @@ import {
 } from '../../../outbound/azure/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
-  changedFields,
-  changeOf,
-  defineOperation,
   type MessageOf,
   type MessageSpec,
   MountRecords,
+  MountSetting,
   type Operation,
   type ReadsMount,
   requireNodeIdentity,
-  revision,
 } from '../../../vault/index.ts';
 import {
   checkPlan,
@@ -25,7 +22,6 @@ import {
   type RotatingKey,
   wakeOfKey,
 } from '../../account-rotation/index.ts';
-import { mountField, warningsField } from '../common-fields.ts';
 import { ownKeyDueMs, ownKeyFields } from '../own-key.ts';
 
 /** The numbers of the Azure engine's kinds of records. They are stored on disk, so never change them. */
@@ -47,7 +43,7 @@ const NO_CREDENTIALS =
   'The mount cannot issue anything yet: set client_id and client_secret, or use_managed_identity';
 
 const text = (about: string) => ({ type: 'string', max: 1024, about }) as const;
-const readableFields = {
+const fields = {
   subscriptionId: text('The subscription'),
   tenantId: text('The tenant (directory)'),
   clientId: text('The application or managed identity with which the vault calls Azure'),
@@ -68,10 +64,9 @@ const readableFields = {
   ...ownKeyFields,
 } as const satisfies MessageSpec;
 
-export type AzureConfig = MessageOf<typeof readableFields>;
+export type AzureConfig = MessageOf<typeof fields>;
 
 const ONLY = 'config';
-const configs = new MountRecords<AzureConfig>(kinds.config);
 export const ownSecrets = new MountRecords<RotatingKey>(kinds.ownSecret);
 /**
  * The secrets and applications of leases by the names that the vault has chosen. The id is "" until Azure has assigned
@@ -92,6 +87,21 @@ const http = {
   },
 } as const;
 
+const azureConfig = new MountSetting<AzureConfig>({
+  type: 'azurecredentials',
+  path: '{mount}/config',
+  kind: kinds.config,
+  fields,
+  http,
+  defaults: { rootPasswordTtlMs: OWN_SECRET_MS },
+  setting: {
+    stored(c): object | undefined {
+      const config = azureConfig.read(c);
+      return config && { ...config, clientSecret: ownSecretAt(c)?.key?.secret };
+    },
+  },
+});
+
 export interface KnownAzure {
   readonly config: AzureConfig;
   readonly secret: RotatingKey['key'];
@@ -106,7 +116,7 @@ export function knownAzure(c: ReadsMount): KnownAzure {
 
 /** Allows the node's identity in any namespace, so that leases which an earlier release issued with it are revoked. */
 export function knownAzureToRevoke(c: ReadsMount): KnownAzure {
-  const config = configs.read(c, ONLY);
+  const config = azureConfig.read(c);
   const secret = ownSecretAt(c)?.key;
   if (config === undefined || (secret === undefined && !config.useManagedIdentity))
     throw invalidRequest('Azure is not configured: write config of this mount with client_secret');
@@ -137,89 +147,53 @@ export function credentialsOf(config: AzureConfig, clientSecret: string): AzureC
 }
 
 export function configOperations(): readonly Operation[] {
-  const face = { pathTemplate: '{mount}/config', engine: 'azurecredentials' } as const;
   return [
-    defineOperation({
-      ...face,
-      http,
-      name: 'azurecredentials.configure',
-      setting: {},
+    azureConfig.configure({
+      name: 'configure',
       summary: "Configures the vault's own application in Azure",
-      capability: 'update',
       addsData: true,
-      request: {
-        mount: mountField,
-        ...changeOf(readableFields),
+      moreFields: {
         clientSecret: {
           ...text('The secret of the application; "": keep the stored one'),
           sensitive: true,
           isTyped: true,
         },
       },
-      response: { revision, warnings: warningsField },
-      run: {
-        kind: 'write',
-        async handle(c, { clientSecret, ...request }) {
-          const before = configs.read(c, ONLY);
-          const config = changedFields(readableFields, request, before, {
-            rootPasswordTtlMs: OWN_SECRET_MS,
-          });
-          const isSame = clientSecret === '' && before?.clientId === config.clientId;
-          const stored = isSame ? ownSecretAt(c) : undefined;
-          // A secret that the caller provides is identified by its first characters, because Azure shows only those. A
-          // rotation deletes it by this hint.
-          const providedKey =
-            clientSecret === ''
-              ? undefined
-              : { id: `hint:${clientSecret.slice(0, 3)}`, secret: clientSecret };
-          const key = providedKey ?? stored?.key;
-          if (config.useManagedIdentity)
-            requireNodeIdentity(c.mount, 'client_secret instead of use_managed_identity');
-          check(config, key !== undefined, c.caller.namespace.path !== '');
-          const isUnusable = key === undefined && !config.useManagedIdentity;
-          // After a rotation only the vault knows its secret, and leases need it, so it is never dropped without another.
-          if (
-            isUnusable &&
-            (ownSecretAt(c)?.key !== undefined || before?.useManagedIdentity === true)
-          )
-            throw invalidRequest('tenant_id, client_id and client_secret are required');
-          await checkPlan(planOf(config));
-          const dueAtMs = key === undefined ? 0 : await ownKeyDueMs(config, c.nowMs);
-          const changed = { ...(stored ?? { createdAtMs: 0 }), key, dueAtMs };
-          configs.write(c, [ONLY], config);
-          const left = stored === undefined ? orphanedKeyWarnings(ownSecretAt(c)) : [];
-          ownSecrets.write(c, [ONLY], changed, wakeOfKey(changed, { keepsFormer: false }));
-          return { warnings: isUnusable ? [NO_CREDENTIALS] : left };
-        },
+      warns: true,
+      async checked(config, { c, request: { clientSecret }, before, warn }) {
+        const isSame = clientSecret === '' && before?.clientId === config.clientId;
+        const stored = isSame ? ownSecretAt(c) : undefined;
+        // A secret that the caller provides is identified by its first characters, because Azure shows only those. A
+        // rotation deletes it by this hint.
+        const providedKey =
+          clientSecret === ''
+            ? undefined
+            : { id: `hint:${clientSecret.slice(0, 3)}`, secret: clientSecret };
+        const key = providedKey ?? stored?.key;
+        if (config.useManagedIdentity)
+          requireNodeIdentity(c.mount, 'client_secret instead of use_managed_identity');
+        check(config, key !== undefined, c.caller.namespace.path !== '');
+        const isUnusable = key === undefined && !config.useManagedIdentity;
+        // After a rotation only the vault knows its secret, and leases need it, so it is never dropped without another.
+        if (
+          isUnusable &&
+          (ownSecretAt(c)?.key !== undefined || before?.useManagedIdentity === true)
+        )
+          throw invalidRequest('tenant_id, client_id and client_secret are required');
+        await checkPlan(planOf(config));
+        const dueAtMs = key === undefined ? 0 : await ownKeyDueMs(config, c.nowMs);
+        const changed = { ...(stored ?? { createdAtMs: 0 }), key, dueAtMs };
+        const left = stored === undefined ? orphanedKeyWarnings(ownSecretAt(c)) : [];
+        ownSecrets.write(c, [ONLY], changed, wakeOfKey(changed, { keepsFormer: false }));
+        warn(isUnusable ? [NO_CREDENTIALS] : left);
+        return config;
       },
     }),
-    defineOperation({
-      ...face,
-      http,
-      name: 'azurecredentials.getConfig',
-      summary: 'Shows the configuration, but never the secret',
-      capability: 'read',
-      request: { mount: mountField },
-      response: { revision, ...readableFields },
-      run: { kind: 'read', handle: (c) => configs.read(c, ONLY) ?? {} },
-    }),
-    defineOperation({
-      ...face,
-      name: 'azurecredentials.deleteConfig',
-      summary: 'Deletes the configuration, if no lease needs it',
-      capability: 'delete',
-      request: { mount: mountField },
-      response: { revision },
-      run: {
-        kind: 'write',
-        async handle(c) {
-          if (await secretIds.isAny(c))
-            throw invalidRequest('Cannot delete the configuration: revoke the leases first');
-          configs.delete(c, ONLY);
-          ownSecrets.delete(c, ONLY);
-          return {};
-        },
-      },
+    azureConfig.show('Shows the configuration, but never the secret'),
+    azureConfig.remove('Deletes the configuration, if no lease needs it', async (c) => {
+      if (await secretIds.isAny(c))
+        throw invalidRequest('Cannot delete the configuration: revoke the leases first');
+      ownSecrets.delete(c, ONLY);
     }),
   ];
 }

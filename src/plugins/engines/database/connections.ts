@@ -13,6 +13,7 @@ import {
 } from '../../../vault/index.ts';
 import type { RotationPlan } from '../../account-rotation/index.ts';
 import { mountField, recordNames } from '../common-fields.ts';
+import { planFieldsOf } from '../own-key.ts';
 import { type Details, detailFields, NO_IDLE, settingName } from './connection-fields.ts';
 import { connectionField } from './names.ts';
 import { kinds, roots } from './records.ts';
@@ -45,6 +46,14 @@ export const connections = new NamedRecords<Connection>({
   request: { mount: mountField, name: connectionField },
   names: recordNames,
   store: storeOf(kinds.connection),
+  setting: {
+    refersTo: { passwordPolicy: 'policy.putPassword' },
+    writtenAs: writtenDetails,
+    stored(c, { name }): object | undefined {
+      const found = connections.read(c, String(name));
+      return found && { ...found, ...roots.read(c, found.id)?.login };
+    },
+  },
   readableFields: {
     pluginName: text('Type of the database'),
     pluginVersion: text('The version of an external plug-in'),
@@ -81,10 +90,7 @@ export function describeConnection(connection: Connection, c: ReadContext): obje
     ...rest,
     pluginName: plugin,
     connectionDetails: JSON.stringify(describeDetails(details, root?.login.username ?? '')),
-    rotationPeriodMs: rotation.periodMs,
-    rotationSchedule: rotation.schedule,
-    rotationWindowMs: rotation.windowMs,
-    disableAutomatedRotation: rotation.isOff,
+    ...planFieldsOf(rotation),
     lastRotationAtMs: root?.rotatedAtMs ?? 0,
   };
 }
@@ -107,7 +113,7 @@ function describeDetails(details: Details, username: string): object {
 }
 
 /** Reverses `describeDetails`. An address that it hides stays absent. */
-export function writtenDetails({ connectionDetails }: Payload): Payload {
+function writtenDetails({ connectionDetails }: Payload): Payload {
   const shown: Payload = JSON.parse(String(connectionDetails));
   const written = Object.keys(detailFields).map((field) => {
     const value = shown[settingName(field)];

@@ -3,14 +3,12 @@ import { namesOwnMachine } from '../../../outbound/egress/index.ts';
 import {
   changedFields,
   changeOf,
-  defineOperation,
   isOutsideOnlyAfter,
   type MessageOf,
   type MessageSpec,
   type Operation,
   type ProcedureContext,
   type ReadsMount,
-  revision,
   warningsOfPolicy,
 } from '../../../vault/index.ts';
 import {
@@ -25,14 +23,13 @@ import {
   wakeOf,
   workingLogin,
 } from '../../account-rotation/index.ts';
-import { mountField, warningsField } from '../common-fields.ts';
 import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
+import { planFieldsOf } from '../own-key.ts';
 import { type Details, detailFields, secretFields, settingName } from './connection-fields.ts';
-import { type Connection, connections, retireConnection, writtenDetails } from './connections.ts';
+import { type Connection, connections, retireConnection } from './connections.ts';
 import type { DatabaseKind } from './database-kind.ts';
 import type { Databases } from './databases.ts';
 import { changedSettings } from './external-kind.ts';
-import { connectionField } from './names.ts';
 import { roots } from './records.ts';
 import { withKnownPassword } from './shared-logins.ts';
 import { statementsField } from './statement-fields.ts';
@@ -68,8 +65,6 @@ const settings = {
 const details = { ...detailFields, ...secretFields } as const;
 
 const request = {
-  mount: mountField,
-  name: connectionField,
   ...changeOf(settings),
   ...changeOf(details),
   // `verifyConnection` defaults to true on each write, regardless of the stored value.
@@ -98,14 +93,8 @@ type ConnectionRequest = MessageOf<typeof request>;
 
 /** Creates or changes a database connection. Settings that the request leaves out keep their values. */
 export function putConnection(databases: Databases, prepareUse = alwaysPrepared): Operation {
-  return defineOperation({
-    name: 'database.putConnection',
-    setting: { refersTo: { passwordPolicy: 'policy.putPassword' }, writtenAs: writtenDetails },
+  return connections.putOutside({
     summary: "Configures a database connection, after testing the vault's credentials",
-    pathTemplate: connections.path,
-    capability: 'create-or-update',
-    engine: 'database',
-    exists: (storage, mount, { name }) => connections.read({ storage, mount }, name) !== undefined,
     http: {
       otherFields: {
         into: 'pluginSettings',
@@ -115,23 +104,18 @@ export function putConnection(databases: Databases, prepareUse = alwaysPrepared)
           typeof pluginName === 'string' && !databases.isBuiltIn(pluginName),
       },
     },
-    request,
-    response: { revision, warnings: warningsField },
-    run: {
-      kind: 'procedure',
-      handle: (c, request) => put(databases, c, request.name, request, prepareUse),
-    },
+    requestFields: request,
+    put: (c, input, name) => put(databases, c, name, input, prepareUse),
   });
 }
 
 async function put(
   databases: Databases,
   c: ProcedureContext,
-  requestedName: string,
+  name: string,
   request: ConnectionRequest,
   prepareUse: PrepareUse,
 ) {
-  const name = connections.spelled(requestedName);
   const { mount } = c;
   const { result: known } = await c.transact((storage) => {
     const before = connections.read({ storage, mount }, name);
@@ -205,7 +189,7 @@ async function put(
   });
   databases.drop(mount, connection);
   const unfilled = placeholderWarnings('root_rotation_statements', wanted.rootRotationStatements);
-  return { warnings: [...read.warnings, ...warnings, ...policyWarnings, ...unfilled] };
+  return [...read.warnings, ...warnings, ...policyWarnings, ...unfilled];
 }
 
 /**
@@ -250,15 +234,7 @@ function checkTemplate(c: ProcedureContext, { usernames }: DatabaseKind, templat
 }
 
 function settingsOf(connection: Connection): MessageOf<typeof settings> {
-  const { plugin: pluginName, rotation } = connection;
-  return {
-    ...connection,
-    pluginName,
-    rotationPeriodMs: rotation.periodMs,
-    rotationSchedule: rotation.schedule,
-    rotationWindowMs: rotation.windowMs,
-    disableAutomatedRotation: rotation.isOff,
-  };
+  return { ...connection, pluginName: connection.plugin, ...planFieldsOf(connection.rotation) };
 }
 
 /**

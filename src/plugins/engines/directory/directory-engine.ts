@@ -5,8 +5,7 @@ import { latestRule } from '../../../vault/index.ts';
 import { PasswordRotator, passwordImporter, RotationOrder } from '../../account-rotation/index.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
 import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
-import { deleteConfig, getConfig } from './config/other-operations.ts';
-import { putConfig } from './config/put-config.ts';
+import { configOperations } from './config/put-config.ts';
 import { directoryRootRotation } from './config/root-login.ts';
 import { Directories } from './directories.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
@@ -95,9 +94,7 @@ export function directoryEngine({
       'forceCheckIn',
     ],
     operations: [
-      putConfig(directories),
-      getConfig(),
-      deleteConfig(directories),
+      ...configOperations(directories),
       root.operation,
       ...roleOperations(random),
       makeAccount(parts),

@@ -1,6 +1,6 @@
 import { describedAs } from '../../../vault/index.ts';
 import type { AccountUse } from '../../account-rotation/index.ts';
-import { CONFIG_KEY, readConfig } from './config/config.ts';
+import { CONFIG_KEY, directoryConfig } from './config/config.ts';
 import { ownerOf } from './owners.ts';
 import { kinds } from './records.ts';
 
@@ -11,7 +11,7 @@ export const rootUse: AccountUse = {
     policyPath: 'config',
   }),
   repair: (mount) => `strongroom write ${mount}/config bindpass=-`,
-  address: (c) => JSON.stringify(readConfig(c)?.url),
+  address: (c) => JSON.stringify(directoryConfig.read(c)?.url),
   settings: () => [{ kind: kinds.config, path: [CONFIG_KEY] }],
 };
 
@@ -27,7 +27,7 @@ export const accountUse: AccountUse = {
     policyPath.startsWith('library/')
       ? `strongroom write ${mount}/${policyPath}/check-out && strongroom write ${mount}/${policyPath}/check-in`
       : `strongroom write ${mount}/rotate-role/${name}`,
-  address: (c, key) => JSON.stringify([readConfig(c)?.url, ownerOf(c, key)]),
+  address: (c, key) => JSON.stringify([directoryConfig.read(c)?.url, ownerOf(c, key)]),
   settings(c, key) {
     const owner = ownerOf(c, key);
     if (owner === undefined) return [];

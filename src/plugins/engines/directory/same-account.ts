@@ -1,7 +1,7 @@
 import { equalBytes, invalidRequest } from '../../../lib/index.ts';
 import { urlsOf } from '../../../outbound/ldap/index.ts';
 import { isRestoredCopy, type MountRef, mountsOf, type StorageView } from '../../../vault/index.ts';
-import { type DirectoryConfig, readConfig } from './config/config.ts';
+import { type DirectoryConfig, directoryConfig } from './config/config.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
 import { dnKey } from './names.ts';
 import { isClaimed, type OwnedAccount } from './owners.ts';
@@ -37,7 +37,7 @@ export async function requireOnlyOne(
   }
   for await (const other of mountsOf(storage, namespace, 'directory')) {
     const at = { storage, mount: other };
-    const theirs = readConfig(at);
+    const theirs = directoryConfig.read(at);
     if (other.path === mount.path || theirs === undefined || isRestoredCopy(storage, other))
       continue;
     if (!isSameServer(theirs, config)) continue;
@@ -55,11 +55,11 @@ export async function requireOnlyOne(
 
 /** Rejects a returning mount if another one now rotates one of its accounts. @throws StrongroomError `request.invalid` */
 export async function requireAccountsFree(storage: StorageView, mount: MountRef): Promise<void> {
-  const config = readConfig({ storage, mount });
+  const config = directoryConfig.read({ storage, mount });
   if (config === undefined) return;
   for await (const other of mountsOf(storage, mount.area(0).namespace, 'directory')) {
     if (equalBytes(other.uuid, mount.uuid) || isRestoredCopy(storage, other)) continue;
-    const theirs = readConfig({ storage, mount: other });
+    const theirs = directoryConfig.read({ storage, mount: other });
     if (theirs === undefined || !isSameServer(theirs, config)) continue;
     const folder = dnKey(theirs.userdn) === dnKey(config.userdn) ? [] : ['dn'];
     for await (const { path } of storage.walk(mount.area(kinds.owner), folder))

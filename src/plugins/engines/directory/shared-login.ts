@@ -6,7 +6,7 @@ import {
   type StorageView,
 } from '../../../vault/index.ts';
 import { type RotatingAccount, sharedLogin, wakeOf } from '../../account-rotation/index.ts';
-import { type DirectoryAccess, readConfig, readRoot, writeRoot } from './config/config.ts';
+import { type DirectoryAccess, directoryConfig, readRoot, writeRoot } from './config/config.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
 import { dnKey } from './names.ts';
 import { isSameServer } from './same-account.ts';
@@ -15,7 +15,7 @@ import { isSameServer } from './same-account.ts';
 export const engineLogins: DirectoryLogins = {
   type: 'directory',
   read(storage, mount) {
-    const config = readConfig({ storage, mount });
+    const config = directoryConfig.read({ storage, mount });
     const login = readRoot({ storage, mount })?.login;
     return config && login && { url: config.url, binddn: login.username, bindpass: login.password };
   },

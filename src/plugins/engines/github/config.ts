@@ -2,18 +2,12 @@ import { createPrivateKey } from 'node:crypto';
 import { invalidRequest } from '../../../lib/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
-  changedFields,
-  changeOf,
-  defineOperation,
-  isOutsideOnlyAfter,
   type MessageOf,
   type MessageSpec,
-  MountRecords,
+  MountSetting,
   type Operation,
   type ReadsMount,
-  revision,
 } from '../../../vault/index.ts';
-import { mountField } from '../common-fields.ts';
 
 /** The numbers of the GitHub engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
@@ -24,7 +18,7 @@ export const kinds = {
   token: 3,
 } as const;
 
-const readableFields = {
+const fields = {
   appId: { type: 'string', max: 64, about: 'The id of the GitHub App, or its client id' },
   installationId: {
     type: 'uint64',
@@ -35,10 +29,6 @@ const readableFields = {
     max: 2048,
     about: 'Address of the API, such as "https://github.example.com/api/v3"; "": api.github.com',
   },
-} as const satisfies MessageSpec;
-
-const fields = {
-  ...readableFields,
   privateKey: { type: 'string', max: 16_384, sensitive: true, about: 'Its private key in PEM' },
 } as const satisfies MessageSpec;
 
@@ -47,61 +37,35 @@ export interface GithubConfig extends MessageOf<typeof fields> {
   readonly isOutsideOnly: boolean;
 }
 
-const ONLY = 'config';
-const configs = new MountRecords<GithubConfig>(kinds.config);
+const appConfig = new MountSetting<GithubConfig>({
+  type: 'github',
+  path: '{mount}/config',
+  kind: kinds.config,
+  fields,
+  ifUnset: 'defaults',
+});
 
 /** @throws StrongroomError `request.invalid` */
 export function requireConfig(c: ReadsMount): GithubConfig {
-  const found = configs.read(c, ONLY);
+  const found = appConfig.read(c);
   if (found === undefined)
     throw invalidRequest('No GitHub App is configured: write config of this mount first');
   return found;
 }
 
 export function configOperations(): readonly Operation[] {
-  const face = { pathTemplate: '{mount}/config', engine: 'github' } as const;
   return [
-    defineOperation({
-      ...face,
-      name: 'github.configure',
-      setting: {},
+    appConfig.configure({
+      name: 'configure',
       summary: 'Configures the GitHub App that issues tokens',
-      capability: 'update',
       addsData: true,
-      request: { mount: mountField, ...changeOf(fields) },
-      response: { revision },
-      run: {
-        kind: 'write',
-        handle(c, request) {
-          const before = configs.read(c, ONLY);
-          const config = changedFields(fields, request, before);
-          check(config);
-          const isOutsideOnly = isOutsideOnlyAfter(c, {
-            addresses: ['baseUrl'],
-            request,
-            before,
-            after: config,
-          });
-          configs.write(c, [ONLY], { ...config, isOutsideOnly });
-          return {};
-        },
+      reach: { addresses: ['baseUrl'] },
+      checked(config) {
+        check(config);
+        return config;
       },
     }),
-    defineOperation({
-      ...face,
-      name: 'github.getConfig',
-      summary: 'Shows the configuration, but never the private key',
-      capability: 'read',
-      request: { mount: mountField },
-      response: { revision, ...readableFields },
-      run: {
-        kind: 'read',
-        handle(c) {
-          const { appId = '', installationId = 0, baseUrl = '' } = configs.read(c, ONLY) ?? {};
-          return { appId, installationId, baseUrl };
-        },
-      },
-    }),
+    appConfig.show('Shows the configuration, but never the private key'),
   ];
 }
 

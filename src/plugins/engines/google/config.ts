@@ -7,17 +7,14 @@ import {
   serverAddress,
 } from '../../../outbound/google/index.ts';
 import {
-  changedFields,
-  changeOf,
-  defineOperation,
   lifeTimeWarnings,
   type MessageOf,
   type MessageSpec,
   MountRecords,
+  MountSetting,
   type Operation,
   type ReadsMount,
   requireNodeIdentity,
-  revision,
 } from '../../../vault/index.ts';
 import {
   checkPlan,
@@ -27,7 +24,6 @@ import {
   type RotatingKey,
   wakeOfKey,
 } from '../../account-rotation/index.ts';
-import { mountField, warningsField } from '../common-fields.ts';
 import { ownKeyDueMs, ownKeyFields } from '../own-key.ts';
 
 import { SERVICES } from './services.ts';
@@ -52,7 +48,7 @@ export const kinds = {
 /** The names of Google's servers whose addresses `custom_endpoint` can replace. */
 const SERVERS = [...Object.keys(SERVICES), 'iamcredentials'];
 
-const readableFields = {
+const fields = {
   ttlMs: { type: 'uint64', about: 'Default TTL of keys; 0: as set for the mount' },
   maxTtlMs: { type: 'uint64', about: 'Their maximum TTL; 0: as set for the mount' },
   useInstanceIdentity: {
@@ -67,10 +63,9 @@ const readableFields = {
   ...ownKeyFields,
 } as const satisfies MessageSpec;
 
-export type GoogleConfig = MessageOf<typeof readableFields>;
+export type GoogleConfig = MessageOf<typeof fields>;
 
 const ONLY = 'config';
-const configs = new MountRecords<GoogleConfig>(kinds.config);
 /** The key of the vault's own service account. Its secret is the key's JSON file. */
 export const ownKeys = new MountRecords<RotatingKey>(kinds.ownKey);
 export const ownKeyAt = (c: ReadsMount) => ownKeys.read(c, ONLY);
@@ -83,6 +78,20 @@ const http = {
     identity_token_ttl: { is: 0, or: ['0s', ''], why },
   },
 } as const;
+
+const googleConfig = new MountSetting<GoogleConfig>({
+  type: 'gcpcredentials',
+  path: '{mount}/config',
+  kind: kinds.config,
+  fields,
+  http,
+  setting: {
+    stored(c): object | undefined {
+      const config = googleConfig.read(c);
+      return config && { ...config, credentials: ownKeyAt(c)?.key?.secret };
+    },
+  },
+});
 
 export interface KnownGoogle {
   readonly config: GoogleConfig;
@@ -99,7 +108,7 @@ export function knownGoogle(c: ReadsMount): KnownGoogle {
 
 /** Allows the node's identity in any namespace, so that leases which an earlier release issued with it are revoked. */
 export function knownGoogleToRevoke(c: ReadsMount): KnownGoogle {
-  const config = configs.read(c, ONLY);
+  const config = googleConfig.read(c);
   const key = ownKeyAt(c)?.key;
   if (config === undefined || (key === undefined && !config.useInstanceIdentity))
     throw invalidRequest('Google is not configured: write config of this mount with credentials');
@@ -112,18 +121,12 @@ export function serverOf({ customEndpoint }: GoogleConfig, name: string): string
 }
 
 export function configOperations(): readonly Operation[] {
-  const face = { pathTemplate: '{mount}/config', engine: 'gcpcredentials', http } as const;
   return [
-    defineOperation({
-      ...face,
-      name: 'gcpcredentials.configure',
-      setting: {},
+    googleConfig.configure({
+      name: 'configure',
       summary: "Configures the vault's own service account",
-      capability: 'update',
       addsData: true,
-      request: {
-        mount: mountField,
-        ...changeOf(readableFields),
+      moreFields: {
         credentials: {
           type: 'string',
           max: 16_384,
@@ -131,38 +134,25 @@ export function configOperations(): readonly Operation[] {
           about: 'JSON file with the key of a service account; "": keep the stored one',
         },
       },
-      response: { revision, warnings: warningsField },
-      run: {
-        kind: 'write',
-        async handle(c, { credentials, ...request }) {
-          const config = changedFields(readableFields, request, configs.read(c, ONLY));
-          const stored = ownKeyAt(c);
-          const key = credentials === '' ? stored?.key : issuedKeyIn(credentials);
-          if (config.useInstanceIdentity)
-            requireNodeIdentity(c.mount, 'credentials instead of use_instance_identity');
-          check(config, key, c.caller.namespace.path !== '');
-          await checkPlan(planOf(config));
-          const dueAtMs = key === undefined ? 0 : await ownKeyDueMs(config, c.nowMs);
-          const own =
-            stored?.key?.id === key?.id && stored !== undefined ? stored : { createdAtMs: 0 };
-          const changed = { ...own, key, dueAtMs };
-          configs.write(c, [ONLY], config);
-          ownKeys.write(c, [ONLY], changed, wakeOfKey(changed, { keepsFormer: false }));
-          const lasts = { defaultTtlMs: config.ttlMs, maxTtlMs: config.maxTtlMs };
-          const left = own === stored ? [] : orphanedKeyWarnings(stored);
-          return { warnings: [...lifeTimeWarnings(c.mount, lasts), ...left] };
-        },
+      async checked(config, { c, request: { credentials }, warn }) {
+        const stored = ownKeyAt(c);
+        const key = credentials === '' ? stored?.key : issuedKeyIn(credentials);
+        if (config.useInstanceIdentity)
+          requireNodeIdentity(c.mount, 'credentials instead of use_instance_identity');
+        check(config, key, c.caller.namespace.path !== '');
+        await checkPlan(planOf(config));
+        const dueAtMs = key === undefined ? 0 : await ownKeyDueMs(config, c.nowMs);
+        const own =
+          stored?.key?.id === key?.id && stored !== undefined ? stored : { createdAtMs: 0 };
+        const changed = { ...own, key, dueAtMs };
+        ownKeys.write(c, [ONLY], changed, wakeOfKey(changed, { keepsFormer: false }));
+        if (own !== stored) warn(orphanedKeyWarnings(stored));
+        return config;
       },
+      warnings: ({ ttlMs, maxTtlMs }, { mount }) =>
+        lifeTimeWarnings(mount, { defaultTtlMs: ttlMs, maxTtlMs }),
     }),
-    defineOperation({
-      ...face,
-      name: 'gcpcredentials.getConfig',
-      summary: 'Shows the configuration, but never the key',
-      capability: 'read',
-      request: { mount: mountField },
-      response: { revision, ...readableFields },
-      run: { kind: 'read', handle: (c) => configs.read(c, ONLY) ?? {} },
-    }),
+    googleConfig.show('Shows the configuration, but never the key'),
   ];
 }
 

@@ -31,6 +31,7 @@ const name = roleField;
 export const roles = new NamedRecords<Role>({
   type: 'pki',
   what: 'Role',
+  isCreatedByEither: true,
   path: '{mount}/roles/{name}',
   request: { mount, name },
   store: eachAlone(({ mount: at }) => at.area(kinds.role)),
@@ -77,16 +78,9 @@ const NO_LEASES = 'no_store and generate_lease exclude each other; there will be
 
 export const roleOperations: readonly Operation[] = [
   defineOperation({
-    name: 'pki.putRole',
-    setting: { stored: (c, { name }) => roles.read(c, String(name)) },
-    summary: 'Creates or replaces a role, which says what certificates can be issued',
-    pathTemplate: roles.path,
-    capability: 'create-or-update',
-    isCreatedByEither: true,
-    engine: 'pki',
-    addsData: true,
-    exists: (storage, at, request) =>
-      unlessDamaged(() => roles.read({ storage, mount: at }, request.name)) !== undefined,
+    ...roles.putFace({
+      summary: 'Creates or replaces a role, which says what certificates can be issued',
+    }),
     request,
     response,
     run: {

@@ -14,7 +14,7 @@ import { mountField, roleField } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import type { Brokers } from './brokers.ts';
 import { DEFAULT_PASSWORD_POLICY, userNames } from './names-and-passwords.ts';
-import { deletePreviousBroker, kinds, knownBroker, loginLeases, TIMES, times } from './records.ts';
+import { deletePreviousBroker, kinds, knownBroker, loginLeases, times } from './records.ts';
 import { rightsOf, roles } from './roles.ts';
 import { notConfigured } from './root-login.ts';
 
@@ -34,7 +34,7 @@ export function loginLease(brokers: Brokers): TypedLeaseKind<LoginLease> {
     needs: [kinds.broker, kinds.root, kinds.login],
     currentLimits(c, [, ...name]) {
       const role = roles.read(c, name.join('/'));
-      return role && (times.read(c, TIMES) ?? {});
+      return role && (times.read(c) ?? {});
     },
     async revoke(c, { data }) {
       const { brokerId, username } = data;
@@ -131,7 +131,7 @@ async function planned(c: ProcedureContext, name: string) {
       known.broker.passwordPolicy,
       DEFAULT_PASSWORD_POLICY,
     );
-    return { known, rights, password, lasts: times.read(at, TIMES) ?? { ttlMs: 0, maxTtlMs: 0 } };
+    return { known, rights, password, lasts: times.current(at) };
   });
   return result;
 }

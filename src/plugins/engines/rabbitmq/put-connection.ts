@@ -1,12 +1,11 @@
 import { invalidRequest, randomLetters } from '../../../lib/index.ts';
 import {
-  defineOperation,
   isOutsideOnlyAfter,
   type MessageOf,
   type MessageSpec,
+  MountSetting,
   type Operation,
   type ProcedureContext,
-  revision,
   warningsOfPolicy,
 } from '../../../vault/index.ts';
 import {
@@ -19,7 +18,7 @@ import {
   wakeOf,
   workingLogin,
 } from '../../account-rotation/index.ts';
-import { mountField, warningsField } from '../common-fields.ts';
+import { planFieldsOf } from '../own-key.ts';
 import type { Brokers } from './brokers.ts';
 import { userNames } from './names-and-passwords.ts';
 import {
@@ -28,15 +27,15 @@ import {
   CURRENT,
   deletePreviousBroker,
   type KnownBroker,
+  kinds,
   knownBroker,
   roots,
 } from './records.ts';
 
 const ID_LENGTH = 16;
-export const CONNECTION_PATH = '{mount}/config/connection';
 
 /** The fields of a broker's connection that callers can read back. */
-export const connectionFields = {
+const connectionFields = {
   connectionUri: {
     type: 'string',
     max: 2048,
@@ -59,7 +58,6 @@ export const connectionFields = {
 } as const satisfies MessageSpec;
 
 const request = {
-  mount: mountField,
   ...connectionFields,
   password: {
     type: 'string',
@@ -72,20 +70,45 @@ const request = {
   verifyConnection: { type: 'bool', optional: true, about: 'Test it first; default true' },
 } as const satisfies MessageSpec;
 
-/** Configures the connection to the broker. A write replaces all settings. */
-export function putConnection(known: Brokers): Operation {
-  return defineOperation({
-    name: 'rabbitmq.putConnection',
-    setting: { refersTo: { passwordPolicy: 'policy.putPassword' } },
-    summary: "Configures the broker, after testing the vault's credentials",
-    pathTemplate: CONNECTION_PATH,
-    capability: 'update',
-    addsData: true,
-    engine: 'rabbitmq',
-    request,
-    response: { revision, warnings: warningsField },
-    run: { kind: 'procedure', handle: (c, request) => put(known, c, request) },
-  });
+const connection = new MountSetting<Broker>({
+  type: 'rabbitmq',
+  path: '{mount}/config/connection',
+  kind: kinds.broker,
+  what: 'Connection',
+  onlyName: CURRENT,
+  setting: { refersTo: { passwordPolicy: 'policy.putPassword' }, stored: (c) => knownBroker(c) },
+  readableFields: {
+    ...connectionFields,
+    verifyConnection: { type: 'bool', about: 'The connection was tested before it was stored' },
+    lastRotationAtMs: {
+      type: 'uint64',
+      httpName: 'last_vault_rotation',
+      httpUnset: 'left-out',
+      about: 'When the vault last rotated its own password',
+    },
+  },
+  describe({ id, uri, rotation }, c) {
+    const root = roots.read(c, id);
+    return {
+      ...planFieldsOf(rotation),
+      connectionUri: uri,
+      username: root?.login.username,
+      lastRotationAtMs: root?.rotatedAtMs,
+    };
+  },
+});
+
+/** The operations for the connection to the broker. A write replaces all settings. */
+export function connectionOperations(known: Brokers): readonly Operation[] {
+  return [
+    connection.putOutside({
+      summary: "Configures the broker, after testing the vault's credentials",
+      addsData: true,
+      requestFields: request,
+      put: (c, input) => put(known, c, input),
+    }),
+    connection.show('Shows the configuration of the broker, without the password'),
+  ];
 }
 
 async function put(connected: Brokers, c: ProcedureContext, input: MessageOf<typeof request>) {
@@ -140,7 +163,7 @@ async function put(connected: Brokers, c: ProcedureContext, input: MessageOf<typ
     return warningsOfPolicy({ storage, namespace: c.namespace }, broker.passwordPolicy);
   });
   connected.drop(mount, broker);
-  return { warnings: [...warningsOf(broker), ...warnings, ...policyWarnings] };
+  return [...warningsOf(broker), ...warnings, ...policyWarnings];
 }
 
 /** Keeps the previous broker until its last login has ended. */

@@ -1,5 +1,11 @@
-import { MountRecords, type ReadsMount, type WritesMount } from '../../../vault/index.ts';
+import {
+  MountRecords,
+  MountSetting,
+  type ReadsMount,
+  type WritesMount,
+} from '../../../vault/index.ts';
 import type { RotatingAccount, RotationPlan } from '../../account-rotation/index.ts';
+import { lifetimeFields } from '../common-fields.ts';
 
 /** The numbers of the RabbitMQ engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
@@ -40,12 +46,14 @@ export const CURRENT = 'current';
 export const brokers = new MountRecords<Broker>(kinds.broker);
 export const roots = new MountRecords<RotatingAccount>(kinds.root);
 export const loginLeases = new MountRecords<{ readonly lease: string }>(kinds.login);
-export const times = new MountRecords<{ readonly ttlMs: number; readonly maxTtlMs: number }>(
-  kinds.times,
-);
-
-/** The key of the mount's only record with the lifetime of logins. */
-export const TIMES = 'times';
+export const times = new MountSetting<{ readonly ttlMs: number; readonly maxTtlMs: number }>({
+  type: 'rabbitmq',
+  path: '{mount}/config/lease',
+  kind: kinds.times,
+  what: 'Times',
+  onlyName: 'times',
+  fields: lifetimeFields,
+});
 
 /** A broker and the vault's login there. */
 export interface KnownBroker {

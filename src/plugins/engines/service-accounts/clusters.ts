@@ -3,12 +3,13 @@ import { invalidRequest } from '../../../lib/index.ts';
 import {
   type MessageOf,
   MountRecords,
+  MountSetting,
   type ReadsMount,
   requireNodeIdentity,
   type WritesMount,
 } from '../../../vault/index.ts';
 import type { CreatedObjects } from './cluster-objects.ts';
-import type { fields } from './config-fields.ts';
+import { fields } from './config-fields.ts';
 import { kinds } from './records.ts';
 
 export type ClusterConfig = MessageOf<typeof fields> & {
@@ -18,15 +19,14 @@ export type ClusterConfig = MessageOf<typeof fields> & {
 
 /** The configurations of clusters: the current one under a fixed name, and previous ones by id. */
 const clusters = new MountRecords<ClusterConfig>(kinds.config);
-const CURRENT = 'config';
 const createdObjects = new MountRecords(kinds.made);
-/** The configuration of a mount that has none stored. In a pod, these defaults are enough. */
-const NOTHING_SET: ClusterConfig = {
-  kubernetesHost: '',
-  kubernetesCaCert: '',
-  serviceAccountJwt: '',
-  disableLocalCaJwt: false,
-};
+/** The current cluster. In a pod, the defaults are enough. */
+export const clusterConfig = new MountSetting<ClusterConfig>({
+  type: 'serviceaccount',
+  path: '{mount}/config',
+  kind: kinds.config,
+  fields,
+});
 
 /**
  * Identifies a cluster. Leases store this id, because their objects stay in that cluster if the configuration changes.
@@ -35,14 +35,9 @@ export function idOf({ kubernetesHost }: ClusterConfig): string {
   return createHash('sha256').update(kubernetesHost).digest('hex').slice(0, 32);
 }
 
-/** Reads the configuration of the current cluster; undefined if there is none. */
-export function configOf(c: ReadsMount): ClusterConfig | undefined {
-  return clusters.read(c, CURRENT);
-}
-
 /** Reads the configuration of a cluster. @param id the cluster of a lease; undefined: the current one. */
 export function clusterOf(c: ReadsMount, id?: string): ClusterConfig {
-  const current = configOf(c) ?? NOTHING_SET;
+  const current = clusterConfig.current(c);
   if (id === undefined || idOf(current) === id) return current;
   return clusters.read(c, id) ?? current;
 }
@@ -52,19 +47,11 @@ export function requireToken(mount: ReadsMount['mount'], config: ClusterConfig):
   if (config.serviceAccountJwt === '') requireNodeIdentity(mount, 'service_account_jwt');
 }
 
-/**
- * Replaces the configuration of the cluster. The previous one is retained while its cluster has objects to delete.
- * @param config undefined: deletes it.
- */
-export async function replaceConfig(
-  c: WritesMount,
-  config: ClusterConfig | undefined,
-): Promise<void> {
-  const before = configOf(c) ?? NOTHING_SET;
+/** Retains the configuration that `next` replaces, while its cluster has objects to delete. */
+export async function retireCluster(c: WritesMount, next = clusterConfig.defaults): Promise<void> {
+  const before = clusterConfig.current(c);
   const id = idOf(before);
-  if (config === undefined) clusters.delete(c, CURRENT);
-  else clusters.write(c, [CURRENT], config);
-  if (idOf(config ?? NOTHING_SET) !== id && (await isAnyIn(c, id))) clusters.write(c, [id], before);
+  if (idOf(next) !== id && (await isAnyIn(c, id))) clusters.write(c, [id], before);
 }
 
 /** Records the objects that a lease will create. @throws StrongroomError if another lease has the same name. */

@@ -2,15 +2,10 @@ import type { MessageSpec } from '../../../vault/index.ts';
 
 const text = (about: string) => ({ type: 'string', max: 65_536, about }) as const;
 
-/** The fields of a cluster's configuration that callers can read back. */
-export const readableFields = {
+export const fields = {
   kubernetesHost: text('Address of the API server; "": the cluster in which the vault runs'),
   kubernetesCaCert: text('CA certificate for that address in PEM; "": the pod\'s'),
   disableLocalCaJwt: { type: 'bool', about: "Don't use the token and CA of the vault's own pod" },
-} as const satisfies MessageSpec;
-
-export const fields = {
-  ...readableFields,
   serviceAccountJwt: {
     ...text('Token that creates accounts and roles; "": the pod\'s'),
     sensitive: true,

@@ -17,8 +17,8 @@ import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { ClusterApi } from './cluster-api.ts';
 import { type CreatedObjects, folderOf, type ObjectKind, objectOf } from './cluster-objects.ts';
 import {
+  clusterConfig,
   clusterOf,
-  configOf,
   forgetObjects,
   idOf,
   recordObjects,
@@ -62,7 +62,7 @@ export const tokenLease = (outside: Reach): TypedLeaseKind<CreatedObjects> => ({
 
 export function tokenImporter(outside: Reach) {
   return leaseImporter('token', tokenLease(outside), (c, old: CreatedObjects) => {
-    const config = configOf(c);
+    const config = clusterConfig.read(c);
     // The default is the node's own cluster, where missing objects would count as revoked.
     if (config === undefined) throw invalidRequest('the Kubernetes cluster is not configured');
     const objects = { ...old, cluster: idOf(config), isOfTenant: !mayUseNodeIdentity(c.mount) };

@@ -1,9 +1,10 @@
-import type { Payload } from '../../../lib/index.ts';
+import { invalidRequest, type Payload } from '../../../lib/index.ts';
 import { textList, textMap } from '../messages/common-fields.ts';
+import { defaultHttpName } from '../messages/http-names.ts';
 import { absent, type MessageOf } from '../messages/message.ts';
 import type { FieldSpec, MessageSpec } from '../operations/operation.ts';
 
-type ChangeOf<Fields extends MessageSpec> = {
+export type ChangeOf<Fields extends MessageSpec> = {
   readonly [Name in keyof Fields]: Changed<Fields[Name]>;
 };
 type Changed<Field extends FieldSpec> = Omit<Field, 'type' | 'optional'> & {
@@ -32,6 +33,7 @@ function withPresence(type: FieldSpec['type']): FieldSpec['type'] {
 /**
  * The fields of a record after a change. Fields that the request leaves out keep their values.
  * @param defaults the default values of a new record, except "", 0, false and empty lists.
+ * @throws StrongroomError `request.invalid` for a value that is not among a field's `choices`.
  */
 export function changedFields<Fields extends MessageSpec>(
   fields: Fields,
@@ -39,13 +41,19 @@ export function changedFields<Fields extends MessageSpec>(
   before: Partial<MessageOf<Fields>> | undefined,
   defaults: Partial<MessageOf<Fields>> = {},
 ): MessageOf<Fields> {
-  const names: readonly (keyof Fields & string)[] = Object.keys(fields);
-  const changed = names.map((name): [string, unknown] => {
-    const input = request[name];
-    const value = insideOf(input);
-    return [name, value ?? before?.[name] ?? defaults[name] ?? absent(fields[name] as FieldSpec)];
+  const changed = Object.entries(fields).map(([name, field]): [string, unknown] => {
+    const value = insideOf(request[name]) ?? before?.[name] ?? defaults[name] ?? absent(field);
+    requireChoice(name, field, value);
+    return [name, value];
   });
   return Object.fromEntries(changed) as MessageOf<Fields>;
+}
+
+function requireChoice(name: string, { choices }: FieldSpec, value: unknown): void {
+  if (choices === undefined || choices.some((choice) => choice === value)) return;
+  const named = choices.filter((choice) => choice !== '');
+  const allowed = named.length === 2 ? `"${named.join('" or "')}"` : `one of ${named.join(', ')}`;
+  throw invalidRequest(`${defaultHttpName(name)} must be ${allowed}`);
 }
 
 /** Unwraps an optional list or map from the message that contains it. */

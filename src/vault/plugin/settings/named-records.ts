@@ -13,121 +13,30 @@ import {
   warnings,
 } from '../messages/common-fields.ts';
 import type { MessageOf } from '../messages/message.ts';
-import type { ProcedureContext, ReadContext, WriteContext } from '../operations/contexts.ts';
+import type { ReadContext, WriteContext } from '../operations/contexts.ts';
 import {
   defineOperation,
   type Operation,
   type OperationOptions,
 } from '../operations/define-operation.ts';
-import type { HttpForm, MessageSpec } from '../operations/operation.ts';
+import type { MessageSpec } from '../operations/operation.ts';
 import { templateParts } from '../operations/path-template.ts';
 import { pluginError } from '../plugin-errors.ts';
 import { mayDropDamaged } from '../records/drop-damaged.ts';
-import type { ListIn, OwnerKind, ReadIn, RecordStore, WriteIn } from '../records/record-store.ts';
-import type { Setting } from './setting.ts';
-
-/** The rule for names of records. */
-export interface NameForm {
-  isName(input: string): boolean;
-  /** Validates a name. @throws StrongroomError `request.invalid` for other names, with the rule in the message. */
-  check(input: string): string;
-}
+import type { ListIn, OwnerKind, ReadIn, WriteIn } from '../records/record-store.ts';
+import { type ChangeOf, changedFields, changeOf } from './changed-fields.ts';
+import {
+  type MergeOptions,
+  type NamedRecordsOptions,
+  type NameForm,
+  type NoFields,
+  type OtherOptions,
+  type PutFace,
+  type PutOptions,
+  type PutOutsideOptions,
+} from './record-options.ts';
 
 const defaultNames: NameForm = { isName, check: (input) => checkName(input, 'name') };
-
-interface NamedRecordsOptions<Stored extends object, Owner extends OwnerKind> {
-  /** Type of the plug-in. */
-  readonly type: string;
-  /** The kind of record, such as "Role": its operations are `TYPE.putRole`, `TYPE.listRoles` and so on. */
-  readonly what: string;
-  /** The record's noun in error messages, if it differs from `what`. */
-  readonly noun?: string;
-  /** The path of a record, which ends with the field for its name: "auth/{mount}/role/{name}". */
-  readonly path: string;
-  /** Another path of the same records, whose restrictions in policies apply too. */
-  readonly alsoAt?: string;
-  /** The fields in `path`. If the name has `folded`, it is stored in that spelling and found in any. */
-  readonly request: MessageSpec;
-  readonly store: RecordStore<Stored, Owner>;
-  /** The fields that are shown of a record. */
-  readonly readableFields: MessageSpec;
-  /** The fields that a list shows of each record; by default only the names. */
-  readonly listed?: MessageSpec;
-  /** Another path of the list, for clients that look for it there. */
-  readonly listAlsoAt?: string;
-  /** The field for the names in a list; by default "keys". */
-  readonly listedAs?: 'keys' | 'names';
-  /** Named messages for responses; by default they contain only a revision. */
-  readonly answers?: { readonly put?: MessageSpec; readonly delete?: MessageSpec };
-  readonly names?: NameForm;
-  /** More about the setting; false for records that are none, such as keys. */
-  readonly setting?: Setting | false;
-  readonly rootNamespaceOnly?: boolean;
-  readonly isCreatedByEither?: boolean;
-  readonly isReadAt?: string;
-  /** Built-in records, which always exist and can't be deleted. */
-  readonly builtIn?: Readonly<Record<string, Stored>>;
-  /** How the operations differ from the default in Vault's HTTP API. */
-  readonly http?: HttpForm;
-  /** The error code if a record doesn't exist; by default `TYPE.not-found`. */
-  readonly notFound?: string;
-}
-
-interface PutOptions<Stored extends object, Input extends MessageSpec> {
-  readonly summary: string;
-  /** The fields of the request, besides the name. */
-  readonly requestFields: Input;
-  /** Returns the record to store. @throws StrongroomError to refuse the request */
-  readonly changed: (
-    c: WriteContext,
-    payload: MessageOf<Input>,
-    before: Stored | undefined,
-    name: string,
-  ) => Stored | Promise<Stored>;
-  /** Returns warnings about a record that is accepted. */
-  readonly warnings?: (
-    c: WriteContext,
-    record: Stored,
-    name: string,
-    payload: MessageOf<Input>,
-  ) => readonly string[] | Promise<readonly string[]>;
-  /** For records with versions: returns the new one, which `answers.put` must declare. */
-  readonly answer?: (c: WriteContext, record: Stored, name: string) => { readonly version: number };
-  /** Whether the write is refused while a disk is nearly full; by default true. */
-  readonly addsData?: boolean;
-}
-
-interface PutOutsideOptions<Input extends MessageSpec> {
-  readonly summary: string;
-  /** The fields of the request, besides the name. */
-  readonly requestFields: Input;
-  /** Calls the other server, and stores the record with `write`. @returns warnings */
-  readonly put: (
-    c: ProcedureContext,
-    payload: MessageOf<Input>,
-    name: string,
-  ) => Promise<readonly string[]>;
-}
-
-interface OtherOptions<Stored extends object> {
-  /** Summaries that replace the default ones. */
-  readonly get?: string;
-  readonly delete?: string;
-  /** The fields that are shown, if they differ from what is stored. */
-  readonly describe?: (record: Stored, c: ReadContext, name: string) => object | Promise<object>;
-  /** The reason why a record can't be deleted, if there is one. */
-  readonly deleteRefusal?: (name: string) => StrongroomError | undefined;
-  /** Deletes what belongs to a record. @throws StrongroomError to refuse the deletion */
-  readonly dropped?: (c: WriteContext, name: string, record: Stored) => unknown;
-  /** Like `dropped`, for a record that can't be decrypted. With `dropped` alone, only an operator can delete that. */
-  readonly droppedDamaged?: (c: WriteContext, name: string) => unknown;
-  /** Returns warnings about what depended on a record that is being deleted. */
-  readonly deleteWarnings?: (
-    c: WriteContext,
-    name: string,
-    record: Stored,
-  ) => readonly string[] | Promise<readonly string[]>;
-}
 
 /** Records with a name, such as roles, with the operations that put, read, delete and list them. */
 export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'mount'> {
@@ -211,12 +120,15 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
 
   /** The operation that creates or changes a record. */
   put<const Input extends MessageSpec>(options: PutOptions<Stored, Input>): Operation {
-    const { summary, changed, warnings: warningsFor } = options;
+    const { changed, warnings: warningsFor = options.warns && (() => []) } = options;
     const { request, answers } = this.#options;
-    const response: MessageSpec =
-      answers?.put ?? (warningsFor === undefined ? { revision } : { revision, warnings });
+    const response: MessageSpec = answers?.put ?? {
+      revision,
+      ...options.responseFields,
+      ...(warningsFor && { warnings }),
+    };
     const operation: Operation = defineOperation({
-      ...this.#putFace(summary, options.addsData),
+      ...this.putFace(options),
       request: { ...request, ...options.requestFields } as MessageSpec,
       response,
       run: {
@@ -224,9 +136,10 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
         handle: async (c, payload: Payload) => {
           const name = this.spelled(this.#nameIn(payload));
           const ofDamage = await this.dropDamaged(c, payload);
-          const before = this.read(this.#in(c), name);
+          const before = options.ignoresStored ? undefined : this.read(this.#in(c), name);
           const input = payload as MessageOf<Input>;
-          const record = await changed(c, input, before, name);
+          const noted: string[] = [];
+          const record = await changed(c, input, before, name, (notes) => noted.push(...notes));
           this.write(this.#in(c), name, record);
           const answer = options.answer?.(c, record, name) ?? {};
           if (warningsFor === undefined)
@@ -235,7 +148,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
               : answer;
           return {
             ...answer,
-            warnings: [...ofDamage, ...(await warningsFor(c, record, name, input))],
+            warnings: [...ofDamage, ...(await warningsFor(c, record, name, input)), ...noted],
           };
         },
       },
@@ -243,11 +156,26 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     return operation;
   }
 
+  /** Like `put`, but fields that a request omits keep their values, or get their defaults in a new record. */
+  merge<const Fields extends MessageSpec, const More extends MessageSpec = NoFields>(
+    options: MergeOptions<Stored, Fields, More>,
+  ): Operation {
+    const { fields, defaults, checked } = options;
+    return this.put({
+      ...options,
+      requestFields: { ...changeOf(fields), ...options.moreFields } as ChangeOf<Fields> & More,
+      changed(c, request, before, name, warn) {
+        const wanted = changedFields<Fields>(fields, request, before, defaults);
+        return checked(wanted, { c, request, before, name, warn });
+      },
+    });
+  }
+
   /** Like `put`, for records that need a call to another server before they can be stored. */
   putOutside<const Input extends MessageSpec>(options: PutOutsideOptions<Input>): Operation {
-    const { summary, requestFields, put } = options;
+    const { requestFields, put } = options;
     return defineOperation({
-      ...this.#putFace(summary),
+      ...this.putFace(options),
       request: { ...this.#options.request, ...requestFields } as MessageSpec,
       response: { revision, warnings } as MessageSpec,
       run: {
@@ -268,7 +196,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
   get({ get: summary, describe = asStored }: OtherOptions<Stored>): Operation {
     const { request, readableFields: fields } = this.#options;
     return defineOperation({
-      ...this.#face('get'),
+      ...this.face('get'),
       http: this.#options.http,
       summary: summary ?? `Reads ${article(this.#noun)}`,
       capability: 'read',
@@ -297,7 +225,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     const response: MessageSpec =
       answers?.delete ?? (missedBy === undefined ? { revision } : { revision, warnings });
     const operation = defineOperation({
-      ...this.#face('delete'),
+      ...this.face('delete'),
       summary: summary ?? `Deletes ${article(this.#noun)}${more}`,
       capability: 'delete',
       request,
@@ -342,7 +270,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
             items: { type: { list: { message: listed } }, about: 'The details of each' } as const,
           };
     return defineOperation({
-      ...this.#face('list'),
+      ...this.face('list'),
       http: {
         ...(listed === undefined ? {} : { keyedBy: 'name' }),
         ...(listAlsoAt === undefined ? {} : { alsoAt: [listAlsoAt] }),
@@ -410,17 +338,27 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     return [...this.#builtIn.keys()].filter((name) => isShown?.(name) !== false);
   }
 
-  #putFace(summary: string, addsData = true) {
-    const { request, http, isCreatedByEither = false, setting = {} } = this.#options;
+  /** What every write of a whole record declares besides its messages and its handler. */
+  putFace(options: PutFace) {
+    const {
+      type,
+      request,
+      http,
+      onlyName,
+      isCreatedByEither = false,
+      setting = {},
+    } = this.#options;
+    // For the vault's own records and a mount's only one, `update` is enough to create it.
+    const { needsCreate = 'mount' in request && onlyName === undefined } = options;
     const stored = (c: object, payload: Payload) => this.read(this.#in(c), this.#nameIn(payload));
     return {
-      ...this.#face('put'),
-      http,
-      summary,
+      ...this.face('put'),
+      ...(options.name && { name: `${type}.${options.name}` }),
+      http: options.http ?? http,
+      summary: options.summary,
       setting: setting ? { stored, ...setting } : undefined,
-      // For the vault's own records, `update` is enough to create one.
-      capability: 'mount' in request ? 'create-or-update' : 'update',
-      addsData,
+      capability: needsCreate ? 'create-or-update' : 'update',
+      addsData: options.addsData ?? (needsCreate || onlyName === undefined),
       isCreatedByEither,
       exists: (storage: StorageView, mount: MountRef, payload: Payload, namespace: NamespaceRef) =>
         unlessDamaged(() =>
@@ -429,7 +367,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     } as const;
   }
 
-  #face(step: 'put' | 'get' | 'delete' | 'list') {
+  protected face(step: 'put' | 'get' | 'delete' | 'list') {
     const { type, what, path, alsoAt, rootNamespaceOnly = false } = this.#options;
     const owner: Pick<
       OperationOptions<MessageSpec, MessageSpec>,
@@ -450,7 +388,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
   }
 
   #nameIn(request: Payload): string {
-    return String(request[this.#field]);
+    return this.#options.onlyName ?? String(request[this.#field]);
   }
 
   #folded(name: string): string {
@@ -462,8 +400,8 @@ function asStored<Stored extends object>(record: Stored): object {
   return record;
 }
 
-/** Selects the fields of a record for a list, which never contains sensitive ones. */
-function only(spec: MessageSpec, fields: object): object {
+/** Selects the fields of a record that a message declares. */
+export function only(spec: MessageSpec, fields: object): object {
   return Object.fromEntries(Object.entries(fields).filter(([field]) => field in spec));
 }
 

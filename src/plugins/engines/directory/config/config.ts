@@ -9,6 +9,8 @@ import {
   type MessageOf,
   type MessageSpec,
   MountRecords,
+  MountSetting,
+  pluginError,
   type ReadsMount,
   type WritesMount,
 } from '../../../../vault/index.ts';
@@ -98,22 +100,38 @@ export const NAME_ATTRIBUTES: Readonly<Record<Schema, string>> = {
   racf: 'racfid',
 };
 
-const configs = new MountRecords<DirectoryConfig>(kinds.config);
+export const directoryConfig = new MountSetting<DirectoryConfig>({
+  type: 'directory',
+  path: '{mount}/config',
+  kind: kinds.config,
+  setting: {
+    refersTo: { passwordPolicy: 'policy.putPassword' },
+    transient: ['verifyConnection'],
+    stored(c): object | undefined {
+      const config = directoryConfig.read(c);
+      return config && { ...config, bindpass: readRoot(c)?.login.password };
+    },
+  },
+  readableFields: {
+    ...configFields,
+    lastRotationAtMs: {
+      type: 'uint64',
+      httpName: 'last_bind_password_rotation',
+      httpUnset: 'left-out',
+      about: 'When the vault last rotated its own password',
+    },
+  },
+  describe: (_, c) => ({ lastRotationAtMs: readRoot(c)?.rotatedAtMs ?? 0 }),
+  ifUnset: () =>
+    pluginError('directory.not-found', 'Cannot read the configuration: there is none yet'),
+});
 export const roots = new MountRecords<RotatingAccount>(kinds.root);
 /** The key of a mount's only configuration record, and of its only root login. */
 export const CONFIG_KEY = 'config';
 
-export const readConfig = (c: ReadsMount): DirectoryConfig | undefined =>
-  configs.read(c, CONFIG_KEY);
 export const readRoot = (c: ReadsMount): RotatingAccount | undefined => roots.read(c, CONFIG_KEY);
-export const writeConfig = (c: WritesMount, config: DirectoryConfig) =>
-  configs.write(c, [CONFIG_KEY], config);
 export const writeRoot = (c: WritesMount, root: RotatingAccount, wakeAtMs: number) =>
   roots.write(c, [CONFIG_KEY], root, wakeAtMs);
-export function dropConfig(c: WritesMount): void {
-  configs.delete(c, CONFIG_KEY);
-  roots.delete(c, CONFIG_KEY);
-}
 
 /** Everything that is needed to connect to the directory. */
 export interface DirectoryAccess {
@@ -123,7 +141,7 @@ export interface DirectoryAccess {
 
 /** @throws StrongroomError `request.invalid` */
 export function requireAccess(c: ReadsMount): DirectoryAccess {
-  const config = readConfig(c);
+  const config = directoryConfig.read(c);
   const root = readRoot(c);
   if (config === undefined || root === undefined)
     throw invalidRequest('missing LDAP configuration: write "config" first');

@@ -3,7 +3,6 @@ import { checkSettings, warningsOfSettings } from '../../../../outbound/ldap/ind
 import {
   changedFields,
   changeOf,
-  defineOperation,
   isOutsideOnlyAfter,
   isSameSecret,
   type MessageOf,
@@ -11,7 +10,6 @@ import {
   newPassword,
   type Operation,
   type ProcedureContext,
-  revision,
 } from '../../../../vault/index.ts';
 import {
   beforeNewPlan,
@@ -24,25 +22,25 @@ import {
   unlessOwnWorks,
   wakeOf,
 } from '../../../account-rotation/index.ts';
-import { mountField, warningsField } from '../../common-fields.ts';
 import type { Directories } from '../directories.ts';
 import { requireUnmanaged } from '../owners.ts';
-import { accountLeases, kinds } from '../records.ts';
+import { accountLeases, accounts, kinds } from '../records.ts';
 import { isSameServer } from '../same-account.ts';
 import {
   CONFIG_DEFAULTS,
+  CONFIG_KEY,
   type ConfigFields,
   configFields,
   type DirectoryConfig,
   defaultPasswordPolicy,
+  directoryConfig,
   NAME_ATTRIBUTES,
   type ReachedConfig,
-  readConfig,
   readRoot,
   rootPlanOf,
+  roots,
   secretFields,
   settingsOf,
-  writeConfig,
   writeRoot,
 } from './config.ts';
 
@@ -50,7 +48,6 @@ const VERSION_LENGTH = 16;
 const fields = { ...configFields, ...secretFields } as const;
 
 const request = {
-  mount: mountField,
   ...changeOf(fields),
   bindpass: {
     type: 'string',
@@ -65,29 +62,39 @@ const request = {
 
 type ConfigRequest = MessageOf<typeof request>;
 
-/** Creates or changes the directory's configuration. Settings that the request leaves out keep their values. */
-export function putConfig(directories: Directories): Operation {
-  return defineOperation({
-    name: 'directory.configure',
-    setting: {
-      refersTo: { passwordPolicy: 'policy.putPassword' },
-      transient: ['verifyConnection'],
-    },
-    summary: "Configures the directory, after testing the vault's credentials",
-    pathTemplate: '{mount}/config',
-    capability: 'create-or-update',
-    engine: 'directory',
-    exists: (storage, mount) => readConfig({ storage, mount }) !== undefined,
-    request,
-    response: { revision, warnings: warningsField },
-    run: { kind: 'procedure', handle: (c, request) => put(directories, c, request) },
-  });
+/** The operations for the directory's configuration. Settings that a write leaves out keep their values. */
+export function configOperations(directories: Directories): readonly Operation[] {
+  return [
+    directoryConfig.putOutside({
+      name: 'configure',
+      summary: "Configures the directory, after testing the vault's credentials",
+      needsCreate: true,
+      requestFields: request,
+      put: (c, input) => put(directories, c, input),
+    }),
+    directoryConfig.show('Shows the configuration, but never passwords or keys'),
+    directoryConfig.remove(
+      'Deletes the configuration, if the vault has no accounts in the directory',
+      async (c) => {
+        if (await accountLeases.isAny(c))
+          throw invalidRequest(
+            'Cannot delete the configuration: accounts that the vault created still exist. Revoke their leases first',
+          );
+        if (await accounts.isAny(c))
+          throw invalidRequest(
+            'Cannot delete the configuration: static roles or libraries need it. Delete them first',
+          );
+        roots.delete(c, CONFIG_KEY);
+        c.afterCommit(() => directories.drop(c.mount));
+      },
+    ),
+  ];
 }
 
 async function put(directories: Directories, c: ProcedureContext, request: ConfigRequest) {
   const { mount } = c;
   const { result: known } = await c.transact((storage) => ({
-    before: readConfig({ storage, mount }),
+    before: directoryConfig.read({ storage, mount }),
     own: readRoot({ storage, mount }),
   }));
   const after = withNameAttribute(
@@ -120,13 +127,13 @@ async function put(directories: Directories, c: ProcedureContext, request: Confi
     const at = { storage, mount };
     // Generates a password as a test, so that a missing password policy is reported now.
     newPassword({ ...c, storage }, wanted.passwordPolicy, defaultPasswordPolicy(wanted));
-    writeConfig(at, { ...wanted, version: randomLetters(c.random, VERSION_LENGTH) });
+    directoryConfig.save(at, { ...wanted, version: randomLetters(c.random, VERSION_LENGTH) });
     requireUnmanaged(at, wanted.binddn);
     const root = { ...ownLogin(stored.login, known.own, readRoot(at)), dueAtMs };
     writeRoot(at, root, wakeOf(root));
   });
   directories.drop(mount);
-  return { warnings: [...warningsOfSettings(settingsOf(wanted, login)), ...stored.warnings] };
+  return [...warningsOfSettings(settingsOf(wanted, login)), ...stored.warnings];
 }
 
 /** How many temporary accounts are looked up at a new address, because some may have been removed by hand. */

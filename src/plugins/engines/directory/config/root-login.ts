@@ -11,7 +11,7 @@ import {
   CONFIG_KEY,
   type DirectoryAccess,
   defaultPasswordPolicy,
-  readConfig,
+  directoryConfig,
   readRoot,
   requireAccess,
   rootPlanOf,
@@ -30,7 +30,7 @@ export function directoryRootRotation(parts: Parts) {
     roots,
     requested: (at) => rootLogin(parts, at, requireAccess(at)),
     async due(at) {
-      const config = readConfig(at);
+      const config = directoryConfig.read(at);
       const root = readRoot(at);
       return config && root && (await rootLogin(parts, at, { config, root }));
     },
