@@ -60,6 +60,12 @@ export function valuesOf({ declared, get, fields }: SettingKind, response: Paylo
   return Object.fromEntries(values.filter(([, value]) => value !== undefined));
 }
 
+/** The declared defaults beside these values. The default of any other field is its empty value. */
+export function defaultsOf({ declared }: SettingKind, values: Payload, current: Payload): Payload {
+  const { defaults = {} } = declared;
+  return typeof defaults === 'function' ? defaults(values, current) : defaults;
+}
+
 /** The fields of the request that writes these values, in place of the current ones. */
 export function requestOf(
   { declared, fields }: SettingKind,

@@ -43,6 +43,13 @@ export interface Setting {
   readonly isOfKeys?: true;
   /** Returns the fields that make a write remove what `values` lacks, if it would otherwise merge them with `current`. */
   resets?(values: Payload, current: Payload): Payload;
+  /**
+   * The values of the fields that a first write leaves out, unless they are empty. A function gets the fields that are
+   * set, with those of the path. For a value that the vault generates or looks up, it returns the `current` one.
+   */
+  readonly defaults?: Payload | ((values: Payload, current: Payload) => Payload);
+  /** The names of those that exist without a write. */
+  readonly builtIn?: readonly string[];
   /** Fields that the vault changes by itself, or that steer only one write. Histories and files leave them out. */
   readonly transient?: readonly string[];
   /** The fields that name other settings, each with the operation that writes those. */
