@@ -9,6 +9,7 @@ import { unclearFolders } from './plain-comments.ts';
 import { compileDescriptors, DESCRIPTORS } from './protocol/descriptors.ts';
 import { staleFiles } from './protocol/stale-files.ts';
 import { wrongFigures } from './readme-figures.ts';
+import { unmarkedWrites } from './unmarked-writes.ts';
 
 const problems: string[] = [];
 
@@ -150,6 +151,7 @@ function protocolInStep(): void {
 
 errorDocsInStep();
 protocolInStep();
+problems.push(...unmarkedWrites(allPlugins()));
 oneTitleAPage();
 problems.push(...deadLinks(pages));
 problems.push(...unlistedPages(pages));

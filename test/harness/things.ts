@@ -220,6 +220,7 @@ export function moreFor(owner: Owner): readonly Thing[] {
     ['kv.rollback', { version: 1 }],
     ['kv.allowLink', { to: [`linking-${owner}`] }],
     ['kv.withdrawLink', { to: [`linking-${owner}`] }],
+    ['kv.putLinkPermissions', { permissions: [{ to: `linking-${owner}` }] }],
     ['kv.move', to('secret')],
     ['kv.copy', to('secret')],
     ['kv.promote', { from: `secret/source-of-${owner}` }],

@@ -22,6 +22,8 @@ const ACTIONS: Readonly<Record<string, string>> = {
   'kv.promote': 'Promoted',
   'kv.allowLink': 'Link allowed',
   'kv.withdrawLink': 'Link withdrawn',
+  'kv.putLinkPermissions': 'Link permissions replaced',
+  'kv.deleteLinkPermissions': 'All links withdrawn',
   'kv.getLinks': 'Links viewed',
   'kv.import': 'Imported',
   'kv.getRotation': 'Rotation viewed',

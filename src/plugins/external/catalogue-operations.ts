@@ -85,7 +85,7 @@ export function catalogueOperations(external: ExternalPlugins): readonly Operati
           download: { is: false, why: ONLY_FILES },
         },
       },
-      setting: { listedBy: 'namespace.listPlugins' },
+      setting: { listedBy: 'namespace.listPlugins', alsoNamedBy: ['version'] },
       request: registration,
       consent: (_, { args, name, command, sha256 }) => ({
         effects: ['plug-in'],

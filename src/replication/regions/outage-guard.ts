@@ -37,6 +37,7 @@ interface GuardedNode {
 
 /** These may end an outage or its risk, so they always try to reach the leader. */
 const REPAIRS = /^(cluster|seal|recovery|consistency|damage)\./;
+const SETS_RULE = /^consistency\.(set|put)/;
 const APPLY_MS = 1_000;
 
 /**
@@ -102,7 +103,7 @@ export class OutageGuard {
     const { participation, store } = this.#node;
     const { revision } = payload;
     if (typeof revision !== 'number') return;
-    if (this.hasRule || operation === 'consistency.set') {
+    if (this.hasRule || SETS_RULE.test(operation)) {
       // Acknowledging a write that has not arrived would stop all local reads, possibly for a whole outage.
       const mustApply = this.#allowsOutages && !REPAIRS.test(operation);
       while (!(await this.#applies(revision, signal)) && mustApply)

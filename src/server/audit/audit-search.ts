@@ -8,7 +8,7 @@ const SEARCH_MS_MAX = 2_000;
 const FOUND_MAX = 500;
 
 /** Parts of the HTTP API's paths between a mount and the name of a secret. */
-const BETWEEN = /^(?:data|metadata|delete|undelete|destroy|subkeys|links)\//;
+const BETWEEN = /^(?:data|metadata|delete|undelete|destroy|subkeys|links|link-permissions)\//;
 
 /** How a request must have touched a secret to be found with `only`. */
 const ACCESSES: Readonly<Record<string, readonly string[]>> = {

@@ -5,7 +5,11 @@ import { namespacesWithin } from '../namespaces/namespaces-within.ts';
 import { asDuty } from '../plugin/hooks/duty-context.ts';
 import { pageFields, pageOf, revision, warnings } from '../plugin/messages/common-fields.ts';
 import { message } from '../plugin/messages/message.ts';
-import type { ProcedureContext, ReadContext } from '../plugin/operations/contexts.ts';
+import {
+  type ProcedureContext,
+  type ReadContext,
+  type WriteContext,
+} from '../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { type DeletedItem, itemArea, itemPath } from '../records/deleted-item.ts';
@@ -30,7 +34,7 @@ import {
 import { beginPurge, finishPurge, itemDue, purgeEffect } from './purge.ts';
 import { undeleteMount, undeleteNamespace } from './undelete.ts';
 import { undeleteKeys } from './undelete-keys.ts';
-import { WAITING_MS_MAX, waitingSetting } from './waiting-time.ts';
+import { WAITING_MS_DEFAULT, WAITING_MS_MAX, waitingSetting } from './waiting-time.ts';
 
 const PURGED_AT_ONCE_MAX = 200;
 const WRITE_MS = 30_000;
@@ -302,15 +306,11 @@ function config(deps: DeletedDeps): readonly Operation[] {
       response: { revision, waitingTimeMs, warnings },
       run: {
         kind: 'write',
-        handle({ storage, earlierReleases }, { waitingTimeMs: waitingMs }) {
+        handle(c, { waitingTimeMs: waitingMs }) {
           if (waitingMs === undefined)
             throw invalidRequest('Invalid request: the waiting time is missing');
-          if (!allows(earlierReleases.allowedFormat, 'deletedItems'))
-            throw invalidRequest(
-              'Cannot set the waiting time: earlier releases do not know deleted items. Run "strongroom operator finish-upgrade" first',
-            );
-          waitingSetting.put(storage, { waitingMs });
-          const effective = { waitingTimeMs: deps.deletedItems.waitingMs(storage) };
+          setWaitingTime(c, waitingMs);
+          const effective = { waitingTimeMs: deps.deletedItems.waitingMs(c.storage) };
           if (effective.waitingTimeMs === waitingMs) return effective;
           return {
             ...effective,
@@ -319,7 +319,33 @@ function config(deps: DeletedDeps): readonly Operation[] {
         },
       },
     }),
+    defineOperation({
+      name: 'deleted.resetConfig',
+      summary: 'Lets later deletions wait for seven days, as in a new cluster',
+      pathTemplate,
+      capability: 'delete',
+      needsSudo: () => true,
+      rootNamespaceOnly: true,
+      request: {},
+      response: { revision },
+      run: {
+        kind: 'write',
+        handle(c) {
+          c.secrets.requireRequest('deleted.putConfig', { waitingTimeMs: WAITING_MS_DEFAULT });
+          setWaitingTime(c, WAITING_MS_DEFAULT);
+          return {};
+        },
+      },
+    }),
   ];
+}
+
+function setWaitingTime({ storage, earlierReleases }: WriteContext, waitingMs: number): void {
+  if (!allows(earlierReleases.allowedFormat, 'deletedItems'))
+    throw invalidRequest(
+      'Cannot set the waiting time: earlier releases do not know deleted items. Run "strongroom operator finish-upgrade" first',
+    );
+  waitingSetting.put(storage, { waitingMs });
 }
 
 function described({ deletedItems }: DeletedDeps, namespace: NamespaceRef, item: DeletedItem) {

@@ -5,6 +5,7 @@ import { tidyLeftMount } from '../leases/tidy-left-mount.ts';
 import { requireFreePath } from '../mounts/add-mount.ts';
 import { mountsOf } from '../mounts/mount-at.ts';
 import { kindOfPath, mountPath, namedMount } from '../mounts/mount-path.ts';
+import { restoreQuotas } from '../mounts/moved-quotas.ts';
 import { refuseNameOfNamespace } from '../mounts/name-of-namespace.ts';
 import { pluginOfMount, REMOVAL } from '../mounts/unmount.ts';
 import { eraseCredentials } from '../namespaces/namespace-deletion.ts';
@@ -63,6 +64,7 @@ export async function undeleteMount(
     storage.delete(systemArea(namespace, systemKind.leftMount), [item.id]);
     storage.delete(mount.area(mountedKind.removal), REMOVAL);
     if (item.rule !== undefined) restoreRule(storage, item.id, item.rule);
+    if (item.quotas) restoreQuotas(storage, item.quotas, c.namespace.path, path);
     putItem(storage, namespace, { ...item, phase: 'returning' }, AT_ONCE_MS);
     deps.recordsReturn?.(storage, namespace);
   };
@@ -85,6 +87,7 @@ export async function undeleteNamespace(
     requireWaiting(storage, c.namespace.uuid, item);
     const full = fullPath(c.namespace, path);
     await orAdviseName(() => addNamespace(storage, full, record, deps.namespacesBelowMax));
+    if (item.quotas) restoreQuotas(storage, item.quotas, full.join('/'), '');
     // A login that was under way may have stored its token after the deletion.
     eraseCredentials(storage, fromHex(item.id));
     renewDefaultPoliciesAgain(storage);

@@ -5,7 +5,7 @@ import type { Plugin } from '../plugin/plugin.ts';
 import { removedKeys } from '../plugin/settings/setting-kinds.ts';
 import { addMount } from './add-mount.ts';
 import * as messages from './mount-messages.ts';
-import { describedMounts, type Mountable, policyPaths } from './mount-path.ts';
+import { describedMounts, type Mountable, namedMount, policyPaths } from './mount-path.ts';
 import { refuseNameOfNamespace } from './name-of-namespace.ts';
 import { withChecksum } from './plugin-catalogue.ts';
 import { remountOperations } from './remount.ts';
@@ -84,6 +84,13 @@ function mountOperation(
     setting: {
       listedBy: kind === 'auth' ? 'namespace.listAuth' : 'namespace.listMounts',
       updatedBy: kind === 'auth' ? 'namespace.tuneAuth' : 'namespace.tuneMount',
+      // An auth method is also tuned at sys/mounts/auth/NAME/tune.
+      alsoChangedBy: ['namespace.tuneMount'],
+      concerns: (operation, { path }) =>
+        operation !== 'namespace.tuneMount' || namedMount('secrets', String(path)).kind === kind,
+      targetOf: (_, { path }) => ({
+        path: kind === 'auth' ? namedMount('secrets', String(path)).path : path,
+      }),
       refersTo: { allowedManagedKeys: 'hsm.putKey' },
       resets({ options }, current) {
         if (!isPayload(options)) return {};

@@ -1,13 +1,23 @@
+import { invalidRequest } from '../../lib/index.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import {
+  defaultLeaseQuotas,
   type LeaseQuota,
+  putQuotas,
   QUOTA_PATH,
+  QUOTAS_MAX,
   type QuotaRecord,
   type QuotaScope,
   quotaArea,
+  type RemovedQuotas,
+  readQuotas,
 } from '../records/quota-record.ts';
 import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
+import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
+
+/** Leaves space for a number in the name of a quota. */
+const STEM_CHARACTERS_MAX = 56;
 
 /** Updates the quotas of a mount that moves, and of paths below it. */
 export function moveQuotas(
@@ -16,35 +26,105 @@ export function moveQuotas(
   from: string,
   to: string,
 ): void {
-  const bytes = storage.get(quotaArea, QUOTA_PATH);
-  if (bytes === undefined) return;
-  const record = decodeRecord<QuotaRecord>(bytes);
-  const [before, after] = [from, to].map((path) =>
-    namespace.path === '' ? `${path}/` : `${namespace.path}/${path}/`,
-  ) as [string, string];
-  const move = <Quota extends QuotaScope>(quota: Quota): Quota =>
-    quota.namespace === namespace.path && quota.path.startsWith(before)
-      ? { ...quota, path: after + quota.path.slice(before.length) }
-      : quota;
-  const moveOfLeases = (quota: LeaseQuota): LeaseQuota => {
-    const moved = move(quota);
-    if (moved === quota || quota.mount === undefined) return moved;
-    return { ...moved, mount: { ...quota.mount, path: after } };
-  };
-  const { rates, leases } = record;
-  const next: QuotaRecord = {
+  const record = readQuotas(storage);
+  const own = quotasAt(record, namespace.path, from);
+  if (own === undefined) return;
+  const moved = relocated(own, namespace.path, to);
+  putQuotas(storage, {
     ...record,
-    rates: mapped(rates, move),
-    ...(leases === undefined ? {} : { leases: mapped(leases, moveOfLeases) }),
-  };
-  const encoded = encodeRecord(next);
-  if (Buffer.compare(encoded, encodeRecord(record)) !== 0)
-    storage.put(quotaArea, QUOTA_PATH, encoded);
+    rates: { ...record.rates, ...byName(moved.rates) },
+    ...(record.leases && { leases: { ...record.leases, ...byName(moved.leases) } }),
+  });
 }
 
-function mapped<Quota>(
-  quotas: Readonly<Record<string, Quota>>,
-  change: (quota: Quota) => Quota,
-): Readonly<Record<string, Quota>> {
-  return Object.fromEntries(Object.entries(quotas).map(([name, quota]) => [name, change(quota)]));
+/** Removes the quotas of a mount, or with "" of a namespace, so that the next one at its path doesn't inherit them. */
+export function removeQuotas(
+  storage: StorageTransaction,
+  namespace: string,
+  mount: string,
+): RemovedQuotas | undefined {
+  const record = unlessDamaged(() => readQuotas(storage));
+  if (record === DAMAGED) return undefined;
+  const own = quotasAt(record, namespace, mount);
+  if (own === undefined) return undefined;
+  putQuotas(storage, {
+    ...record,
+    rates: without(record.rates, own.rates),
+    ...(record.leases && { leases: without(record.leases, own.leases) }),
+  });
+  return own;
+}
+
+/** Gives an undeleted mount or namespace its quotas again. @throws StrongroomError if there would be too many. */
+export function restoreQuotas(
+  storage: StorageTransaction,
+  removed: RemovedQuotas,
+  namespace: string,
+  mount: string,
+): void {
+  const record = readQuotas(storage);
+  const { rates, leases } = relocated(removed, namespace, mount);
+  putQuotas(storage, {
+    ...record,
+    rates: withAdded(record.rates, rates),
+    ...(leases.length > 0 && { leases: withAdded(record.leases ?? defaultLeaseQuotas, leases) }),
+  });
+}
+
+type ByName<Quota> = Readonly<Record<string, Quota>>;
+
+function quotasAt(
+  record: QuotaRecord,
+  namespace: string,
+  mount: string,
+): RemovedQuotas | undefined {
+  const prefix = prefixOf(namespace, mount);
+  const isOwn = (quota: QuotaScope) =>
+    quota.namespace === namespace && quota.path.startsWith(prefix);
+  const rates = Object.values(record.rates).filter(isOwn);
+  const leases = Object.values(record.leases ?? {}).filter(isOwn);
+  return rates.length + leases.length === 0 ? undefined : { prefix, rates, leases };
+}
+
+function relocated({ prefix, rates, leases }: RemovedQuotas, namespace: string, mount: string) {
+  const moved = <Thing extends { readonly path: string }>(thing: Thing): Thing => ({
+    ...thing,
+    path: prefixOf(namespace, mount) + thing.path.slice(prefix.length),
+  });
+  return {
+    rates: rates.map((quota) => ({ ...moved(quota), namespace })),
+    leases: leases.map((quota) => ({
+      ...moved(quota),
+      namespace,
+      ...(quota.mount && { mount: moved(quota.mount) }),
+    })),
+  };
+}
+
+function prefixOf(namespace: string, mount: string): string {
+  return `${[namespace, mount].filter((part) => part !== '').join('/')}/`;
+}
+
+function byName<Quota extends QuotaScope>(quotas: readonly Quota[]): ByName<Quota> {
+  return Object.fromEntries(quotas.map((quota) => [quota.name, quota]));
+}
+
+function without<Quota extends QuotaScope>(all: ByName<Quota>, removed: readonly Quota[]) {
+  return byName(Object.values(all).filter((quota) => !removed.includes(quota)));
+}
+
+/** A quota whose name has been taken meanwhile gets a number, so that neither limit is lost. */
+function withAdded<Quota extends QuotaScope>(present: ByName<Quota>, added: readonly Quota[]) {
+  const all = new Map(Object.entries(present));
+  for (const quota of added) {
+    let { name } = quota;
+    for (let number = 2; all.has(name); number++)
+      name = `${quota.name.slice(0, STEM_CHARACTERS_MAX)}-${number}`;
+    all.set(name, { ...quota, name });
+  }
+  if (all.size > QUOTAS_MAX)
+    throw invalidRequest(
+      `Cannot undelete its quotas: there would be over ${QUOTAS_MAX}. Delete some first`,
+    );
+  return Object.fromEntries(all);
 }

@@ -15,6 +15,7 @@ import { unlessUnreadable } from '../storage/unreadable.ts';
 import { dropConversion } from './convert-mount.ts';
 import { putLeftMount } from './left-mounts.ts';
 import { kindOfPath, type Mountable, mountPath, readMount } from './mount-path.ts';
+import { removeQuotas } from './moved-quotas.ts';
 
 /** Revokes what engines have issued before they are removed. Failed revocations are retried later. */
 export interface IssuedByMounts {
@@ -100,13 +101,14 @@ async function forgetGroups(
 /** Frees a mount's path, and lets its data wait or erases it. @returns whether any leases remain. */
 async function remove(
   storage: StorageTransaction,
-  { namespace: { uuid: namespace }, nowMs }: ProcedureContext,
+  { namespace: { uuid: namespace, path: namespacePath }, nowMs }: ProcedureContext,
   { kind, path: name, plugins, leases, deletedItems }: Unmounting,
 ): Promise<boolean> {
   const record = readMount(storage, namespace, kind, name);
   const path = mountPath(kind, name);
   const removed = { namespace, path, record, nowMs };
   const rule = moveRule(storage, record.uuid, undefined);
+  const quotas = removeQuotas(storage, namespacePath, path);
   storage.delete(systemArea(namespace, systemKind.mount), pathSegments(path, 'path'));
   if (kind === 'auth') leaveTokens(storage, namespace, path, record);
   if (deletedItems.waitingMs(storage) === 0)
@@ -124,6 +126,7 @@ async function remove(
     hasKeys,
     mount: record,
     rule,
+    quotas,
   });
   return await leaveLeases(storage, removed);
 }

@@ -2,6 +2,7 @@ import { fromHex, hasCode, hex, invalidRequest, StrongroomError } from '../../li
 import { quotedNames } from '../consents/words.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import { changeResponse } from '../mounts/mount-messages.ts';
+import { removeQuotas } from '../mounts/moved-quotas.ts';
 import {
   type EndOfNamespace,
   type IssuedByMounts,
@@ -390,6 +391,7 @@ async function mark(
   );
   // The next tenant with this name must not be redirected to where parts of this one have moved.
   for await (const { path } of storage.walk(forwardings, full)) storage.delete(forwardings, path);
+  const quotas = removeQuotas(storage, full.join('/'), '');
   const { deletedItems } = issued;
   if (hasKey && found.deleting !== true && deletedItems.waitingMs(storage) > 0) {
     eraseCredentials(storage, fromHex(found.uuid));
@@ -402,6 +404,7 @@ async function mark(
       ...deletion,
       type: 'namespace',
       namespace: found,
+      quotas,
     });
     return undefined;
   }

@@ -1,10 +1,15 @@
 import type { Operation } from '../plugin/operations/define-operation.ts';
 import { allTogether } from '../plugin/records/record-store.ts';
 import { NamedRecords } from '../plugin/settings/named-records.ts';
-import { defaultLeaseQuotas, type LeaseQuota } from '../records/quota-record.ts';
+import {
+  defaultLeaseQuotas,
+  type LeaseQuota,
+  putQuotas,
+  readQuotas,
+} from '../records/quota-record.ts';
 import * as messages from './quota-messages.ts';
 import { resolveQuotaPath } from './quota-path.ts';
-import { putQuotas, readQuotas, refused, requireFew, requireRoles } from './stored-quotas.ts';
+import { refused, requireFew, requireRoles } from './stored-quotas.ts';
 
 const leaseQuotas = new NamedRecords<LeaseQuota, 'namespace'>({
   type: 'cluster',

@@ -3,12 +3,18 @@ import type { MessageOf } from '../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import { allTogether } from '../plugin/records/record-store.ts';
 import { NamedRecords } from '../plugin/settings/named-records.ts';
-import { type Grouping, groupings, type RateQuota } from '../records/quota-record.ts';
+import {
+  type Grouping,
+  groupings,
+  putQuotas,
+  type RateQuota,
+  readQuotas,
+} from '../records/quota-record.ts';
 import type { StorageView } from '../storage/storage.ts';
 import { leaseQuotaOperations } from './lease-quota-operations.ts';
 import * as messages from './quota-messages.ts';
 import { resolveQuotaPath } from './quota-path.ts';
-import { putQuotas, readQuotas, refused, requireFew, requireRoles } from './stored-quotas.ts';
+import { refused, requireFew, requireRoles } from './stored-quotas.ts';
 
 const INTERVAL_MS = 1_000;
 

@@ -5,18 +5,10 @@ import {
   QUOTAS_MAX,
   type QuotaRecord,
   quotaArea,
+  readQuotas,
 } from '../records/quota-record.ts';
 import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
-
-export function readQuotas(storage: Pick<StorageView, 'get'>): QuotaRecord {
-  const bytes = storage.get(quotaArea, QUOTA_PATH);
-  return bytes === undefined ? noQuotas : decodeRecord<QuotaRecord>(bytes);
-}
-
-export function putQuotas(storage: StorageTransaction, record: QuotaRecord): void {
-  storage.put(quotaArea, QUOTA_PATH, encodeRecord(record));
-}
 
 /** Whether a quota limits the number of leases and tokens. Those that have ended count until they are deleted. */
 export function areLeasesBounded(storage: StorageView): boolean {

@@ -4,6 +4,7 @@ import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { Listing, StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { MountRecord } from './mount-record.ts';
 import type { NamespaceRecord } from './namespace-record.ts';
+import { type RemovedQuotas } from './quota-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from './record-areas.ts';
 
 const PAGE = 1_000;
@@ -22,11 +23,13 @@ export type Deletion = {
   | {
       readonly type: 'mount';
       readonly mount: MountRecord;
+      readonly quotas?: RemovedQuotas | undefined;
       readonly rule?: ConsistencyRecord['mounts'][string] | undefined;
     }
   | {
       readonly type: 'namespace';
       readonly namespace: NamespaceRecord;
+      readonly quotas?: RemovedQuotas | undefined;
       /** The custodians have consented to the deletion, which covers the purge after the waiting time. */
       readonly isConsented: boolean;
     }

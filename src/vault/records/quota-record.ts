@@ -1,3 +1,6 @@
+import { invalidRequest, StrongroomError } from '../../lib/index.ts';
+import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
+import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { ROOT_NAMESPACE, systemArea, systemKind } from './record-areas.ts';
 
 /** How requests are counted: by address, all together, or by identity. */
@@ -35,6 +38,14 @@ export interface LeaseQuota extends QuotaScope {
   readonly max: number;
   /** For an engine's mount: its id, and the part of `path` that names it. */
   readonly mount?: { readonly uuid: string; readonly path: string };
+}
+
+/** The quotas of a deleted mount or namespace, which wait with it. */
+export interface RemovedQuotas {
+  /** What their paths begin with, such as "team/kv/". */
+  readonly prefix: string;
+  readonly rates: readonly RateQuota[];
+  readonly leases: readonly LeaseQuota[];
 }
 
 export interface QuotaSettings {
@@ -85,3 +96,12 @@ export const noQuotas: QuotaRecord = {
 export const QUOTAS_MAX = 1_000;
 export const quotaArea = systemArea(ROOT_NAMESPACE, systemKind.single);
 export const QUOTA_PATH = ['quotas'] as const;
+
+export function readQuotas(storage: Pick<StorageView, 'get'>): QuotaRecord {
+  const bytes = storage.get(quotaArea, QUOTA_PATH);
+  return bytes === undefined ? noQuotas : decodeRecord<QuotaRecord>(bytes);
+}
+
+export function putQuotas(storage: StorageTransaction, record: QuotaRecord): void {
+  storage.put(quotaArea, QUOTA_PATH, encodeRecord(record));
+}

@@ -56,7 +56,9 @@ export class SettingWrite {
 
   constructor(deps: RequestDeps, kinds: readonly SettingKind[], request: AllowedRequest) {
     this.#deps = deps;
-    this.#kinds = kinds;
+    this.#kinds = kinds.filter(
+      ({ declared }) => declared.concerns?.(request.operation.name, request.payload) !== false,
+    );
     this.#request = request;
   }
 
@@ -64,7 +66,7 @@ export class SettingWrite {
   async admit(c: ReadContext): Promise<void> {
     const { payload } = this.#request;
     for (const kind of this.#kinds.filter((one) => this.#hasCas(one))) {
-      const setting = settingOf(c, kind, payload);
+      const setting = await settingOf(c, kind, payload);
       this.#requireVersion(c, setting, setting && (await readValues(c, setting)));
     }
   }
@@ -93,7 +95,7 @@ export class SettingWrite {
     const isChanged = !isDeepStrictEqual(before?.values, values);
     const isStored = isChanged || !isDeepStrictEqual(before?.stored, after.stored);
     const credentials =
-      isStored && values && !this.#hasChanged ? this.#credentialsBeside(values) : [];
+      isStored && values && !this.#hasChanged ? this.#credentialsBeside(setting.kind, values) : [];
     if (!isChanged && credentials.length === 0) return;
     // Another request may have changed the setting since the procedure was admitted.
     if (
@@ -124,12 +126,12 @@ export class SettingWrite {
   }
 
   /** The secret fields of the request that no read returns. */
-  #credentialsBeside(values: Payload): readonly string[] {
+  #credentialsBeside({ fields }: SettingKind, values: Payload): readonly string[] {
     const { operation, payload } = this.#request;
     return Object.entries(operation.request)
       .filter(([name, { sensitive }]) => sensitive && !(name in values) && !isEmpty(payload[name]))
       .map(([name]) => name)
-      .filter((name) => !operation.pathTemplate.includes(`{${name}}`));
+      .filter((name) => (operation.request[name]?.olderNameFor ?? name) in fields);
   }
 
   #stateOf(c: ReadContext, kind: SettingKind, response?: Payload): Promise<State | undefined> {
@@ -163,10 +165,10 @@ export class SettingWrite {
 /** A damaged or misnamed setting has no state, so that the handler alone decides whether it can be repaired. */
 async function stateIfReadable(
   c: ReadContext,
-  find: () => SettingRef | undefined,
+  find: () => SettingRef | Promise<SettingRef | undefined>,
 ): Promise<State | undefined> {
   try {
-    const setting = find();
+    const setting = await find();
     if (setting === undefined) return undefined;
     const values = await readValues(c, setting);
     return { setting, values, stored: setting.kind.declared.stored?.(c, setting.target) };

@@ -13,6 +13,7 @@ const goOn = [
   'kv.runRotation',
   'kv.takeBackRotation',
   'kv.undelete',
+  'kv.deleteLinkPermissions',
   'kv.withdrawLink',
   'namespace.delete',
   'namespace.disableAuth',

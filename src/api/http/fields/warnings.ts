@@ -22,6 +22,7 @@ const ADVISING: ReadonlySet<string> = new Set([
   'database.rotateRole',
   'acme.putCert',
   'cert.putRole',
+  'identity.putGroup',
   'ldap.configure',
   'policy.put',
 ]);

@@ -4,6 +4,7 @@ import { readerOfRequests } from '../fields/declared-request.ts';
 import { responseFormatters } from '../fields/declared-response.ts';
 import type { Route } from '../route.ts';
 import { activityRoutes } from './activity.ts';
+import { agentDefinitionRoutes } from './agent-definitions.ts';
 import { brokerServiceRoutes } from './broker-services.ts';
 import { haRoutes } from './cluster.ts';
 import { controlGroupRoutes } from './control-groups.ts';
@@ -45,6 +46,7 @@ export function allRoutes(
     ...controlGroupRoutes,
     ...syncRoutes,
     ...brokerServiceRoutes(operations),
+    ...agentDefinitionRoutes(operations),
     ...identityRoutes,
     ...providerRoutes(format),
     ...activityRoutes,

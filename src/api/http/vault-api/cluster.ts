@@ -63,6 +63,7 @@ export const clusterRoutes: readonly Route[] = [
       cleanupDeadServers: fields.flag('cleanup_dead_servers'),
       maxTrailingLogs: fields.count('max_trailing_logs'),
       minQuorum: fields.count('min_quorum'),
+      cas: fields.count('cas'),
       ...Object.fromEntries(durations),
     });
     return {
@@ -144,7 +145,10 @@ export const clusterRoutes: readonly Route[] = [
       const wanted =
         fields.duration('interval') ??
         (isOff ? 0 : numberOf((await c.invoke('seal.getRotationSchedule')).intervalMs));
-      await c.invoke('seal.putRotationSchedule', { intervalMs: isOff ? 0 : wanted });
+      await c.invoke('seal.putRotationSchedule', {
+        intervalMs: isOff ? 0 : wanted,
+        cas: fields.count('cas'),
+      });
       // `max_operations` is ignored, because keys with random 192-bit nonces have no practical limit of uses.
       return (fields.count('max_operations') ?? 0) === 0
         ? undefined

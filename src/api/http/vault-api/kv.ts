@@ -7,6 +7,7 @@ import { encodeJson, type Json, type JsonOf, JsonText, jsonMembers } from '../fi
 import { timeText } from '../fields/vault-time.ts';
 import { allSorted, pageIn } from '../pages.ts';
 import { aliasRoute, type Reply, type Route, type RouteCall, route } from '../route.ts';
+import { linkedFieldRoutes } from './linked-fields.ts';
 
 const DATA = '{mount}/data/{path}';
 const METADATA = '{mount}/metadata/{path}';
@@ -63,13 +64,20 @@ const routes: readonly Route[] = [
       c.fields,
       isNever ? SWITCHED_OFF_MS : c.fields.duration('delete_version_after'),
     );
-    await c.invoke('kv.putConfig', { mount: c.path['mount'], ...settings });
+    await c.invoke('kv.putConfig', {
+      mount: c.path['mount'],
+      ...settings,
+      cas: c.fields.count('cas'),
+    });
     return undefined;
   }),
 ];
 
 /** Versioned secrets: the paths that Vault has for KV version 2. */
-export const kvRoutes = routes.map((candidate) => ({ ...candidate, type: 'kv' }));
+export const kvRoutes = [...routes, ...linkedFieldRoutes].map((candidate) => ({
+  ...candidate,
+  type: 'kv',
+}));
 
 function secretOf(c: RouteCall) {
   return { mount: c.path['mount'], path: c.path['path'] ?? '' };

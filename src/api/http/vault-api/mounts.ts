@@ -139,12 +139,14 @@ async function enable(c: RouteCall, kind: MountKind): Promise<Reply | undefined>
   const type = requestedType(c.fields);
   if (type === '') throw invalidRequest('backend type must be specified as a string');
   const wanted = newMount(c.fields, type);
-  const made = await c.invoke(kind.enable, { path, ...wanted }).catch((error: unknown) => {
-    if (!hasCode(error, 'mount.unknown-type')) throw error;
-    const known = error.message.replace(/^.*known are: /, '');
-    const text = `plugin not found in the catalog: ${type}; there are ${known}`;
-    throw new StrongroomError('mount.unknown-type', text);
-  });
+  const made = await c
+    .invoke(kind.enable, { path, ...wanted, cas: c.fields.count('cas') })
+    .catch((error: unknown) => {
+      if (!hasCode(error, 'mount.unknown-type')) throw error;
+      const known = error.message.replace(/^.*known are: /, '');
+      const text = `plugin not found in the catalog: ${type}; there are ${known}`;
+      throw new StrongroomError('mount.unknown-type', text);
+    });
   if (!wanted.sealWrap || made.sealWrap === true)
     return withTtlWarnings(
       c.fields.inside('config'),
@@ -193,7 +195,7 @@ async function tune(c: RouteCall, kind: MountKind): Promise<Reply | undefined> {
 /** As in Vault, the path may continue below the mount: Terraform names `auth/gcp/config` to change a description. */
 async function tuneAbove(c: RouteCall, kind: MountKind, path: string): Promise<void> {
   try {
-    await c.invoke(kind.tune, { path, ...settings(c.fields) });
+    await c.invoke(kind.tune, { path, ...settings(c.fields), cas: c.fields.count('cas') });
   } catch (error) {
     const above = path.slice(0, Math.max(0, path.lastIndexOf('/')));
     const isLast = above === '' || above === 'auth';

@@ -9,7 +9,11 @@ const ONE = 'sys/namespaces/{path}';
 export const namespaceRoutes = (format: ResponseFormatter): readonly Route[] => [
   route('write', ONE, async (c) => {
     const customMetadata = c.fields.changedMap('custom_metadata');
-    const request = { path: pathOf(c), customMetadata: customMetadata ?? {} };
+    const request = {
+      path: pathOf(c),
+      customMetadata: customMetadata ?? {},
+      cas: c.fields.count('cas'),
+    };
     const made = await c.invoke('namespace.create', request).catch(async (error: unknown) => {
       if (hasCode(error, 'namespace.exists')) return await renoted(c, customMetadata, error);
       throw error;
@@ -24,7 +28,13 @@ export const namespaceRoutes = (format: ResponseFormatter): readonly Route[] => 
       .map(([name]) => name);
     const customMetadata = c.fields.map('custom_metadata', remove) ?? {};
     const removeAll = c.fields.isEmptied('custom_metadata');
-    const request = { path: pathOf(c), customMetadata, remove, ...(removeAll && { removeAll }) };
+    const request = {
+      path: pathOf(c),
+      customMetadata,
+      remove,
+      ...(removeAll && { removeAll }),
+      cas: c.fields.count('cas'),
+    };
     return { data: format('namespace.patch', await c.invoke('namespace.patch', request)) };
   }),
   route('delete', ONE, async (c) => {
@@ -56,7 +66,12 @@ async function renoted(
     ([name, text]) => previous[name] !== text,
   );
   if (remove.length === 0 && !isNew) return found;
-  return await c.invoke('namespace.patch', { path, customMetadata: customMetadata ?? {}, remove });
+  return await c.invoke('namespace.patch', {
+    path,
+    customMetadata: customMetadata ?? {},
+    remove,
+    cas: c.fields.count('cas'),
+  });
 }
 
 function pathOf({ path }: RouteCall): string {

@@ -104,8 +104,6 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       'promote',
       'undoPromotion',
       'import',
-      'allowLink',
-      'withdrawLink',
       'runRotation',
       'takeBackRotation',
     ],

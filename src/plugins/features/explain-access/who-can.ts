@@ -23,7 +23,7 @@ import { linkingPaths } from './linking-paths.ts';
 
 /** Paths below a mount with versioned secrets that aren't names of secrets. */
 const NOT_A_SECRET =
-  /^(?:data|metadata|delete|undelete|destroy|config|subkeys|move|copy|links)(?:\/|$)/;
+  /^(?:data|metadata|delete|undelete|destroy|config|subkeys|move|copy|links|link-permissions)(?:\/|$)/;
 
 const holder = message('WhoCanHolder', {
   kind: { type: 'string', about: 'policy, entity, group, role or token' },

@@ -82,6 +82,12 @@ export const agent = message('AgentResponse', {
     type: { list: 'string' },
     about: 'Policies that limit what the AI agent may do, with the default ones',
   },
+  ownCeilingPolicies: {
+    type: { list: 'string' },
+    httpName: [],
+    since: '0.4.0',
+    about: 'The ceiling policies as they were written',
+  },
   noDefaultCeilingPolicy: { type: 'bool', about: 'Whether the default ones are left out' },
   optionalAuthorizationDetails: {
     type: 'bool',

@@ -41,7 +41,12 @@ export function aiAgentOperations(): readonly Operation[] {
           const found = find(c, request);
           if (found === undefined) throw notFound();
           const { agent, id } = found;
-          return { ...agent, entityId: id, ceilingPolicies: ceilingOf(agent) };
+          return {
+            ...agent,
+            entityId: id,
+            ceilingPolicies: ceilingOf(agent),
+            ownCeilingPolicies: agent.ceilingPolicies,
+          };
         },
       },
     }),
@@ -110,6 +115,7 @@ function putOperations(): readonly Operation[] {
         readBy: 'registry.getAgent',
         deletedBy: 'registry.deleteAgent',
         alsoChangedBy: ['registry.register', 'registry.putAgentById'],
+        writtenAs: ({ ownCeilingPolicies }) => ({ ceilingPolicies: ownCeilingPolicies }),
         refersTo: { entityId: 'identity.putEntityByName' },
         targetOf(c, { id, displayName }) {
           const found = find(c, { id: text(id), displayName: text(displayName).trim() });

@@ -43,8 +43,8 @@ const setting: Setting = {
   transient: ['id', 'profileName', 'issuer', 'externalId'],
   refersTo: { canonicalId: 'identity.putEntityByName', mountAccessor: 'namespace.enableAuth' },
   writtenAs: ({ entityId }) => ({ canonicalId: entityId }),
-  targetOf(_, request, response) {
-    const id = response?.['id'] ?? request['id'];
+  async targetOf(c, request: AliasChange) {
+    const id = request.id || ('name' in request && (await idOfName(c, request)));
     return id ? { id } : undefined;
   },
 };
@@ -126,6 +126,16 @@ export function aliasOperations(): readonly Operation[] {
       },
     }),
   ];
+}
+
+async function idOfName(c: ReadContext, request: AliasChange) {
+  const { mountAccessor, name: input } = ofIssuer(c, request);
+  if (mountAccessor === '' || input === '') return undefined;
+  const mount = await mountOfAccessor(c.storage, c.namespace, mountAccessor);
+  const name = aliasName(mount.type, input);
+  const holder =
+    name === '' ? undefined : entityIdOfAlias(c.storage, c.namespace.uuid, mount, name);
+  return holder && named(c, holder, mount, name)?.alias.id;
 }
 
 async function putAlias(c: WriteContext, input: AliasChange) {

@@ -39,8 +39,10 @@ const setting: Setting = {
   alsoChangedBy: ['mfa.putMethodById'],
   identifiedBy: ['name'],
   transient: ['id'],
-  targetOf(_, request, response) {
-    const id = response?.['id'] ?? request['id'];
+  async targetOf(c, request, response) {
+    const name = text(request['name']);
+    const id =
+      text(response?.['id'] ?? request['id']) || (name && (await methodOfName(c, name))?.id);
     return id ? { id } : undefined;
   },
 };

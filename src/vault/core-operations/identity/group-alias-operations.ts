@@ -24,6 +24,8 @@ import { invalid, notFound, requireRightTo } from './identity-settings.ts';
 import { mountOfAccessor } from './mount-of-accessor.ts';
 
 const PATH = 'identity/group-alias';
+const REPLACED =
+  'A group has one alias, so its previous alias was deleted, with the memberships that came from it';
 
 const setting: Setting = {
   readBy: 'identity.getGroupAlias',
@@ -34,8 +36,8 @@ const setting: Setting = {
   transient: ['id', 'customMetadata'],
   refersTo: { canonicalId: 'identity.putGroupByName', mountAccessor: 'namespace.enableAuth' },
   writtenAs: ({ groupId }) => ({ canonicalId: groupId }),
-  targetOf(_, request, response) {
-    const id = response?.['id'] ?? request['id'];
+  async targetOf(c, request: MessageOf<typeof messages.putAliasRequest>) {
+    const id = request.id || ('name' in request && (await idOfName(c, request)));
     return id ? { id } : undefined;
   },
 };
@@ -118,6 +120,14 @@ export function groupAliasOperations(): readonly Operation[] {
   ];
 }
 
+async function idOfName(c: ReadContext, request: MessageOf<typeof messages.putAliasRequest>) {
+  const name = request.name.trim();
+  if (request.mountAccessor === '' || name === '') return undefined;
+  const mount = await mountOfAccessor(c.storage, c.namespace, request.mountAccessor);
+  const holder = groupIdOfAlias(c.storage, c.namespace.uuid, mount.uuid, name);
+  return holder && readGroup(c.storage, c.namespace.uuid, holder)?.alias?.id;
+}
+
 async function putAlias(c: WriteContext, request: MessageOf<typeof messages.putAliasRequest>) {
   const { storage, nowMs, random } = c;
   const namespace = c.namespace.uuid;
@@ -159,7 +169,8 @@ async function putAlias(c: WriteContext, request: MessageOf<typeof messages.putA
   putGroupAliasIndex(storage, namespace, alias, group.id);
   const changed = { ...group, alias, changes: group.changes + 1, updatedAtMs: nowMs };
   putGroup(storage, namespace, changed, readGroup(storage, namespace, group.id));
-  return { id: alias.id, canonicalId: group.id };
+  const isReplaced = group.alias !== undefined && group.alias.id !== alias.id;
+  return { id: alias.id, canonicalId: group.id, ...(isReplaced && { warnings: [REPLACED] }) };
 }
 
 /** Returns the group for an alias: the requested one, the present one, or a new one. */

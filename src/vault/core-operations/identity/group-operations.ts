@@ -13,6 +13,8 @@ import { checkIdentityName, invalid, settingsOf } from './identity-settings.ts';
 import { namespaceId } from './namespace-id.ts';
 
 const LISTED_MEMBERS_MAX = 10_000;
+const TAKEN =
+  'A group with this name already existed, and its members were replaced. Send cas=0 to only create one';
 
 /** Operations on groups, whose members are entities and other groups. */
 export function groupOperations(): readonly Operation[] {
@@ -30,6 +32,7 @@ export function groupOperations(): readonly Operation[] {
     writeResponse: messages.made,
     readResponse: messages.group,
     setting: {
+      omitsUnset: true,
       refersTo: {
         memberEntityIds: 'identity.putEntityByName',
         memberGroupIds: 'identity.putGroupByName',
@@ -59,7 +62,11 @@ export function groupOperations(): readonly Operation[] {
   });
 }
 
-async function changeGroup(c: WriteContext, request: MessageOf<typeof messages.putGroupRequest>) {
+async function changeGroup(
+  c: WriteContext,
+  request: MessageOf<typeof messages.putGroupRequest>,
+  isInPath: boolean,
+) {
   const { storage, nowMs, random } = c;
   const namespace = c.namespace.uuid;
   const name = request.name === '' ? undefined : checkIdentityName(request.name);
@@ -87,7 +94,11 @@ async function changeGroup(c: WriteContext, request: MessageOf<typeof messages.p
   const members = request.memberEntityIds?.items;
   if (members !== undefined && base.type === 'internal')
     await setMembers(storage, namespace, record.id, members);
-  return { id: record.id, name: record.name, isNew: before === undefined };
+  const made = { id: record.id, name: record.name, isNew: before === undefined };
+  const isTaken = !made.isNew && !isInPath && request.id === '';
+  return isTaken && base.type === 'internal' && (members ?? groups)
+    ? { ...made, warnings: [TAKEN] }
+    : made;
 }
 
 function typeOf(input: string): GroupRecord['type'] {

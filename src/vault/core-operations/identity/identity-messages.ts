@@ -245,6 +245,7 @@ export const madeAlias = message('AliasMadeResponse', {
   revision,
   id,
   canonicalId: { type: 'string', about: 'The entity or group that it belongs to' },
+  warnings: { ...warnings, since: '0.4.0' },
 });
 
 export const lookupRequest = message('IdentityLookupRequest', {

@@ -40,7 +40,8 @@ interface IdentityRecords<Stored extends IdentityRecord, Request extends Message
   readonly kinds: readonly [byId: IdentityKind, byName: IdentityKind];
   idOfName(storage: StorageView, namespace: Uuid, name: string): string | undefined;
   read(storage: StorageView, namespace: Uuid, id: string): Stored | undefined;
-  put(c: WriteContext, request: MessageOf<Request>): object | Promise<object>;
+  /** @param isInPath whether the request's path names the record. */
+  put(c: WriteContext, request: MessageOf<Request>, isInPath: boolean): object | Promise<object>;
   describe(c: ReadContext, stored: Stored): object | Promise<object>;
   drop(c: WriteContext, stored: Stored, request: IdentityRecord): void | Promise<void>;
   /** A record's aliases in auth methods. */
@@ -101,7 +102,8 @@ export function identityOperations<
       response: of.writeResponse,
       run: {
         kind: 'write',
-        handle: (c, request: Payload) => of.put(c, request as MessageOf<Request>),
+        handle: (c, request: Payload) =>
+          of.put(c, request as MessageOf<Request>, face.namedBy !== undefined),
       },
     });
   return [

@@ -11,6 +11,7 @@ import { resolvePath } from '../../namespaces/namespace-in-path.ts';
 import type { NamespaceRegistry } from '../../namespaces/namespace-registry.ts';
 import { revision, textList } from '../../plugin/messages/common-fields.ts';
 import { type MessageOf, message } from '../../plugin/messages/message.ts';
+import { type ProcedureContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { consistencySetting } from '../../records/consistency-record.ts';
@@ -31,7 +32,7 @@ const HOUR_MS = 3_600_000;
 const OVERRIDES_MAX = 1_000;
 const ROLES_MAX = 100;
 const ROLE_CHARACTERS_MAX = 256;
-const EMPTY: ConsistencyRecord = { cluster: {}, mounts: {} };
+export const EMPTY: ConsistencyRecord = { cluster: {}, mounts: {} };
 
 const shared = { pathTemplate: 'sys/config/consistency', rootNamespaceOnly: true } as const;
 const mount = {
@@ -56,7 +57,7 @@ const rule = {
       'Leases that expire in a cut-off region last until this long after it heals; 0: they end on time',
   },
 } as const;
-const changes = {
+export const changes = {
   stalenessMs: { ...rule.stalenessMs, optional: true },
   outageMs: { ...rule.outageMs, optional: true },
   outageRoles: { ...rule.outageRoles, type: { message: textList }, optional: true },
@@ -74,17 +75,12 @@ const warnings = {
   type: { list: 'string' },
   about: 'The parts of rules that cannot take effect',
 } as const;
+export const ruleInForce = { revision, ...rule, warnings } as const;
 const override = message('ConsistencyOverride', { mount, ...rule });
 
-/** `consistency.*`: the operator's choice of how fresh reads must be. Changes need `sudo`, because they delay revocations. */
-export function consistencyPlugin(deps: ConsistencyDeps): Plugin {
-  return {
-    kind: 'system',
-    type: 'consistency',
-    about: 'How fresh reads must be, and how long a region that is cut off keeps serving.',
-    actions: ['set', 'delete'],
-    operations: [getOperation(deps), setOperation(deps), deleteOperation(deps)],
-  };
+/** The operations on all rules together. */
+export function consistencyOperations(deps: ConsistencyDeps): readonly Operation[] {
+  return [getOperation(deps), setOperation(deps), deleteOperation(deps)];
 }
 
 function getOperation(deps: ConsistencyDeps): Operation {
@@ -133,30 +129,56 @@ function setOperation(deps: ConsistencyDeps): Operation {
     capability: 'update',
     needsSudo: () => true,
     request: { mount, ...changes },
-    response: { revision, ...rule, warnings },
+    response: ruleInForce,
     run: {
       kind: 'procedure',
-      async handle(c, request) {
-        const changed = checkedChanges(request);
-        const target = request.mount === '' ? undefined : findMount(deps, request.mount);
-        await deps.backend.prepareConsistency?.(c.signal);
-        const change = async (storage: StorageTransaction) => {
-          const record = await readForChange(deps, storage);
-          if (target === undefined) record.cluster = { ...record.cluster, ...changed };
-          else {
-            const { uuid, namespace } = target;
-            record.mounts[uuid] = { ...record.mounts[uuid], ...changed, namespace };
-          }
-          store(storage, record);
-          return {
-            ...effectiveRule(record, target?.uuid),
-            warnings: await warningsOfChange(deps, record, target?.located),
-          };
-        };
-        return (await c.transact(change, { answer: (result) => result })).result;
-      },
+      handle: (c, request) =>
+        changeRule(deps, c, request, (before, sent) => ({ ...before, ...sent })),
     },
   });
+}
+
+/** Stores the rule of the cluster or a mount. @returns the rule in force, with warnings. @throws StrongroomError */
+export async function changeRule(
+  deps: ConsistencyDeps,
+  c: ProcedureContext,
+  request: MessageOf<typeof changes> & { readonly mount: string },
+  merge: (before: ConsistencyRule, sent: ConsistencyRule) => ConsistencyRule,
+) {
+  const sent = checkedChanges(request);
+  const target = request.mount === '' ? undefined : findMount(deps, request.mount);
+  await deps.backend.prepareConsistency?.(c.signal);
+  const change = async (storage: StorageTransaction) => {
+    const record = await readForChange(deps, storage);
+    const changed = merge(ownRule(record, target?.uuid), sent);
+    if (target === undefined) record.cluster = changed;
+    else record.mounts[target.uuid] = { ...changed, namespace: target.namespace };
+    store(storage, record);
+    return {
+      ...effectiveRule(record, target?.uuid),
+      warnings: await warningsOfChange(deps, record, target?.located),
+    };
+  };
+  return (await c.transact(change, { answer: (result) => result })).result;
+}
+
+/** Removes the rule of a mount, or with "" that of the cluster. @throws StrongroomError `mount.not-found` */
+export async function removeRule(
+  deps: ConsistencyDeps,
+  storage: StorageTransaction,
+  path: string,
+): Promise<void> {
+  const record = await readForChange(deps, storage);
+  if (path === '') record.cluster = {};
+  else delete record.mounts[findMount(deps, path).uuid];
+  store(storage, record);
+}
+
+/** The fields that are set for a mount or the cluster, without those that it inherits. */
+export function ownRule(record: ConsistencyRecord, uuid: string | undefined): ConsistencyRule {
+  if (uuid === undefined) return record.cluster;
+  const { namespace: _, ...own } = record.mounts[uuid] ?? {};
+  return own;
 }
 
 /** Reads outside the transaction, so that new mounts and roles don't make it conflict. All mounts inherit from the cluster. */
@@ -186,11 +208,7 @@ function deleteOperation(deps: ConsistencyDeps): Operation {
       kind: 'write',
       async handle({ storage }, request) {
         if (request.mount === '') consistencySetting.delete(storage);
-        else {
-          const record = await readForChange(deps, storage);
-          delete record.mounts[findMount(deps, request.mount).uuid];
-          store(storage, record);
-        }
+        else await removeRule(deps, storage, request.mount);
         return {};
       },
     },
@@ -238,7 +256,7 @@ function checkRoles(roles: readonly string[]): void {
 }
 
 /** @throws StrongroomError `mount.not-found` */
-function findMount(deps: ConsistencyDeps, named: string) {
+export function findMount(deps: ConsistencyDeps, named: string) {
   const { namespace, path, mounted } = resolvePath(deps, '', named.replace(/^\/|\/$/g, ''));
   if (mounted?.mount !== path)
     throw new StrongroomError(
@@ -251,7 +269,7 @@ function findMount(deps: ConsistencyDeps, named: string) {
 }
 
 /** The mounts that have a rule and still exist, by uuid. */
-async function ruledMounts(
+export async function ruledMounts(
   { namespaces }: ConsistencyDeps,
   storage: StorageView,
   record: ConsistencyRecord,

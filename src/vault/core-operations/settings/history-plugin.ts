@@ -229,7 +229,7 @@ async function historyAt(deps: HistoryDeps, c: ReadContext, at: string) {
       'Cannot find the history: this is not the path of a setting',
     );
   }
-  const setting = settingOf(deps.asReader(c, named), named.kind, named.target);
+  const setting = await settingOf(deps.asReader(c, named), named.kind, named.target);
   return await readHistory(deps, c, setting ?? named);
 }
 

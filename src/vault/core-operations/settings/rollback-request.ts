@@ -31,21 +31,33 @@ export function rollbackRequest({ setting, current, versions }: History, number:
   const values = { ...current };
   for (const name of differingFields(latest ?? {}, wanted.values)) {
     const type = kind.fields[name]?.type;
-    if (type !== undefined) values[name] = wanted.values[name] ?? absent({ type }) ?? {};
+    if (kind.declared.omitsUnset && !(name in wanted.values)) delete values[name];
+    else if (type !== undefined) values[name] = wanted.values[name] ?? absent({ type }) ?? {};
     if (!isRecordedWhole(values[name])) lost.push(name);
   }
   if (lost.length > 0)
     throw invalidRequest(
       `Cannot roll back: the history does not hold ${[...new Set(lost)].map((name) => fieldName(kind, name)).join(', ')}. Write the setting again`,
     );
+  const write =
+    (current && kind.writes.find(({ name }) => name === kind.declared.updatedBy)) ?? kind.put;
+  const permanent = differingFields(current ?? values, values).filter(
+    (name) => !(name in write.request),
+  );
+  if (permanent.length > 0)
+    throw invalidRequest(
+      `Cannot roll back: ${permanent.map((name) => fieldName(kind, name)).join(', ')} can only be set at creation`,
+    );
+  const sent = Object.entries(requestOf(kind, values, current));
   const request = {
-    ...requestOf(kind, values),
+    ...Object.fromEntries(sent.filter(([name]) => name in write.request)),
+    ...(current && kind.declared.identifiedBy && setting.target),
     ...namingFields(setting),
     cas: versionInForce(versions),
   };
   return {
     version: wanted.version,
-    operation: kind.put.name,
+    operation: write.name,
     request: JSON.stringify(messageJson(request)),
     changes: fieldChanges(kind, latest, wanted.values),
   };

@@ -107,7 +107,9 @@ export function ownerOf(c: ReadContext, { get }: SettingKind): MountRef {
 /** The path is hashed, because it may be longer or deeper than the name of a record. */
 function locationOf(c: ReadContext, setting: SettingRef) {
   const mount = ownerOf(c, setting.kind);
-  return { mount, name: hash('sha256', pathOf(setting).slice(mount.path.length), 'base64url') };
+  const others = (setting.kind.declared.alsoNamedBy ?? []).map((field) => setting.target[field]);
+  const key = [pathOf(setting).slice(mount.path.length), ...others].join('\0');
+  return { mount, name: hash('sha256', key, 'base64url') };
 }
 
 function nextNumber(versions: readonly SettingVersion[]): number {

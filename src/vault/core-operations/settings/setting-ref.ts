@@ -18,16 +18,16 @@ export function pathOf({ kind, target }: SettingRef): string {
 }
 
 /** The setting that a request names, in the one spelling under which its history is stored. */
-export function settingOf(
+export async function settingOf(
   c: ReadContext,
   kind: SettingKind,
   request: Payload,
   response?: Payload,
-): SettingRef | undefined {
+): Promise<SettingRef | undefined> {
   const { declared, get } = kind;
-  const named = declared.targetOf ? declared.targetOf(c, request, response) : request;
+  const named = declared.targetOf ? await declared.targetOf(c, request, response) : request;
   if (named === undefined) return undefined;
-  const fields = templatesOf(get).flatMap(fieldsIn);
+  const fields = [...templatesOf(get).flatMap(fieldsIn), ...(declared.alsoNamedBy ?? [])];
   const target = Object.fromEntries(fields.map((name) => [name, named[name]]));
   return { kind, target: checkMessage(get.request, target) };
 }

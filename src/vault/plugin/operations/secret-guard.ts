@@ -66,6 +66,7 @@ export interface PlainRequest {
     | 'deleteMetadata'
     | 'putRotation'
     | 'allowLink'
+    | 'withdrawLink'
     | 'move'
     | 'copy';
   /** Its fields besides the mount and the path. */

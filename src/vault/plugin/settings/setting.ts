@@ -17,11 +17,19 @@ export interface Setting {
   readonly identifiedBy?: readonly string[];
   /** The names of other operations that change it, such as those for a single field. */
   readonly alsoChangedBy?: readonly string[];
+  /** If one of those operations also changes other kinds: whether a request is for this one. */
+  concerns?(operation: string, request: Payload): boolean;
+  /** The fields of its read that name it in addition to the path, such as a version. */
+  readonly alsoNamedBy?: readonly string[];
   /**
    * Returns the request that reads the target of a write, if the write names it with other fields. It is called before
    * and after the write. Undefined means that the target doesn't exist.
    */
-  targetOf?(c: ReadContext, request: Payload, response?: Payload): Payload | undefined;
+  targetOf?(
+    c: ReadContext,
+    request: Payload,
+    response?: Payload,
+  ): Payload | undefined | Promise<Payload | undefined>;
   /** Replaces the read's handler where that would read too much for a transaction. Undefined: the handler runs. */
   read?(c: ReadContext, target: Payload): Payload | undefined;
   /** For a role or group that needs more than its values to return after a deletion. */
@@ -50,6 +58,8 @@ export interface Setting {
   readonly defaults?: Payload | ((values: Payload, current: Payload) => Payload);
   /** The names of those that exist without a write. */
   readonly builtIn?: readonly string[];
+  /** A field that the values lack differs from an empty one, so a rollback doesn't send it. */
+  readonly omitsUnset?: true;
   /** Fields that the vault changes by itself, or that steer only one write. Histories and files leave them out. */
   readonly transient?: readonly string[];
   /** The fields that name other settings, each with the operation that writes those. */

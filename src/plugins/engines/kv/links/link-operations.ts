@@ -1,10 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import { invalidRequest } from '../../../../lib/index.ts';
+import { invalidRequest, StrongroomError } from '../../../../lib/index.ts';
 import {
   defineOperation,
+  folderSegments,
   knownName,
+  type MessageOf,
   message,
   type Operation,
+  pageOf,
   pathSegments,
   type ReadContext,
   revision,
@@ -12,8 +15,8 @@ import {
 } from '../../../../vault/index.ts';
 import { warningsField } from '../../common-fields.ts';
 import type { PrepareUse } from '../../first-use.ts';
-import { pathRequest } from '../messages.ts';
-import { Secret, writeRecord } from '../secret.ts';
+import { listRequest, listResponse, pathRequest } from '../messages.ts';
+import { kinds, Secret, writeRecord } from '../secret.ts';
 import type { SecretRecord } from '../secret-record.ts';
 import { REFERENCES_MAX, referencesIn, WHOLE } from './declaration.ts';
 import {
@@ -58,6 +61,10 @@ export const linkOperations = (prepare: PrepareUse): readonly Operation[] => [
   allowLink(prepare),
   withdrawLink,
   getLinks,
+  putPermissions(prepare),
+  getPermissions,
+  deletePermissions,
+  listPermissions,
 ];
 
 const allowLink = (prepare: PrepareUse): Operation =>
@@ -74,19 +81,17 @@ const allowLink = (prepare: PrepareUse): Operation =>
       kind: 'write',
       async handle(c, request) {
         const { path } = request;
-        // The right at the operation's own path is already checked, and may have come from an approval.
-        for (const plain of OWNER_NEEDS.slice(1))
-          c.secrets.require({ mount: c.mount, path }, plain);
-        const linking = checkedPaths(request.to);
-        if (linking.has(path))
-          throw invalidRequest('A secret needs no permission to link to its own fields');
+        const linking = allowable(c, path, request.to);
         const before = permissionsOf(c, path);
         const allowed = [...new Set(request.fields)];
         for (const one of before)
           if (isDeepStrictEqual(one.fields, allowed)) linking.delete(one.to);
         const facts = { fields: allowed, allowedBy: knownName(c.caller), allowedAtMs: c.nowMs };
         const added = [...linking].map((one) => ({ to: one, ...facts }));
-        changePermissions(c, path, before, linking, added);
+        changePermissions(c, path, before, [
+          ...before.filter((one) => !linking.has(one.to)),
+          ...added,
+        ]);
         await prepare('links', c.signal);
         return {};
       },
@@ -111,7 +116,12 @@ const withdrawLink = defineOperation({
       const linking = checkedPaths(request.to);
       const before = permissionsOf(c, request.path);
       const passedOver = [...linking].filter((path) => !before.some((one) => one.to === path));
-      const affected = changePermissions(c, request.path, before, linking, []);
+      const affected = changePermissions(
+        c,
+        request.path,
+        before,
+        before.filter((one) => !linking.has(one.to)),
+      );
       return { passedOver, warnings: brokenWarnings(affected) };
     },
   },
@@ -152,6 +162,133 @@ const getLinks = defineOperation({
   },
 });
 
+const whole = { pathTemplate: '{mount}/link-permissions/{path}', engine: 'kv' } as const;
+const allowedLink = message('KvAllowedLink', {
+  to: { ...permission.to, max: pathRequest.path.max, approversRead: true },
+  fields: { ...fields, httpUnset: 'left-out' },
+});
+const allowedLinks = {
+  ...to,
+  type: { list: { message: allowedLink } },
+  about: 'All secrets that may link',
+} as const;
+
+/** Policies for `links/` apply too. The handlers check the writes, because only they know what changes. */
+const atLinks =
+  (...rights: readonly ('read' | 'update' | 'delete')[]) =>
+  ({ mount, path }: MessageOf<typeof pathRequest>) => ({
+    access: rights.map((right) => ({
+      path: `${mount}/links/${path}`,
+      anyOf: [right],
+      ...(right !== 'read' && { isApprovalOnly: true as const }),
+    })),
+  });
+
+const putPermissions = (prepare: PrepareUse): Operation =>
+  defineOperation({
+    ...whole,
+    name: 'kv.putLinkPermissions',
+    summary: 'Sets which secrets may link to this one, and withdraws the permission of all others',
+    capability: 'update',
+    addsData: true,
+    alsoNeeds: atLinks('update', 'delete'),
+    setting: {
+      listedBy: 'kv.listLinkPermissions',
+      alsoChangedBy: ['kv.allowLink', 'kv.withdrawLink'],
+    },
+    request: { ...pathRequest, permissions: allowedLinks },
+    response: { revision, warnings: warningsField },
+    run: {
+      kind: 'write',
+      async handle(c, { path, permissions }) {
+        const others = permissions.map((one) => one.to);
+        if (allowable(c, path, others).size < others.length)
+          throw invalidRequest('Invalid request: "permissions" names a secret twice');
+        const warnings = replacePermissions(c, path, permissions);
+        await prepare('links', c.signal);
+        return { warnings };
+      },
+    },
+  });
+
+const getPermissions = defineOperation({
+  ...whole,
+  name: 'kv.getLinkPermissions',
+  summary: 'Shows which secrets may link to this one',
+  capability: 'read',
+  alsoNeeds: atLinks('read'),
+  request: pathRequest,
+  response: { revision, permissions: allowedLinks },
+  run: {
+    kind: 'read',
+    handle(c, { path }) {
+      const permissions = permissionsOf(c, path).map((one) => ({ to: one.to, fields: one.fields }));
+      if (permissions.length > 0) return { permissions };
+      throw new StrongroomError('config.not-found', 'No secret may link to this path');
+    },
+  },
+});
+
+const deletePermissions = defineOperation({
+  ...whole,
+  name: 'kv.deleteLinkPermissions',
+  summary: 'Withdraws all permissions to link to a secret',
+  capability: 'delete',
+  alsoNeeds: atLinks('delete'),
+  request: { ...pathRequest, path: { ...pathRequest.path, since: '0.4.0' } },
+  response: { revision, warnings: warningsField },
+  run: { kind: 'write', handle: (c, { path }) => ({ warnings: replacePermissions(c, path, []) }) },
+});
+
+const listPermissions = defineOperation({
+  ...whole,
+  name: 'kv.listLinkPermissions',
+  summary: 'Lists the secrets in a folder that others may link to',
+  capability: 'list',
+  request: listRequest,
+  response: { revision, names: listResponse.names, more: listResponse.more },
+  run: {
+    kind: 'read',
+    handle(c, request) {
+      const folder = { mount: c.mount, path: request.path };
+      const shown = c.secrets.list(folder);
+      if (shown === undefined) c.secrets.require(folder, { as: 'list' });
+      const area = c.mount.area(kinds.linkPermissions);
+      return c.storage.list(area, folderSegments(request.path, 'path'), {
+        ...pageOf(request),
+        ...shown,
+      });
+    },
+  },
+});
+
+/** Allows and withdraws links, with the rights that single requests would need. @returns warnings */
+function replacePermissions(
+  c: WriteContext,
+  path: string,
+  wanted: readonly MessageOf<typeof allowedLink>[],
+) {
+  const secret = { mount: c.mount, path };
+  const before = permissionsOf(c, path);
+  const all = wanted.map((one) => {
+    c.secrets.require(secret, { as: 'allowLink', fields: { ...one, to: [one.to] } });
+    const same = before.find(
+      (old) => old.to === one.to && isDeepStrictEqual(old.fields, one.fields),
+    );
+    return same ?? { ...one, allowedBy: knownName(c.caller), allowedAtMs: c.nowMs };
+  });
+  const withdrawn = before
+    .map((old) => old.to)
+    .filter((name) => !all.some((one) => one.to === name));
+  if (withdrawn.length > 0 || all.length === 0)
+    c.secrets.require(secret, { as: 'withdrawLink', fields: { to: withdrawn } });
+  if (isDeepStrictEqual(before, all)) return [];
+  const sources = new Sources(c);
+  const broken = withdrawn.filter((name) => usesOf(c, sources, name).uses.has(path));
+  changePermissions(c, path, before, all);
+  return brokenWarnings(broken.length);
+}
+
 /** Describes links without the text of their templates, which may be as secret as a value. */
 function linksOf(c: ReadContext, path: string, record: SecretRecord) {
   const content = new Secret(c.storage, c.mount, path).linked(record, c.nowMs);
@@ -166,6 +303,16 @@ function linksOf(c: ReadContext, path: string, record: SecretRecord) {
   });
 }
 
+/** Checks that the caller owns a secret, and that these others could link to it. @throws StrongroomError */
+function allowable(c: WriteContext, path: string, others: readonly string[]): Set<string> {
+  // The right at `links/` is checked separately, because it may have come from an approval.
+  for (const plain of OWNER_NEEDS.slice(1)) c.secrets.require({ mount: c.mount, path }, plain);
+  const linking = checkedPaths(others);
+  if (linking.has(path))
+    throw invalidRequest('A secret needs no permission to link to its own fields');
+  return linking;
+}
+
 function checkedPaths(paths: readonly string[]): Set<string> {
   if (paths.length === 0) throw invalidRequest('Invalid request: "to" names no secret');
   for (const path of paths) {
@@ -176,17 +323,18 @@ function checkedPaths(paths: readonly string[]): Set<string> {
   return new Set(paths);
 }
 
-/** Replaces the permissions for the secrets in `changed`. @returns how many secrets that affects. */
+/** Replaces a secret's permissions. Unchanged ones are the same objects in both lists. @returns how many secrets that affects. */
 function changePermissions(
   c: WriteContext,
   path: string,
   before: readonly Permission[],
-  changed: ReadonlySet<string>,
-  added: readonly Permission[],
+  all: readonly Permission[],
 ): number {
   const secret = new Secret(c.storage, c.mount, path);
   const record = secret.requireRecord();
-  const all = [...before.filter((one) => !changed.has(one.to)), ...added];
+  const withdrawn = before.filter((one) => !all.some((other) => other.to === one.to));
+  const added = all.filter((one) => !before.includes(one));
+  const changed = new Set([...added, ...withdrawn].map((one) => one.to));
   writePermissions(c, path, all);
   // No version has changed, so watchers don't need to read the secret again.
   writeRecord(c.storage, c.mount, secret, {
@@ -198,6 +346,6 @@ function changePermissions(
     c,
     path,
     ({ via }, one) => changed.has(one.to) || [...via].some((linking) => changed.has(linking)),
-    added.length > 0 ? all : before,
+    added.length > 0 ? [...all, ...withdrawn] : before,
   );
 }

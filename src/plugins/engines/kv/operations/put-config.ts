@@ -10,6 +10,7 @@ export const putConfig = defineOperation({
   capability: 'update',
   engine: 'kv',
   setting: {
+    omitsUnset: true,
     transient: ['resetOfflineTtl'],
     resets: (values, current) =>
       'offlineTtlMs' in current ? { resetOfflineTtl: !('offlineTtlMs' in values) } : {},
