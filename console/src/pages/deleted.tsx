@@ -69,7 +69,9 @@ export function DeletedPage() {
           onDone={reload}
         >
           {chosen.type !== 'key' && <p>Its data comes back. Tokens and leases stay revoked.</p>}
-          <TextField name="as" label="New name" hint="Only needed if the old one is taken." />
+          {chosen.type !== 'setting' && (
+            <TextField name="as" label="New name" hint="Only needed if the old one is taken." />
+          )}
         </FormDialog>
       )}
     </>
@@ -80,7 +82,7 @@ async function load() {
   const items: Item[] = [];
   let from = '';
   do {
-    const page = await call('deleted.list', { from });
+    const page = await call('deleted.list', { from, settings: true });
     items.push(...page.items);
     from = page.next;
   } while (from !== '');

@@ -9,8 +9,14 @@ import { deletedItems } from '../requests/deleted-items.ts';
 const ITEM = 'an id from "deleted list", or the old path, such as transit or transit/keys/cards';
 
 export const deletedCommands: CommandTable = {
-  deleted: { about: 'bring back deleted engines, auth methods, namespaces and keys' },
-  'deleted list': { about: "list the namespace's deleted items, the latest first", run: list },
+  deleted: {
+    about: 'bring back deleted engines, auth methods, namespaces, keys, roles and groups',
+  },
+  'deleted list': {
+    about: "list the namespace's deleted items, the latest first",
+    flags: { '--settings': 'also list roles and groups, which a terminal always shows' },
+    run: list,
+  },
   'deleted undelete': {
     about: 'bring back a deleted item; its tokens and leases stay revoked',
     args: { '<item>': ITEM },
@@ -45,7 +51,8 @@ export const deletedCommands: CommandTable = {
 };
 
 async function list(cli: Cli): Promise<void> {
-  const response = { items: await deletedItems(cli) };
+  const settings = cli.options.flag('settings') || (cli.io.isTerminal && cli.format === 'table');
+  const response = { items: await deletedItems(cli, '', settings) };
   printItems<typeof response, 'items'>(
     'items',
     {

@@ -8,6 +8,7 @@ import { auditCommands } from './audit.ts';
 import { brokerCommands } from './broker.ts';
 import { ceremonyCommands } from './ceremony/index.ts';
 import { chaosCommands } from './chaos.ts';
+import { configHistoryCommands } from './config-history.ts';
 import { databaseCommands } from './database.ts';
 import { deletedCommands } from './deleted.ts';
 import { doctorCommand } from './doctor.ts';
@@ -111,7 +112,12 @@ const sections: Readonly<Record<string, readonly CommandTable[]>> = {
     approvalCommands,
     emergencyCommands,
   ],
-  'Manage engines and tenants:': [secretsCommands, pluginCommands, namespaceCommands],
+  'Manage engines and tenants:': [
+    secretsCommands,
+    pluginCommands,
+    namespaceCommands,
+    configHistoryCommands,
+  ],
   'Find and stop leaks:': [inventoryCommand, scanCommand, leakedCommand, leaverCommand],
   'Undo a mistake (one secret: "kv undelete", "kv rollback"; all data: "operator snapshot"):': [
     deletedCommands,

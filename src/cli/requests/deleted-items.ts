@@ -7,11 +7,19 @@ import { timeText } from '../output/times.ts';
 const RECENT_MS = 60_000;
 
 /** The deleted items of the namespace, the latest first. @param path "": all. */
-export async function deletedItems(cli: Cli, path = ''): Promise<readonly messages.DeletedItem[]> {
+export async function deletedItems(
+  cli: Cli,
+  path = '',
+  settings = false,
+): Promise<readonly messages.DeletedItem[]> {
   const items: messages.DeletedItem[] = [];
   let from = '';
   do {
-    const page = await cli.call('deleted.list', { path, from }, { items: [], next: '' });
+    const page = await cli.call(
+      'deleted.list',
+      { path, from, ...(settings && { settings }) },
+      { items: [], next: '' },
+    );
     items.push(...page.items);
     from = page.next;
   } while (from !== '');

@@ -119,16 +119,19 @@ function list(deps: DeletedDeps): Operation {
         about: 'The `next` of the previous response',
       },
       limit: pageFields.limit,
+      settings: { type: 'bool', since: '0.4.0', about: 'Also list roles and groups' },
     },
     response: { revision, items, next: { type: 'string', about: 'Empty after the last page' } },
     run: {
       kind: 'read',
-      async handle(c, { path, from, ...page }) {
+      async handle(c, { path, from, settings, ...page }) {
         const { limit } = pageOf({ ...page, after: '' });
         const rights = new CallerRights(c);
         const after = from === '' ? undefined : pathSegments(from, 'from');
         const found = [];
         for await (const item of allItems(deps.storage, c.namespace.uuid, after)) {
+          // Settings come last.
+          if (item.type === 'setting' && !settings) break;
           if ((path !== '' && !hasPath(item, path)) || !isVisible(rights, item)) continue;
           found.push(described(deps, c.namespace, item));
           if (found.length === limit) return { items: found, next: itemPath(item).join('/') };

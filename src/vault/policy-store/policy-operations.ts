@@ -8,7 +8,12 @@ import { rollbackWarnings } from '../plugin/operations/rollback-warnings.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { eachAlone } from '../plugin/records/record-store.ts';
 import { NamedRecords } from '../plugin/settings/named-records.ts';
-import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
+import {
+  DEFAULT_CEILING_POLICY_NAME,
+  DEFAULT_POLICY,
+  DEFAULT_POLICY_NAME,
+  ROOT_POLICY_NAME,
+} from '../policy/default-policies.ts';
 import { checkPolicyName, isPolicyName } from '../policy/policy-name.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import type { Caller } from '../records/caller.ts';
@@ -75,6 +80,13 @@ export const policies = new NamedRecords<PolicyRecord, 'namespace'>({
   readableFields: { name, policy, ...versionFields, casRequired },
   names: { isName: isPolicyName, check: (input) => checkPolicyName(input, 'name') },
   listedAs: 'names',
+  setting: {
+    builtIn: [ROOT_POLICY_NAME, DEFAULT_POLICY_NAME, DEFAULT_CEILING_POLICY_NAME],
+    defaults: ({ name: own }) => ({
+      policy:
+        own === DEFAULT_POLICY_NAME ? DEFAULT_POLICY : (unstoredPolicy(String(own))?.text ?? ''),
+    }),
+  },
   answers: { put: change, delete: change },
   // The root policy is listed like any other, although it isn't stored.
   builtIn: { [ROOT_POLICY_NAME]: { text: '', rules: [] } },

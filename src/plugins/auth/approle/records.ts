@@ -1,4 +1,5 @@
 import { createHmac, hash as digest } from 'node:crypto';
+import type { Payload } from '../../../lib/index.ts';
 import {
   decodeRecord,
   eachAlone,
@@ -83,7 +84,16 @@ export const ROLE = 'auth/{mount}/role/{role}';
 export const roles = new NamedRecords<Role>({
   type: 'approle',
   what: 'Role',
-  setting: { alsoChangedBy: ['approle.putRoleField', 'approle.deleteRoleField'] },
+  setting: {
+    alsoChangedBy: ['approle.putRoleField', 'approle.deleteRoleField'],
+    undelete: {
+      save: (c, { role }): Payload => ({ roleId: roles.require(c, String(role)).roleId }),
+      adapt: (_c, _values, values) => ({
+        values,
+        warnings: ['Its secret ids stay revoked, so create new ones'],
+      }),
+    },
+  },
   path: ROLE,
   request: roleRequest,
   names: roleNames,

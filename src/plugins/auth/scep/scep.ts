@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, type Payload } from '../../../lib/index.ts';
 import {
   authResponse,
   changedFields,
@@ -53,6 +53,12 @@ type Role = TokenSettings & MessageOf<typeof fields> & { readonly challenge: str
 const roles = new NamedRecords<Role>({
   type: auth,
   what: 'Role',
+  setting: {
+    undelete: {
+      save: (c, { name }): Payload => ({ challenge: roles.require(c, String(name)).challenge }),
+      adapt: (_c, _values, values) => ({ values, warnings: [] }),
+    },
+  },
   path: 'auth/{mount}/role/{name}',
   request: { mount: mountField, name: nameField },
   names: roleNames,

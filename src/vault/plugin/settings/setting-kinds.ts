@@ -1,5 +1,5 @@
 import { invariant, isPayload, type Payload } from '../../../lib/index.ts';
-import { textList, textMap } from '../messages/common-fields.ts';
+import { textMap } from '../messages/common-fields.ts';
 import { absent } from '../messages/message.ts';
 import type { Operation } from '../operations/define-operation.ts';
 import type { MessageSpec } from '../operations/operation.ts';
@@ -76,7 +76,7 @@ export function requestOf(
   const sent = Object.entries(complete).map(([name, value]): [string, unknown] => {
     const type = fields[name]?.type;
     const wrapper = typeof type === 'object' && 'message' in type ? type.message : undefined;
-    if (wrapper === textList && Array.isArray(value)) return [name, { items: value }];
+    if (wrapper !== undefined && Array.isArray(value)) return [name, { items: value }];
     const isPlainMap = isPayload(value) && !isPayload(value['entries']);
     return [name, wrapper === textMap && isPlainMap ? { entries: value } : value];
   });
