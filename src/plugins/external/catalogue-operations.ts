@@ -85,7 +85,11 @@ export function catalogueOperations(external: ExternalPlugins): readonly Operati
           download: { is: false, why: ONLY_FILES },
         },
       },
-      setting: { listedBy: 'namespace.listPlugins', alsoNamedBy: ['version'] },
+      setting: {
+        listedBy: 'namespace.listPlugins',
+        alsoNamedBy: ['version'],
+        defaults: ({ name }) => ({ command: name }),
+      },
       request: registration,
       consent: (_, { args, name, command, sha256 }) => ({
         effects: ['plug-in'],

@@ -304,7 +304,7 @@ function config(deps: DeletedDeps): readonly Operation[] {
       capability: 'update',
       needsSudo: () => true,
       rootNamespaceOnly: true,
-      setting: {},
+      setting: { defaults: { waitingTimeMs: WAITING_MS_DEFAULT } },
       request: { waitingTimeMs: { ...waitingTimeMs, max: WAITING_MS_MAX, optional: true } },
       response: { revision, waitingTimeMs, warnings },
       run: {

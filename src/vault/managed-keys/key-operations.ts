@@ -98,6 +98,17 @@ const keys = new NamedRecords<ManagedKeyRecord, 'namespace'>({
   request,
   store: eachAlone(({ namespace }) => systemArea(namespace.uuid, systemKind.managedKey)),
   readableFields: keyResponse,
+  setting: {
+    transient: ['pin', 'slot'],
+    // The HSM supplies these.
+    defaults: (_, { tokenLabel, keyLabel, keyId, curve, keyBits }) => ({
+      tokenLabel,
+      keyLabel,
+      keyId,
+      curve,
+      keyBits,
+    }),
+  },
   http,
   notFound: 'hsm.key-not-found',
   rootNamespaceOnly: true,
@@ -112,14 +123,9 @@ export function managedKeyPlugin(hsms: HsmKeys): Plugin {
     keys: declaredKeys,
     operations: [
       defineOperation({
-        name: 'hsm.putKey',
-        summary: 'Registers a key in an HSM, and creates it if necessary and allowed',
-        pathTemplate: keys.path,
-        capability: 'update',
-        rootNamespaceOnly: true,
-        addsData: true,
-        http,
-        setting: { transient: ['pin', 'slot'] },
+        ...keys.putFace({
+          summary: 'Registers a key in an HSM, and creates it if necessary and allowed',
+        }),
         request: { ...request, ...settingFields },
         response: { revision, warnings },
         run: { kind: 'procedure', handle: (c, requested) => putKey(c, hsms, requested) },

@@ -5,8 +5,15 @@ import type { Plugin } from '../plugin/plugin.ts';
 import { removedKeys } from '../plugin/settings/setting-kinds.ts';
 import { addMount } from './add-mount.ts';
 import * as messages from './mount-messages.ts';
-import { describedMounts, type Mountable, namedMount, policyPaths } from './mount-path.ts';
+import {
+  describedMounts,
+  type Mountable,
+  mountPath,
+  namedMount,
+  policyPaths,
+} from './mount-path.ts';
 import { refuseNameOfNamespace } from './name-of-namespace.ts';
+import { OWN_MOUNTS } from './own-mounts.ts';
 import { withChecksum } from './plugin-catalogue.ts';
 import { remountOperations } from './remount.ts';
 import { tuneOperations } from './tune-operations.ts';
@@ -90,6 +97,14 @@ function mountOperation(
         operation !== 'namespace.tuneMount' || namedMount('secrets', String(path)).kind === kind,
       targetOf: (_, { path }) => ({
         path: kind === 'auth' ? namedMount('secrets', String(path)).path : path,
+      }),
+      builtIn: Object.keys(OWN_MOUNTS)
+        .map((path) => namedMount('secrets', path))
+        .filter((own) => own.kind === kind)
+        .map(({ path }) => path),
+      defaults: ({ path }, { pluginVersion }) => ({
+        ...OWN_MOUNTS[mountPath(kind, String(path))],
+        pluginVersion,
       }),
       refersTo: { allowedManagedKeys: 'hsm.putKey' },
       resets({ options }, current) {

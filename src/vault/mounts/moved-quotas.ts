@@ -2,17 +2,13 @@ import { invalidRequest } from '../../lib/index.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import {
   defaultLeaseQuotas,
-  type LeaseQuota,
   putQuotas,
-  QUOTA_PATH,
   QUOTAS_MAX,
   type QuotaRecord,
   type QuotaScope,
-  quotaArea,
   type RemovedQuotas,
   readQuotas,
 } from '../records/quota-record.ts';
-import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 

@@ -4,7 +4,9 @@ import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/r
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 
 /** Built-in mounts, which exist in every namespace and can't be removed. Their settings can be changed. */
-const OWN: Readonly<Record<string, { readonly type: string; readonly description: string }>> = {
+export const OWN_MOUNTS: Readonly<
+  Record<string, { readonly type: string; readonly description: string }>
+> = {
   'auth/token': { type: 'token', description: 'token based credentials' },
   cubbyhole: { type: 'cubbyhole', description: 'per-token private secret storage' },
   identity: { type: 'identity', description: 'identity store' },
@@ -12,7 +14,7 @@ const OWN: Readonly<Record<string, { readonly type: string; readonly description
 };
 
 export function isOwnMount(path: string): boolean {
-  return Object.hasOwn(OWN, path);
+  return Object.hasOwn(OWN_MOUNTS, path);
 }
 
 /** The built-in mount at a path, if there is one. */
@@ -21,7 +23,7 @@ export function ownMountOf(
   namespace: Uuid,
   path: string,
 ): MountRecord | undefined {
-  const own = isOwnMount(path) ? OWN[path] : undefined;
+  const own = isOwnMount(path) ? OWN_MOUNTS[path] : undefined;
   if (own === undefined) return undefined;
   const stored = storage.get(systemArea(namespace, systemKind.ownMount), [path]);
   if (stored !== undefined) return decodeRecord<MountRecord>(stored);
@@ -33,7 +35,7 @@ export function ownMounts(
   storage: Pick<StorageView, 'get'>,
   namespace: Uuid,
 ): readonly (readonly [path: string, record: MountRecord])[] {
-  return Object.keys(OWN).flatMap((path) => {
+  return Object.keys(OWN_MOUNTS).flatMap((path) => {
     const record = ownMountOf(storage, namespace, path);
     return record === undefined ? [] : [[path, record] as const];
   });

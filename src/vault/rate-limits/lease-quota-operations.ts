@@ -25,6 +25,13 @@ const leaseQuotas = new NamedRecords<LeaseQuota, 'namespace'>({
     },
   }),
   readableFields: messages.leaseQuota,
+  setting: {
+    builtIn: Object.keys(defaultLeaseQuotas),
+    defaults: ({ name, path }) => ({
+      inheritable: !path,
+      max: defaultLeaseQuotas[String(name)]?.max ?? 0,
+    }),
+  },
   listedAs: 'names',
   answers: { put: messages.change, delete: messages.change },
   notFound: 'cluster.quota-not-found',

@@ -6,6 +6,7 @@ import { NamedRecords } from '../plugin/settings/named-records.ts';
 import {
   type Grouping,
   groupings,
+  noQuotas,
   putQuotas,
   type RateQuota,
   readQuotas,
@@ -42,6 +43,9 @@ const rateQuotas = new NamedRecords<RateQuota, 'namespace'>({
     },
   }),
   readableFields: messages.rateQuota,
+  setting: {
+    defaults: ({ path }) => ({ intervalMs: INTERVAL_MS, groupBy: 'ip', inheritable: !path }),
+  },
   listedAs: 'names',
   answers: { put: messages.change, delete: messages.change },
   notFound: 'cluster.quota-not-found',
@@ -86,6 +90,7 @@ function settingsOperations(): readonly Operation[] {
       capability: 'update',
       setting: {
         transient: ['setsExempt'],
+        defaults: { ...noQuotas.settings },
         resets: (values) => ({ setsExempt: 'exempt' in values }),
       },
       request: messages.putSettingsRequest,

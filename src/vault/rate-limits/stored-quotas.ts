@@ -1,14 +1,6 @@
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
-import {
-  noQuotas,
-  QUOTA_PATH,
-  QUOTAS_MAX,
-  type QuotaRecord,
-  quotaArea,
-  readQuotas,
-} from '../records/quota-record.ts';
-import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
-import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import { QUOTAS_MAX, readQuotas } from '../records/quota-record.ts';
+import type { StorageView } from '../storage/storage.ts';
 
 /** Whether a quota limits the number of leases and tokens. Those that have ended count until they are deleted. */
 export function areLeasesBounded(storage: StorageView): boolean {

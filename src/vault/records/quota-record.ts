@@ -1,4 +1,3 @@
-import { invalidRequest, StrongroomError } from '../../lib/index.ts';
 import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { ROOT_NAMESPACE, systemArea, systemKind } from './record-areas.ts';

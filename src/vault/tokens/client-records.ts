@@ -23,7 +23,11 @@ export interface CountingSettings {
 }
 
 /** The default settings for counting clients, as in Vault. */
-const SETTINGS: CountingSettings = { isOn: true, reportMonths: 12, retentionMonths: 24 };
+export const COUNTING_DEFAULTS: CountingSettings = {
+  isOn: true,
+  reportMonths: 12,
+  retentionMonths: 24,
+};
 const setting = new Setting<CountingSettings & { readonly changedAtMs?: number }>(
   'client-counting',
 );
@@ -36,7 +40,7 @@ export const clientArea = (namespace: Uuid): RecordArea =>
   identityArea(namespace, identityKind.client);
 
 export function countingSettings(storage: StorageView): CountingSettings {
-  const { isOn, reportMonths, retentionMonths } = setting.read(storage) ?? SETTINGS;
+  const { isOn, reportMonths, retentionMonths } = setting.read(storage) ?? COUNTING_DEFAULTS;
   return { isOn, reportMonths, retentionMonths };
 }
 
@@ -104,7 +108,7 @@ export function issuedUntilMs(
   { namespace, entity, nowMs }: { namespace: Uuid; entity: EntityRecord; nowMs: number },
   mount?: string,
 ): number {
-  const stored = setting.read(storage) ?? { ...SETTINGS, changedAtMs: 0 };
+  const stored = setting.read(storage) ?? { ...COUNTING_DEFAULTS, changedAtMs: 0 };
   const countedSinceMs = Math.max(
     stored.isOn ? (stored.changedAtMs ?? nowMs) : nowMs,
     monthStartMs(monthOf(nowMs) - stored.retentionMonths),

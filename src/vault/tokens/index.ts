@@ -2,6 +2,7 @@ export { Authenticator, type RefusedToken, TOKEN_KEY_PATH } from './authenticato
 export {
   BY_HAND,
   type ClientRecord,
+  COUNTING_DEFAULTS,
   type CountingSettings,
   clientArea,
   countingSettings,

@@ -37,11 +37,14 @@ export const roleFields = {
 /** The properties of a role's tokens. Everyone who may use the role can issue them, whatever their own rights. */
 export type TokenRole = MessageOf<typeof roleFields>;
 
+export const ROLE_DEFAULTS = { renewable: true, tokenType: 'default-service' };
+
 export const tokenRoles = new NamedRecords<TokenRole, 'namespace'>({
   type: 'token',
   what: 'Role',
   path: 'auth/token/roles/{role}',
   isCreatedByEither: true,
+  setting: { defaults: ROLE_DEFAULTS },
   request: {
     role: {
       type: 'string',

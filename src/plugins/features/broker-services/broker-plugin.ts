@@ -51,7 +51,7 @@ const services = new NamedRecords<StoredService, 'namespace'>({
   request: { name: { ...serviceName, folded: (name) => name.toLowerCase() } },
   store: eachAlone(({ namespace }) => systemArea(namespace.uuid, systemKind.brokeredService)),
   readableFields: serviceFields,
-  setting: { transient: ['template', 'secret'] },
+  setting: { transient: ['template', 'secret'], defaults: { kind: 'http' } },
 });
 
 /** `broker.*`: services whose credentials programs use without seeing them. A broker outside the vault inserts them. */

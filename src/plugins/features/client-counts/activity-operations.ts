@@ -14,6 +14,7 @@ import { namespacesWithin } from '../../../vault/namespaces/index.ts';
 import type { DutyContext } from '../../../vault/plugin/index.ts';
 import {
   type ClientRecord,
+  COUNTING_DEFAULTS,
   type CountingSettings,
   clientArea,
   countingSettings,
@@ -77,7 +78,7 @@ function settingsOperations(): readonly Operation[] {
       pathTemplate: `${PATH}/config`,
       capability: 'update',
       rootNamespaceOnly: true,
-      setting: {},
+      setting: { defaults: { ...COUNTING_DEFAULTS } },
       request: messages.putSettingsRequest,
       response: { revision },
       run: {

@@ -61,7 +61,12 @@ function corsOperations(): readonly Operation[] {
       name: 'cors.set',
       summary: 'Allows requests from web pages of these sites only',
       capability: 'update',
-      setting: { targetOf: ({ storage }) => corsSetting.read(storage) && {} },
+      setting: {
+        targetOf: ({ storage }) => corsSetting.read(storage) && {},
+        writtenAs: ({ allowedHeaders = [] }) => ({
+          allowedHeaders: [allowedHeaders].flat().slice(STANDARD_HEADERS.length),
+        }),
+      },
       request: setRequest,
       response: change,
       run: {

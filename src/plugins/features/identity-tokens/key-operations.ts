@@ -3,6 +3,7 @@ import { invalidRequest, type Random, StrongroomError } from '../../../lib/index
 import type { Algorithm } from '../../../vault/identity/index.ts';
 import {
   SIGNING_ALGORITHMS as ALGORITHMS,
+  changedFields,
   defineOperation,
   eachAlone,
   type MessageOf,
@@ -25,12 +26,12 @@ const PERIOD_MS_MAX = 3650 * DAY_MS;
 const PREVIOUS_KEYS_MAX = 64;
 /** The key that every namespace has. Its key pairs are generated when it is first needed. */
 export const DEFAULT_KEY = 'default';
-const USUAL = {
+const DEFAULTS = {
   algorithm: 'RS256',
   rotationPeriodMs: DAY_MS,
   verificationTtlMs: DAY_MS,
-  allowedClientIds: ['*'],
 } as const;
+const USUAL = { ...DEFAULTS, allowedClientIds: ['*'] } as const;
 
 type KeySettings = Omit<SigningKey, 'current' | 'next' | 'former' | 'rotatesAtMs'>;
 
@@ -42,20 +43,19 @@ const keys = new NamedRecords<KeySettings, 'namespace'>({
   store: eachAlone(({ namespace }) => keyArea(namespace.uuid)),
   readableFields: messages.key,
   builtIn: { [DEFAULT_KEY]: USUAL },
+  isCreatedByEither: true,
+  setting: {
+    refersTo: { allowedClientIds: 'provider.putClient' },
+    defaults: ({ name }) => (name === DEFAULT_KEY ? USUAL : DEFAULTS),
+  },
 });
 
 export function keyOperations(): readonly Operation[] {
   return [
     defineOperation({
-      name: 'issuer.putKey',
-      summary: 'Creates a signing key for identity tokens, or changes the given settings',
-      pathTemplate: `${keys.path}`,
-      capability: 'update',
-      isCreatedByEither: true,
-      exists: (storage, _, { name }, namespace) =>
-        keys.read({ storage, namespace }, name) !== undefined,
-      addsData: true,
-      setting: { refersTo: { allowedClientIds: 'provider.putClient' } },
+      ...keys.putFace({
+        summary: 'Creates a signing key for identity tokens, or changes the given settings',
+      }),
       request: messages.putKeyRequest,
       response: messages.change,
       run: { kind: 'write', handle: (c, request) => changeKey(c, request) },
@@ -130,13 +130,8 @@ async function changeKey(c: WriteContext, request: MessageOf<typeof messages.put
   const name = checkName(request.name, 'name');
   const before =
     name === DEFAULT_KEY ? await requireKey(c, name) : readKey(storage, namespace.uuid, name);
-  const algorithm = algorithmOf(request.algorithm || (before?.algorithm ?? 'RS256'));
-  const settings = {
-    algorithm,
-    rotationPeriodMs: request.rotationPeriodMs ?? before?.rotationPeriodMs ?? DAY_MS,
-    verificationTtlMs: request.verificationTtlMs ?? before?.verificationTtlMs ?? DAY_MS,
-    allowedClientIds: request.allowedClientIds?.items ?? before?.allowedClientIds ?? [],
-  };
+  const algorithm = algorithmOf(request.algorithm || (before?.algorithm ?? DEFAULTS.algorithm));
+  const settings = { ...changedFields(messages.key, request, before, DEFAULTS), algorithm };
   await checkTimes(storage, namespace.uuid, name, settings);
   const rotatesAtMs = Math.min(
     before?.rotatesAtMs ?? Number.POSITIVE_INFINITY,

@@ -24,7 +24,11 @@ const roles = new NamedRecords<TokenRole, 'namespace'>({
   request: messages.named,
   store: eachAlone(({ namespace }) => identityArea(namespace.uuid, identityKind.tokenRole)),
   readableFields: messages.role,
-  setting: { refersTo: { key: 'issuer.putKey' } },
+  setting: {
+    refersTo: { key: 'issuer.putKey' },
+    // The default TTL depends on the key.
+    defaults: (_, { clientId, ttlMs }) => ({ clientId, ttlMs }),
+  },
   answers: { put: messages.change },
 });
 

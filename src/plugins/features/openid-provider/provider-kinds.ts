@@ -21,6 +21,7 @@ export const providers = new NamedRecords<Provider, 'namespace'>({
   listed: messages.listedProvider,
   setting: {
     refersTo: { allowedClientIds: 'provider.putClient', scopesSupported: 'provider.putScope' },
+    defaults: ({ name }) => (name === 'default' ? { allowedClientIds: ['*'] } : {}),
   },
   http: { warnsInBody: true },
   builtIn: { default: { issuer: '', allowedClientIds: ['*'], scopesSupported: [] } },
@@ -38,6 +39,7 @@ export const scopes = new NamedRecords<Scope, 'namespace'>({
 
 /** The name of the built-in assignment that includes all entities. */
 export const ALL = 'allow_all';
+const EVERYBODY = { entityIds: ['*'], groupIds: ['*'] };
 export const assignments = new NamedRecords<Assignment, 'namespace'>({
   ...shared,
   what: 'Assignment',
@@ -46,10 +48,12 @@ export const assignments = new NamedRecords<Assignment, 'namespace'>({
   readableFields: messages.assignment,
   setting: {
     refersTo: { entityIds: 'identity.putEntityByName', groupIds: 'identity.putGroupByName' },
+    defaults: ({ name }) => (name === ALL ? EVERYBODY : {}),
   },
-  builtIn: { [ALL]: { entityIds: ['*'], groupIds: ['*'] } },
+  builtIn: { [ALL]: EVERYBODY },
 });
 
+export const CLIENT_DEFAULTS = { key: 'default', clientType: 'confidential' } as const;
 export const applications = new NamedRecords<Application, 'namespace'>({
   ...shared,
   what: 'Client',
@@ -57,5 +61,13 @@ export const applications = new NamedRecords<Application, 'namespace'>({
   store: eachAlone(({ namespace }) => identityArea(namespace.uuid, identityKind.application)),
   readableFields: messages.client,
   listed: messages.listedClient,
-  setting: { refersTo: { key: 'issuer.putKey', assignments: 'provider.putAssignment' } },
+  setting: {
+    refersTo: { key: 'issuer.putKey', assignments: 'provider.putAssignment' },
+    // The default TTLs depend on the key.
+    defaults: (_, { idTokenTtlMs, accessTokenTtlMs }) => ({
+      ...CLIENT_DEFAULTS,
+      idTokenTtlMs,
+      accessTokenTtlMs,
+    }),
+  },
 });

@@ -1,8 +1,6 @@
 import { invalidRequest, randomLetters } from '../../../lib/index.ts';
 import { isRedirectAddress } from '../../../vault/identity/index.ts';
 import {
-  changedFields,
-  changeOf,
   type ImportContext,
   type MessageOf,
   type Operation,
@@ -12,7 +10,15 @@ import { ClaimsTemplate, plainTemplate } from '../identity-tokens/claims-templat
 import { checkAddress, warningsOfIssuer } from '../identity-tokens/discovery-operations.ts';
 import { requireKey } from '../identity-tokens/key-operations.ts';
 import type { ClusterAddress } from '../identity-tokens/token-operations.ts';
-import { ALL, applications, assignments, OPENID, providers, scopes } from './provider-kinds.ts';
+import {
+  ALL,
+  applications,
+  assignments,
+  CLIENT_DEFAULTS,
+  OPENID,
+  providers,
+  scopes,
+} from './provider-kinds.ts';
 import * as messages from './provider-messages.ts';
 import { type Application, dropClientId, putClientId } from './provider-records.ts';
 import { issuerOf } from './redeem-operation.ts';
@@ -22,11 +28,10 @@ const DAY_MS = 86_400_000;
 /** Operations on providers, scopes, assignments and applications. */
 export function settingOperations(address: ClusterAddress): readonly Operation[] {
   return [
-    providers.put({
+    providers.merge({
       summary: 'Creates an OpenID provider, or changes the given settings',
-      requestFields: changeOf(messages.provider),
-      changed(c, request, before) {
-        const provider = changedFields(messages.provider, request, before);
+      fields: messages.provider,
+      checked(provider, { c }) {
         for (const scope of provider.scopesSupported)
           if (scopes.read(c, scope) === undefined)
             throw invalidRequest(`scope "${scope}" does not exist`);
@@ -40,12 +45,11 @@ export function settingOperations(address: ClusterAddress): readonly Operation[]
         address: await issuerOf(storage, namespace, name, address),
       }),
     }),
-    scopes.put({
+    scopes.merge({
       summary: 'Defines the claims of a scope',
-      requestFields: changeOf(messages.scope),
-      changed(_, request, before, name) {
+      fields: messages.scope,
+      checked(scope, { name }) {
         if (name === OPENID) throw invalidRequest('the "openid" scope name is reserved');
-        const scope = changedFields(messages.scope, request, before);
         const template = plainTemplate(scope.template);
         if (template !== '') ClaimsTemplate.parse(template);
         return { ...scope, template };
@@ -55,12 +59,12 @@ export function settingOperations(address: ClusterAddress): readonly Operation[]
       dropped: (c, name) =>
         requireUnused(providers.all(c), name, 'providers', (provider) => provider.scopesSupported),
     }),
-    assignments.put({
+    assignments.merge({
       summary: 'Sets who may log in to applications with this assignment',
-      requestFields: changeOf(messages.assignment),
-      changed(_, request, before, name) {
+      fields: messages.assignment,
+      checked(assignment, { name }) {
         if (name === ALL) throw invalidRequest(`the assignment "${ALL}" cannot be changed`);
-        return changedFields(messages.assignment, request, before);
+        return assignment;
       },
     }),
     ...assignments.others({
@@ -106,13 +110,14 @@ async function changedApplication(
   name: string,
 ): Promise<Application> {
   const { storage, namespace, random } = c;
-  const clientType = typeOf(request.clientType || (before?.clientType ?? 'confidential'));
-  const keyName = request.key || (before?.key ?? 'default');
+  const clientType = typeOf(request.clientType || (before ?? CLIENT_DEFAULTS).clientType);
+  const keyName = request.key || (before ?? CLIENT_DEFAULTS).key;
   if (before !== undefined && before.clientType !== clientType)
     throw invalidRequest('client_type modification is not allowed');
   if (before !== undefined && before.key !== keyName)
     throw invalidRequest('key modification is not allowed');
   const key = await requireKey(c, keyName);
+  const ttlMs = Math.min(DAY_MS, key.verificationTtlMs);
   const application: Application = {
     clientId: before?.clientId ?? randomLetters(random, 32),
     clientSecret: before?.clientSecret ?? newSecret(clientType, c),
@@ -120,12 +125,8 @@ async function changedApplication(
     key: keyName,
     redirectUris: request.redirectUris?.items ?? before?.redirectUris ?? [],
     assignments: request.assignments?.items ?? before?.assignments ?? [],
-    idTokenTtlMs:
-      request.idTokenTtlMs ?? before?.idTokenTtlMs ?? Math.min(DAY_MS, key.verificationTtlMs),
-    accessTokenTtlMs:
-      request.accessTokenTtlMs ??
-      before?.accessTokenTtlMs ??
-      Math.min(DAY_MS, key.verificationTtlMs),
+    idTokenTtlMs: request.idTokenTtlMs ?? before?.idTokenTtlMs ?? ttlMs,
+    accessTokenTtlMs: request.accessTokenTtlMs ?? before?.accessTokenTtlMs ?? ttlMs,
   };
   await checkApplication(c, application);
   putClientId(storage, namespace.uuid, application.clientId, name);

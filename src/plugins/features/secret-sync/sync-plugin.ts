@@ -51,6 +51,8 @@ const DESTINATIONS_MAX = 256;
 
 const setting: Operation['setting'] = {
   transient: ['tagsToRemove', 'resume'],
+  // These depend on the type's code, which is loaded on demand.
+  defaults: (_, { granularity, secretNameTemplate }) => ({ granularity, secretNameTemplate }),
   targetOf({ storage, namespace }, { type, name }) {
     const found = destinationAt(storage, namespace.uuid, [type, name].join('/'));
     return found?.ending === undefined ? { type, name } : undefined;

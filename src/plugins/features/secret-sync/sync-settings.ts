@@ -42,7 +42,7 @@ export function settingOperations(changed: () => void): readonly Operation[] {
       name,
       summary: `Pauses or resumes secret sync${capability === 'patch' ? ', by a patch' : ''}`,
       capability,
-      setting: capability === 'update' ? {} : undefined,
+      setting: capability === 'update' ? { defaults: USUAL } : undefined,
       request: changeOf(fields),
       response: { revision, ...fields },
       run: {

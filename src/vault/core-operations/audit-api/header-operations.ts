@@ -56,6 +56,7 @@ export function headerOperations(): readonly Operation[] {
       setting: {
         readBy: 'audit.headers',
         listedBy: 'audit.headers',
+        defaults: (values) => ({ hmac: SECRET.test(String(values['name']).toLowerCase()) }),
         targetOf({ storage }, request) {
           const found = auditedHeaders.find(storage, String(request['name']));
           return found && { name: found.name };

@@ -51,7 +51,7 @@ export function autopilotOperations(): readonly Operation[] {
       name: 'cluster.putAutopilot',
       summary: "Stores settings of Vault's autopilot for existing programs; they have no effect",
       capability: 'update',
-      setting: {},
+      setting: { defaults: DEFAULTS },
       request: changeOf(fields),
       response: { revision },
       run: {

@@ -33,7 +33,18 @@ export function factorOperations(): readonly Operation[] {
   return [...methodOperations(), ...secretOperations()];
 }
 
+const DEFAULTS = {
+  algorithm: 'SHA1',
+  digits: 6,
+  periodMs: 30_000,
+  keyBytes: 20,
+  skew: 1,
+  triesMax: 5,
+  qrSize: QR_PIXELS,
+} as const;
+
 const setting: Setting = {
+  defaults: DEFAULTS,
   readBy: 'mfa.getMethod',
   deletedBy: 'mfa.deleteMethod',
   alsoChangedBy: ['mfa.putMethodById'],
@@ -135,16 +146,17 @@ async function changeMethod(c: WriteContext, request: MessageOf<typeof messages.
   if (named !== undefined && named.id !== before?.id && before?.name !== request.name)
     throw invalid('a method with this name already exists');
   const { algorithm, digits, periodMs, keyBytes, skew, triesMax } = request;
+  const base = before ?? DEFAULTS;
   const method: FactorMethod = {
     id: before?.id ?? newUuid(random),
     name: request.name || (before?.name ?? ''),
     issuer: request.issuer || (before?.issuer ?? ''),
-    algorithm: oneOf(algorithm || (before?.algorithm ?? 'SHA1'), ['SHA1', 'SHA256', 'SHA512']),
-    digits: oneOf(digits || (before?.digits ?? 6), [6, 8]),
-    periodMs: periodMs || (before?.periodMs ?? 30_000),
-    keyBytes: keyBytes || (before?.keyBytes ?? 20),
-    skew: skew ?? before?.skew ?? 1,
-    triesMax: triesMax || (before?.triesMax ?? 5),
+    algorithm: oneOf(algorithm || base.algorithm, ['SHA1', 'SHA256', 'SHA512']),
+    digits: oneOf(digits || base.digits, [6, 8]),
+    periodMs: periodMs || base.periodMs,
+    keyBytes: keyBytes || base.keyBytes,
+    skew: skew ?? base.skew,
+    triesMax: triesMax || base.triesMax,
     qrSize: request.qrSize ?? before?.qrSize ?? QR_PIXELS,
     createdAtMs: before?.createdAtMs ?? nowMs,
     updatedAtMs: nowMs,

@@ -35,6 +35,7 @@ export function groupOperations(): readonly Operation[] {
     setting: {
       omitsUnset: true,
       undelete: groupUndelete,
+      defaults: { type: 'internal' },
       refersTo: {
         memberEntityIds: 'identity.putEntityByName',
         memberGroupIds: 'identity.putGroupByName',

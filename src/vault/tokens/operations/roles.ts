@@ -6,7 +6,7 @@ import { changedFields, changeOf } from '../../plugin/settings/changed-fields.ts
 import { TOKEN_LIFE_MAX_MS } from '../../records/token-record.ts';
 import { checkName } from '../../storage/paths.ts';
 import { checkNetworks } from '../bound-addresses.ts';
-import { roleFields, type TokenRole, tokenRoles } from '../token-role.ts';
+import { ROLE_DEFAULTS, roleFields, type TokenRole, tokenRoles } from '../token-role.ts';
 
 const TYPES = ['service', 'batch', 'default-service', 'default-batch'];
 
@@ -59,8 +59,7 @@ function changedRole(
     // Clients send "" if they don't want to set it.
     tokenType: request.tokenType || undefined,
   };
-  const usual = { renewable: true, tokenType: 'default-service' };
-  const role = changedFields(roleFields, named, before, usual);
+  const role = changedFields(roleFields, named, before, ROLE_DEFAULTS);
   checkNetworks(role.tokenBoundCidrs);
   if (role.pathSuffix !== '') checkName(role.pathSuffix, 'pathSuffix');
   if (role.tokenType !== 'default' && !TYPES.includes(role.tokenType))

@@ -176,7 +176,7 @@ const allowedLinks = {
 /** Policies for `links/` apply too. The handlers check the writes, because only they know what changes. */
 const atLinks =
   (...rights: readonly ('read' | 'update' | 'delete')[]) =>
-  ({ mount, path }: MessageOf<typeof pathRequest>) => ({
+  ({ mount, path }: { readonly mount: string; readonly path: string }) => ({
     access: rights.map((right) => ({
       path: `${mount}/links/${path}`,
       anyOf: [right],

@@ -88,6 +88,8 @@ function putRotation({ hooks, random, order }: RotationDeps): Operation {
     setting: {
       listedBy: 'kv.listRotations',
       transient: ['resume'],
+      defaults: ({ hookFields = [] }) =>
+        [hookFields].flat().length > 0 ? {} : { fields: ['password'] },
       refersTo: { passwordPolicy: 'policy.putPassword' },
     },
     request: {
