@@ -24,7 +24,7 @@ const bytes = Buffer.from('a message');
 const ID = '01234567-89ab-cdef-0123-456789abcdef';
 let key = '';
 /** Generated once, because that takes a tenth of a second. */
-function rsaKey(): string {
+export function rsaKey(): string {
   key ||= generateKeyPairSync('rsa', { modulusLength: 2048 })
     .privateKey.export({ type: 'pkcs8', format: 'pem' })
     .toString();

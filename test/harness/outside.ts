@@ -63,7 +63,7 @@ export async function startOutside(): Promise<Outside> {
 }
 
 /** Simulates a RabbitMQ that accepts all requests. A real one would take longer to start than all of them. */
-async function startYieldingBroker(): Promise<YieldingServer> {
+export async function startYieldingBroker(): Promise<YieldingServer> {
   const answer = JSON.stringify({ name: 'any', tags: ['administrator'] });
   return await startYielding(
     'application/json',
@@ -72,7 +72,7 @@ async function startYieldingBroker(): Promise<YieldingServer> {
 }
 
 /** The same for IAM and STS. */
-async function startYieldingAws(): Promise<YieldingServer> {
+export async function startYieldingAws(): Promise<YieldingServer> {
   const key = '<AccessKeyId>any</AccessKeyId><SecretAccessKey>any</SecretAccessKey>';
   const made = `<AccessKey>${key}</AccessKey><Credentials>${key}<SessionToken>any</SessionToken></Credentials>`;
   const arn = '<Arn>arn:aws:iam::123456789012:user/any</Arn>';
@@ -92,7 +92,7 @@ async function startYieldingAws(): Promise<YieldingServer> {
 }
 
 /** The same for GitHub, Google and Azure. */
-async function startYieldingCloud(): Promise<YieldingServer> {
+export async function startYieldingCloud(): Promise<YieldingServer> {
   const answer = JSON.stringify({
     token: 'any',
     access_token: 'any',
@@ -116,7 +116,19 @@ async function startYieldingCloud(): Promise<YieldingServer> {
   });
 }
 
-type Answer = (body: string, request: IncomingMessage) => readonly [status: number, body: string];
+/** The same for the accounts of an ACME server (RFC 8555 7.1.1 and 7.3). */
+export async function startYieldingAcme(): Promise<YieldingServer> {
+  return await startYielding('application/json', (_, { headers }) => {
+    const location = `http://${headers.host}/any`;
+    const directory = { newNonce: location, newAccount: location, newOrder: location };
+    return [200, JSON.stringify(directory), { location, 'replay-nonce': 'any' }];
+  });
+}
+
+type Answer = (
+  body: string,
+  request: IncomingMessage,
+) => readonly [status: number, body: string, headers?: object];
 
 /** Accepts everything, but the first read after a deletion finds nothing, because engines check that. */
 function deleting(answer: string, notFound: object): Answer {
@@ -134,8 +146,8 @@ type YieldingServer = AsyncDisposable & { readonly uri: string };
 async function startYielding(type: string, answer: Answer): Promise<YieldingServer> {
   const server = createServer((request, response) => {
     void text(request).then((body) => {
-      const [status, found] = answer(body, request);
-      response.writeHead(status, { 'content-type': type });
+      const [status, found, headers] = answer(body, request);
+      response.writeHead(status, { 'content-type': type, ...headers });
       response.end(found);
     });
   });

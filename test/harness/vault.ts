@@ -26,6 +26,7 @@ import { LogLevels, quietLogger, quietMetrics } from '../../src/lib/telemetry/in
 import type { RequestOf, ResponseOf } from '../../src/lib/wire/index.ts';
 import { signedTokenVerifier } from '../../src/plugins/auth/index.ts';
 import { handedOut, type KvOptions, kvEngine } from '../../src/plugins/engines/index.ts';
+import type { ExternalPlugins } from '../../src/plugins/external/index.ts';
 import { Deliveries, type Inventory } from '../../src/plugins/features/index.ts';
 import type { LogIndex, NodeId, Term } from '../../src/raft/index.ts';
 import type { Tracing } from '../../src/server/monitoring/tracing.ts';
@@ -168,6 +169,7 @@ export async function startVault(
     readonly exportControls?: Parameters<typeof features>[2];
     /** Additional plugins besides KV. */
     readonly plugins?: readonly Plugin[];
+    readonly external?: ExternalPlugins;
     readonly approvalOutlet?: VaultOptions['approvalOutlet'];
     /** Searches audit records; by default, it finds none. */
     readonly searchAudit?: AuditControls['search'];
@@ -322,8 +324,10 @@ export async function startVault(
     },
     sinks: Array.from({ length: options.sinks ?? 1 }, (_, at) => sink(at, audit, set)),
     engines: [kvEngine(options.kv), ...(options.plugins ?? [])],
-    features: (core) =>
-      features(core, options.allowAddresses, options.exportControls, backups.open),
+    features(core) {
+      options.external?.attach(core);
+      return features(core, options.allowAddresses, options.exportControls, backups.open);
+    },
     signedTokens: signedTokenVerifier(options.allowAddresses),
     ...(options.namespacesBelowMax === undefined
       ? {}
