@@ -226,7 +226,12 @@ export {
   spendableRule,
 } from './plugin/records/restore-rules.ts';
 export { changedFields, changeOf } from './plugin/settings/changed-fields.ts';
-export { authMountField, engineMountField, MountSetting } from './plugin/settings/mount-setting.ts';
+export {
+  authMountField,
+  engineMountField,
+  MountSetting,
+  type MountSettingOptions,
+} from './plugin/settings/mount-setting.ts';
 export { NamedRecords } from './plugin/settings/named-records.ts';
 export type { NameForm } from './plugin/settings/record-options.ts';
 export {

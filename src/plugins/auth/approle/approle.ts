@@ -19,9 +19,10 @@ import {
   dropSecretId,
   hashOf,
   kinds,
-  readSecretId,
+  roleIdIndex,
   roles,
   type SecretId,
+  secretIds,
   writeSecretId,
 } from './records.ts';
 import { roleFieldOperations } from './role-fields.ts';
@@ -30,11 +31,10 @@ import { secretIdOperations } from './secret-ids.ts';
 
 /** Secret ids that expire soon, so that somebody can create new ones in time. */
 const endingSecretIds: Endings = async function* ({ storage, mount, nowMs, signal }, untilMs) {
-  for await (const { path, value } of storage.walk(mount.area(kinds.secretId), [])) {
+  for await (const [stored, [role = '']] of secretIds.walk({ storage, mount })) {
     signal.throwIfAborted();
-    const { accessor, createdAtMs, expiresAtMs, metadata } = decodeRecord<SecretId>(value);
+    const { accessor, createdAtMs, expiresAtMs, metadata } = stored;
     if (expiresAtMs <= nowMs || expiresAtMs > untilMs) continue;
-    const [role = ''] = path;
     const at = `${mount.path}/role/${role}/secret-id`;
     yield {
       kind: 'secret-id',
@@ -97,8 +97,9 @@ export function approle(): Plugin {
         async ended(c, path) {
           const [role = '', hash = ''] = path;
           await c.transact((storage) => {
-            const stored = readSecretId(storage, c.mount, role, hash);
-            if (stored !== undefined) dropSecretId(storage, c.mount, [role, hash], stored);
+            const stored = secretIds.read({ storage, mount: c.mount }, role, hash);
+            if (stored !== undefined)
+              dropSecretId({ storage, mount: c.mount }, [role, hash], stored);
           });
         },
       },
@@ -110,7 +111,7 @@ export function approle(): Plugin {
             ['accessor of a secret id of the role', 'role/{first}'],
             ({ storage, mount }, [role = ''], value) => {
               const { hash } = decodeRecord<{ readonly hash: string }>(value);
-              const stored = readSecretId(storage, mount, role, hash);
+              const stored = secretIds.read({ storage, mount }, role, hash);
               return stored !== undefined && isUnlimited(stored);
             },
           ),
@@ -158,7 +159,7 @@ function login(): Operation {
         let madeBy: string | undefined;
         if (role.bindSecretId) {
           const at = [name, hashOf(storage, mount, name, request.secretId.trim())] as const;
-          const stored = readSecretId(storage, mount, ...at);
+          const stored = secretIds.read({ storage, mount }, ...at);
           // Expired secret ids are rejected even if they have not been deleted yet.
           if (stored === undefined)
             throw wrongCredentials(
@@ -168,9 +169,9 @@ function login(): Operation {
             throw wrongCredentials('The secret id has expired');
           if (!isWithin(stored.cidrList, remoteAddress))
             throw wrongCredentials('The address is not in cidr_list of the secret id');
-          if (stored.usesLeft === 1) dropSecretId(storage, mount, at, stored);
+          if (stored.usesLeft === 1) dropSecretId({ storage, mount }, at, stored);
           else if (stored.usesLeft > 1)
-            writeSecretId(storage, mount, at, {
+            writeSecretId({ storage, mount }, at, {
               ...stored,
               usesLeft: stored.usesLeft - 1,
               updatedAtMs: nowMs,
@@ -207,6 +208,5 @@ function nameOfRole(
   mount: MountRef,
   roleId: string,
 ): string | undefined {
-  const named = storage.get(mount.area(kinds.roleId), [roleId.trim() || '-']);
-  return named && decodeRecord<{ readonly name: string }>(named).name;
+  return roleIdIndex.read({ storage, mount }, roleId.trim() || '-')?.name;
 }

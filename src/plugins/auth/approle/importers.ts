@@ -1,12 +1,12 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import { checkNetworks, decodeRecord, encodeRecord, type Importer } from '../../../vault/index.ts';
+import { checkNetworks, type Importer } from '../../../vault/index.ts';
 import {
+  accessors,
   dropSecretId,
-  importedKeyOf,
-  kinds,
-  readSecretId,
+  importedKeys,
   roles,
   type SecretId,
+  secretIds,
   writeSecretId,
 } from './records.ts';
 
@@ -21,7 +21,6 @@ export const secretIdImporter: Importer<ImportedSecretId> = {
   // The role may have been deleted and written again.
   isAlwaysStored: true,
   put(c, name, { hmac, hmacKey, ...secretId }) {
-    const { storage, mount } = c;
     const [role = ''] = name.split('/');
     if (roles.read(c, role) === undefined) throw invalidRequest('its role was not imported');
     const stored: SecretId = {
@@ -29,20 +28,19 @@ export const secretIdImporter: Importer<ImportedSecretId> = {
       cidrList: checkNetworks(secretId.cidrList),
       tokenBoundCidrs: checkNetworks(secretId.tokenBoundCidrs ?? []),
     };
-    if (importedKeyOf(storage, mount, role) !== hmacKey)
-      storage.put(mount.area(kinds.importedKey), [role], encodeRecord({ key: hmacKey }));
+    if (importedKeys.read(c, role)?.key !== hmacKey)
+      importedKeys.write(c, [role], { key: hmacKey });
     // A custom secret id that was destroyed and created again has the same HMAC, but another accessor.
-    const before = readSecretId(storage, mount, role, hmac);
-    if (before !== undefined) dropSecretId(storage, mount, [role, hmac], before);
-    writeSecretId(storage, mount, [role, hmac], stored);
-    storage.put(mount.area(kinds.accessor), [role, stored.accessor], encodeRecord({ hash: hmac }));
+    const before = secretIds.read(c, role, hmac);
+    if (before !== undefined) dropSecretId(c, [role, hmac], before);
+    writeSecretId(c, [role, hmac], stored);
+    accessors.write(c, [role, stored.accessor], { hash: hmac });
   },
-  remove({ storage, mount }, name) {
+  remove(c, name) {
     const [role = '', accessor = ''] = name.split('/');
-    const bytes = storage.get(mount.area(kinds.accessor), [role, accessor]);
-    if (bytes === undefined) return;
-    const { hash } = decodeRecord<{ readonly hash: string }>(bytes);
-    const stored = readSecretId(storage, mount, role, hash);
-    if (stored !== undefined) dropSecretId(storage, mount, [role, hash], stored);
+    const hash = accessors.read(c, role, accessor)?.hash;
+    if (hash === undefined) return;
+    const stored = secretIds.read(c, role, hash);
+    if (stored !== undefined) dropSecretId(c, [role, hash], stored);
   },
 };

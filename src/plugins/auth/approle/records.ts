@@ -1,16 +1,13 @@
 import { createHmac, hash as digest } from 'node:crypto';
 import type { Payload } from '../../../lib/index.ts';
 import {
-  decodeRecord,
-  eachAlone,
-  encodeRecord,
   type MessageOf,
+  MountRecords,
   type MountRef,
-  NamedRecords,
-  type StorageTransaction,
   type StorageView,
+  type WritesMount,
 } from '../../../vault/index.ts';
-import { roleNames } from '../names.ts';
+import { loginRoles } from '../login-records.ts';
 import type { TokenSettings } from '../token-settings.ts';
 import { readableRole, type roleFields, roleRequest } from './messages.ts';
 
@@ -66,24 +63,13 @@ export function hashOf(
 ): string {
   const hash = digest('sha256', secretId, 'base64url');
   if (storage.get(mount.area(kinds.secretId), [role, hash]) !== undefined) return hash;
-  const key = importedKeyOf(storage, mount, role);
+  const key = importedKeys.read({ storage, mount }, role)?.key;
   const hmac = key && createHmac('sha256', key).update(secretId).digest('hex');
   return hmac && storage.has(mount.area(kinds.secretId), [role, hmac]) ? hmac : hash;
 }
 
-export function importedKeyOf(
-  storage: StorageView,
-  mount: Pick<MountRef, 'area'>,
-  role: string,
-): string | undefined {
-  const bytes = storage.get(mount.area(kinds.importedKey), [role]);
-  return bytes && decodeRecord<{ readonly key: string }>(bytes).key;
-}
-
 export const ROLE = 'auth/{mount}/role/{role}';
-export const roles = new NamedRecords<Role>({
-  type: 'approle',
-  what: 'Role',
+export const roles = loginRoles<Role>('approle', kinds.role, {
   setting: {
     alsoChangedBy: ['approle.putRoleField', 'approle.deleteRoleField'],
     undelete: {
@@ -96,37 +82,21 @@ export const roles = new NamedRecords<Role>({
   },
   path: ROLE,
   request: roleRequest,
-  names: roleNames,
-  store: eachAlone(({ mount }) => mount.area(kinds.role)),
   readableFields: readableRole,
 });
 
-export function readSecretId(
-  storage: StorageView,
-  mount: Pick<MountRef, 'area'>,
-  role: string,
-  hash: string,
-): SecretId | undefined {
-  const bytes = storage.get(mount.area(kinds.secretId), [role, hash]);
-  return bytes === undefined ? undefined : decodeRecord<SecretId>(bytes);
+export const secretIds = new MountRecords<SecretId>(kinds.secretId);
+export const accessors = new MountRecords<{ readonly hash: string }>(kinds.accessor);
+export const roleIdIndex = new MountRecords<{ readonly name: string }>(kinds.roleId);
+export const importedKeys = new MountRecords<{ readonly key: string }>(kinds.importedKey);
+
+type SecretIdPath = readonly [role: string, hash: string];
+
+export function writeSecretId(c: WritesMount, path: SecretIdPath, stored: SecretId): void {
+  secretIds.write(c, path, stored, stored.expiresAtMs);
 }
 
-export function writeSecretId(
-  storage: StorageTransaction,
-  mount: MountRef,
-  [role, hash]: readonly [string, string],
-  stored: SecretId,
-): void {
-  const ends = stored.expiresAtMs === 0 ? {} : { expiresAtMs: stored.expiresAtMs };
-  storage.put(mount.area(kinds.secretId), [role, hash], encodeRecord(stored), ends);
-}
-
-export function dropSecretId(
-  storage: StorageTransaction,
-  mount: MountRef,
-  [role, hash]: readonly [string, string],
-  { accessor }: SecretId,
-): void {
-  storage.delete(mount.area(kinds.secretId), [role, hash]);
-  storage.delete(mount.area(kinds.accessor), [role, accessor]);
+export function dropSecretId(c: WritesMount, [role, hash]: SecretIdPath, stored: SecretId): void {
+  secretIds.delete(c, role, hash);
+  accessors.delete(c, role, stored.accessor);
 }

@@ -1,8 +1,6 @@
 import { invalidRequest, jsonObjectIn, newUuid } from '../../../lib/index.ts';
 import {
-  decodeRecord,
   defineOperation,
-  encodeRecord,
   type MountRef,
   type Operation,
   pageOf,
@@ -14,14 +12,15 @@ import { areWithin, checkNetworks } from '../bound-addresses.ts';
 import { roleName } from '../names.ts';
 import * as messages from './messages.ts';
 import {
+  accessors,
   dropSecretId,
   hashOf,
   kinds,
   ROLE,
   type Role,
-  readSecretId,
   roles,
   type SecretId,
+  secretIds,
   writeSecretId,
 } from './records.ts';
 
@@ -107,7 +106,7 @@ function make(c: WriteContext, request: SecretIdRequest, secretId: string) {
   };
   requireWithinRole(role, { ttlMs, usesLeft, ...networks });
   const hash = hashOf(storage, mount, name, secretId);
-  if (readSecretId(storage, mount, name, hash) !== undefined)
+  if (secretIds.read({ storage, mount }, name, hash) !== undefined)
     throw invalidRequest('SecretID is already registered');
   const accessor = newUuid(random);
   const stored: SecretId = {
@@ -120,8 +119,8 @@ function make(c: WriteContext, request: SecretIdRequest, secretId: string) {
     ...networks,
     ...(caller.identity === undefined ? {} : { madeBy: caller.identity.id }),
   };
-  writeSecretId(storage, mount, [name, hash], stored);
-  storage.put(mount.area(kinds.accessor), [name, accessor], encodeRecord({ hash }));
+  writeSecretId({ storage, mount }, [name, hash], stored);
+  accessors.write({ storage, mount }, [name, accessor], { hash });
   return {
     secretId,
     secretIdAccessor: accessor,
@@ -249,9 +248,9 @@ function destructions(): readonly Operation[] {
 }
 
 function destroy({ storage, mount }: WriteContext, at: readonly [string, string]) {
-  const stored = readSecretId(storage, mount, ...at);
+  const stored = secretIds.read({ storage, mount }, ...at);
   if (stored === undefined) throw notFound();
-  dropSecretId(storage, mount, at, stored);
+  dropSecretId({ storage, mount }, at, stored);
   return {};
 }
 
@@ -270,9 +269,9 @@ function byAccessor(
   request: { readonly role: string; readonly secretIdAccessor: string },
 ): readonly [string, string] {
   const name = existing(storage, mount, request.role);
-  const bytes = storage.get(mount.area(kinds.accessor), [name, request.secretIdAccessor || '-']);
-  if (bytes === undefined) throw notFound();
-  return [name, decodeRecord<{ readonly hash: string }>(bytes).hash];
+  const found = accessors.read({ storage, mount }, name, request.secretIdAccessor || '-');
+  if (found === undefined) throw notFound();
+  return [name, found.hash];
 }
 
 /**
@@ -291,7 +290,7 @@ function found(
   at: readonly [string, string],
   nowMs: number,
 ): SecretId {
-  const stored = readSecretId(storage, mount, ...at);
+  const stored = secretIds.read({ storage, mount }, ...at);
   if (stored === undefined || (stored.expiresAtMs !== 0 && stored.expiresAtMs <= nowMs))
     throw notFound();
   return stored;

@@ -1,13 +1,11 @@
 import { invalidRequest, systemClock } from '../../../lib/index.ts';
 import { type AwsCredentials, AwsError, assumeRole } from '../../../outbound/aws/index.ts';
 import {
-  changedFields,
-  changeOf,
-  eachAlone,
   type MessageOf,
   type MessageSpec,
   NamedRecords,
   type Operation,
+  storeOf,
 } from '../../../vault/index.ts';
 import { mountField, namesLike } from '../names.ts';
 import { type AwsCallOptions, unavailable } from './call-aws.ts';
@@ -43,16 +41,15 @@ export const accountRoles = new NamedRecords<AccountRole>({
     accountId: { type: 'string', max: 64, about: 'The number of the AWS account' },
   },
   names: namesLike(/^\d{12}$/, 'the 12 digits of an AWS account'),
-  store: eachAlone(({ mount }) => mount.area(kinds.account)),
+  store: storeOf(kinds.account),
   readableFields: fields,
 });
 
 export function accountRoleOperations(): readonly Operation[] {
-  const put = accountRoles.put({
+  const put = accountRoles.merge({
     summary: 'Sets the role with which the vault looks up callers of another AWS account',
-    requestFields: changeOf(fields),
-    changed(_, request, before, account) {
-      const role = changedFields(fields, request, before);
+    fields,
+    checked(role, { name: account }) {
       if (ROLE.exec(role.stsRole)?.[1] !== account)
         throw invalidRequest('sts_role must be the ARN of a role in this account');
       return role;

@@ -2,14 +2,14 @@ import { type Clock, systemClock } from '../../../lib/index.ts';
 import {
   authResponse,
   defineOperation,
-  grantRule,
   type Operation,
   type Plugin,
   type ProofContext,
   wrongCredentials,
 } from '../../../vault/index.ts';
+import { configKind, grantKind } from '../login-records.ts';
 import { mountField, nameField } from '../names.ts';
-import { grantOf, policiesOf } from '../token-settings.ts';
+import { grantOf } from '../token-settings.ts';
 import { accountRoleOperations, accountRoles } from './account-roles.ts';
 import { callerOf } from './caller.ts';
 import { callerRequest } from './caller-request.ts';
@@ -52,22 +52,9 @@ export function aws(clock: Clock = systemClock): Plugin {
     importers: { roleIds: roleIdsImporter },
     records: {
       client: { number: kinds.client, inRestore: ownKey.clientInRestore(), exportedTo: 'all' },
-      role: {
-        number: kinds.role,
-        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
-      identity: {
-        number: kinds.identity,
-        inRestore: { revocation: grantRule(['identity configuration', 'config/identity']) },
-        exportedTo: 'all',
-      },
-      account: {
-        number: kinds.account,
-        inRestore: { revocation: grantRule(['AWS account', 'config/sts/{name}']) },
-        exportedTo: 'all',
-      },
+      role: grantKind(kinds.role),
+      identity: configKind(kinds.identity, ['identity configuration', 'config/identity']),
+      account: configKind(kinds.account, ['AWS account', 'config/sts/{name}']),
       key: ownKey.records(),
     },
   };

@@ -3,15 +3,13 @@ import {
   absentPolicies,
   changedFields,
   changeOf,
-  eachAlone,
   type Importer,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
   type ProcedureContext,
 } from '../../../vault/index.ts';
-import { mountField, nameField, roleNames } from '../names.ts';
+import { loginRoles } from '../login-records.ts';
 import {
   readableTokenSettings,
   settingsFrom,
@@ -78,13 +76,7 @@ const fixed = {
   ),
 };
 
-export const roles = new NamedRecords<AwsRole>({
-  type: 'aws',
-  what: 'Role',
-  path: 'auth/{mount}/role/{name}',
-  request: { mount: mountField, name: nameField },
-  names: roleNames,
-  store: eachAlone(({ mount }) => mount.area(kinds.role)),
+export const roles = loginRoles<AwsRole>('aws', kinds.role, {
   readableFields: responseFields,
   listAlsoAt: 'auth/{mount}/roles',
   http: { fixed },

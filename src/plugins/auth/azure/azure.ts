@@ -1,14 +1,14 @@
 import {
   authResponse,
   defineOperation,
-  grantRule,
   type Operation,
   type Plugin,
   type ProofContext,
   wrongCredentials,
 } from '../../../vault/index.ts';
+import { configKind, grantKind } from '../login-records.ts';
 import { mountField, nameField } from '../names.ts';
-import { grantOf, policiesOf } from '../token-settings.ts';
+import { grantOf } from '../token-settings.ts';
 import type { Caller } from './caller.ts';
 import { type AzureConfig, azureConfig, configOperations, kinds } from './config.ts';
 import { roleOperations, roles } from './roles.ts';
@@ -26,17 +26,8 @@ export function azure(): Plugin {
       'azure.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     records: {
-      config: {
-        number: kinds.config,
-        inRestore: { revocation: grantRule(['login configuration', 'config']) },
-        exportedTo: 'all',
-      },
-      role: {
-        number: kinds.role,
-        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
+      config: configKind(kinds.config),
+      role: grantKind(kinds.role),
     },
   };
 }

@@ -1,14 +1,6 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import {
-  changedFields,
-  changeOf,
-  eachAlone,
-  type MessageOf,
-  type MessageSpec,
-  NamedRecords,
-  type Operation,
-} from '../../../vault/index.ts';
-import { mountField, nameField, roleNames } from '../names.ts';
+import { type MessageOf, type MessageSpec, type Operation } from '../../../vault/index.ts';
+import { loginRoles } from '../login-records.ts';
 import {
   readableTokenSettings,
   settingsFrom,
@@ -32,22 +24,16 @@ const fields = {
 
 export type AzureRole = TokenSettings & MessageOf<typeof fields>;
 
-export const roles = new NamedRecords<AzureRole>({
-  type: 'azure',
-  what: 'Role',
-  path: 'auth/{mount}/role/{name}',
-  request: { mount: mountField, name: nameField },
-  names: roleNames,
-  store: eachAlone(({ mount }) => mount.area(kinds.role)),
+export const roles = loginRoles<AzureRole>('azure', kinds.role, {
   readableFields: { ...fields, ...readableTokenSettings },
 });
 
 export function roleOperations(): readonly Operation[] {
-  const put = roles.put({
+  const put = roles.merge({
     summary: 'Creates a role for callers from Azure, or changes the given settings',
-    requestFields: { ...changeOf(fields), ...tokenSettings },
-    changed(_, request, before) {
-      const own = changedFields(fields, request, before);
+    fields,
+    moreFields: tokenSettings,
+    checked(own, { request, before }) {
       const bounds = Object.values(own);
       if (bounds.some((bound) => bound.length > BOUNDS_MAX))
         throw invalidRequest(`A role can have at most ${BOUNDS_MAX} values for each bound`);

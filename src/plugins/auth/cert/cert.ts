@@ -4,7 +4,6 @@ import { outsideReach } from '../../../outbound/egress/index.ts';
 import {
   authResponse,
   defineOperation,
-  grantRule,
   IMPORTED_LOGIN,
   latestRule,
   MountSetting,
@@ -14,9 +13,10 @@ import {
   type TokenGrant,
   wrongCredentials,
 } from '../../../vault/index.ts';
+import { configKind, grantKind } from '../login-records.ts';
 import { mountField, nameField } from '../names.ts';
 import { requireSamePolicies } from '../renewal.ts';
-import { grantOf, policiesOf } from '../token-settings.ts';
+import { grantOf } from '../token-settings.ts';
 import { BundleCache } from './bundle-cache.ts';
 import type { Certificate, CertificateReader } from './certificate.ts';
 import { chainTo } from './chain.ts';
@@ -58,23 +58,14 @@ export function cert(
     errors: { 'cert.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     importers: { list: listImporter },
     records: {
-      role: {
-        number: kinds.role,
-        inRestore: { revocation: grantRule(['trusted certificate', 'certs/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
+      role: grantKind(kinds.role, ['trusted certificate', 'certs/{name}']),
       crl: {
         number: kinds.crl,
         inRestore: { revocation: latestRule(['revocation list', 'crls/{first}']) },
         exportedTo: 'all',
         ended: (c, path, value) => revoked.fetchAgain(c, path, value),
       },
-      config: {
-        number: kinds.config,
-        inRestore: { revocation: grantRule(['login configuration', 'config']) },
-        exportedTo: 'all',
-      },
+      config: configKind(kinds.config),
     },
   };
 }

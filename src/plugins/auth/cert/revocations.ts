@@ -2,10 +2,10 @@ import { errorMessage, invalidRequest, type Reach, StrongroomError } from '../..
 import {
   decodeRecord,
   defineOperation,
-  eachAlone,
   encodeRecord,
   type Importer,
   isOutsideOnlyAfter,
+  MountRecords,
   type MountRef,
   NamedRecords,
   type Operation,
@@ -13,6 +13,7 @@ import {
   revision,
   type StorageTransaction,
   type StorageView,
+  storeOf,
 } from '../../../vault/index.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
@@ -66,17 +67,13 @@ const lists = new NamedRecords<StoredList>({
   path,
   request: named,
   names: roleNames,
-  store: eachAlone(({ mount }) => mount.area(kinds.crl)),
+  store: storeOf(kinds.crl),
   readableFields: { crl, url },
 });
 
 /** A record that changes whenever a list is written, or downloaded with other contents. */
-const VERSION_PATH = ['crl-version'];
-
-function versionOfLists(storage: Pick<StorageView, 'get'>, mount: MountRef): number {
-  const bytes = storage.get(mount.area(kinds.config), VERSION_PATH);
-  return bytes === undefined ? 0 : decodeRecord<{ readonly version: number }>(bytes).version;
-}
+const versions = new MountRecords<{ readonly version: number }>(kinds.config);
+const VERSION = 'crl-version';
 
 function putList(
   c: { readonly storage: StorageTransaction; readonly mount: MountRef },
@@ -86,8 +83,7 @@ function putList(
 ): void {
   const { storage, mount } = c;
   if (stored.fetchedAtMs === undefined || lists.read(c, name)?.crl !== stored.crl) {
-    const version = versionOfLists(storage, mount) + 1;
-    storage.put(mount.area(kinds.config), VERSION_PATH, encodeRecord({ version }));
+    versions.write(c, [VERSION], { version: (versions.read(c, VERSION)?.version ?? 0) + 1 });
   }
   storage.put(mount.area(kinds.crl), [name], encodeRecord(stored), due);
 }
@@ -227,7 +223,7 @@ export class RevokedCertificates {
     nowMs: number,
   ): Promise<boolean> {
     // A token from an outage ends when a record that its login has read changes.
-    versionOfLists(storage, mount);
+    versions.read({ storage, mount }, VERSION);
     const { names } = await storage.list(mount.area(kinds.crl), [], { limit: LISTS_MAX });
     for (const name of names) {
       const stored = lists.read({ storage, mount }, name);

@@ -1,15 +1,11 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import {
-  changedFields,
-  changeOf,
-  eachAlone,
   isOutsideOnlyAfter,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
 } from '../../../vault/index.ts';
-import { mountField, nameField, roleNames } from '../names.ts';
+import { loginRoles } from '../login-records.ts';
 import {
   readableTokenSettings,
   settingsFrom,
@@ -62,25 +58,20 @@ export type CertRole = TokenSettings &
   Partial<Pick<MessageOf<typeof fields>, 'allowedOrganizations'>> &
   Pick<OcspSettings, 'isOutsideOnly'>;
 
-export const roles = new NamedRecords<CertRole>({
-  type: 'cert',
-  what: 'Role',
+export const roles = loginRoles<CertRole>('cert', kinds.role, {
   isCreatedByEither: true,
   path: 'auth/{mount}/certs/{name}',
-  request: { mount: mountField, name: nameField },
-  names: roleNames,
-  store: eachAlone(({ mount }) => mount.area(kinds.role)),
   readableFields: { ...fields, ...readableTokenSettings },
 });
 
 /** Operations on roles, which define the accepted certificates and what their tokens can do. */
 export function roleOperations(reader: CertificateReader): readonly Operation[] {
   return [
-    roles.put({
+    roles.merge({
       summary: 'Creates a role for certificates, or changes the given settings',
-      requestFields: { ...changeOf(fields), ...tokenSettings, leaseMs: tokenSettings.ttlMs },
-      async changed(c, request, before, name) {
-        const own = changedFields(fields, request, before);
+      fields,
+      moreFields: { ...tokenSettings, leaseMs: tokenSettings.ttlMs },
+      async checked(own, { c, request, before, name }) {
         await requireReachable(reader, own.certificate, own);
         // Without an override, the certificates of this CA name the responders.
         const addresses = [

@@ -17,7 +17,7 @@ export interface EmergencyEvent extends StepEvent {
 }
 
 export const notifier = new StepNotifier<EmergencyEvent>(kinds, (storage, mount, id) => {
-  const request = readRequest(storage, mount, id);
+  const request = readRequest({ storage, mount }, id);
   return request !== undefined && stateOfRequest(request, false) === 'to-review';
 });
 

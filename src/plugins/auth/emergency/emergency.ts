@@ -4,7 +4,6 @@ import {
   authResponse,
   decodeRecord,
   defineOperation,
-  grantRule,
   nobodyListens,
   type Operation,
   type Plugin,
@@ -12,12 +11,13 @@ import {
   spendableRule,
   wrongCredentials,
 } from '../../../vault/index.ts';
+import { grantKind } from '../login-records.ts';
 import { mountField } from '../names.ts';
-import { policiesOf } from '../token-settings.ts';
 import { noteStep, notifier } from './emergency-events.ts';
 import { id, key } from './messages.ts';
 import {
   type EmergencyRequest,
+  emergencyRequests,
   type FindActive,
   isKey,
   isOpen,
@@ -25,7 +25,6 @@ import {
   namespaceOf,
   readRequest,
   stateOf,
-  writeRequest,
 } from './records.ts';
 import { requestOperations } from './requests.ts';
 import { roleOperations, roles } from './roles.ts';
@@ -50,12 +49,7 @@ export function emergency(outlet: StepListener = nobodyListens): Plugin {
       'emergency.not-possible': status(400, 'FAILED_PRECONDITION'),
     },
     records: {
-      role: {
-        number: kinds.role,
-        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
+      role: grantKind(kinds.role),
       request: {
         number: kinds.request,
         inRestore: {
@@ -90,7 +84,7 @@ function login(): Operation {
       kind: 'login',
       handle(c, input) {
         const { storage, mount: at, nowMs } = c;
-        const request = readRequest(storage, at, input.id);
+        const request = readRequest({ storage, mount: at }, input.id);
         if (request === undefined || !isKey(request, input.key))
           throw wrongCredentials('There is no such request, or the key does not belong to it');
         const { name, ...approved } = request.role;
@@ -105,7 +99,7 @@ function login(): Operation {
         if (request.asked.atMs + approved.waitMs <= nowMs)
           throw wrongCredentials('The request has expired');
         const used = { ...request, usedAtMs: nowMs };
-        writeRequest(storage, at, input.id, used);
+        emergencyRequests.write({ storage, mount: at }, [input.id], used);
         noteStep(c, 'used', input.id, used, nowMs);
         for (const event of ['ended', 'to-review'] as const)
           noteStep(c, event, input.id, used, nowMs + approved.ttlMs);

@@ -2,16 +2,13 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { fromHex } from '../../../lib/index.ts';
 import {
   type ApprovableRequest,
-  decodeRecord,
-  encodeRecord,
   type MessageOf,
-  type MountRef,
+  MountRecords,
   type NamespaceRef,
   type Participant,
+  type ReadsMount,
   type RequestState,
   ROOT_NAMESPACE,
-  type StorageTransaction,
-  type StorageView,
   stateOfRequest,
 } from '../../../vault/index.ts';
 import type { roleFields } from './messages.ts';
@@ -64,25 +61,10 @@ export function isOpen(request: EmergencyRequest): boolean {
   return ['waiting', 'approved'].includes(stateOfRequest(request, false));
 }
 
-export function readRequest(
-  storage: StorageView,
-  at: Pick<MountRef, 'area'>,
-  id: string,
-): EmergencyRequest | undefined {
-  const bytes = /^[\w-]{1,64}$/.test(id) ? storage.get(at.area(kinds.request), [id]) : undefined;
-  return bytes === undefined ? undefined : decodeRecord<EmergencyRequest>(bytes);
-}
+export const emergencyRequests = new MountRecords<EmergencyRequest>(kinds.request);
 
-/** @param endsAtMs when the record expires; absent: never. */
-export function writeRequest(
-  storage: StorageTransaction,
-  at: MountRef,
-  id: string,
-  request: EmergencyRequest,
-  endsAtMs?: number,
-): void {
-  const ends = endsAtMs === undefined ? {} : { expiresAtMs: endsAtMs };
-  storage.put(at.area(kinds.request), [id], encodeRecord(request), ends);
+export function readRequest(c: ReadsMount, id: string): EmergencyRequest | undefined {
+  return /^[\w-]{1,64}$/.test(id) ? emergencyRequests.read(c, id) : undefined;
 }
 
 export function hashOfKey(key: string): string {

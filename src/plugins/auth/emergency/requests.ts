@@ -20,12 +20,12 @@ import { noteStep } from './emergency-events.ts';
 import { id, key, requestFields, role } from './messages.ts';
 import {
   type EmergencyRequest,
+  emergencyRequests,
   hashOfKey,
   isOpen,
   kinds,
   readRequest,
   stateOf,
-  writeRequest,
 } from './records.ts';
 import { roles } from './roles.ts';
 
@@ -79,7 +79,7 @@ function createOperation(): Operation {
           keyHash: hashOfKey(newKey),
           approved: [],
         };
-        writeRequest(storage, mount, requestId, request, endsAtMs);
+        emergencyRequests.write({ storage, mount }, [requestId], request, endsAtMs);
         noteStep({ storage, mount }, 'requested', requestId, request, nowMs);
         return { id: requestId, key: newKey, approvals: found.approvals, endsAtMs };
       },
@@ -99,7 +99,7 @@ function steps(): readonly Operation[] {
     find(c, input) {
       const { storage, mount, nowMs } = c;
       const requestId = String(input['id']);
-      const request = readRequest(storage, mount, requestId);
+      const request = readRequest({ storage, mount }, requestId);
       if (request === undefined || request.role.name !== String(input['role']).toLowerCase())
         throw pluginError(
           NOT_FOUND,
@@ -110,7 +110,7 @@ function steps(): readonly Operation[] {
         state: stateNow(c, request),
         endsAtMs: endOf(request),
         save(step, next, endsAtMs) {
-          writeRequest(storage, mount, requestId, next, endsAtMs);
+          emergencyRequests.write({ storage, mount }, [requestId], next, endsAtMs);
           noteStep({ storage, mount }, step, requestId, next, nowMs);
         },
         response: (next) => toResponse(c, requestId, next),
@@ -136,7 +136,7 @@ function get(): Operation {
       kind: 'read',
       handle(c, request) {
         const { storage, mount } = c;
-        const found = readRequest(storage, mount, request.id);
+        const found = readRequest({ storage, mount }, request.id);
         if (found !== undefined) return toResponse(c, request.id, found);
         throw pluginError(NOT_FOUND, 'Cannot find the request: it does not exist');
       },
@@ -169,7 +169,7 @@ function list(): Operation {
           mount.area(kinds.request),
           request,
           (name) => {
-            const found = readRequest(storage, mount, name);
+            const found = readRequest({ storage, mount }, name);
             const isOver = found !== undefined && isOpen(found) && endOf(found) <= nowMs;
             return found === undefined || isOver ? undefined : toResponse(c, name, found);
           },

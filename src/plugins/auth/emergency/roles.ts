@@ -1,6 +1,7 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import { eachAlone, NamedRecords, type Operation } from '../../../vault/index.ts';
-import { mountField, roleNames } from '../names.ts';
+import { type Operation } from '../../../vault/index.ts';
+import { loginRoles } from '../login-records.ts';
+import { mountField } from '../names.ts';
 import { role, roleFields } from './messages.ts';
 import { kinds, type Role } from './records.ts';
 
@@ -9,13 +10,9 @@ const TTL_MAX_MS = 24 * 3_600_000;
 const WAIT_MAX_MS = 7 * 24 * 3_600_000;
 const APPROVALS_MAX = 10;
 
-export const roles = new NamedRecords<Role>({
-  type: 'emergency',
-  what: 'Role',
+export const roles = loginRoles<Role>('emergency', kinds.role, {
   path: 'auth/{mount}/role/{role}',
   request: { mount: mountField, role },
-  names: roleNames,
-  store: eachAlone(({ mount }) => mount.area(kinds.role)),
   readableFields: roleFields,
 });
 

@@ -1,15 +1,15 @@
 import {
   authResponse,
   defineOperation,
-  grantRule,
   type Operation,
   type Plugin,
   type ProofContext,
   wrongCredentials,
 } from '../../../vault/index.ts';
 import { KeyRing } from '../jwt/keys.ts';
+import { configKind, grantKind } from '../login-records.ts';
 import { mountField, nameField } from '../names.ts';
-import { grantOf, policiesOf } from '../token-settings.ts';
+import { grantOf } from '../token-settings.ts';
 import type { Admitted } from './admission.ts';
 import type { Caller } from './caller.ts';
 import { configOperations, type GcpConfig, gcpConfig, kinds } from './config.ts';
@@ -28,17 +28,8 @@ export function gcp(): Plugin {
     },
     importers: { roleIds: roleIdsImporter },
     records: {
-      config: {
-        number: kinds.config,
-        inRestore: { revocation: grantRule(['login configuration', 'config']) },
-        exportedTo: 'all',
-      },
-      role: {
-        number: kinds.role,
-        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
+      config: configKind(kinds.config),
+      role: grantKind(kinds.role),
     },
   };
 }

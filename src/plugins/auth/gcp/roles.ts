@@ -4,15 +4,14 @@ import {
   changeOf,
   defaultHttpName,
   defineOperation,
-  eachAlone,
   type Importer,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
   revision,
 } from '../../../vault/index.ts';
-import { mountField, nameField, roleNames } from '../names.ts';
+import { loginRoles } from '../login-records.ts';
+import { mountField, nameField } from '../names.ts';
 import {
   readableTokenSettings,
   settingsFrom,
@@ -83,17 +82,11 @@ export interface GcpRole extends TokenSettings, MessageOf<typeof fields> {
   readonly roleId: string;
 }
 
-export const roles = new NamedRecords<GcpRole>({
-  type: 'gcp',
-  what: 'Role',
+export const roles = loginRoles<GcpRole>('gcp', kinds.role, {
   setting: {
     alsoChangedBy: ['gcp.editServiceAccounts', 'gcp.editLabels'],
     transient: Object.keys(OLDER),
   },
-  path: 'auth/{mount}/role/{name}',
-  request: { mount: mountField, name: nameField },
-  names: roleNames,
-  store: eachAlone(({ mount }) => mount.area(kinds.role)),
   readableFields: {
     ...fields,
     roleId: {

@@ -3,16 +3,16 @@ import { outsideReach } from '../../../outbound/egress/index.ts';
 import {
   authResponse,
   defineOperation,
-  grantRule,
   type Operation,
   type Plugin,
   type ProofContext,
   type TokenGrant,
   wrongCredentials,
 } from '../../../vault/index.ts';
+import { grantKind } from '../login-records.ts';
 import { mountField } from '../names.ts';
 import { requireSamePolicies } from '../renewal.ts';
-import { grantOf, policiesOf } from '../token-settings.ts';
+import { grantOf } from '../token-settings.ts';
 import { configOperations, kinds, loginConfig, serverOf } from './config.ts';
 import { GithubApi } from './github-api.ts';
 import { mappedPolicies, mappingOperations } from './mappings.ts';
@@ -34,24 +34,9 @@ export function github(allowAddresses = new Networks([])): Plugin {
       'github.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     records: {
-      config: {
-        number: kinds.config,
-        inRestore: { revocation: grantRule(['login configuration', 'config']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
-      team: {
-        number: kinds.team,
-        inRestore: { revocation: grantRule(['team', 'map/teams/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
-      user: {
-        number: kinds.user,
-        inRestore: { revocation: grantRule(['user', 'map/users/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
+      config: grantKind(kinds.config, ['login configuration', 'config']),
+      team: grantKind(kinds.team, ['team', 'map/teams/{name}']),
+      user: grantKind(kinds.user, ['user', 'map/users/{name}']),
     },
   };
 }

@@ -1,12 +1,12 @@
 import {
   changeOf,
   defineOperation,
-  eachAlone,
   type MessageSpec,
   NamedRecords,
   type Operation,
   type ReadsMount,
   revision,
+  storeOf,
 } from '../../../vault/index.ts';
 import { mountField, nameField, namesLike } from '../names.ts';
 import { kinds } from './config.ts';
@@ -41,7 +41,7 @@ const records = (what: 'Team' | 'User', kind: number) =>
     request,
     isCreatedByEither: true,
     names: namesLike(/^[\w-]{1,128}$/, '1 to 128 letters, digits, "_" or "-"'),
-    store: eachAlone(({ mount }) => mount.area(kind)),
+    store: storeOf(kind),
     readableFields: fields,
   });
 const mappings = { Team: records('Team', kinds.team), User: records('User', kinds.user) };

@@ -2,14 +2,13 @@ import type { Networks } from '../../../lib/index.ts';
 import {
   authResponse,
   defineOperation,
-  grantRule,
   latestRule,
   type Operation,
   type Plugin,
   wrongCredentials,
 } from '../../../vault/index.ts';
+import { configKind, grantKind } from '../login-records.ts';
 import { mountField, nameField } from '../names.ts';
-import { policiesOf } from '../token-settings.ts';
 import { configOperations, jwtConfig, kinds } from './config.ts';
 import { grantTo, renewal } from './grant.ts';
 import { KeyRing } from './keys.ts';
@@ -48,17 +47,8 @@ export function jwt(
       [`${type}.unavailable`]: { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     records: {
-      config: {
-        number: kinds.config,
-        inRestore: { revocation: grantRule(['login configuration', 'config']) },
-        exportedTo: 'all',
-      },
-      role: {
-        number: kinds.role,
-        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
+      config: configKind(kinds.config),
+      role: grantKind(kinds.role),
       spent: {
         number: kinds.spent,
         inRestore: { revocation: latestRule(['mark of a used login', 'config']) },

@@ -1,14 +1,12 @@
 import { jsonObjectIn, StrongroomError } from '../../../lib/index.ts';
 import {
-  changedFields,
-  changeOf,
-  eachAlone,
   type MessageOf,
   type MessageSpec,
   NamedRecords,
   type Operation,
   type ProofContext,
   SWITCHED_OFF_MS,
+  storeOf,
   wrongCredentials,
 } from '../../../vault/index.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
@@ -82,7 +80,7 @@ export class JwtRoles extends NamedRecords<JwtRole> {
       path: 'auth/{mount}/role/{name}',
       request: { mount: mountField, name: nameField },
       names: roleNames,
-      store: eachAlone(({ mount }) => mount.area(kinds.role)),
+      store: storeOf(kinds.role),
       readableFields: { ...fields, ...readableTokenSettings },
       http: { fixed },
     });
@@ -101,12 +99,12 @@ export class JwtRoles extends NamedRecords<JwtRole> {
   }
 
   operations(): readonly Operation[] {
-    const put = this.put({
+    const put = this.merge({
       summary: 'Creates a role, or changes the given settings',
-      requestFields: { ...changeOf(fields), ...tokenSettings },
-      changed: (_, request, before) => {
-        const usual = { roleType: 'oidc', boundClaimsType: 'string' };
-        const own = changedFields(fields, request, before, usual);
+      fields,
+      moreFields: tokenSettings,
+      defaults: { roleType: 'oidc', boundClaimsType: 'string' },
+      checked: (own, { request, before }) => {
         const role = { ...settingsFrom(request, before), ...own };
         check(role, this.#isLenient);
         return role;

@@ -5,21 +5,18 @@ import {
   changedFields,
   changeOf,
   defineOperation,
-  eachAlone,
-  grantRule,
   IMPORTED_LOGIN,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
   type Plugin,
   type ProofContext,
   wrongCredentials,
 } from '../../../vault/index.ts';
-import { mountField, nameField, roleNames } from '../names.ts';
+import { configKind, grantKind, loginRoles } from '../login-records.ts';
+import { mountField, nameField } from '../names.ts';
 import {
   grantOf,
-  policiesOf,
   readableTokenSettings,
   settingsFrom,
   type TokenSettings,
@@ -59,13 +56,7 @@ interface LoginRules {
   readonly outside: Reach;
 }
 
-const roles = new NamedRecords<Role>({
-  type: auth,
-  what: 'Role',
-  path: 'auth/{mount}/role/{name}',
-  request: { mount: mountField, name: nameField },
-  names: roleNames,
-  store: eachAlone(({ mount }) => mount.area(kinds.role)),
+const roles = loginRoles<Role>(auth, kinds.role, {
   readableFields: { ...fields, ...readableTokenSettings },
 });
 
@@ -96,17 +87,8 @@ export function kubernetes(isLenient = false, allowAddresses = new Networks([]))
       'kubernetes.bad-reviewer': { grpc: 'INVALID_ARGUMENT', http: 500, retry: 'never' },
     },
     records: {
-      config: {
-        number: kinds.config,
-        inRestore: { revocation: grantRule(['login configuration', 'config']) },
-        exportedTo: 'all',
-      },
-      role: {
-        number: kinds.role,
-        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
+      config: configKind(kinds.config),
+      role: grantKind(kinds.role),
     },
   };
 }

@@ -9,7 +9,6 @@ import {
   decodeRecord,
   defineOperation,
   describedAs,
-  eachAlone,
   grantRule,
   IMPORTED_LOGIN,
   type InRestore,
@@ -22,13 +21,15 @@ import {
   type Operation,
   type Plugin,
   type ProofContext,
+  storeOf,
   type TokenGrant,
   wrongCredentials,
 } from '../../../vault/index.ts';
 import { assignable } from '../assignable-policies.ts';
+import { grantKind } from '../login-records.ts';
 import { mountField, nameField, namesLike } from '../names.ts';
 import { requireSamePolicies } from '../renewal.ts';
-import { grantOf, policiesOf } from '../token-settings.ts';
+import { grantOf } from '../token-settings.ts';
 import {
   configOperations,
   type DirectoryRules,
@@ -68,7 +69,7 @@ const records = (what: 'User' | 'Group', folder: string, responseFields: Message
       /^(?!\/)\P{Cc}{1,128}(?<!\/)$/u,
       '1 to 128 characters, and no "/" at either end',
     ),
-    store: eachAlone(({ mount }) => mount.area(what === 'User' ? kinds.user : kinds.group)),
+    store: storeOf(what === 'User' ? kinds.user : kinds.group),
     readableFields: responseFields,
   });
 const users = records('User', 'users', rights);
@@ -105,18 +106,8 @@ export function ldap(isLenient = false, allowAddresses = new Networks([])): Plug
         inRestore: configInRestore(rules),
         exportedTo: 'all',
       },
-      user: {
-        number: kinds.user,
-        inRestore: { revocation: grantRule(['user', 'users/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
-      group: {
-        number: kinds.group,
-        inRestore: { revocation: grantRule(['group', 'groups/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
+      user: grantKind(kinds.user, ['user', 'users/{name}']),
+      group: grantKind(kinds.group, ['group', 'groups/{name}']),
     },
   };
 }

@@ -2,23 +2,18 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { invalidRequest, type Payload } from '../../../lib/index.ts';
 import {
   authResponse,
-  changedFields,
-  changeOf,
   defineOperation,
-  eachAlone,
-  grantRule,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
   type Plugin,
   wrongCredentials,
 } from '../../../vault/index.ts';
-import { mountField, nameField, roleNames } from '../names.ts';
+import { grantKind, loginRoles } from '../login-records.ts';
+import { mountField, nameField } from '../names.ts';
 import { requireSamePolicies } from '../renewal.ts';
 import {
   grantOf,
-  policiesOf,
   readableTokenSettings,
   settingsFrom,
   type TokenSettings,
@@ -50,19 +45,13 @@ const challenge = {
 
 type Role = TokenSettings & MessageOf<typeof fields> & { readonly challenge: string };
 
-const roles = new NamedRecords<Role>({
-  type: auth,
-  what: 'Role',
+const roles = loginRoles<Role>(auth, ROLE, {
   setting: {
     undelete: {
       save: (c, { name }): Payload => ({ challenge: roles.require(c, String(name)).challenge }),
       adapt: (_c, _values, values) => ({ values, warnings: [] }),
     },
   },
-  path: 'auth/{mount}/role/{name}',
-  request: { mount: mountField, name: nameField },
-  names: roleNames,
-  store: eachAlone(({ mount }) => mount.area(ROLE)),
   // Terraform's provider takes the name from the response.
   readableFields: { ...fields, name: nameField, ...readableTokenSettings },
 });
@@ -80,12 +69,7 @@ export function scep(): Plugin {
     ],
     errors: { 'scep.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: {
-      role: {
-        number: ROLE,
-        inRestore: { revocation: grantRule(['role', 'role/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
+      role: grantKind(ROLE),
     },
   };
 }
@@ -137,21 +121,11 @@ function isSame(input: string, stored: string): boolean {
   return stored !== '' && timingSafeEqual(hash(input), hash(stored));
 }
 
-const own = { ...fields, challenge } as const;
-
-const putRole: Operation = roles.put({
+const putRole: Operation = roles.merge({
   summary: 'Creates a role for devices, or changes the given settings',
-  requestFields: {
-    ...changeOf(fields),
-    challenge: { ...challenge, optional: true },
-    ...tokenSettings,
-  },
-  changed(_, request, before) {
-    const { authType, displayName, ...changed } = changedFields(own, request, before, {
-      authType: '',
-      displayName: '',
-      challenge: '',
-    });
+  fields: { ...fields, challenge },
+  moreFields: tokenSettings,
+  checked({ authType, displayName, ...changed }, { request, before }) {
     if (authType !== 'static-challenge')
       throw invalidRequest(
         'auth_type must be "static-challenge": checking devices at other services is not supported',

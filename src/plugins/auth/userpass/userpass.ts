@@ -1,13 +1,13 @@
 import {
   authResponse,
   defineOperation,
-  grantRule,
   type Operation,
   type Plugin,
   wrongCredentials,
 } from '../../../vault/index.ts';
+import { grantKind } from '../login-records.ts';
 import { requireSamePolicies } from '../renewal.ts';
-import { grantOf, policiesOf } from '../token-settings.ts';
+import { grantOf } from '../token-settings.ts';
 import { isBcrypt, Passwords } from './password.ts';
 import { named, password, USER, userOperations, users } from './users.ts';
 
@@ -24,12 +24,7 @@ export function userpass(): Plugin {
     operations: [login(passwords), ...userOperations(passwords)],
     errors: { 'userpass.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: {
-      user: {
-        number: USER,
-        inRestore: { revocation: grantRule(['user', 'users/{name}']) },
-        exportedTo: 'all',
-        policiesOf,
-      },
+      user: grantKind(USER, ['user', 'users/{name}']),
     },
   };
 }

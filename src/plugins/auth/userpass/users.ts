@@ -1,12 +1,12 @@
 import { type Cancellation, invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
-  eachAlone,
   foldedLogin,
   forgetGuessed,
   NamedRecords,
   type Operation,
   revision,
+  storeOf,
   unlessDamaged,
   type WriteContext,
 } from '../../../vault/index.ts';
@@ -53,7 +53,7 @@ export const users = new NamedRecords<User>({
   path,
   request: named,
   names: roleNames,
-  store: eachAlone(({ mount }) => mount.area(USER)),
+  store: storeOf(USER),
   readableFields: readableTokenSettings,
 });
 

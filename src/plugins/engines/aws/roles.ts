@@ -1,11 +1,5 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import {
-  changedFields,
-  changeOf,
-  type MessageOf,
-  type MessageSpec,
-  type Operation,
-} from '../../../vault/index.ts';
+import { type MessageOf, type MessageSpec, type Operation } from '../../../vault/index.ts';
 import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { roleNames } from './names.ts';
 import { kinds } from './records.ts';
@@ -19,7 +13,7 @@ const ARNS_MAX = 100;
 
 const text = (about: string) => ({ type: 'string', max: 2048, about }) as const;
 const fields = {
-  credentialType: text(`What it issues: ${TYPES.join(', ')}`),
+  credentialType: { ...text(`What it issues: ${TYPES.join(', ')}`), choices: TYPES },
   roleArns: { type: { list: 'string' }, about: 'ARNs of the AWS roles that may be assumed' },
   policyArns: { type: { list: 'string' }, about: 'Managed policies for the credentials' },
   policyDocument: {
@@ -48,11 +42,10 @@ export const roles = engineRoles<AwsRole>('awscredentials', kinds.role, {
 
 export function roleOperations(): readonly Operation[] {
   return [
-    roles.put({
+    roles.merge({
       summary: 'Creates a role for credentials, or changes the given settings',
-      requestFields: changeOf(fields),
-      changed(_, request, before) {
-        const role = changedFields(fields, request, before);
+      fields,
+      checked(role) {
         const policy = compact(role.policyDocument);
         const all = { ...role, policyDocument: policy };
         check(all);
@@ -88,13 +81,11 @@ const ONLY_FOR: Readonly<Partial<Record<keyof AwsRole, readonly CredentialType[]
 
 /** @throws StrongroomError `request.invalid` */
 function check(role: AwsRole): void {
-  const type = TYPES.find((candidate) => candidate === role.credentialType);
-  if (type === undefined)
-    throw invalidRequest(`credential_type must be one of ${TYPES.join(', ')}`);
+  const type = role.credentialType;
   for (const [name, types] of Object.entries(ONLY_FOR)) {
     const value = role[name as keyof AwsRole];
     const isSet = typeof value === 'object' ? Object.keys(value).length > 0 : Boolean(value);
-    if (isSet && !types.includes(type))
+    if (isSet && !types.some((one) => one === type))
       throw invalidRequest(
         `${name.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)} is not valid for credential_type ${type}, only for ${types.join(' and ')}`,
       );

@@ -1,16 +1,11 @@
 import type { Random } from '../../../lib/index.ts';
-import {
-  decodeRecord,
-  type Operation,
-  type RegisteredAccount,
-  sweepOperation,
-} from '../../../vault/index.ts';
+import { type Operation, type RegisteredAccount, sweepOperation } from '../../../vault/index.ts';
 import { formOfNames } from '../../account-rotation/index.ts';
 import { accountOf, knownRoot } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
 import { dropUser } from './iam-users.ts';
 import { DEFAULT_TEMPLATE, lengthMaxOf, moreFor } from './names.ts';
-import { kinds } from './records.ts';
+import { userLeases } from './records.ts';
 
 /** Finds users without a lease, for example after a restore of an old snapshot, and leases without a user. */
 export function sweepUsers(deps: AwsDeps, random: Random): Operation {
@@ -33,8 +28,7 @@ export function sweepUsers(deps: AwsDeps, random: Random): Operation {
         },
         async registered(storage) {
           const booked: RegisteredAccount[] = [];
-          for await (const { path, value } of storage.walk(mount.area(kinds.user), [])) {
-            const { lease } = decodeRecord<{ readonly lease: string }>(value);
+          for await (const [{ lease }, path] of userLeases.walk({ storage, mount })) {
             booked.push({ account: path[0] ?? '', lease, isHere: true });
           }
           return booked;

@@ -37,6 +37,7 @@ const fields = {
   signInAudience: {
     type: 'string',
     max: 64,
+    choices: ['', ...AUDIENCES],
     about: `Who can log in with such an application: ${AUDIENCES.join(', ')}; "": the first`,
   },
   tags: { type: { list: 'string' }, about: 'Tags of such an application' },
@@ -116,7 +117,7 @@ export function longestOf({
 
 /** @throws StrongroomError `request.invalid` */
 function check(role: AzureRole): void {
-  const { applicationObjectId, signInAudience, permanentlyDelete } = role;
+  const { applicationObjectId, permanentlyDelete } = role;
   const isNew = rolesIn(role.azureRoles).length + groupsIn(role.azureGroups).length > 0;
   if (isNew === (applicationObjectId !== ''))
     throw invalidRequest(
@@ -128,8 +129,6 @@ function check(role: AzureRole): void {
     throw invalidRequest('application_object_id must be the object id of an existing application');
   if (!isNew && permanentlyDelete)
     throw invalidRequest('permanently_delete is only for applications that the vault creates');
-  if (signInAudience !== '' && !AUDIENCES.includes(signInAudience))
-    throw invalidRequest(`sign_in_audience must be one of ${AUDIENCES.join(', ')}`);
   const longestMs = longestOf(role);
   if (longestMs > 0 && role.ttlMs > longestMs)
     throw invalidRequest('ttl must not be longer than max_ttl');

@@ -1,11 +1,6 @@
-import {
-  decodeRecord,
-  type Operation,
-  type RegisteredAccount,
-  sweepOperation,
-} from '../../../vault/index.ts';
+import { type Operation, type RegisteredAccount, sweepOperation } from '../../../vault/index.ts';
 import { type AzureDeps, AzureDirectory } from './azure-account.ts';
-import { kinds, knownAzure } from './config.ts';
+import { knownAzure, secretIds } from './config.ts';
 import { PREFIX, removePrincipal } from './principals.ts';
 
 const PAGES_MAX = 100;
@@ -40,8 +35,7 @@ export function sweepApplications(deps: AzureDeps): Operation {
         },
         async registered(storage) {
           const booked: RegisteredAccount[] = [];
-          for await (const { path, value } of storage.walk(mount.area(kinds.secret), [])) {
-            const { lease } = decodeRecord<{ readonly lease?: string }>(value);
+          for await (const [{ lease }, path] of secretIds.walk({ storage, mount })) {
             if (lease !== undefined) booked.push({ account: path[0] ?? '', lease, isHere: true });
           }
           return booked;

@@ -1,7 +1,5 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import {
-  changedFields,
-  changeOf,
   lifeTimeWarnings,
   type MessageOf,
   type MessageSpec,
@@ -44,11 +42,11 @@ export const roles = engineRoles<Role>('database', kinds.role, {
 /** The operations for database roles. A write keeps the values of settings that it leaves out. */
 export function roleOperations(): readonly Operation[] {
   return [
-    roles.put({
+    roles.merge({
       summary: 'Creates or updates a role for dynamic credentials',
-      requestFields: changeOf(fields),
-      changed(c, request, before, name) {
-        const role = checkCredential(changedFields(fields, request, before));
+      fields,
+      checked(wanted, { c, name }) {
+        const role = checkCredential(wanted);
         if (role.dbName === '') throw invalidRequest('database name is required');
         checkNames([
           ...role.creationStatements,

@@ -71,10 +71,7 @@ async function ownedOtherwise(
   { mount }: ProcedureContext,
 ): Promise<ReadonlySet<string>> {
   const found = new Set<string>();
-  for await (const { value } of storage.walk(mount.area(kinds.root), []))
-    found.add(
-      decodeRecord<{ readonly login: { readonly username: string } }>(value).login.username,
-    );
+  for await (const [{ login }] of roots.walk({ storage, mount })) found.add(login.username);
   for await (const { path } of storage.walk(mount.area(kinds.accountOwner), []))
     found.add(path.at(-1) ?? '');
   return found;

@@ -1,11 +1,5 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import {
-  changedFields,
-  changeOf,
-  type MessageOf,
-  type MessageSpec,
-  type Operation,
-} from '../../../vault/index.ts';
+import { type MessageOf, type MessageSpec, type Operation } from '../../../vault/index.ts';
 import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { kinds } from './config.ts';
 
@@ -36,11 +30,10 @@ export const roles = engineRoles<GithubRole>('github', kinds.role, {
 
 export function roleOperations(): readonly Operation[] {
   return [
-    roles.put({
+    roles.merge({
       summary: 'Creates a role for tokens, or changes the given settings',
-      requestFields: changeOf(fields),
-      changed(_, request, before) {
-        const role = changedFields(fields, request, before);
+      fields,
+      checked(role) {
         check(role);
         return role;
       },

@@ -1,7 +1,5 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import {
-  changedFields,
-  changeOf,
   leasesLeft,
   type MessageOf,
   type MessageSpec,
@@ -29,7 +27,12 @@ const impersonatedFields = {
 
 const staticFields = {
   ...shared,
-  secretType: { type: 'string', max: 64, about: '"access_token" or "service_account_key"' },
+  secretType: {
+    type: 'string',
+    max: 64,
+    choices: ['access_token', 'service_account_key'],
+    about: '"access_token" or "service_account_key"',
+  },
 } as const satisfies MessageSpec;
 
 const engine = { type: 'gcpcredentials', isCreatedByEither: true } as const;
@@ -62,11 +65,10 @@ export const staticAccounts = new NamedRecords<MessageOf<typeof staticFields>>({
 
 export function accountOperations(): readonly Operation[] {
   return [
-    impersonated.put({
+    impersonated.merge({
       summary: 'Names a service account for which the vault issues access tokens',
-      requestFields: changeOf(impersonatedFields),
-      changed(_, request, before) {
-        const account = changedFields(impersonatedFields, request, before);
+      fields: impersonatedFields,
+      checked(account) {
         check(account);
         if (account.ttlMs > TOKEN_MS_MAX)
           throw invalidRequest('ttl must be at most 12 hours, the maximum in Google Cloud');
@@ -74,16 +76,12 @@ export function accountOperations(): readonly Operation[] {
       },
     }),
     ...impersonated.others(),
-    staticAccounts.put({
+    staticAccounts.merge({
       summary: 'Names a service account for which the vault issues keys or access tokens',
-      requestFields: changeOf(staticFields),
-      changed(_, request, before) {
-        const account = changedFields(staticFields, request, before, {
-          secretType: 'access_token',
-        });
+      fields: staticFields,
+      defaults: { secretType: 'access_token' },
+      checked(account, { before }) {
         check(account);
-        if (!['access_token', 'service_account_key'].includes(account.secretType))
-          throw invalidRequest('secret_type must be "access_token" or "service_account_key"');
         if (before !== undefined && before.serviceAccountEmail !== account.serviceAccountEmail)
           throw invalidRequest('cannot change the service_account_email of a static account');
         return account;

@@ -42,6 +42,7 @@ const fields = {
   secretType: {
     type: 'string',
     max: 64,
+    choices: TYPES,
     about: `What it issues: ${TYPES.map((candidate) => `"${candidate}"`).join(' or ')}; it can't be changed`,
   },
   project: {
@@ -313,10 +314,6 @@ function check(
   { secretType, project, tokenScopes }: Pick<Roleset, 'secretType' | 'project' | 'tokenScopes'>,
   before: Roleset | undefined,
 ): void {
-  if (!TYPES.includes(secretType))
-    throw invalidRequest(
-      `secret_type must be ${TYPES.map((candidate) => `"${candidate}"`).join(' or ')}`,
-    );
   if (!/^[a-z][a-z\d-]{1,28}[a-z\d]$/.test(project))
     throw invalidRequest('project must be a project id, such as "shop-prod"');
   if (before !== undefined && (before.secretType !== secretType || before.project !== project))

@@ -1,12 +1,7 @@
-import {
-  decodeRecord,
-  type Operation,
-  type RegisteredAccount,
-  sweepOperation,
-} from '../../../vault/index.ts';
+import { type Operation, type RegisteredAccount, sweepOperation } from '../../../vault/index.ts';
 import { kinds, knownGoogle } from './config.ts';
 import { GoogleAccounts, type GoogleDeps } from './google-account.ts';
-import { PREFIX, removeAccount } from './rolesets.ts';
+import { accountLeases, PREFIX, removeAccount } from './rolesets.ts';
 
 /** Finds service accounts without a roleset, for example after a restore of an old snapshot. */
 export function sweepAccounts(deps: GoogleDeps): Operation {
@@ -26,9 +21,8 @@ export function sweepAccounts(deps: GoogleDeps): Operation {
         (await accounts.list(project, signal)).filter((email) => email.startsWith(PREFIX)),
       async registered(storage) {
         const booked: RegisteredAccount[] = [];
-        for await (const { path, value } of storage.walk(mount.area(kinds.account), [])) {
+        for await (const [{ lease }, path] of accountLeases.walk({ storage, mount })) {
           const [account = ''] = path;
-          const { lease } = decodeRecord<{ readonly lease: string }>(value);
           booked.push({ account, lease, isHere: projectOf(account) === project });
         }
         return booked;

@@ -25,7 +25,7 @@ import {
 } from './certificates.ts';
 import { subjectFields } from './clients.ts';
 import { allCas } from './declared-keys.ts';
-import { type Ca, type Credential, kinds, type Listener, requireConfig } from './records.ts';
+import { type Ca, credentials, kinds, type Listener, requireConfig } from './records.ts';
 
 const named = { mount, name: { type: 'string', max: 128, isName: true, about: 'The CA' } } as const;
 const setting = (about: string) =>
@@ -201,8 +201,8 @@ async function requireForeign(c: WriteContext, certificate: string): Promise<voi
 }
 
 async function requireUnused(c: WriteContext, name: string, { certificate }: Ca): Promise<void> {
-  for await (const { value } of c.storage.walk(c.mount.area(kinds.credential), []))
-    if (decodeRecord<Credential>(value).caCertificate === certificate)
+  for await (const [{ caCertificate }] of credentials.walk(c))
+    if (caCertificate === certificate)
       throw invalidRequest('Cannot delete the CA: revoke its credentials first');
   for (const kind of ['listener', 'role'] as const)
     for await (const { value } of c.storage.walk(c.mount.area(kinds[kind]), [])) {

@@ -3,15 +3,14 @@ import { invalidRequest } from '../../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  defineOperation,
   type MessageOf,
+  MountSetting,
   NamedRecords,
   type Operation,
-  revision,
   storeOf,
   type WriteContext,
 } from '../../../vault/index.ts';
-import { flag, mountField as mount, recordNames, texts, warningsField } from '../common-fields.ts';
+import { flag, mountField as mount, recordNames, texts } from '../common-fields.ts';
 import type { PrepareUse } from '../first-use.ts';
 import {
   certificatesIn,
@@ -23,14 +22,13 @@ import {
   TTL_MS_MAX,
 } from './certificates.ts';
 import {
-  CONFIG,
+  type Config,
   cas,
-  configs,
   credentials,
   find,
   kinds,
   type Listener,
-  requireConfig,
+  missingConfig,
 } from './records.ts';
 
 const CA_TTL_MS = 3650 * DAY_MS;
@@ -73,6 +71,15 @@ export const configDefaults = {
 
 const configChange = changeOf(configFields);
 
+const config = new MountSetting<Config>({
+  type: 'kmip',
+  path: '{mount}/config',
+  kind: kinds.config,
+  readableFields: configFields,
+  isCreatedByEither: true,
+  ifUnset: missingConfig,
+});
+
 const listenerFields = {
   ca: { type: 'string', max: 128, about: "The generated CA that signs the server's certificate" },
   address: { type: 'string', max: 300, about: configFields.listenAddrs.about },
@@ -95,47 +102,24 @@ const namedListeners = new NamedRecords<Listener>({
 
 /** The operations for the TLS settings of ports: the default ones in `config`, and named listeners. */
 export function configOperations(prepareUse: PrepareUse): readonly Operation[] {
-  const atConfig = { engine: 'kmip', pathTemplate: '{mount}/config' } as const;
   return [
-    defineOperation({
-      ...atConfig,
-      name: 'kmip.putConfig',
-      setting: {},
+    config.put({
       summary: 'Changes the settings, and generates the default CA the first time',
-      capability: 'create-or-update',
-      isCreatedByEither: true,
-      exists: (storage, at) => storage.has(at.area(kinds.config), [CONFIG]),
-      request: { mount, ...configChange },
-      response: { revision, warnings: warningsField },
-      run: {
-        kind: 'write',
-        async handle(c, request) {
-          await putConfig(c, request);
-          await prepareUse('kmip', c.signal);
-          return { warnings: request.listenAddrs === undefined ? [] : [OPENS_NO_PORT] };
-        },
+      needsCreate: true,
+      requestFields: configChange,
+      async changed(c, request, before) {
+        const changed = await changedConfig(c, request, before);
+        await prepareUse('kmip', c.signal);
+        return changed;
       },
+      warnings: (_, __, ___, { listenAddrs }) => (listenAddrs === undefined ? [] : [OPENS_NO_PORT]),
     }),
-    defineOperation({
-      ...atConfig,
-      name: 'kmip.getConfig',
-      summary: 'Reads the settings',
-      capability: 'read',
-      request: { mount },
-      response: { revision, ...configFields },
-      run: {
-        kind: 'read',
-        handle(c) {
-          const { ca: _, ...settings } = requireConfig(c);
-          return settings;
-        },
-      },
-    }),
-    namedListeners.put({
+    config.show('Reads the settings'),
+    namedListeners.merge({
       summary: 'Creates or changes the TLS settings for the ports that name this listener',
-      requestFields: changeOf(listenerFields),
-      changed(c, request, before) {
-        const listener = changedFields(listenerFields, request, before, { tlsMinVersion: 'tls12' });
+      fields: listenerFields,
+      defaults: { tlsMinVersion: 'tls12' },
+      checked(listener, { c }) {
         if (listener.ca === '' || listener.address === '')
           throw invalidRequest('Invalid request: a listener needs "ca" and "address"');
         signingCa(c, listener.ca);
@@ -150,8 +134,11 @@ export function configOperations(prepareUse: PrepareUse): readonly Operation[] {
   ];
 }
 
-async function putConfig(c: WriteContext, request: MessageOf<typeof configChange>): Promise<void> {
-  const before = configs.read(c, CONFIG);
+async function changedConfig(
+  c: WriteContext,
+  request: MessageOf<typeof configChange>,
+  before?: Config,
+): Promise<Config> {
   const settings = { ...changedFields(configFields, request, before, configDefaults) };
   for (const key of ['tlsCaKey', 'defaultTlsClientKey'] as const) {
     const type = settings[`${key}Type`];
@@ -171,7 +158,7 @@ async function putConfig(c: WriteContext, request: MessageOf<typeof configChange
       "Cannot change the CA's key: a new CA would lock out the existing clients. Revoke their credentials first, or generate a named CA",
     );
   const ca = keepsCa ? before.ca : await generateCa(c, type, CA_TTL_MS);
-  configs.write(c, [CONFIG], { ...settings, ca });
+  return { ...settings, ca };
 }
 
 function checkServer(settings: MessageOf<typeof serverFields>, tlsMaxVersion: string): void {

@@ -8,7 +8,6 @@ import {
 } from '../../../formats/x509/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import {
-  decodeRecord,
   defineOperation,
   longPageFields,
   type MessageOf,
@@ -21,8 +20,8 @@ import { texts, warningsField } from '../common-fields.ts';
 import { certificatesIn, issueCertificate, serialOf, signingCa } from './certificates.ts';
 import { clientOf } from './clients.ts';
 import {
-  type Ca,
   type Credential,
+  cas,
   credentials,
   endings,
   find,
@@ -223,8 +222,8 @@ function formatted(stored: Credential, format: string, privateKey = '') {
 /** @returns false if no imported CA gives the certificate this role. */
 async function revokeImported(c: WriteContext, certificate: string, scope: string, role: string) {
   const [{ der }] = certificatesIn(certificate);
-  for await (const { value } of c.storage.walk(c.mount.area(kinds.ca), [])) {
-    const client = clientOf([decodeRecord<Ca>(value)], der);
+  for await (const [ca] of cas.walk(c)) {
+    const client = clientOf([ca], der);
     if (!client?.isImported || client.scope !== scope || client.role !== role) continue;
     revocations.write(c, client.facts.revokedAt, { atMs: c.nowMs });
     return true;

@@ -1,12 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { algorithmName } from '../../../formats/key-pairs/index.ts';
-import {
-  type DeclaredKey,
-  type DeclaredKeys,
-  decodeRecord,
-  type KeyScope,
-} from '../../../vault/index.ts';
-import { type Ca, CONFIG, type Credential, configs, kinds, type StoredObject } from './records.ts';
+import { type DeclaredKey, type DeclaredKeys, type KeyScope } from '../../../vault/index.ts';
+import { type Ca, CONFIG, cas, configs, credentials, objects } from './records.ts';
 
 /** Destroyed objects have no key any more, so they aren't listed. */
 const STATES: Readonly<Record<string, DeclaredKey['state']>> = {
@@ -17,7 +12,6 @@ const STATES: Readonly<Record<string, DeclaredKey['state']>> = {
 };
 
 export const declaredKeys: DeclaredKeys = async function* (c) {
-  const { storage, mount } = c;
   for await (const { at, ca } of allCas(c)) {
     const key = { seenAt: at, purpose: 'signs KMIP certificates', ...certified(ca) };
     if ('privateKey' in ca) {
@@ -34,7 +28,7 @@ export const declaredKeys: DeclaredKeys = async function* (c) {
       };
     }
   }
-  for await (const { path, value } of storage.walk(mount.area(kinds.credential), [])) {
+  for await (const [stored, path] of credentials.walk(c)) {
     const [scope = '', role = '', serial = ''] = path;
     const folder = `scope/${scope}/role/${role}/credential`;
     yield {
@@ -42,12 +36,12 @@ export const declaredKeys: DeclaredKeys = async function* (c) {
       name: `${folder}/${serial}`,
       purpose: 'authenticates a KMIP client',
       place: 'outside the vault',
-      ...certified(decodeRecord<Credential>(value)),
+      ...certified(stored),
     };
   }
   const { describeObject } = await import('./objects/describe-object.ts');
-  for await (const { path, value } of storage.walk(mount.area(kinds.object), [])) {
-    const object = describeObject(decodeRecord<StoredObject>(value), c.nowMs);
+  for await (const [stored, path] of objects.walk(c)) {
+    const object = describeObject(stored, c.nowMs);
     const state = STATES[object.state];
     if (state === undefined) continue;
     yield {
@@ -67,8 +61,7 @@ export async function* allCas(
 ): AsyncIterable<{ readonly at: string; readonly ca: Ca }> {
   const config = configs.read(c, CONFIG);
   if (config !== undefined) yield { at: 'ca', ca: config.ca };
-  for await (const { path, value } of c.storage.walk(c.mount.area(kinds.ca), []))
-    yield { at: `ca/${path.join('/')}`, ca: decodeRecord<Ca>(value) };
+  for await (const [stored, path] of cas.walk(c)) yield { at: `ca/${path.join('/')}`, ca: stored };
 }
 
 function certified({ certificate }: { readonly certificate: string }) {

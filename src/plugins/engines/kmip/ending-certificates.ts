@@ -1,5 +1,4 @@
 import {
-  decodeRecord,
   defineOperation,
   type Ending,
   type Endings,
@@ -10,7 +9,7 @@ import {
 import { mountField } from '../common-fields.ts';
 import { certificatesIn, DAY_MS } from './certificates.ts';
 import { allCas } from './declared-keys.ts';
-import { type Credential, kinds } from './records.ts';
+import { credentials } from './records.ts';
 
 const CA_NAME = 'KMIP CA';
 const CLIENT_WARNING_MS = 30 * DAY_MS;
@@ -29,10 +28,10 @@ export const endingCertificates: Endings = async function* (c) {
   const common = { kind: 'kmip-certificate', owner: '' } as const;
   const issuers = new Set<string>();
   const latestShort = new Map<string, Ending>();
-  for await (const { path, value } of storage.walk(mount.area(kinds.credential), [])) {
+  for await (const [stored, path] of credentials.walk({ storage, mount })) {
     signal.throwIfAborted();
     const [scope, role, serial] = path;
-    const { createdAtMs, expiresAtMs: endsAtMs, caCertificate } = decodeRecord<Credential>(value);
+    const { createdAtMs, expiresAtMs: endsAtMs, caCertificate } = stored;
     issuers.add(caCertificate);
     const folder = `${mount.path}/scope/${scope}/role/${role}/credential`;
     const seenBy = { path: folder, capability: 'list' } as const;

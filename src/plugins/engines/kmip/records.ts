@@ -42,7 +42,7 @@ interface ServerSettings {
   readonly tlsMinVersion: string;
 }
 
-interface Config extends ServerSettings {
+export interface Config extends ServerSettings {
   readonly listenAddrs: readonly string[];
   readonly tlsCaKeyType: string;
   readonly tlsCaKeyBits: number;
@@ -131,8 +131,10 @@ export function missing(what: string, why = 'it does not exist'): never {
   throw pluginError('kmip.not-found', `Cannot find the ${what}: ${why}`);
 }
 
+export const missingConfig = () => missing('configuration', 'write "config" of the mount first');
+
 export function requireConfig(c: ReadsMount): Config {
-  return configs.read(c, CONFIG) ?? missing('configuration', 'write "config" of the mount first');
+  return configs.read(c, CONFIG) ?? missingConfig();
 }
 
 export function requireScope(c: ReadsMount, scope: string): Scope {

@@ -1,6 +1,5 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import {
-  decodeRecord,
   defineOperation,
   longPageFields,
   type MessageOf,
@@ -18,16 +17,7 @@ import {
   warningsField as warnings,
 } from '../common-fields.ts';
 import type { PrepareUse } from '../first-use.ts';
-import {
-  endings,
-  find,
-  kinds,
-  missing,
-  objects,
-  requireScope,
-  type StoredObject,
-  scopes,
-} from './records.ts';
+import { endings, find, kinds, missing, objects, requireScope, scopes } from './records.ts';
 
 export const SCOPE_PATH = '{mount}/scope/{scope}';
 export const inScope = {
@@ -108,8 +98,8 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
         async handle(c, { scope, force }) {
           if (find(scopes, c, scope) === undefined) return {};
           if (!force)
-            for await (const { value } of c.storage.walk(c.mount.area(kinds.object), [scope]))
-              if (decodeRecord<StoredObject>(value).content !== undefined)
+            for await (const [{ content }] of objects.walk(c, scope))
+              if (content !== undefined)
                 throw invalidRequest(
                   'Cannot delete the scope: it contains managed objects. Set "force" to destroy them',
                 );

@@ -1,7 +1,6 @@
 import { readCertificate } from '../../../formats/x509/index.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { readRecord } from './mount-records.ts';
-import type { CertificateRecord } from './records.ts';
 import { revoke } from './revocations.ts';
 import { pathOfSerial } from './serial-number.ts';
 
@@ -12,7 +11,7 @@ export const certificateLease: TypedLeaseKind<{ readonly serial: string }> = {
     const { serial } = data;
     await c.transact((storage) => {
       const at = { storage, mount: c.mount, nowMs: c.nowMs };
-      const stored = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
+      const stored = readRecord(at, 'certificate', pathOfSerial(serial));
       if (stored === undefined) return;
       const { notAfterMs } = readCertificate(Buffer.from(stored.certificate, 'base64'));
       if (notAfterMs > c.nowMs) revoke(at, { serial, crlId: stored.crlId, notAfterMs });

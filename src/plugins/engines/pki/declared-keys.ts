@@ -3,17 +3,14 @@ import { algorithmName } from '../../../formats/key-pairs/index.ts';
 import type { DeclaredKey, DeclaredKeys, KeyScope } from '../../../vault/index.ts';
 import { allIssuers, type Issuer } from './issuers.ts';
 import { namesIn, readRecord } from './mount-records.ts';
-import type { KeyRecord } from './records.ts';
 import { otherNamesOf } from './references.ts';
-import type { AuthorityRecord } from './scep/authority.ts';
 
 /** Lists the issuers, their keys, and the keys for SCEP. */
 export const declaredKeys: DeclaredKeys = async function* (at) {
   const issuers = await allIssuers(at);
   for (const issuer of issuers) {
     const { id, record, certificate } = issuer;
-    const key =
-      record.keyId === undefined ? undefined : readRecord<KeyRecord>(at, 'key', [record.keyId]);
+    const key = record.keyId === undefined ? undefined : readRecord(at, 'key', [record.keyId]);
     yield {
       ...pathsOf(at, 'issuer', record.name || id),
       algorithm: key?.type ?? algorithmName(new X509Certificate(certificate.der).publicKey),
@@ -26,7 +23,7 @@ export const declaredKeys: DeclaredKeys = async function* (at) {
     yield* scepKeys(at, id);
   }
   for (const id of await namesIn(at, 'key')) {
-    const key = readRecord<KeyRecord>(at, 'key', [id]);
+    const key = readRecord(at, 'key', [id]);
     if (key === undefined) continue;
     const own = issuers.filter(({ record }) => record.keyId === id);
     const issues = own.some(
@@ -58,7 +55,7 @@ function stateOf({ record }: Issuer): 'active' | 'retired' | 'revoked' {
 }
 
 function scepKeys(at: KeyScope, issuerId: string): readonly DeclaredKey[] {
-  const record = readRecord<AuthorityRecord>(at, 'scepAuthority', [issuerId]);
+  const record = readRecord(at, 'scepAuthority', [issuerId]);
   return (record?.keys ?? []).map(({ certificate }, nth) => {
     const { raw, serialNumber, publicKey } = new X509Certificate(
       Buffer.from(certificate, 'base64'),

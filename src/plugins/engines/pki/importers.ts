@@ -1,4 +1,5 @@
 /** Stores the keys, issuers and certificates of another vault's PKI engine. Keys and issuers keep their ids. */
+
 import { softwareKey } from '../../../formats/key-pairs/index.ts';
 import { type ReadCertificate, readCertificate } from '../../../formats/x509/index.ts';
 import { equalBytes } from '../../../lib/index.ts';
@@ -20,6 +21,7 @@ import {
 } from './issuers.ts';
 import { keyFor, putKey } from './keys.ts';
 import { deleteRecord, readRecord, writeRecord } from './mount-records.ts';
+import { issuersConfig, keysConfig } from './pki-setting.ts';
 import type { IssuerRecord, IssuersConfig, KeysConfig } from './records.ts';
 import { freeName, refIn } from './references.ts';
 import { revocationOf, revoke } from './revocations.ts';
@@ -95,8 +97,8 @@ const revocation: Importer<{ readonly der: string; readonly revokedAtMs: number 
 /** Follows the certificates of a mount. It sets the defaults, and has the revocation lists built with all that has come. */
 const authority: Importer<{ readonly issuers: IssuersConfig; readonly keys: KeysConfig }> = {
   async put(c, _, { issuers, keys }) {
-    writeRecord(c, 'config', ['issuers'], issuers);
-    writeRecord(c, 'config', ['keys'], keys);
+    issuersConfig.save(c, issuers);
+    keysConfig.save(c, keys);
     writeRecord(c, 'config', FOREIGN_SERIALS, {});
     for (const { record } of await allIssuers(c)) continueCrlAfter(c, record.crlId, 0);
   },
@@ -135,12 +137,13 @@ const isOf =
 function takeName(c: ImportContext, kind: Named, name: string): void {
   const holder = name === '' ? undefined : refIn(c, kind, name);
   if (holder === undefined) return;
-  writeRecord(c, kind, [holder], { ...readRecord<object>(c, kind, [holder]), name: '' });
+  const record = readRecord(c, kind, [holder]);
+  if (record !== undefined) writeRecord(c, kind, [holder], { ...record, name: '' });
   freeName(c, kind, name);
 }
 
 async function forget(c: ImportContext, kind: Named, id: string | undefined): Promise<void> {
-  const record = id === undefined ? undefined : readRecord<{ name: string }>(c, kind, [id]);
+  const record = id === undefined ? undefined : readRecord(c, kind, [id]);
   if (id === undefined || record === undefined) return;
   deleteRecord(c, kind, [id]);
   freeName(c, kind, record.name);

@@ -1,4 +1,5 @@
 /** Carries keys, issuers, certificates and revocations into another state. Keys and issuers keep their ids. */
+
 import {
   type CarryContext,
   type Change,
@@ -14,16 +15,16 @@ import {
   type RecordPair,
 } from '../../../vault/index.ts';
 import { continueCrl, continueCrlAfter } from './crl/crl-job.ts';
-import type { CrlState } from './crl/crl-state.ts';
+import { type CrlState, readCrlState } from './crl/crl-state.ts';
 import { adoptKey, linkChains } from './issuers.ts';
 import { readKey } from './keys.ts';
 import { readRecord, writeRecord } from './mount-records.ts';
+import { issuersConfig, keysConfig } from './pki-setting.ts';
 import {
   type CertificateRecord,
   type IssuerRecord,
   type KeyRecord,
   kinds,
-  type LatestRecord,
   type RevocationRecord,
 } from './records.ts';
 import { refIn, requireFreeName } from './references.ts';
@@ -99,10 +100,7 @@ export const certificateInRestore: InRestore = {
         async carry(c) {
           await c.copy(pair.kind, pair.path);
           const { namesId } = source;
-          if (
-            namesId &&
-            readRecord<LatestRecord>(pair.source, 'latest', [namesId])?.serial === pair.path.at(-1)
-          )
+          if (namesId && readRecord(pair.source, 'latest', [namesId])?.serial === pair.path.at(-1))
             await c.copy(kinds.latest, [namesId]);
         },
       };
@@ -191,16 +189,12 @@ async function addKey(
 
 async function addIssuer(c: CarryContext, pair: RecordPair, record: IssuerRecord): Promise<void> {
   const { keyId, crlId } = record;
-  const key = keyId === undefined ? undefined : readRecord<KeyRecord>(pair.source, 'key', [keyId]);
+  const key = keyId === undefined ? undefined : readRecord(pair.source, 'key', [keyId]);
   if (keyId && key && !c.storage.has(c.mount.area(kinds.key), [keyId]))
     await addKey(c, pair, keyId, { ...key, name: freeName(c, 'key', key.name, keyId) });
   store(c, pair, 'issuer', pair.path[0] ?? '', record);
   await linkChains(c);
-  continueCrlAfter(
-    { ...c, nowMs: pair.nowMs },
-    crlId,
-    readRecord<CrlState>(pair.source, 'crl', [crlId])?.lastNumber ?? 0,
-  );
+  continueCrlAfter({ ...c, nowMs: pair.nowMs }, crlId, readCrlState(pair.source, crlId).lastNumber);
 }
 
 function store(
@@ -217,8 +211,7 @@ function store(
   const isReplaced =
     present === undefined ||
     (pair.isSourceLater && readRecord(pair.source, kind, [present]) !== undefined);
-  if (isReplaced && refIn(pair.source, kind, 'default') === id)
-    writeRecord(c, 'config', [`${kind}s`], {
-      ...readRecord<object>(pair.source, 'config', [`${kind}s`]),
-    });
+  if (!isReplaced || refIn(pair.source, kind, 'default') !== id) return;
+  if (kind === 'issuer') issuersConfig.save(c, issuersConfig.current(pair.source));
+  else keysConfig.save(c, keysConfig.current(pair.source));
 }

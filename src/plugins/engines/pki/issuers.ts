@@ -21,12 +21,8 @@ import {
   type WriteIn,
   writeRecord,
 } from './mount-records.ts';
-import {
-  type IssuerRecord,
-  type IssuersConfig,
-  type IssuerUsage,
-  issuerUsages,
-} from './records.ts';
+import { issuersConfig } from './pki-setting.ts';
+import { type IssuerRecord, type IssuerUsage, issuerUsages } from './records.ts';
 import { refIn, requireFreeName } from './references.ts';
 
 /** A certificate authority of the mount. */
@@ -42,7 +38,7 @@ export interface SigningIssuer extends Issuer {
 }
 
 export function readIssuer(at: ReadIn, id: string): Issuer | undefined {
-  const record = readRecord<IssuerRecord>(at, 'issuer', [id]);
+  const record = readRecord(at, 'issuer', [id]);
   if (record === undefined) return undefined;
   const certificate = certificateIn(record);
   const possible = possibleUsages(certificate);
@@ -79,9 +75,6 @@ function certificateIn({ certificate: text }: IssuerRecord): ReadCertificate {
   certificates.set(text, read);
   return read;
 }
-
-export const issuersConfig = (at: ReadIn): IssuersConfig =>
-  readRecord<IssuersConfig>(at, 'config', ['issuers']) ?? { defaultId: '', followsLatest: false };
 
 /** Reads an issuer. @param ref its id or name, or "default". @throws StrongroomError `pki.issuer-not-found` */
 export function requireIssuer(
@@ -157,9 +150,9 @@ export async function putIssuer(
     crlSignature: signature,
   };
   writeRecord(at, 'issuer', [id], record);
-  const config = issuersConfig(at);
+  const config = issuersConfig.current(at);
   if (config.defaultId === '' || config.followsLatest)
-    writeRecord(at, 'config', ['issuers'], { ...config, defaultId: id });
+    issuersConfig.save(at, { ...config, defaultId: id });
   await linkChains(at);
   scheduleCrl(at, record.crlId, at.nowMs, id);
   return { id, isNew: true };

@@ -7,15 +7,9 @@ import {
 import { equalBytes, newUuid, type Random } from '../../../lib/index.ts';
 import { decodeRecord, type ManagedKey } from '../../../vault/index.ts';
 import { failure, type PkiError, refused } from './errors.ts';
-import {
-  type ListIn,
-  namesIn,
-  type ReadIn,
-  readRecord,
-  type WriteIn,
-  writeRecord,
-} from './mount-records.ts';
-import { type KeyRecord, type KeysConfig, kinds } from './records.ts';
+import { type ListIn, namesIn, type ReadIn, type WriteIn, writeRecord } from './mount-records.ts';
+import { keysConfig } from './pki-setting.ts';
+import { type KeyRecord, kinds } from './records.ts';
 import { refIn, requireFreeName } from './references.ts';
 
 /** A private key of the mount. */
@@ -121,8 +115,8 @@ async function store(
   }
   requireFreeName(at, 'key', name, id);
   writeRecord(at, 'key', [id], record);
-  const config = readRecord<KeysConfig>(at, 'config', ['keys']);
-  if ((config?.defaultId ?? '') === '') writeRecord(at, 'config', ['keys'], { defaultId: id });
+  const config = keysConfig.read(at);
+  if ((config?.defaultId ?? '') === '') keysConfig.save(at, { defaultId: id });
   return { id, isNew: true };
 }
 

@@ -1,11 +1,15 @@
 import { hex, sha256 } from '../../../lib/index.ts';
+import { MountRecords } from '../../../vault/index.ts';
 import { refused } from './errors.ts';
-import { type ReadIn, readRecord, type WriteIn, writeRecord } from './mount-records.ts';
+import { type ReadIn, type WriteIn } from './mount-records.ts';
+import { kinds } from './records.ts';
 
 /** The record of a lost device. It never expires, because a manufacturer's certificate may be valid forever. */
 interface LostDevice {
   readonly lostAtMs: number;
 }
+
+const lostDevices = new MountRecords<LostDevice>(kinds.lostDevice);
 
 /** The path of a lost device's record: a hash, because its name can be too long and contain any character. */
 const pathOf = (name: string) => [hex(sha256(name))];
@@ -15,7 +19,7 @@ const spellingsOf = (name: string) => [...new Set([name, name.toLowerCase()])];
 
 export function markLost(at: WriteIn, name: string, nowMs: number): void {
   for (const spelling of spellingsOf(name))
-    writeRecord(at, 'lostDevice', pathOf(spelling), { lostAtMs: nowMs } satisfies LostDevice);
+    lostDevices.write(at, pathOf(spelling), { lostAtMs: nowMs });
 }
 
 /**
@@ -26,7 +30,7 @@ export function markLost(at: WriteIn, name: string, nowMs: number): void {
  */
 export function requireNotLost(at: ReadIn, names: readonly string[], issuedAtMs: number): void {
   for (const name of names.flatMap(spellingsOf)) {
-    const lost = readRecord<LostDevice>(at, 'lostDevice', pathOf(name));
+    const lost = lostDevices.read(at, ...pathOf(name));
     if (lost !== undefined && issuedAtMs <= lost.lostAtMs)
       throw refused(
         `The device ${JSON.stringify(name)} was revoked as lost. If it was found, create a new code for it`,

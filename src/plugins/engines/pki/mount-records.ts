@@ -5,7 +5,16 @@ import {
   type StorageTransaction,
   type StorageView,
 } from '../../../vault/index.ts';
-import { kinds } from './records.ts';
+import type * as acme from './acme/acme-records.ts';
+import {
+  type AuthorityRecord,
+  type CertificateRecord,
+  type IssuerRecord,
+  type KeyRecord,
+  kinds,
+  type LatestRecord,
+  type RevocationRecord,
+} from './records.ts';
 
 /** Access to the records of a mount. */
 export interface In<Storage> {
@@ -18,20 +27,42 @@ export type WriteIn = In<StorageTransaction>;
 
 type Kind = keyof typeof kinds;
 
-export function readRecord<Stored>(
-  { storage, mount }: ReadIn,
-  kind: Kind,
-  path: readonly string[],
-): Stored | undefined {
-  const bytes = storage.get(mount.area(kinds[kind]), path);
-  return bytes === undefined ? undefined : decodeRecord<Stored>(bytes);
+/** What each kind stores. Settings, and kinds that only one file uses, are declared where they are used. */
+interface Records {
+  key: KeyRecord;
+  issuer: IssuerRecord;
+  certificate: CertificateRecord;
+  revocation: RevocationRecord;
+  latest: LatestRecord;
+  scepAuthority: AuthorityRecord;
+  name: { readonly id: string };
+  crlNews: Partial<RevocationRecord>;
+  /** Of these three, only the existence or the deadline counts. */
+  config: Record<string, never>;
+  crlDue: object;
+  tidy: object;
+  acmeAccount: acme.AccountRecord;
+  acmeAccountKey: acme.AccountKeyRecord;
+  acmeOrder: acme.OrderRecord;
+  acmeAuthorization: acme.AuthorizationRecord;
+  acmeValidation: acme.ValidationRecord;
+  acmeBinding: acme.BindingRecord;
 }
 
-export function writeRecord(
-  { storage, mount }: WriteIn,
-  kind: Kind,
+export function readRecord<Name extends keyof Records>(
+  { storage, mount }: ReadIn,
+  kind: Name,
   path: readonly string[],
-  record: object,
+): Records[Name] | undefined {
+  const bytes = storage.get(mount.area(kinds[kind]), path);
+  return bytes === undefined ? undefined : decodeRecord<Records[Name]>(bytes);
+}
+
+export function writeRecord<Name extends keyof Records>(
+  { storage, mount }: WriteIn,
+  kind: Name,
+  path: readonly string[],
+  record: Records[Name],
   options?: { readonly expiresAtMs?: number },
 ): void {
   storage.put(mount.area(kinds[kind]), path, encodeRecord(record), options);

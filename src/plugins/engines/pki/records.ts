@@ -119,3 +119,9 @@ export interface RevocationRecord {
 export interface LatestRecord {
   readonly serial: string;
 }
+
+export interface AuthorityRecord {
+  /** The registration keys in base64, newest first. Devices can use an older certificate until it expires. */
+  readonly keys: readonly { readonly certificate: string; readonly secret: string }[];
+  readonly renewAtMs: number;
+}

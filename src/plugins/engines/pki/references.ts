@@ -7,6 +7,7 @@ import {
   type WriteIn,
   writeRecord,
 } from './mount-records.ts';
+import { issuersConfig, keysConfig } from './pki-setting.ts';
 
 type Named = 'issuer' | 'key';
 
@@ -14,7 +15,7 @@ const ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const NAME = /^\w(?:[\w.-]{0,126}\w)?$/;
 
 const defaultOf = (at: ReadIn, kind: Named): string | undefined =>
-  readRecord<{ readonly defaultId: string }>(at, 'config', [`${kind}s`])?.defaultId || undefined;
+  (kind === 'issuer' ? issuersConfig : keysConfig).read(at)?.defaultId || undefined;
 
 /**
  * The other names of an issuer or key, so that a policy for one of its names applies to all of them. An empty reference
@@ -26,7 +27,7 @@ export const otherNamesOf =
     const at = { storage, mount };
     const id = ref === '' ? undefined : refIn(at, kind, ref);
     if (id === undefined) return [];
-    const name = readRecord<{ readonly name: string }>(at, kind, [id])?.name ?? '';
+    const name = readRecord(at, kind, [id])?.name ?? '';
     const names = [id, name, defaultOf(at, kind) === id ? 'default' : ''];
     return names.filter((candidate) => candidate !== '' && candidate !== ref);
   };
@@ -35,9 +36,7 @@ export const otherNamesOf =
 export function refIn(at: ReadIn, kind: Named, ref: string): string | undefined {
   if (ref === '' || ref === 'default') return defaultOf(at, kind);
   if (ID.test(ref)) return ref;
-  return NAME.test(ref)
-    ? readRecord<{ readonly id: string }>(at, 'name', [kind, ref])?.id
-    : undefined;
+  return NAME.test(ref) ? readRecord(at, 'name', [kind, ref])?.id : undefined;
 }
 
 /** Reserves a unique name for an issuer or key. @throws StrongroomError `request.invalid` */
@@ -46,7 +45,7 @@ export function requireFreeName(at: WriteIn, kind: Named, name: string, id: stri
   if (name === 'default') throw refused(`The ${kind} name "default" is reserved`);
   if (!NAME.test(name) || ID.test(name))
     throw refused('A name may contain only letters, digits, "_", "." and "-"');
-  const owner = readRecord<{ readonly id: string }>(at, 'name', [kind, name])?.id;
+  const owner = readRecord(at, 'name', [kind, name])?.id;
   if (owner !== undefined && owner !== id) throw refused(`${kind} name already in use`);
   writeRecord(at, 'name', [kind, name], { id });
 }

@@ -9,7 +9,7 @@ import { pathOfSerial } from './serial-number.ts';
  * @param serial in hex, as `serialIn` returns it.
  */
 export function revocationOf(at: ReadIn, serial: string): RevocationRecord | undefined {
-  return readRecord<RevocationRecord>(at, 'revocation', pathOfSerial(serial));
+  return readRecord(at, 'revocation', pathOfSerial(serial));
 }
 
 /**
@@ -32,6 +32,6 @@ export function revoke(
   writeRecord(at, 'revocation', pathOfSerial(serial), record);
   writeRecord(at, 'crlNews', [crlId, serial], { revokedAtMs, ...reason });
   // A revocation only triggers a new list without `autoRebuild`. With it, lists are built on a schedule.
-  if (!crlConfig(at).autoRebuild) scheduleCrl(at, crlId, at.nowMs, serial);
+  if (!crlConfig.current(at).autoRebuild) scheduleCrl(at, crlId, at.nowMs, serial);
   return record;
 }

@@ -1,16 +1,14 @@
 import type { AuthorityUrls } from '../../../formats/x509/index.ts';
-import type { MessageSpec } from '../../../vault/index.ts';
+import { type MessageOf, type MessageSpec } from '../../../vault/index.ts';
 import { refused } from './errors.ts';
 import type { Issuer } from './issuers.ts';
-import { type ReadIn, readRecord } from './mount-records.ts';
+import { type ReadIn } from './mount-records.ts';
+import { pkiSetting } from './pki-setting.ts';
 import type { IssuerRecord } from './records.ts';
 
 export type UrlsConfig = NonNullable<IssuerRecord['urls']>;
 
-export interface ClusterConfig {
-  readonly path: string;
-  readonly aiaPath: string;
-}
+type ClusterConfig = MessageOf<typeof clusterFields>;
 
 export const noUrls: UrlsConfig = {
   issuingCertificates: [],
@@ -20,16 +18,10 @@ export const noUrls: UrlsConfig = {
   isTemplate: false,
 };
 
-export const urlsConfig = (at: ReadIn): UrlsConfig =>
-  readRecord<UrlsConfig>(at, 'config', ['urls']) ?? noUrls;
-
-export const clusterConfig = (at: ReadIn): ClusterConfig =>
-  readRecord<ClusterConfig>(at, 'config', ['cluster']) ?? { path: '', aiaPath: '' };
-
 /** The addresses of an issuer that its certificates contain. */
 export function urlsOf(at: ReadIn, issuer: Issuer): AuthorityUrls {
-  const urls = issuer.record.urls ?? urlsConfig(at);
-  return urls.isTemplate ? filledUrls(urls, issuer.id, clusterConfig(at)) : urls;
+  const urls = issuer.record.urls ?? urlsConfig.current(at);
+  return urls.isTemplate ? filledUrls(urls, issuer.id, clusterConfig.current(at)) : urls;
 }
 
 function filledUrls(urls: AuthorityUrls, issuerId: string, cluster: ClusterConfig): AuthorityUrls {
@@ -57,6 +49,36 @@ export const urlFields = {
   deltaCrlDistributionPoints: addresses('URLs of the delta CRL'),
   ocspServers: addresses('URLs of the OCSP responder'),
 } as const satisfies MessageSpec;
+
+export const mountUrlFields = {
+  ...urlFields,
+  enableTemplating: {
+    type: 'bool',
+    about: 'They contain {{issuer_id}}, {{cluster_path}} or {{cluster_aia_path}}',
+  },
+} as const satisfies MessageSpec;
+
+export const urlsConfig = pkiSetting<UrlsConfig>('urls', {
+  what: 'Urls',
+  readableFields: mountUrlFields,
+  defaults: noUrls,
+  describe: ({ isTemplate }) => ({ enableTemplating: isTemplate }),
+});
+
+const text = (about: string) => ({ type: 'string', max: 512, about }) as const;
+
+const clusterFields = {
+  path: {
+    ...text('URL of the mount, such as "https://vault.example.com/v1/pki"'),
+    httpName: 'path',
+  },
+  aiaPath: text('URL of the mount for the authority information access (AIA) in certificates'),
+} as const satisfies MessageSpec;
+
+export const clusterConfig = pkiSetting<ClusterConfig>('cluster', {
+  what: 'Cluster',
+  fields: clusterFields,
+});
 
 /** Validates the addresses of an issuer; returns undefined if none is set. @throws StrongroomError `request.invalid` */
 export function requireUrls(input: UrlsConfig): UrlsConfig | undefined {

@@ -1,11 +1,5 @@
 import { invalidRequest, type Payload, type Random } from '../../../lib/index.ts';
-import {
-  changedFields,
-  changeOf,
-  type MessageOf,
-  type MessageSpec,
-  type Operation,
-} from '../../../vault/index.ts';
+import { type MessageOf, type MessageSpec, type Operation } from '../../../vault/index.ts';
 import { AccountNames } from '../../account-rotation/index.ts';
 import { mountField, recordNames, texts } from '../common-fields.ts';
 import { engineRoles, remainingLeases } from '../engine-roles.ts';
@@ -49,11 +43,10 @@ export const roles = engineRoles<Role>('serviceaccount', kinds.role, {
 /** The operations for Kubernetes roles. A write keeps the values of settings that it leaves out. */
 export function roleOperations(random: Random): readonly Operation[] {
   return [
-    roles.put({
+    roles.merge({
       summary: 'Creates a role for tokens, or changes it',
-      requestFields: changeOf(fields),
-      async changed(c, request, before) {
-        const role = changedFields(fields, request, before);
+      fields,
+      async checked(role, { c }) {
         const type = kindOfRole(role.kubernetesRoleType || 'Role', 'kubernetes_role_type');
         const ref = kindOfRole(role.kubernetesRoleRefType || type, 'kubernetes_role_ref_type');
         const stored: Role = {

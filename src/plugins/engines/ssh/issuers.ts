@@ -2,17 +2,16 @@ import { randomUUID } from 'node:crypto';
 import { type PrivateKey, softwareKey } from '../../../formats/key-pairs/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import {
-  decodeRecord,
-  encodeRecord,
   type FieldSpec,
   type ManagedKey,
   type ManagedKeys,
+  MountRecords,
   type MountRef,
   type ReadsMount,
   type WritesMount,
 } from '../../../vault/index.ts';
 import { lineOf, publicKeyOf } from './openssh/public-key.ts';
-import { Config, kinds } from './records.ts';
+import { kinds } from './records.ts';
 
 const ISSUERS_MAX = 100;
 
@@ -38,18 +37,20 @@ interface IssuerList {
   readonly names: Readonly<Record<string, string>>;
 }
 
-const list = new Config<IssuerList>('issuers');
+const list = new MountRecords<IssuerList>(kinds.config);
+const LIST = 'issuers';
+export const issuers = new MountRecords<Issuer>(kinds.issuer);
 const NONE: IssuerList = { defaultId: '', names: {} };
 
 export function issuerList(c: ReadsMount): IssuerList {
-  return list.read(c) ?? NONE;
+  return list.read(c, LIST) ?? NONE;
 }
 
 /** Reads an SSH issuer. @param ref an id, a name, or "default". @throws StrongroomError `request.invalid` */
 export function requireIssuer(c: ReadsMount, ref: string): Issuer {
   const id = issuerIdOf(c, ref);
-  const bytes = id === undefined ? undefined : c.storage.get(c.mount.area(kinds.issuer), [id]);
-  if (bytes !== undefined) return decodeRecord<Issuer>(bytes);
+  const found = id === undefined ? undefined : issuers.read(c, id);
+  if (found !== undefined) return found;
   throw invalidRequest(
     ref === 'default'
       ? "There is no default issuer, because keys haven't been configured yet: generate or import one at config/ca"
@@ -118,7 +119,7 @@ export function addIssuer(c: WritesMount, issuer: Issuer, isDefault: boolean): I
     const { publicKey } = issuer;
     const stored = publicKey === same.publicKey ? same : { ...same, publicKey };
     if (stored !== same) writeIssuer(c, stored);
-    if (isDefault) list.write(c, { defaultId: same.id, names });
+    if (isDefault) list.write(c, [LIST], { defaultId: same.id, names });
     return stored;
   }
   if (ids.length >= ISSUERS_MAX)
@@ -151,24 +152,24 @@ export function renameIssuer(c: WritesMount, issuer: Issuer, name: string): Issu
 
 function writeIssuer(c: WritesMount, issuer: Issuer): void {
   const { defaultId, names } = issuerList(c);
-  c.storage.put(c.mount.area(kinds.issuer), [issuer.id], encodeRecord(issuer));
-  list.write(c, { defaultId, names: { ...names, [issuer.id]: issuer.name } });
+  issuers.write(c, [issuer.id], issuer);
+  list.write(c, [LIST], { defaultId, names: { ...names, [issuer.id]: issuer.name } });
 }
 
 export function setDefault(c: WritesMount, defaultId: string): void {
-  list.write(c, { ...issuerList(c), defaultId });
+  list.write(c, [LIST], { ...issuerList(c), defaultId });
 }
 
 export function deleteIssuer(c: WritesMount, id: string): void {
   const { defaultId, names } = issuerList(c);
   const { [id]: _, ...others } = names;
   c.storage.delete(c.mount.area(kinds.issuer), [id]);
-  list.write(c, { defaultId: defaultId === id ? '' : defaultId, names: others });
+  list.write(c, [LIST], { defaultId: defaultId === id ? '' : defaultId, names: others });
 }
 
 export function deleteAllIssuers(c: WritesMount): void {
   c.storage.deleteBelow(c.mount.area(kinds.issuer), []);
-  list.delete(c);
+  list.delete(c, LIST);
 }
 
 /** Rejects an issuer name that is taken, or that looks like an id and could be mistaken for another issuer. */

@@ -2,14 +2,13 @@ import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
 import { hex, invalidRequest, Networks, type StrongroomError, sha256 } from '../../../lib/index.ts';
 import {
-  decodeRecord,
   defineOperation,
-  encodeRecord,
   type Importer,
   issueLease,
   leaseImporter,
   leaseResponse,
   type MessageSpec,
+  MountRecords,
   type Operation,
   type ReadsMount,
   revision,
@@ -32,6 +31,8 @@ interface Password {
   readonly endsAtMs: number;
 }
 
+const passwords = new MountRecords<Password>(kinds.password);
+
 /** Hashes a one-time password for storage. A plain hash is safe, because the passwords are random. */
 const hashOf = (password: string) => hex(sha256(password));
 
@@ -40,7 +41,7 @@ export const passwordLease: TypedLeaseKind<{ readonly hash: string }> = {
   expiresByItself: 'one-time passwords',
   async revoke({ transact, mount: at }, { data }) {
     const { hash } = data;
-    await transact((storage) => storage.delete(at.area(kinds.password), [hash]));
+    await transact((storage) => passwords.delete({ storage, mount: at }, hash));
   },
 };
 
@@ -48,9 +49,8 @@ export const passwordLease: TypedLeaseKind<{ readonly hash: string }> = {
 export const passwordImporters = {
   lease: leaseImporter('password', passwordLease, (_, hash: string) => ({ hash })),
   password: {
-    put: (c, hash, password) =>
-      c.storage.put(c.mount.area(kinds.password), [hash], encodeRecord(password)),
-    remove: (c, hash) => c.storage.delete(c.mount.area(kinds.password), [hash]),
+    put: (c, hash, password) => passwords.write(c, [hash], password),
+    remove: (c, hash) => passwords.delete(c, hash),
   } satisfies Importer<Password>,
 };
 
@@ -117,7 +117,7 @@ function create(): Operation {
             endsAtMs,
           };
           await c.transact((storage) =>
-            storage.put(c.mount.area(kinds.password), [hashOf(key)], encodeRecord(password)),
+            passwords.write({ storage, mount: c.mount }, [hashOf(key)], password),
           );
           return { keyType: 'otp', key, username: user, ip: request.ip, port };
         });
@@ -185,11 +185,10 @@ function verify(): Operation {
       kind: 'write',
       handle(c, { otp }) {
         if (otp === ECHO.question) return { message: ECHO.answer };
-        const path = [hashOf(otp)];
-        const bytes = c.storage.get(c.mount.area(kinds.password), path);
-        const found = bytes === undefined ? undefined : decodeRecord<Password>(bytes);
+        const hash = hashOf(otp);
+        const found = passwords.read(c, hash);
         if (found === undefined || found.endsAtMs <= c.nowMs) throw unknownPassword();
-        c.storage.delete(c.mount.area(kinds.password), path);
+        passwords.delete(c, hash);
         return { username: found.username, ip: found.ip, roleName: found.role };
       },
     },

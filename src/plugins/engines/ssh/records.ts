@@ -1,11 +1,4 @@
-import {
-  decodeRecord,
-  eachAlone,
-  encodeRecord,
-  NamedRecords,
-  type ReadsMount,
-  type WritesMount,
-} from '../../../vault/index.ts';
+import { NamedRecords, storeOf } from '../../../vault/index.ts';
 import { mountField, recordNames, roleField } from '../common-fields.ts';
 import { listedRole, type Role, readableRole } from './role-fields.ts';
 
@@ -28,29 +21,7 @@ export const roles = new NamedRecords<Role>({
   path: '{mount}/roles/{role}',
   request: { mount: mountField, role: roleField },
   names: recordNames,
-  store: eachAlone(({ mount }) => mount.area(kinds.role)),
+  store: storeOf(kinds.role),
   readableFields: readableRole,
   listed: listedRole,
 });
-
-/** One stored setting of an SSH mount. */
-export class Config<Stored extends object> {
-  readonly #path: readonly string[];
-
-  constructor(name: string) {
-    this.#path = [name];
-  }
-
-  read({ storage, mount }: ReadsMount): Stored | undefined {
-    const bytes = storage.get(mount.area(kinds.config), this.#path);
-    return bytes === undefined ? undefined : decodeRecord<Stored>(bytes);
-  }
-
-  write({ storage, mount }: WritesMount, stored: Stored): void {
-    storage.put(mount.area(kinds.config), this.#path, encodeRecord(stored));
-  }
-
-  delete({ storage, mount }: WritesMount): void {
-    storage.delete(mount.area(kinds.config), this.#path);
-  }
-}

@@ -1,5 +1,11 @@
 import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';
-import { eachAlone, type ReadIn, type RecordStore, type WriteIn } from './record-store.ts';
+import {
+  eachAlone,
+  type ListIn,
+  type ReadIn,
+  type RecordStore,
+  type WriteIn,
+} from './record-store.ts';
 
 export type ReadsMount = ReadIn<'mount'>;
 export type WritesMount = WriteIn<'mount'>;
@@ -30,6 +36,15 @@ export class MountRecords<Stored extends object> {
 
   delete({ storage, mount }: WritesMount, ...path: readonly string[]): void {
     storage.delete(mount.area(this.#kind), path);
+  }
+
+  /** All records below a folder, in stored order. */
+  async *walk(
+    { storage, mount }: ListIn<'mount'>,
+    ...folder: readonly string[]
+  ): AsyncIterable<readonly [stored: Stored, path: readonly string[]]> {
+    for await (const { path, value } of storage.walk(mount.area(this.#kind), folder))
+      yield [decodeRecord<Stored>(value), path];
   }
 
   async isAny({ storage, mount }: WritesMount): Promise<boolean> {

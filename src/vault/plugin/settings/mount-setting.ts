@@ -7,7 +7,13 @@ import type { MessageSpec } from '../operations/operation.ts';
 import { type ReadsMount, storeOf, type WritesMount } from '../records/mount-records.ts';
 import { changedFields } from './changed-fields.ts';
 import { NamedRecords, only } from './named-records.ts';
-import type { NamedRecordsOptions, NoFields, PutFace, RecordChange } from './record-options.ts';
+import {
+  type NamedRecordsOptions,
+  type NoFields,
+  type PutFace,
+  type PutOptions,
+  type RecordChange,
+} from './record-options.ts';
 import { isOutsideOnlyAfter } from './tenant-guards.ts';
 
 export const engineMountField = {
@@ -23,7 +29,7 @@ export const authMountField = {
 type Inherited = 'what' | 'store' | 'onlyName' | 'http' | 'setting' | 'isCreatedByEither';
 
 /** By default, `what` is "Config" and `onlyName` is "config". */
-interface MountSettingOptions<Stored extends object>
+export interface MountSettingOptions<Stored extends object>
   extends Partial<Pick<NamedRecordsOptions<Stored, 'mount'>, Inherited>> {
   readonly type: string;
   /** Such as "{mount}/config" or "auth/{mount}/config". */
@@ -42,7 +48,9 @@ interface MountSettingOptions<Stored extends object>
   readonly ifUnset?: 'defaults' | (() => StrongroomError);
 }
 
-interface ConfigureOptions<Stored, More extends MessageSpec> extends PutFace {
+interface ConfigureOptions<Stored extends object, More extends MessageSpec>
+  extends PutFace,
+    Pick<PutOptions<Stored, More>, 'answer' | 'responseFields'> {
   /** Further fields of the request, which are not merged. */
   readonly moreFields?: More;
   /** Returns the record to store. @throws StrongroomError to refuse the request */

@@ -2,8 +2,6 @@ import { createHash } from 'node:crypto';
 import type { Random } from '../../../../lib/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import {
-  changedFields,
-  changeOf,
   lifeTimeWarnings,
   type MessageOf,
   type MessageSpec,
@@ -72,11 +70,10 @@ export function accountNames(
 /** The operations for directory roles. A write keeps the values of settings that it leaves out. */
 export function roleOperations(random: Random): readonly Operation[] {
   return [
-    roles.put({
+    roles.merge({
       summary: 'Creates a role for accounts, or changes it',
-      requestFields: changeOf(fields),
-      changed(c, request, before, name) {
-        const role = changedFields(fields, request, before);
+      fields,
+      checked(role, { c, name }) {
         check(role, random, c.nowMs, name);
         return { ...role, deletionId: storeDeletion(c, role.deletionLdif) };
       },

@@ -7,7 +7,7 @@ import {
   writeRecord,
 } from '../mount-records.ts';
 import { type AccountKey, readAccountKey, requireSignature } from './account-key.ts';
-import type { AccountKeyRecord, AccountRecord } from './acme-records.ts';
+import type { AccountRecord } from './acme-records.ts';
 import { useBinding } from './bindings.ts';
 import { type Directory } from './directory.ts';
 import { AcmeProblem, malformed } from './problem.ts';
@@ -65,7 +65,7 @@ export async function newAccount(r: AcmeRequest): Promise<AcmeReply> {
 }
 
 function accountFor(at: WriteIn, directory: Directory, key: AccountKey): Account | undefined {
-  const found = readRecord<AccountKeyRecord>(at, 'acmeAccountKey', [directory.id, key.thumbprint]);
+  const found = readRecord(at, 'acmeAccountKey', [directory.id, key.thumbprint]);
   return found && requireAccount(at, directory, found.accountId);
 }
 
@@ -90,7 +90,7 @@ export function extendAccount(
  * @returns whether it expires.
  */
 export async function expireIfIdle(at: WriteIn, id: string, sinceMs: number): Promise<boolean> {
-  const record = readRecord<AccountRecord>(at, 'acmeAccount', [id]);
+  const record = readRecord(at, 'acmeAccount', [id]);
   if (record === undefined) return false;
   // The latest time at which its last certificate can expire: see `extendAccount`.
   const usedUntilMs = Math.max(record.createdAtMs, record.endsAtMs - IDLE_MS + DAY_MS);
@@ -139,10 +139,7 @@ export async function changeKey(r: AcmeRequest): Promise<AcmeReply> {
     const { record } = requireAccount(at, directory, own.id);
     if (record.jwk !== sender.key.jwk)
       throw new AcmeProblem('unauthorized', 'The account has another key by now');
-    const taken = readRecord<AccountKeyRecord>(at, 'acmeAccountKey', [
-      directory.id,
-      key.thumbprint,
-    ]);
+    const taken = readRecord(at, 'acmeAccountKey', [directory.id, key.thumbprint]);
     if (taken !== undefined)
       throw new AcmeProblem('malformed', 'Another account has this key', {
         status: 409,

@@ -1,17 +1,10 @@
 import { isIP } from 'node:net';
-import {
-  changedFields,
-  changeOf,
-  defineOperation,
-  type MessageOf,
-  type Operation,
-  revision,
-} from '../../../../vault/index.ts';
-import { flag, texts, warningsField as warnings } from '../../common-fields.ts';
+import { changedFields, type MessageOf, type Operation } from '../../../../vault/index.ts';
+import { flag, texts } from '../../common-fields.ts';
 import { refused } from '../errors.ts';
 import { requireIssuer } from '../issuers.ts';
-import { mount } from '../messages.ts';
-import { type ReadIn, readRecord, writeRecord } from '../mount-records.ts';
+import { type ReadIn } from '../mount-records.ts';
+import { pkiSetting } from '../pki-setting.ts';
 import { requireRole } from '../roles.ts';
 import { clusterConfig } from '../urls.ts';
 
@@ -43,57 +36,41 @@ const fields = {
 
 export type AcmeConfig = MessageOf<typeof fields>;
 
-const defaults: AcmeConfig = {
-  enabled: false,
-  allowedIssuers: ['*'],
-  allowedRoles: ['*'],
-  allowRoleExtKeyUsage: false,
-  defaultDirectoryPolicy: 'sign-verbatim',
-  dnsResolver: '',
-  maxTtlMs: 90 * 86_400_000,
-  eabPolicy: 'not-required',
-};
-
 /** The stored ACME configuration, with the key by which nodes verify each other's nonces. */
 interface StoredConfig extends AcmeConfig {
   readonly nonceKey: string;
 }
 
-export function acmeConfig(at: ReadIn): StoredConfig {
-  const stored = readRecord<StoredConfig>(at, 'config', ['acme']) ?? { ...defaults, nonceKey: '' };
-  return { ...stored, maxTtlMs: stored.maxTtlMs || defaults.maxTtlMs };
-}
+const MAX_TTL_MS = 90 * 86_400_000;
+const inForce = (stored: StoredConfig) => ({ ...stored, maxTtlMs: stored.maxTtlMs || MAX_TTL_MS });
+
+const setting = pkiSetting<StoredConfig>('acme', {
+  what: 'AcmeConfig',
+  fields,
+  setting: { refersTo: { allowedRoles: 'pki.putRole' } },
+  defaults: {
+    allowedIssuers: ['*'],
+    allowedRoles: ['*'],
+    defaultDirectoryPolicy: 'sign-verbatim',
+    eabPolicy: 'not-required',
+    nonceKey: '',
+  },
+  describe: inForce,
+});
+
+export const acmeConfig = (at: ReadIn): StoredConfig => inForce(setting.current(at));
 
 export const acmeConfigOperations: readonly Operation[] = [
-  defineOperation({
-    name: 'pki.getAcmeConfig',
-    summary: 'Shows the ACME settings',
-    pathTemplate: '{mount}/config/acme',
-    capability: 'read',
-    engine: 'pki',
-    request: { mount },
-    response: { revision, ...fields },
-    run: { kind: 'read', handle: (c) => changedFields(fields, {}, acmeConfig(c)) },
-  }),
-  defineOperation({
-    name: 'pki.putAcmeConfig',
-    setting: { refersTo: { allowedRoles: 'pki.putRole' } },
+  setting.show('Shows the ACME settings'),
+  setting.configure({
     summary: 'Changes the ACME settings',
-    pathTemplate: '{mount}/config/acme',
-    capability: 'update',
-    engine: 'pki',
-    request: { mount, ...changeOf(fields) },
-    response: { revision, ...fields, warnings },
-    run: {
-      kind: 'write',
-      handle(c, request) {
-        const before = acmeConfig(c);
-        const config = changedFields(fields, request, before);
-        requireFitting(c, config);
-        const nonceKey = before.nonceKey || Buffer.from(c.random.bytes(32)).toString('base64');
-        writeRecord(c, 'config', ['acme'], { ...config, nonceKey } satisfies StoredConfig);
-        return config;
-      },
+    responseFields: fields,
+    answer: (_, config) => changedFields(fields, {}, config),
+    warns: true,
+    checked(config, { c, request }) {
+      requireFitting(c, config);
+      const nonceKey = config.nonceKey || Buffer.from(c.random.bytes(32)).toString('base64');
+      return { ...(request['maxTtlMs'] === undefined ? inForce(config) : config), nonceKey };
     },
   }),
 ];
@@ -141,7 +118,7 @@ function requireFitting(at: ReadIn, config: AcmeConfig): void {
     );
   if (dnsResolver !== '' && !isServer(dnsResolver))
     throw refused('dns_resolver must be ADDRESS:PORT, such as 192.0.2.53:53 or [2001:db8::53]:53');
-  if (config.enabled && clusterConfig(at).path === '')
+  if (config.enabled && clusterConfig.current(at).path === '')
     throw refused('ACME requires the URL of this mount: set path at config/cluster first');
 }
 

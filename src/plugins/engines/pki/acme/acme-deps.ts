@@ -49,7 +49,7 @@ export function acmeParts({
           await c.settle((storage) => {
             const at = { storage, mount: c.mount };
             deleteRecord(at, 'acmeAccount', [id]);
-            if (readRecord<AccountKeyRecord>(at, 'acmeAccountKey', named)?.accountId === id)
+            if (readRecord(at, 'acmeAccountKey', named)?.accountId === id)
               deleteRecord(at, 'acmeAccountKey', named);
           });
         },

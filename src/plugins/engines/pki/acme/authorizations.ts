@@ -20,9 +20,7 @@ export function requireAuthorization(
   accountId: string,
   id: string,
 ): AuthorizationRecord {
-  const found = ID.test(id)
-    ? readRecord<AuthorizationRecord>(at, 'acmeAuthorization', [accountId, id])
-    : undefined;
+  const found = ID.test(id) ? readRecord(at, 'acmeAuthorization', [accountId, id]) : undefined;
   if (found !== undefined) return found;
   throw new AcmeProblem('malformed', 'There is no such authorization', { status: 404 });
 }

@@ -101,7 +101,7 @@ export const bindingOperations: readonly Operation[] = [
           pageOf(request),
         );
         const items = names.flatMap((name) => {
-          const found = readRecord<BindingRecord>(c, 'acmeBinding', [name]);
+          const found = readRecord(c, 'acmeBinding', [name]);
           return found === undefined ? [] : [{ id: name, ...describeBinding(found) }];
         });
         return { items, more };

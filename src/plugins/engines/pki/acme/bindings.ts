@@ -1,6 +1,6 @@
 import { deleteRecord, readRecord, type WriteIn } from '../mount-records.ts';
 import { type AccountKey, readAccountKey } from './account-key.ts';
-import type { AccountRecord, BindingRecord } from './acme-records.ts';
+import type { AccountRecord } from './acme-records.ts';
 import type { Directory } from './directory.ts';
 import { AcmeProblem } from './problem.ts';
 import { fieldsIn, isSignedWith, signedMessageOf } from './signed-message.ts';
@@ -27,9 +27,7 @@ export async function useBinding(
   }
   const message = signedMessageOf(binding);
   const id = message.kid ?? '';
-  const found = /^[\w-]{1,64}$/.test(id)
-    ? readRecord<BindingRecord>(at, 'acmeBinding', [id])
-    : undefined;
+  const found = /^[\w-]{1,64}$/.test(id) ? readRecord(at, 'acmeBinding', [id]) : undefined;
   // Unknown ids get the same response as used ones, so that nobody can find out which ids exist.
   const isSigned = await isSignedWith(Buffer.from(found?.key ?? NO_KEY, 'base64url'), message);
   const isMeant =

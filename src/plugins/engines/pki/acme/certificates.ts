@@ -8,7 +8,6 @@ import { refreshCrl } from '../crl/crl-job.ts';
 import { allIssuers } from '../issuers.ts';
 import { type ReadIn, readRecord } from '../mount-records.ts';
 import { chainOf } from '../plan-certificate.ts';
-import type { CertificateRecord } from '../records.ts';
 import { revoke as putRevocation, revocationOf } from '../revocations.ts';
 import { pathOfSerial } from '../serial-number.ts';
 import { holderOf, requireOrder } from './orders.ts';
@@ -44,10 +43,7 @@ export async function getCertificate(q: AcmeReadRequest): Promise<AcmeReply> {
 }
 
 function stored(at: ReadIn, serial: string) {
-  const found =
-    serial === ''
-      ? undefined
-      : readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
+  const found = serial === '' ? undefined : readRecord(at, 'certificate', pathOfSerial(serial));
   return found && { ...found, der: new Uint8Array(Buffer.from(found.certificate, 'base64')) };
 }
 

@@ -62,7 +62,7 @@ export function openDirectory(at: ReadIn, ref: DirectoryRef): Directory {
     throw new AcmeProblem('serverInternal', 'The issuer of this directory issues nothing by ACME');
   return {
     id: directoryId(ref),
-    base: `${clusterConfig(at).path.replace(/\/+$/, '')}/${encodeURI(directoryPath(ref))}/`,
+    base: `${clusterConfig.current(at).path.replace(/\/+$/, '')}/${encodeURI(directoryPath(ref))}/`,
     config,
     nonceKey: Buffer.from(config.nonceKey, 'base64'),
     role,

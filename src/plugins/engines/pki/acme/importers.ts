@@ -20,7 +20,7 @@ const acmeAccount: Importer<ImportedAccount> = {
     writeRecord(c, 'acmeAccountKey', [directory, thumbprint], { accountId: id });
   },
   remove(c, id) {
-    const record = readRecord<AccountRecord>(c, 'acmeAccount', [id]);
+    const record = readRecord(c, 'acmeAccount', [id]);
     if (record === undefined) return;
     deleteRecord(c, 'acmeAccountKey', [record.directory, storedKey(record.jwk).thumbprint]);
     deleteRecord(c, 'acmeAccount', [id]);

@@ -116,7 +116,7 @@ const ID = /^[0-9a-f-]{36}$/;
 
 /** Reads an order of an account. @throws AcmeProblem also for an order of another account. */
 export function requireOrder(at: ReadIn, accountId: string, id: string): KnownOrder {
-  const order = ID.test(id) ? readRecord<OrderRecord>(at, 'acmeOrder', [accountId, id]) : undefined;
+  const order = ID.test(id) ? readRecord(at, 'acmeOrder', [accountId, id]) : undefined;
   if (order === undefined)
     throw new AcmeProblem('malformed', 'There is no such order', { status: 404 });
   return { accountId, id, order };
@@ -129,7 +129,7 @@ export function statusOf(at: ReadIn, { accountId, order }: KnownOrder, nowMs: nu
   if (order.serial !== undefined) return 'valid';
   if (order.endsAtMs <= nowMs) return 'invalid';
   const states = order.authorizations.map(
-    (id) => readRecord<AuthorizationRecord>(at, 'acmeAuthorization', [accountId, id])?.status,
+    (id) => readRecord(at, 'acmeAuthorization', [accountId, id])?.status,
   );
   if (states.every((state) => state === 'valid')) return 'ready';
   return states.every((state) => state === 'valid' || state === 'pending') ? 'pending' : 'invalid';

@@ -59,7 +59,7 @@ const ID = /^[0-9a-f-]{36}$/;
 
 /** Reads an ACME account. @throws AcmeProblem if it is unknown, deactivated, or lacks a required binding. */
 export function requireAccount(at: ReadIn, directory: Directory, id: string): Account {
-  const record = ID.test(id) ? readRecord<AccountRecord>(at, 'acmeAccount', [id]) : undefined;
+  const record = ID.test(id) ? readRecord(at, 'acmeAccount', [id]) : undefined;
   if (record === undefined || record.directory !== directory.id) throw noAccount();
   if (record.status !== 'valid')
     throw new AcmeProblem('unauthorized', 'The account was deactivated');

@@ -8,7 +8,7 @@ import {
 } from '../mount-records.ts';
 import { storedKey } from './account-key.ts';
 import { acmeConfig } from './acme-config.ts';
-import type { AccountRecord, AuthorizationRecord, ValidationRecord } from './acme-records.ts';
+import type { AuthorizationRecord, ValidationRecord } from './acme-records.ts';
 import { writeValidation } from './authorizations.ts';
 import { checkChallenge } from './challenges/check-challenge.ts';
 import type { Outside } from './outside.ts';
@@ -23,8 +23,8 @@ const TRY_MS = 10_000;
 
 /** Reads what is needed to validate a challenge; undefined if its authorization was decided or deleted. */
 function findTask(at: ReadIn, [accountId = '', id = '']: readonly string[], nowMs: number) {
-  const account = readRecord<AccountRecord>(at, 'acmeAccount', [accountId]);
-  const found = readRecord<AuthorizationRecord>(at, 'acmeAuthorization', [accountId, id]);
+  const account = readRecord(at, 'acmeAccount', [accountId]);
+  const found = readRecord(at, 'acmeAuthorization', [accountId, id]);
   const isOpen = found?.status === 'pending' && found.endsAtMs > nowMs;
   if (!isOpen || account?.status !== 'valid') return undefined;
   const { thumbprint } = storedKey(account.jwk);
@@ -55,7 +55,7 @@ export async function validate(
       return;
     }
     deleteRecord(at, 'acmeValidation', path);
-    const found = readRecord<AuthorizationRecord>(at, 'acmeAuthorization', path);
+    const found = readRecord(at, 'acmeAuthorization', path);
     if (task === undefined || found?.status !== 'pending') return;
     const decided: AuthorizationRecord =
       problem === undefined

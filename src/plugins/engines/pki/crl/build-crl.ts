@@ -1,8 +1,8 @@
 import { crlEntry } from '../../../../formats/x509/index.ts';
-import type { MountRef, StorageTransaction } from '../../../../vault/index.ts';
+import { MountRecords, type MountRef, type StorageTransaction } from '../../../../vault/index.ts';
 import { allIssuers, requireSigning, type SigningIssuer } from '../issuers.ts';
-import { type ReadIn, readRecord, someNames, type WriteIn } from '../mount-records.ts';
-import type { RevocationRecord } from '../records.ts';
+import { someNames, type WriteIn } from '../mount-records.ts';
+import { kinds, type RevocationRecord } from '../records.ts';
 import { revocationOf } from '../revocations.ts';
 import { type CrlConfig, crlConfig } from './crl-config.ts';
 import { entriesOf } from './crl-files.ts';
@@ -69,7 +69,7 @@ async function planOf(at: WriteIn, crlId: string): Promise<Plan | undefined> {
     ({ record }) =>
       record.crlId === crlId && record.keyId !== undefined && record.usages.includes('crl-signing'),
   );
-  const config = crlConfig(at);
+  const config = crlConfig.current(at);
   if (issuer === undefined) return undefined;
   const signing = requireSigning(at, issuer.id, 'crl-signing');
   return { issuer: signing, config, state: readCrlState(at, crlId) };
@@ -169,7 +169,7 @@ async function appendNewRevocations(
     const at = { storage, mount: c.mount };
     const state = readCrlState(at, crlId);
     const entries = names.flatMap((serial) => {
-      const events = serial === TIDIED ? undefined : newRevocationKey(at, crlId, serial);
+      const events = serial === TIDIED ? undefined : news.read(at, crlId, serial);
       return events === undefined ? [] : [crlEntry(serial, events)];
     });
     const series = append(at, crlId, state.series, entries);
@@ -181,8 +181,7 @@ async function appendNewRevocations(
   return names.length === REVOCATIONS_AT_ONCE ? names.at(-1) : undefined;
 }
 
-const newRevocationKey = (at: ReadIn, crlId: string, serial: string) =>
-  readRecord<Pick<RevocationRecord, 'revokedAtMs' | 'reason'>>(at, 'crlNews', [crlId, serial]);
+const news = new MountRecords<Pick<RevocationRecord, 'revokedAtMs' | 'reason'>>(kinds.crlNews);
 
 /**
  * Copies one part of a revocation list's entries into the next series, without those that were tidied up.

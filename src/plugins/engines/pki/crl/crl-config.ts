@@ -1,5 +1,5 @@
 import type { MessageOf, MessageSpec } from '../../../../vault/index.ts';
-import { type ReadIn, readRecord } from '../mount-records.ts';
+import { pkiSetting } from '../pki-setting.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -17,7 +17,7 @@ export function shortDuration(_seconds: unknown, _answer: unknown, ms?: number) 
 
 const duration = (about: string) => ({ type: 'uint64', toHttp: shortDuration, about }) as const;
 
-export const crlConfigFields = {
+const crlConfigFields = {
   expiryMs: duration('How long a CRL is valid'),
   disable: { type: 'bool', about: 'Serve only empty CRLs' },
   autoRebuild: { type: 'bool', about: 'Rebuild CRLs on a schedule instead of at each revocation' },
@@ -34,17 +34,13 @@ export const crlConfigFields = {
 
 export type CrlConfig = MessageOf<typeof crlConfigFields>;
 
-export const crlDefaults: CrlConfig = {
-  expiryMs: 72 * HOUR_MS,
-  disable: false,
-  autoRebuild: false,
-  autoRebuildGracePeriodMs: 12 * HOUR_MS,
-  enableDelta: false,
-  deltaRebuildIntervalMs: HOUR_MS / 4,
-  allowExpiredCertRevocation: false,
-  ocspDisable: false,
-  ocspExpiryMs: 12 * HOUR_MS,
-};
-
-export const crlConfig = (at: ReadIn): CrlConfig =>
-  readRecord<CrlConfig>(at, 'config', ['crl']) ?? crlDefaults;
+export const crlConfig = pkiSetting<CrlConfig>('crl', {
+  what: 'CrlConfig',
+  fields: crlConfigFields,
+  defaults: {
+    expiryMs: 72 * HOUR_MS,
+    autoRebuildGracePeriodMs: 12 * HOUR_MS,
+    deltaRebuildIntervalMs: HOUR_MS / 4,
+    ocspExpiryMs: 12 * HOUR_MS,
+  },
+});

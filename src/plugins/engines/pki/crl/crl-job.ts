@@ -69,7 +69,7 @@ export async function refreshCrl(c: ProcedureContext, crlId: string): Promise<vo
   try {
     const isShort = await crl.transact(async (storage) => {
       const at = { storage, mount: c.mount };
-      if (crlConfig(at).autoRebuild || readCrlState(at, crlId).series.bytes > SHORT_BYTES)
+      if (crlConfig.current(at).autoRebuild || readCrlState(at, crlId).series.bytes > SHORT_BYTES)
         return false;
       return (await someNames(at, 'crlNews', [crlId], FEW)).length < FEW;
     });

@@ -1,10 +1,5 @@
-import {
-  deleteRecord,
-  type ReadIn,
-  readRecord,
-  type WriteIn,
-  writeRecord,
-} from '../mount-records.ts';
+import { MountRecords } from '../../../../vault/index.ts';
+import { deleteRecord, type ReadIn, type WriteIn } from '../mount-records.ts';
 import { kinds } from '../records.ts';
 
 /**
@@ -43,13 +38,15 @@ export interface CrlState {
   readonly delta?: SignedList;
 }
 
+const states = new MountRecords<CrlState>(kinds.crl);
+
 const noCrl: CrlState = { series: { number: 1, parts: 0, bytes: 0 }, lastNumber: 0 };
 
 export const readCrlState = (at: ReadIn, crlId: string): CrlState =>
-  readRecord<CrlState>(at, 'crl', [crlId]) ?? noCrl;
+  states.read(at, crlId) ?? noCrl;
 
 export const writeCrlState = (at: WriteIn, crlId: string, state: CrlState): void =>
-  writeRecord(at, 'crl', [crlId], state);
+  states.write(at, [crlId], state);
 
 const PART_BYTES = 32 * 1024;
 

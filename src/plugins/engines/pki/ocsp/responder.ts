@@ -2,9 +2,10 @@ import { createHash } from 'node:crypto';
 import { derInside, equalBytes, hex, RecentCache } from '../../../../lib/index.ts';
 import type { MountRef, StorageView } from '../../../../vault/index.ts';
 import { crlConfig } from '../crl/crl-config.ts';
-import { allIssuers, type Issuer, issuersConfig, readIssuer, signatureNamed } from '../issuers.ts';
+import { allIssuers, type Issuer, readIssuer, signatureNamed } from '../issuers.ts';
 import { readKey } from '../keys.ts';
 import type { ReadIn } from '../mount-records.ts';
+import { issuersConfig } from '../pki-setting.ts';
 import { revocationOf } from '../revocations.ts';
 import { type CertificateId, type OcspRequest, readOcspRequest } from './ocsp-request.ts';
 import { refusedResponse, type SingleState, signedResponse } from './ocsp-response.ts';
@@ -38,7 +39,7 @@ export class OcspResponder {
   readonly #issuers = new RecentCache<string, string>({ sizeMax: CACHED_ISSUERS_MAX });
 
   async answer(c: StatusContext, request: Uint8Array): Promise<Uint8Array> {
-    const { ocspDisable, ocspExpiryMs } = crlConfig(c);
+    const { ocspDisable, ocspExpiryMs } = crlConfig.current(c);
     if (ocspDisable) return refusedResponse('unauthorized');
     let requested: OcspRequest;
     try {
@@ -50,7 +51,7 @@ export class OcspResponder {
     const [first] = requested.certificates;
     const issuer = first && (await this.#issuerOf(c, first));
     // For an unknown issuer, the default issuer signs the status "unknown".
-    const signer = issuer ?? issuerOfId(c, issuersConfig(c).defaultId);
+    const signer = issuer ?? issuerOfId(c, issuersConfig.current(c).defaultId);
     const { keyId, usages = [], crlSignature = '' } = signer?.record ?? {};
     const key = keyId === undefined ? undefined : readKey(c, keyId)?.key;
     if (key === undefined || !usages.includes('ocsp-signing'))

@@ -1,50 +1,29 @@
 import {
   asDuty,
-  changedFields,
-  changeOf,
   defineOperation,
   type Operation,
   type ResponseFields,
   revision,
 } from '../../../../vault/index.ts';
 import { buildCrl, type ListKind } from '../crl/build-crl.ts';
-import { type CrlConfig, crlConfig, crlConfigFields } from '../crl/crl-config.ts';
+import { type CrlConfig, crlConfig } from '../crl/crl-config.ts';
 import type { CrlFiles } from '../crl/crl-files.ts';
 import { scheduleCrl } from '../crl/schedule-crl.ts';
 import { failure, refused } from '../errors.ts';
-import { allIssuers, issuersConfig, requireIssuer } from '../issuers.ts';
+import { allIssuers, requireIssuer } from '../issuers.ts';
 import { issuerRef, mount } from '../messages.ts';
-import { type WriteIn, writeRecord } from '../mount-records.ts';
+import { type WriteIn } from '../mount-records.ts';
+import { issuersConfig } from '../pki-setting.ts';
 
-export const readCrlConfig: Operation = defineOperation({
-  name: 'pki.getCrlConfig',
-  summary: 'Shows the settings for revocation lists',
-  pathTemplate: '{mount}/config/crl',
-  capability: 'read',
-  engine: 'pki',
-  request: { mount },
-  response: { revision, ...crlConfigFields },
-  run: { kind: 'read', handle: (c) => crlConfig(c) },
-});
+export const readCrlConfig = crlConfig.show('Shows the settings for revocation lists');
 
-export const putCrlConfig: Operation = defineOperation({
-  name: 'pki.putCrlConfig',
-  setting: {},
+export const putCrlConfig = crlConfig.configure({
+  ...crlConfig.echo,
   summary: 'Changes the settings for revocation lists; omitted fields keep their values',
-  pathTemplate: '{mount}/config/crl',
-  capability: 'update',
-  engine: 'pki',
-  request: { mount, ...changeOf(crlConfigFields) },
-  response: { revision, ...crlConfigFields },
-  run: {
-    kind: 'write',
-    async handle(c, request) {
-      const config = changedFields(crlConfigFields, request, crlConfig(c));
-      requireSound(config);
-      writeRecord(c, 'config', ['crl'], config);
-      await scheduleAll(c, c.nowMs);
-      return config;
-    },
+  async checked(config, { c }) {
+    requireSound(config);
+    await scheduleAll(c, c.nowMs);
+    return config;
   },
 });
 
@@ -141,7 +120,7 @@ export function readCrlFile(files: CrlFiles): Operation {
         if (form === undefined)
           throw failure('pki.not-found', 'Cannot find the file: this CRL format is unknown');
         const isDefault = request.issuerRef === '' || request.issuerRef === 'default';
-        if (isDefault && issuersConfig(c).defaultId === '') return {};
+        if (isDefault && issuersConfig.current(c).defaultId === '') return {};
         const { crlId } = requireIssuer(c, request.issuerRef, 'pki.unknown-issuer').record;
         const kind = form.isDelta ? 'delta' : 'complete';
         const file = await (form.isPem

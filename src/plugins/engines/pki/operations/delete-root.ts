@@ -1,7 +1,7 @@
 import { defineOperation, type Operation, revision } from '../../../../vault/index.ts';
-import { issuersConfig } from '../issuers.ts';
+import {} from '../issuers.ts';
 import { mount, warnings } from '../messages.ts';
-import { writeRecord } from '../mount-records.ts';
+import { issuersConfig, keysConfig } from '../pki-setting.ts';
 import { kinds } from '../records.ts';
 
 export const deleteRoot: Operation = defineOperation({
@@ -18,8 +18,8 @@ export const deleteRoot: Operation = defineOperation({
     handle(c) {
       for (const kind of [kinds.issuer, kinds.key, kinds.name])
         c.storage.deleteBelow(c.mount.area(kind), []);
-      writeRecord(c, 'config', ['issuers'], { ...issuersConfig(c), defaultId: '' });
-      writeRecord(c, 'config', ['keys'], { defaultId: '' });
+      issuersConfig.save(c, { ...issuersConfig.current(c), defaultId: '' });
+      keysConfig.save(c, { defaultId: '' });
       return {};
     },
   },

@@ -10,7 +10,6 @@ import { certificateNames } from '../certificate-names.ts';
 import { endingSerials } from '../listed-serials.ts';
 import { mount } from '../messages.ts';
 import { type ReadIn, readRecord } from '../mount-records.ts';
-import type { CertificateRecord, LatestRecord } from '../records.ts';
 import { revocationOf } from '../revocations.ts';
 import { folderOfHour, formatSerial, pathOfSerial } from '../serial-number.ts';
 
@@ -98,11 +97,10 @@ export const endingCertificates: Endings = async function* (at, untilMs) {
 };
 
 function endingOne(at: ReadIn, serial: string) {
-  const record = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
+  const record = readRecord(at, 'certificate', pathOfSerial(serial));
   if (record === undefined || revocationOf(at, serial) !== undefined) return undefined;
   const { namesId = '', holder = '', role = '', issuedAtMs } = record;
-  const latest =
-    namesId === '' ? undefined : readRecord<LatestRecord>(at, 'latest', [namesId])?.serial;
+  const latest = namesId === '' ? undefined : readRecord(at, 'latest', [namesId])?.serial;
   if (latest !== undefined && latest !== serial) return undefined;
   const der = Buffer.from(record.certificate, 'base64');
   const { notAfterMs } = readCertificate(der);

@@ -17,14 +17,14 @@ import { certificateNames } from '../certificate-names.ts';
 import { refreshCrl } from '../crl/crl-job.ts';
 import { failure, refused } from '../errors.ts';
 import { issueCertificate } from '../issue-certificate.ts';
-import { issuersConfig, requireIssuer } from '../issuers.ts';
+import { requireIssuer } from '../issuers.ts';
 import { requireFitting } from '../key-choice.ts';
 import { endingSerials } from '../listed-serials.ts';
 import { markLost, requireNotLost } from '../lost-devices.ts';
 import { csr, mount } from '../messages.ts';
 import { readRecord } from '../mount-records.ts';
+import { issuersConfig } from '../pki-setting.ts';
 import { chainOf } from '../plan-certificate.ts';
-import type { CertificateRecord } from '../records.ts';
 import { revocationOf, revoke } from '../revocations.ts';
 import { requireRole } from '../roles.ts';
 import { folderOfHour, formatSerial, pathOfSerial, serialIn } from '../serial-number.ts';
@@ -138,7 +138,7 @@ function presentCertificate(at: ReadAt, commonName: string, number: string) {
   if (serial === undefined) return undefined;
   if (revocationOf(at, serial) !== undefined)
     throw refused('The certificate of this device was revoked, so it cannot be renewed');
-  const record = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
+  const record = readRecord(at, 'certificate', pathOfSerial(serial));
   if (record === undefined) return undefined;
   const names = certificateNames(Buffer.from(record.certificate, 'base64'));
   // The certificate must also have the device's name, because a manufacturer chooses its own serial numbers, and the
@@ -158,7 +158,7 @@ export const readAuthorities: Operation = defineOperation({
   run: {
     kind: 'read',
     handle(c) {
-      if (issuersConfig(c).defaultId === '') return { bag: certificateBag([]) };
+      if (issuersConfig.current(c).defaultId === '') return { bag: certificateBag([]) };
       return { bag: certificateBag(chainOf(c, requireIssuer(c, 'default'))) };
     },
   },
@@ -197,7 +197,7 @@ export const revokeDevice: Operation = defineOperation({
           const page = { after, limit: READS_MAX, last: folderOfHour(Number.MAX_SAFE_INTEGER) };
           const { names, more } = await endingSerials(at, 'certificate', page);
           const found = names.flatMap((serial) => {
-            const record = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
+            const record = readRecord(at, 'certificate', pathOfSerial(serial));
             const isOurs =
               record !== undefined &&
               certificateNames(Buffer.from(record.certificate, 'base64')).some(

@@ -1,6 +1,4 @@
 import {
-  changedFields,
-  changeOf,
   defineOperation,
   type MessageOf,
   mountsOf,
@@ -12,7 +10,7 @@ import {
 import { authenticatorsIn, requireAuthMount, roleInPolicy } from '../device-settings.ts';
 import { failure, refused } from '../errors.ts';
 import { mount } from '../messages.ts';
-import { type ReadIn, readRecord, writeRecord } from '../mount-records.ts';
+import { pkiSetting } from '../pki-setting.ts';
 import { requireRole } from '../roles.ts';
 
 /** The mounts that EST uses unless settings name others. */
@@ -46,59 +44,30 @@ const fields = {
 
 type EstConfig = MessageOf<typeof fields> & { readonly updatedAtMs: number };
 
-const defaults: EstConfig = {
-  enabled: true,
-  defaultMount: false,
-  defaultPathPolicy: '',
-  labelToPathPolicy: {},
-  authenticators: '{}',
-  updatedAtMs: 0,
-};
-
-const estConfig = (at: ReadIn): EstConfig =>
-  readRecord<EstConfig>(at, 'config', ['est']) ?? defaults;
-
-const configFace = {
-  pathTemplate: '{mount}/config/est',
-  engine: 'pki',
+const estConfig = pkiSetting<EstConfig>('est', {
+  what: 'EstConfig',
+  fields,
+  defaults: { enabled: true, authenticators: '{}', updatedAtMs: 0 },
+  readableFields: {
+    updatedAtMs: { type: 'uint64', httpName: 'last_updated', about: 'When it was last changed' },
+  },
   http: {
     fixed: {
       enable_sentinel_parsing: { is: false, why: 'there are no Sentinel policies' },
       audit_fields: { is: [], why: 'the audit log has the certificate that was issued' },
     },
   },
-  response: {
-    revision,
-    ...fields,
-    updatedAtMs: { type: 'uint64', httpName: 'last_updated', about: 'When it was last changed' },
-  },
-} as const;
+});
 
 /** The settings of EST (RFC 7030), and the operation by which the HTTP API applies them to a request. */
 export const estOperations: readonly Operation[] = [
-  defineOperation({
-    ...configFace,
-    name: 'pki.getEstConfig',
-    summary: 'Shows the EST settings',
-    capability: 'read',
-    request: { mount },
-    run: { kind: 'read', handle: (c) => estConfig(c) },
-  }),
-  defineOperation({
-    ...configFace,
-    name: 'pki.putEstConfig',
-    setting: {},
+  estConfig.show('Shows the EST settings'),
+  estConfig.configure({
+    ...estConfig.echo,
     summary: 'Changes the EST settings; omitted fields keep their values',
-    capability: 'update',
-    request: { mount, ...changeOf(fields) },
-    run: {
-      kind: 'write',
-      async handle(c, request) {
-        const config = { ...changedFields(fields, request, estConfig(c)), updatedAtMs: c.nowMs };
-        await requireValid(c, config);
-        writeRecord(c, 'config', ['est'], config);
-        return config;
-      },
+    async checked(config, { c }) {
+      await requireValid(c, config);
+      return { ...config, updatedAtMs: c.nowMs };
     },
   }),
   defineOperation({
@@ -140,8 +109,8 @@ async function allConfigs({
 }: NamespaceContext): Promise<Map<string, EstConfig>> {
   const configs = new Map<string, EstConfig>();
   for await (const one of mountsOf(storage, namespace.uuid, 'pki')) {
-    const config = estConfig({ storage, mount: one });
-    if (config !== defaults) configs.set(one.path, config);
+    const config = estConfig.read({ storage, mount: one });
+    if (config !== undefined) configs.set(one.path, config);
   }
   return configs;
 }
@@ -168,7 +137,11 @@ function targetOf(label: string, configs: ReadonlyMap<string, EstConfig>) {
     );
   const colon = label.lastIndexOf(':');
   const path = colon < 0 ? DEFAULT_MOUNT : label.slice(0, colon);
-  return { mount: path, role: label.slice(colon + 1), config: configs.get(path) ?? defaults };
+  return {
+    mount: path,
+    role: label.slice(colon + 1),
+    config: configs.get(path) ?? estConfig.defaults,
+  };
 }
 
 /** @throws StrongroomError `request.invalid` if an auth method doesn't exist. */

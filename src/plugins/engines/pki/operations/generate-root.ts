@@ -75,7 +75,7 @@ export const generateRoot = (prepare: PrepareUse): Operation =>
         const { key, store, exportedKey: ofKey } = await authorityKey(c, requested, prepare);
         const { result: stored } = await c.transact((storage) => {
           const at = { storage, mount: c.mount };
-          return { urls: urlsConfig(at), previous: findIssuer(at, 'default') };
+          return { urls: urlsConfig.current(at), previous: findIssuer(at, 'default') };
         });
         const { urls, previous } = stored;
         const signature = { bits: requested.signatureBits, isPss: requested.usePss };

@@ -19,7 +19,6 @@ import { refused } from '../errors.ts';
 import {
   findIssuer,
   type Issuer,
-  issuersConfig,
   linkChains,
   neededKeyUsages,
   possibleUsages,
@@ -28,6 +27,7 @@ import {
 } from '../issuers.ts';
 import { issuerRef, mount, warnings } from '../messages.ts';
 import { deleteRecord, type ReadIn, writeRecord } from '../mount-records.ts';
+import { issuersConfig } from '../pki-setting.ts';
 import { chainOf } from '../plan-certificate.ts';
 import { type IssuerRecord, type IssuerUsage, issuerUsages, kinds } from '../records.ts';
 import { freeName, requireFreeName } from '../references.ts';
@@ -67,7 +67,7 @@ export const listIssuers: Operation = defineOperation({
   run: {
     kind: 'read',
     async handle(c, request) {
-      const { defaultId } = issuersConfig(c);
+      const { defaultId } = issuersConfig.current(c);
       const { names, more } = await c.storage.list(c.mount.area(kinds.issuer), [], pageOf(request));
       const issuers = names.flatMap((id) => {
         const issuer = readIssuer(c, id);
@@ -263,9 +263,9 @@ export const deleteIssuer: Operation = defineOperation({
       const { id, record } = found;
       deleteRecord(c, 'issuer', [id]);
       freeName(c, 'issuer', record.name);
-      const config = issuersConfig(c);
+      const config = issuersConfig.current(c);
       const isDefault = config.defaultId === id;
-      if (isDefault) writeRecord(c, 'config', ['issuers'], { ...config, defaultId: '' });
+      if (isDefault) issuersConfig.save(c, { ...config, defaultId: '' });
       await linkChains(c);
       return { warnings: isDefault ? [NO_DEFAULT] : [] };
     },

@@ -17,8 +17,9 @@ import { adoptKey, allIssuers } from '../issuers.ts';
 import { choiceOf } from '../key-choice.ts';
 import { putKey, readKey, requireKey } from '../keys.ts';
 import { formFields, mount, newKeyFields, privateKeyFields, sentPem } from '../messages.ts';
-import { deleteRecord, readRecord, writeRecord } from '../mount-records.ts';
-import { type KeysConfig, kinds } from '../records.ts';
+import { deleteRecord, writeRecord } from '../mount-records.ts';
+import { keysConfig } from '../pki-setting.ts';
+import { kinds } from '../records.ts';
 import { freeName, otherNamesOf, requireFreeName } from '../references.ts';
 
 const text = (about: string) => ({ type: 'string', max: 128, about }) as const;
@@ -56,7 +57,7 @@ export const keyOperations = (prepare: PrepareUse): readonly Operation[] => [
     run: {
       kind: 'read',
       async handle(c, request) {
-        const defaultId = readRecord<KeysConfig>(c, 'config', ['keys'])?.defaultId;
+        const defaultId = keysConfig.read(c)?.defaultId;
         const { names, more } = await c.storage.list(c.mount.area(kinds.key), [], pageOf(request));
         const keys = names.map((id) => ({
           keyId: id,
@@ -133,8 +134,8 @@ export const keyOperations = (prepare: PrepareUse): readonly Operation[] => [
           throw refused(`cannot delete the key: the issuer ${user.id} uses it; delete that first`);
         deleteRecord(c, 'key', [id]);
         freeName(c, 'key', record.name);
-        const isDefault = readRecord<KeysConfig>(c, 'config', ['keys'])?.defaultId === id;
-        if (isDefault) writeRecord(c, 'config', ['keys'], { defaultId: '' });
+        const isDefault = keysConfig.read(c)?.defaultId === id;
+        if (isDefault) keysConfig.save(c, { defaultId: '' });
         return {};
       },
     },

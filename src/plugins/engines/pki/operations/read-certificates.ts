@@ -12,12 +12,12 @@ import {
 } from '../../../../vault/index.ts';
 import type { CrlFiles } from '../crl/crl-files.ts';
 import { failure } from '../errors.ts';
-import { issuersConfig, requireIssuer } from '../issuers.ts';
+import { requireIssuer } from '../issuers.ts';
 import { listedSerials } from '../listed-serials.ts';
 import { mount } from '../messages.ts';
 import { type ReadIn, readRecord } from '../mount-records.ts';
+import { issuersConfig } from '../pki-setting.ts';
 import { chainOf } from '../plan-certificate.ts';
-import type { CertificateRecord } from '../records.ts';
 import { revocationOf } from '../revocations.ts';
 import { formatSerial, pathOfSerial, serialIn } from '../serial-number.ts';
 
@@ -168,7 +168,7 @@ export const readChainFile: Operation = defineOperation({
   run: {
     kind: 'read',
     handle(c) {
-      if (issuersConfig(c).defaultId === '') return {};
+      if (issuersConfig.current(c).defaultId === '') return {};
       const chain = chainOf(c, requireIssuer(c, 'default')).map(certificatePem);
       // The chain has the DER media type as in Vault, although its body is PEM.
       return { type: DER, body: Buffer.from(chain.join('\n')) };
@@ -179,7 +179,8 @@ export const readChainFile: Operation = defineOperation({
 /** Returns an issuer's certificate as a file. Without an issuer it is empty, which clients use as a check. */
 function issuerFile(at: ReadIn, ref: string, form: string) {
   const isDefault = ref === '' || ref === 'default';
-  if (isDefault && issuersConfig(at).defaultId === '') return { type: form === 'pem' ? PEM : DER };
+  if (isDefault && issuersConfig.current(at).defaultId === '')
+    return { type: form === 'pem' ? PEM : DER };
   return certificateFile(requireIssuer(at, ref, 'pki.unknown-issuer').certificate.der, form);
 }
 
@@ -187,9 +188,7 @@ function issuerFile(at: ReadIn, ref: string, form: string) {
 export function requireCertificate(at: ReadIn, text: string) {
   const number = serialIn(text);
   const found =
-    number === undefined
-      ? undefined
-      : readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(number));
+    number === undefined ? undefined : readRecord(at, 'certificate', pathOfSerial(number));
   if (number === undefined || found === undefined)
     throw failure(
       'pki.not-found',

@@ -17,7 +17,7 @@ import { storeCertificate } from '../issue-certificate.ts';
 import { allIssuers, hasSigned, type Issuer } from '../issuers.ts';
 import { mount, sentPem, unixSeconds, warnings } from '../messages.ts';
 import { readRecord, type WriteIn } from '../mount-records.ts';
-import type { CertificateRecord, RevocationRecord } from '../records.ts';
+import type { RevocationRecord } from '../records.ts';
 import { revoke } from '../revocations.ts';
 import { formatSerial, pathOfSerial, serialIn } from '../serial-number.ts';
 
@@ -107,7 +107,8 @@ async function revokeRequested(
       if (publicKey !== undefined && !equalBytes(publicKey, found.read.publicKey))
         throw refused('This private key does not match the certificate');
       const { notAfterMs } = found.read;
-      if (notAfterMs <= c.nowMs && !crlConfig(at).allowExpiredCertRevocation) return undefined;
+      if (notAfterMs <= c.nowMs && !crlConfig.current(at).allowExpiredCertRevocation)
+        return undefined;
       const issuer = (await allIssuers(at)).find((candidate) => isSame(candidate, found.read));
       if (issuer !== undefined)
         throw refused(
@@ -139,9 +140,7 @@ interface FoundCertificate {
 function storedOne(at: WriteIn, text: string): FoundCertificate {
   const serial = serialIn(text);
   const record =
-    serial === undefined
-      ? undefined
-      : readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
+    serial === undefined ? undefined : readRecord(at, 'certificate', pathOfSerial(serial));
   if (record === undefined) throw refused(`certificate with serial ${quotedName(text)} not found`);
   const read = readCertificate(Buffer.from(record.certificate, 'base64'));
   return { read, crlId: record.crlId, isNew: false };
@@ -149,7 +148,7 @@ function storedOne(at: WriteIn, text: string): FoundCertificate {
 
 /** Accepts any certificate that an issuer of this mount has signed, even if it was not stored. */
 async function ownOne(at: WriteIn, read: ReadCertificate): Promise<FoundCertificate> {
-  const stored = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(read.serial));
+  const stored = readRecord(at, 'certificate', pathOfSerial(read.serial));
   if (stored !== undefined) {
     if (!equalBytes(Buffer.from(stored.certificate, 'base64'), read.der))
       throw refused('Another certificate with this serial number is stored here');

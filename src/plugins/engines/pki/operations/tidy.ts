@@ -7,16 +7,15 @@ import {
 } from '../../../../vault/index.ts';
 import { refused } from '../errors.ts';
 import { mount, warnings } from '../messages.ts';
-import { type ReadIn, readRecord, writeRecord } from '../mount-records.ts';
+import { type ReadIn } from '../mount-records.ts';
 import { scheduleTidy, startTidy } from '../tidy/run-tidy.ts';
 import {
-  type AutoTidy,
-  autoTidyDefaults,
-  autoTidyFields,
+  autoTidy,
   type TidyOptions,
   tidyDefaults,
   tidyFields,
   tidyStatus,
+  writeTidyStatus,
 } from '../tidy/tidy-config.ts';
 
 const count = (about: string, httpName: string) => ({ type: 'uint64', httpName, about }) as const;
@@ -50,12 +49,6 @@ function describeTidy(at: ReadIn) {
   return { ...options, ...progress };
 }
 
-/** Settings that an earlier release has stored lack some fields, which get their defaults. */
-const autoTidy = (at: ReadIn): AutoTidy => ({
-  ...changedFields(autoTidyFields, {}, undefined, autoTidyDefaults),
-  ...readRecord<AutoTidy>(at, 'config', ['auto-tidy']),
-});
-
 const removesAny = (options: TidyOptions): boolean =>
   options.tidyCertStore ||
   options.tidyRevokedCerts ||
@@ -64,8 +57,6 @@ const removesAny = (options: TidyOptions): boolean =>
 
 const NOTHING_CHOSEN =
   'Choose what to remove: set tidy_acme, tidy_expired_issuers, tidy_revoked_certs or tidy_cert_store';
-
-const auto = { pathTemplate: '{mount}/config/auto-tidy', engine: 'pki' } as const;
 
 export const tidyOperations: readonly Operation[] = [
   defineOperation({
@@ -102,7 +93,7 @@ export const tidyOperations: readonly Operation[] = [
       handle(c) {
         const status = tidyStatus(c);
         if (status?.state === 'Running')
-          writeRecord(c, 'config', ['tidy-status'], {
+          writeTidyStatus(c, {
             ...status,
             state: 'Cancelled',
             finishedAtMs: c.nowMs,
@@ -121,34 +112,16 @@ export const tidyOperations: readonly Operation[] = [
     response: statusFields,
     run: { kind: 'read', handle: describeTidy },
   }),
-  defineOperation({
-    ...auto,
-    name: 'pki.getAutoTidy',
-    summary: 'Shows the auto-tidy settings',
-    capability: 'read',
-    request: { mount },
-    response: { revision, ...autoTidyFields },
-    run: { kind: 'read', handle: autoTidy },
-  }),
-  defineOperation({
-    ...auto,
-    name: 'pki.putAutoTidy',
-    setting: {},
+  autoTidy.show('Shows the auto-tidy settings'),
+  autoTidy.configure({
+    ...autoTidy.echo,
     summary: 'Changes the auto-tidy settings; omitted fields keep their values',
-    capability: 'update',
-    request: { mount, ...changeOf(autoTidyFields) },
-    response: { revision, ...autoTidyFields },
-    run: {
-      kind: 'write',
-      handle(c, request) {
-        const config = changedFields(autoTidyFields, request, autoTidy(c));
-        if (config.enabled && !removesAny(config)) throw refused(NOTHING_CHOSEN);
-        if (config.intervalDurationMs < 60_000)
-          throw refused('interval_duration must be at least one minute');
-        writeRecord(c, 'config', ['auto-tidy'], config);
-        scheduleTidy(c, config, c.nowMs);
-        return config;
-      },
+    checked(config, { c }) {
+      if (config.enabled && !removesAny(config)) throw refused(NOTHING_CHOSEN);
+      if (config.intervalDurationMs < 60_000)
+        throw refused('interval_duration must be at least one minute');
+      scheduleTidy(c, config, c.nowMs);
+      return config;
     },
   }),
 ];

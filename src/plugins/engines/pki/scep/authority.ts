@@ -12,6 +12,7 @@ import { namesIdOf, storeCertificate } from '../issue-certificate.ts';
 import { readIssuer, requireSigning, signatureNamed } from '../issuers.ts';
 import { type ReadIn, readRecord, writeRecord } from '../mount-records.ts';
 import { ofIssuer } from '../plan-certificate.ts';
+import { type AuthorityRecord } from '../records.ts';
 import { revocationOf } from '../revocations.ts';
 import { newSerial } from '../serial-number.ts';
 
@@ -25,12 +26,6 @@ export interface RegistrationKey {
   readonly certificate: Uint8Array;
   /** The registration authority's private key as PKCS#8, in DER. */
   readonly secret: Uint8Array;
-}
-
-export interface AuthorityRecord {
-  /** The registration keys in base64, newest first. Devices can use an older certificate until it expires. */
-  readonly keys: readonly { readonly certificate: string; readonly secret: string }[];
-  readonly renewAtMs: number;
 }
 
 type Context = ReturnType<typeof asDuty<ReadIn['mount']>>;
@@ -64,7 +59,7 @@ export async function registrationKeys(c: Context, issuerId: string): Promise<Ke
 }
 
 function usableKeys({ nowMs }: Context, at: ReadIn, issuerId: string): readonly RegistrationKey[] {
-  const { keys } = readRecord<AuthorityRecord>(at, 'scepAuthority', [issuerId]) ?? { keys: [] };
+  const { keys } = readRecord(at, 'scepAuthority', [issuerId]) ?? { keys: [] };
   return keys
     .map(({ certificate, secret }) => ({
       certificate: Buffer.from(certificate, 'base64'),
@@ -109,7 +104,7 @@ export async function renewAuthority(c: Context, issuerId: string): Promise<Keys
   const made = { certificate, secret };
   return await c.transact((storage) => {
     const at = { storage, mount };
-    const record = readRecord<AuthorityRecord>(at, 'scepAuthority', [issuerId]);
+    const record = readRecord(at, 'scepAuthority', [issuerId]);
     const [first, ...others] = usableKeys(c, at, issuerId);
     // If a concurrent request has already stored a new key, that one is used.
     if (first !== undefined && record !== undefined && record.renewAtMs > nowMs)

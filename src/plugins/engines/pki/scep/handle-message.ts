@@ -28,7 +28,6 @@ import type { CrlFiles } from '../crl/crl-files.ts';
 import { refused } from '../errors.ts';
 import { allIssuers } from '../issuers.ts';
 import { readRecord } from '../mount-records.ts';
-import type { CertificateRecord } from '../records.ts';
 import { pathOfSerial, serialIn } from '../serial-number.ts';
 import { type RegistrationKey, registrationKeys, signerOf } from './authority.ts';
 import { challengeIn, enrollDevice, Refusal } from './enroll-device.ts';
@@ -226,7 +225,7 @@ async function lookUp(
         return list && certificateBag([], [list]);
       }
       const serial = serialIn(Buffer.from(other.content).toString('hex')) ?? '';
-      const record = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
+      const record = readRecord(at, 'certificate', pathOfSerial(serial));
       const certificate = record && Buffer.from(record.certificate, 'base64');
       const isMeant =
         certificate !== undefined && equalBytes(readCertificate(certificate).issuer, issuer.whole);

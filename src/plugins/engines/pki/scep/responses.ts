@@ -1,7 +1,7 @@
 import { type ReadCertificate, readCertificate } from '../../../../formats/x509/index.ts';
 import { hex, lengthPrefixed, sha256, utf8Bytes } from '../../../../lib/index.ts';
-import type { ProcedureContext } from '../../../../vault/index.ts';
-import { readRecord, writeRecord } from '../mount-records.ts';
+import { MountRecords, type ProcedureContext } from '../../../../vault/index.ts';
+import { kinds } from '../records.ts';
 import type { ScepRequest } from './scep-message.ts';
 
 /**
@@ -21,6 +21,9 @@ interface ResponseRecord {
   /** When the record expires. It may be deleted later than that. */
   readonly endsAtMs: number;
 }
+
+const responses = new MountRecords<ResponseRecord>(kinds.scepAnswer);
+const usedMessages = new MountRecords(kinds.scepAnswer);
 
 const isSelfSigned = ({ subject, issuer }: ReadCertificate): boolean =>
   Buffer.from(subject).equals(issuer);
@@ -58,11 +61,11 @@ export async function earlierResponse(
 ): Promise<EarlierResponse | undefined> {
   const { result } = await c.transact((storage) => {
     const at = { storage, mount: c.mount };
-    const found = readRecord<ResponseRecord>(at, 'scepAnswer', pathOf(transaction));
+    const found = responses.read(at, ...pathOf(transaction));
     const isMeant = csr === undefined || found?.request === requestHash(csr);
     if (found !== undefined && isMeant && found.endsAtMs > c.nowMs)
       return { certificate: Buffer.from(found.certificate, 'base64') };
-    const isUsed = readRecord(at, 'scepAnswer', messagePath(request)) !== undefined;
+    const isUsed = usedMessages.read(at, ...messagePath(request)) !== undefined;
     return isUsed ? { certificate: undefined } : undefined;
   });
   return result;
@@ -89,10 +92,9 @@ export async function storeResponse(
   };
   await c.transact((storage) => {
     const at = { storage, mount: c.mount };
-    writeRecord(at, 'scepAnswer', pathOf(transaction), record, { expiresAtMs: endsAtMs });
+    responses.write(at, pathOf(transaction), record, endsAtMs);
     // The hash of a renewal's message is stored until its signing certificate expires. Unlike a code, a certificate can
     // be used again, so somebody who recorded the message could replay it.
-    if (!isFirst)
-      writeRecord(at, 'scepAnswer', messagePath(request), {}, { expiresAtMs: signer.notAfterMs });
+    if (!isFirst) usedMessages.write(at, messagePath(request), {}, signer.notAfterMs);
   });
 }

@@ -1,16 +1,8 @@
-import {
-  changedFields,
-  changeOf,
-  defineOperation,
-  type MessageOf,
-  type Operation,
-  revision,
-} from '../../../../vault/index.ts';
+import { type MessageOf, type Operation } from '../../../../vault/index.ts';
 import { texts } from '../../common-fields.ts';
 import { authenticatorsIn, requireAuthMount, roleInPolicy } from '../device-settings.ts';
 import { refused } from '../errors.ts';
-import { mount } from '../messages.ts';
-import { type ReadIn, readRecord, writeRecord } from '../mount-records.ts';
+import { pkiSetting } from '../pki-setting.ts';
 import { requireRole } from '../roles.ts';
 
 const fields = {
@@ -41,25 +33,6 @@ type StoredConfig = ScepConfig & { readonly updatedAtMs: number };
 const CIPHERS = ['aes128-cbc', 'aes256-cbc', '3des-cbc'];
 const DIGESTS = ['sha-256', 'sha-384', 'sha-512', 'sha-1'];
 
-const defaults: StoredConfig = {
-  enabled: false,
-  defaultPathPolicy: '',
-  authenticators: '{}',
-  allowedEncryptionAlgorithms: CIPHERS.slice(0, 2),
-  allowedDigestAlgorithms: DIGESTS.slice(0, 3),
-  restrictCaChainToIssuer: false,
-  updatedAtMs: 0,
-};
-
-export const scepConfig = (at: ReadIn): StoredConfig =>
-  readRecord<StoredConfig>(at, 'config', ['scep']) ?? defaults;
-
-const response = {
-  revision,
-  ...fields,
-  updatedAtMs: { type: 'uint64', httpName: 'last_updated', about: 'When it was last rotated' },
-} as const;
-
 /** SCEP settings of Vault Enterprise that have only one possible value here. */
 const http = {
   fixed: {
@@ -68,42 +41,34 @@ const http = {
   },
 } as const;
 
+export const scepConfig = pkiSetting<StoredConfig>('scep', {
+  what: 'ScepConfig',
+  fields,
+  http,
+  defaults: {
+    authenticators: '{}',
+    allowedEncryptionAlgorithms: CIPHERS.slice(0, 2),
+    allowedDigestAlgorithms: DIGESTS.slice(0, 3),
+    updatedAtMs: 0,
+  },
+  readableFields: {
+    updatedAtMs: { type: 'uint64', httpName: 'last_updated', about: 'When it was last rotated' },
+  },
+});
+
 export const scepConfigOperations: readonly Operation[] = [
-  defineOperation({
-    name: 'pki.getScepConfig',
-    summary: 'Shows the SCEP settings',
-    pathTemplate: '{mount}/config/scep',
-    capability: 'read',
-    engine: 'pki',
-    http,
-    request: { mount },
-    response,
-    run: { kind: 'read', handle: (c) => scepConfig(c) },
-  }),
-  defineOperation({
-    name: 'pki.putScepConfig',
-    setting: {},
+  scepConfig.show('Shows the SCEP settings'),
+  scepConfig.configure({
+    ...scepConfig.echo,
     summary: 'Changes the SCEP settings',
-    pathTemplate: '{mount}/config/scep',
-    capability: 'update',
-    engine: 'pki',
-    http,
-    request: { mount, ...changeOf(fields) },
-    response,
-    run: {
-      kind: 'write',
-      async handle(c, request) {
-        const changed = changedFields(fields, request, scepConfig(c));
-        const config: StoredConfig = { ...changed, updatedAtMs: c.nowMs };
-        const role = defaultRoleOf(config);
-        if (role !== undefined) requireRole(c, role);
-        requireKnown('allowed_encryption_algorithms', config.allowedEncryptionAlgorithms, CIPHERS);
-        requireKnown('allowed_digest_algorithms', config.allowedDigestAlgorithms, DIGESTS);
-        for (const { type, accessor } of authenticatorsIn(config, SCEP_AUTHENTICATORS))
-          await requireAuthMount(c.storage, c.namespace.uuid, type, accessor);
-        writeRecord(c, 'config', ['scep'], config);
-        return config;
-      },
+    async checked(config, { c }) {
+      const role = defaultRoleOf(config);
+      if (role !== undefined) requireRole(c, role);
+      requireKnown('allowed_encryption_algorithms', config.allowedEncryptionAlgorithms, CIPHERS);
+      requireKnown('allowed_digest_algorithms', config.allowedDigestAlgorithms, DIGESTS);
+      for (const { type, accessor } of authenticatorsIn(config, SCEP_AUTHENTICATORS))
+        await requireAuthMount(c.storage, c.namespace.uuid, type, accessor);
+      return { ...config, updatedAtMs: c.nowMs };
     },
   }),
 ];

@@ -142,7 +142,7 @@ interface ScepTarget {
 async function targetOf(c: ProcedureContext, requested: string): Promise<ScepTarget> {
   const { result } = await c.transact((storage) => {
     const at = { storage, mount: c.mount };
-    const config = scepConfig(at);
+    const config = scepConfig.current(at);
     if (!config.enabled)
       throw failure(
         'pki.not-found',
@@ -186,7 +186,7 @@ export const scepRecords: NonNullable<Plugin['records']> = {
     async ended(c, [issuerId = '']) {
       const isUsed = await c.transact((storage) => {
         const at = { storage, mount: c.mount };
-        return scepConfig(at).enabled && readIssuer(at, issuerId) !== undefined;
+        return scepConfig.current(at).enabled && readIssuer(at, issuerId) !== undefined;
       });
       if (isUsed) {
         const { renewAuthority } = await import('./authority.ts');

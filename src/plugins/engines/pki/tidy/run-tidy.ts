@@ -4,7 +4,7 @@ import { expireIfIdle } from '../acme/accounts.ts';
 import type { CrlContext } from '../crl/build-crl.ts';
 import { TIDIED } from '../crl/crl-state.ts';
 import { scheduleCrl } from '../crl/schedule-crl.ts';
-import { allIssuers, issuersConfig, linkChains } from '../issuers.ts';
+import { allIssuers, linkChains } from '../issuers.ts';
 import { someSerials } from '../listed-serials.ts';
 import {
   deleteRecord,
@@ -13,10 +13,18 @@ import {
   type WriteIn,
   writeRecord,
 } from '../mount-records.ts';
-import type { CertificateRecord, LatestRecord, RevocationRecord } from '../records.ts';
+import { issuersConfig } from '../pki-setting.ts';
+import type { CertificateRecord } from '../records.ts';
 import { freeName } from '../references.ts';
 import { folderOfHour, pathOfSerial } from '../serial-number.ts';
-import { type AutoTidy, type TidyOptions, type TidyStatus, tidyStatus } from './tidy-config.ts';
+import {
+  type AutoTidy,
+  autoTidy,
+  type TidyOptions,
+  type TidyStatus,
+  tidyStatus,
+  writeTidyStatus,
+} from './tidy-config.ts';
 
 const AT_ONCE = 1000;
 /** Fewer, because the orders of each account are looked up. */
@@ -41,7 +49,7 @@ export function startTidy(at: WriteIn, options: TidyOptions, nowMs: number): voi
     step: 'certificates',
     after: '',
   };
-  writeRecord(at, 'config', ['tidy-status'], status);
+  writeTidyStatus(at, status);
   writeRecord(at, 'tidy', [RUN], { startedAtMs: nowMs }, { expiresAtMs: nowMs });
 }
 
@@ -59,7 +67,7 @@ export const tidyOn: NonNullable<RecordKind['ended']> = async (c, [name]) => {
   if (name === AUTO) {
     await c.settle((storage) => {
       const at = { storage, mount: c.mount };
-      const config = readRecord<AutoTidy>(at, 'config', ['auto-tidy']);
+      const config = autoTidy.read(at);
       if (config?.enabled !== true) return deleteRecord(at, 'tidy', [AUTO]);
       if (tidyStatus(at)?.state !== 'Running') startTidy(at, config, c.nowMs);
       scheduleTidy(at, config, c.nowMs);
@@ -90,7 +98,7 @@ async function tidySome(c: TidyContext, status: TidyStatus): Promise<TidyStatus 
     // The run may have been cancelled in the meantime.
     if (tidyStatus(at)?.state !== 'Running') return undefined;
     const next = done.after === '' ? nextStep(done, c.nowMs) : done;
-    writeRecord(at, 'config', ['tidy-status'], next);
+    writeTidyStatus(at, next);
     return next;
   });
 }
@@ -126,7 +134,7 @@ const steps: Readonly<Record<TidyStatus['step'], Step>> = {
     const certificates = await c.transact((storage) => {
       const at = { storage, mount: c.mount };
       const gone = due.filter((serial) => {
-        const record = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
+        const record = readRecord(at, 'certificate', pathOfSerial(serial));
         return record !== undefined && endOf(record) <= endedMs;
       });
       for (const serial of gone) forgetCertificate(at, serial);
@@ -149,7 +157,7 @@ const steps: Readonly<Record<TidyStatus['step'], Step>> = {
       let gone = 0;
       for (const serial of names) {
         const path = pathOfSerial(serial);
-        const record = readRecord<RevocationRecord>(at, 'revocation', path);
+        const record = readRecord(at, 'revocation', path);
         if (record === undefined || record.notAfterMs > endedMs) continue;
         deleteRecord(at, 'revocation', path);
         forgetCertificate(at, serial);
@@ -172,7 +180,7 @@ const steps: Readonly<Record<TidyStatus['step'], Step>> = {
     const endedMs = c.earliestMs - status.options.issuerSafetyBufferMs;
     const issuers = await c.transact(async (storage) => {
       const at = { storage, mount: c.mount };
-      const { defaultId } = issuersConfig(at);
+      const { defaultId } = issuersConfig.current(at);
       const ended = (await allIssuers(at)).filter(
         ({ id, certificate }) => id !== defaultId && certificate.notAfterMs <= endedMs,
       );
@@ -213,9 +221,9 @@ const steps: Readonly<Record<TidyStatus['step'], Step>> = {
 
 function forgetCertificate(at: WriteIn, serial: string): void {
   const path = pathOfSerial(serial);
-  const { namesId = '' } = readRecord<CertificateRecord>(at, 'certificate', path) ?? {};
+  const { namesId = '' } = readRecord(at, 'certificate', path) ?? {};
   deleteRecord(at, 'certificate', path);
-  if (namesId !== '' && readRecord<LatestRecord>(at, 'latest', [namesId])?.serial === serial)
+  if (namesId !== '' && readRecord(at, 'latest', [namesId])?.serial === serial)
     deleteRecord(at, 'latest', [namesId]);
 }
 

@@ -1,7 +1,9 @@
-import type { MessageOf, MessageSpec } from '../../../../vault/index.ts';
+import { type MessageOf, type MessageSpec, MountRecords } from '../../../../vault/index.ts';
 import { flag } from '../../common-fields.ts';
 import { shortDuration } from '../crl/crl-config.ts';
-import { type ReadIn, readRecord } from '../mount-records.ts';
+import { type ReadIn, type WriteIn } from '../mount-records.ts';
+import { pkiSetting } from '../pki-setting.ts';
+import { kinds } from '../records.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -35,7 +37,7 @@ export const tidyDefaults: Partial<TidyOptions> = {
   acmeAccountSafetyBufferMs: 30 * DAY_MS,
 };
 
-export const autoTidyFields = {
+const autoTidyFields = {
   enabled: flag('Run automatically'),
   intervalDurationMs: duration('Time between runs'),
   ...tidyFields,
@@ -43,10 +45,11 @@ export const autoTidyFields = {
 
 export type AutoTidy = MessageOf<typeof autoTidyFields>;
 
-export const autoTidyDefaults: Partial<AutoTidy> = {
-  ...tidyDefaults,
-  intervalDurationMs: 12 * HOUR_MS,
-};
+export const autoTidy = pkiSetting<AutoTidy>('auto-tidy', {
+  what: 'AutoTidy',
+  fields: autoTidyFields,
+  defaults: { ...tidyDefaults, intervalDurationMs: 12 * HOUR_MS },
+});
 
 /** The progress of the current tidy run, or the result of the last one. */
 export interface TidyStatus {
@@ -63,5 +66,7 @@ export interface TidyStatus {
   readonly after: string;
 }
 
-export const tidyStatus = (at: ReadIn): TidyStatus | undefined =>
-  readRecord<TidyStatus>(at, 'config', ['tidy-status']);
+const statuses = new MountRecords<TidyStatus>(kinds.config);
+export const tidyStatus = (at: ReadIn) => statuses.read(at, 'tidy-status');
+export const writeTidyStatus = (at: WriteIn, status: TidyStatus) =>
+  statuses.write(at, ['tidy-status'], status);

@@ -1,14 +1,12 @@
 import {
   decodeRecord,
-  defineOperation,
-  encodeRecord,
+  type MessageSpec,
+  MountSetting,
   type Operation,
-  revision,
-  type WriteContext,
 } from '../../../../vault/index.ts';
 import { invalid } from '../keys/faults.ts';
 import { type InMount, SETTING } from '../keys/key-record.ts';
-import { ENGINE, keyFields } from '../messages.ts';
+import { ENGINE } from '../messages.ts';
 
 /** The settings of a transit mount. */
 interface Settings {
@@ -17,13 +15,13 @@ interface Settings {
 }
 
 const NAME = 'settings';
+const defaults: Settings = { disableUpsert: false, size: 0 };
 
 export function settingsOf({ storage, mount }: InMount): Settings {
   const stored = storage.read(mount.area(SETTING), [NAME], decodeRecord<Partial<Settings>>);
-  return { disableUpsert: false, size: 0, ...stored };
+  return { ...defaults, ...stored };
 }
 
-const { mount } = keyFields;
 const disableUpsert = {
   type: 'bool',
   about: 'Refuse to encrypt with a missing key instead of creating it',
@@ -33,65 +31,29 @@ const size = {
   about: 'No effect; stored for tools that set it',
 } as const;
 
-const keyConfig = {
-  pathTemplate: '{mount}/config/keys',
-  engine: ENGINE,
-  response: { revision, disableUpsert },
-} as const;
-const cacheConfig = {
-  pathTemplate: '{mount}/cache-config',
-  engine: ENGINE,
-  response: { revision, size },
-} as const;
+/** Both paths share one record. */
+const shared = { type: ENGINE, kind: SETTING, onlyName: NAME, ifUnset: 'defaults' } as const;
+const part = (what: string, path: string, readableFields: MessageSpec) =>
+  new MountSetting<Settings>({ ...shared, what, path, readableFields, defaults });
+const keyConfig = part('Settings', '{mount}/config/keys', { disableUpsert });
+const cacheConfig = part('CacheSettings', '{mount}/cache-config', { size });
 
 export const settingOperations: readonly Operation[] = [
-  defineOperation({
-    ...keyConfig,
-    name: 'transit.getSettings',
-    summary: 'Shows the settings for all keys of the mount',
-    capability: 'read',
-    request: { mount },
-    run: { kind: 'read', handle: (c) => ({ disableUpsert: settingsOf(c).disableUpsert }) },
-  }),
-  defineOperation({
-    ...keyConfig,
-    name: 'transit.putSettings',
-    setting: {},
+  keyConfig.show('Shows the settings for all keys of the mount'),
+  keyConfig.configure({
+    ...keyConfig.echo,
     summary: 'Changes the settings for all keys of the mount',
-    capability: 'update',
-    request: { mount, disableUpsert },
-    run: {
-      kind: 'write',
-      handle: (c, request) => change(c, { disableUpsert: request.disableUpsert }),
-    },
+    moreFields: { disableUpsert },
+    checked: (stored, { request }) => ({ ...stored, disableUpsert: request.disableUpsert }),
   }),
-  defineOperation({
-    ...cacheConfig,
-    name: 'transit.getCacheSettings',
-    summary: 'Shows the cache size',
-    capability: 'read',
-    request: { mount },
-    run: { kind: 'read', handle: (c) => ({ size: settingsOf(c).size }) },
-  }),
-  defineOperation({
-    ...cacheConfig,
-    name: 'transit.putCacheSettings',
-    setting: {},
+  cacheConfig.show('Shows the cache size'),
+  cacheConfig.configure({
+    ...cacheConfig.echo,
     summary: 'Stores a cache size, which has no effect',
-    capability: 'update',
-    request: { mount, size },
-    run: {
-      kind: 'write',
-      handle(c, request) {
-        if (request.size > 0 && request.size < 10)
-          throw invalid('"size" must be 0, or at least 10');
-        return change(c, { size: request.size });
-      },
+    moreFields: { size },
+    checked(stored, { request }) {
+      if (request.size > 0 && request.size < 10) throw invalid('"size" must be 0, or at least 10');
+      return { ...stored, size: request.size };
     },
   }),
 ];
-
-function change<Changes extends Partial<Settings>>(c: WriteContext, changes: Changes): Changes {
-  c.storage.put(c.mount.area(SETTING), [NAME], encodeRecord({ ...settingsOf(c), ...changes }));
-  return changes;
-}
