@@ -1,9 +1,9 @@
 import {
   defineOperation,
-  eachAlone,
   NamedRecords,
   type Plugin,
   revision,
+  storeOf,
 } from '../../src/vault/index.ts';
 
 /** On disk: never renumber. */
@@ -19,7 +19,7 @@ const counts = new NamedRecords<{ readonly count: number }>({
   what: 'Count',
   path: '{mount}/count/{name}',
   request,
-  store: eachAlone(({ mount }) => mount.area(COUNT)),
+  store: storeOf(COUNT),
   readableFields: fields,
 });
 
@@ -30,12 +30,9 @@ export function tally(): Plugin {
     about: 'Counts things.',
     records: { count: { number: COUNT, inRestore: 'data' } },
     errors: { 'tally.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+    actions: ['add'],
     operations: [
-      counts.put({
-        summary: 'Sets a count',
-        requestFields: fields,
-        changed: (_, { count }) => ({ count }),
-      }),
+      counts.merge({ summary: 'Sets a count', fields, checked: (wanted) => wanted }),
       ...counts.others(),
       defineOperation({
         name: 'tally.add',

@@ -52,7 +52,12 @@ export const readableTokenSettings = {
     about: 'Networks that may use its tokens; none: all',
   },
   tokenNoDefaultPolicy: { type: 'bool', about: 'Its tokens don\'t have the policy "default"' },
-  tokenType: { type: 'string', max: 32, about: '"service", "batch" or "default" (of the mount)' },
+  tokenType: {
+    type: 'string',
+    max: 32,
+    default: 'default',
+    about: '"service", "batch" or "default" (of the mount)',
+  },
 } as const satisfies MessageSpec;
 
 const changeFields = changeOf(readableTokenSettings);
@@ -89,7 +94,7 @@ export function settingsFrom(
 ): TokenSettings {
   const { tokenPolicies: policies } = request;
   const wanted = { ...request, tokenPolicies: policies && { items: assignable(policies.items) } };
-  const settings = changedFields(readableTokenSettings, wanted, before, { tokenType: 'default' });
+  const settings = changedFields(readableTokenSettings, wanted, before);
   if (!TYPES.includes(settings.tokenType)) {
     throw invalidRequest(
       `invalid 'token_type' value: it must be one of ${TYPES.slice(1).join(', ')}`,

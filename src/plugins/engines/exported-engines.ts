@@ -73,7 +73,7 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
       kind === pkiKinds.key ? decodeRecord<PkiKey>(value).managed?.id : undefined,
     protectedItems: {
       'key/{name}'(c, id) {
-        const found = readRecord<PkiKey>(c, 'key', [id]);
+        const found = readRecord(c, 'key', [id]);
         if (found?.secret === undefined) return found && IN_HSM;
         return { pem_bundle: toPem(Buffer.from(found.secret, 'base64'), 'PRIVATE KEY') };
       },

@@ -4,9 +4,9 @@ import { signedIdentity } from '../../../src/outbound/aws/index.ts';
 import { callerRequest } from '../../../src/plugins/auth/aws/caller-request.ts';
 import {
   type ClientConfig,
+  clientConfig,
   configuredSts,
   stsFor,
-  USUAL,
 } from '../../../src/plugins/auth/aws/client-config.ts';
 import { iamEndpoint } from '../../../src/plugins/auth/aws/iam.ts';
 import {
@@ -95,12 +95,16 @@ describe('a role that is bound to callers from AWS', () => {
 });
 
 describe('the STS that the vault calls', () => {
-  const own = { ...USUAL, stsEndpoint: 'https://sts.internal/', stsRegion: 'eu-west-1' };
+  const own = {
+    ...clientConfig.defaults,
+    stsEndpoint: 'https://sts.internal/',
+    stsRegion: 'eu-west-1',
+  };
 
   it('is the configured one, whatever the client has signed for', () => {
     const signed = { host: 'sts.us-west-2.amazonaws.com', region: 'us-west-2' };
     expect(stsFor(own, signed)).toEqual({ url: own.stsEndpoint, region: own.stsRegion });
-    expect(stsFor(USUAL, signed)?.url).toBe('https://sts.amazonaws.com/');
+    expect(stsFor(clientConfig.defaults, signed)?.url).toBe('https://sts.amazonaws.com/');
   });
 
   it('can be that of the client’s region if the settings say so, and then only one of AWS', () => {
@@ -134,7 +138,7 @@ describe('a login of our own client', () => {
       iamRequestBody: bytes('iam_request_body'),
       iamRequestHeaders: bytes('iam_request_headers').toString(),
     };
-    return new URL(callerRequest({ ...USUAL, ...config }, request, 0).sts.url).host;
+    return new URL(callerRequest({ ...clientConfig.defaults, ...config }, request, 0).sts.url).host;
   }
   const REGIONAL = 'sts.us-east-1.amazonaws.com';
 
@@ -166,12 +170,16 @@ describe('a login of our own client', () => {
 });
 
 it('IAM is that of the partition in which the configured STS is', () => {
-  expect(iamEndpoint({ ...USUAL, stsRegion: 'eusc-de-east-1' }).url).toBe(
+  expect(iamEndpoint({ ...clientConfig.defaults, stsRegion: 'eusc-de-east-1' }).url).toBe(
     'https://iam.eusc-de-east-1.amazonaws.eu/',
   );
-  const own = { ...USUAL, stsRegion: 'us-gov-east-1', iamEndpoint: 'https://iam.internal/' };
+  const own = {
+    ...clientConfig.defaults,
+    stsRegion: 'us-gov-east-1',
+    iamEndpoint: 'https://iam.internal/',
+  };
   expect(iamEndpoint(own)).toEqual({ url: own.iamEndpoint, region: 'us-gov-west-1' });
-  expect(configuredSts({ ...USUAL, stsEndpoint: 'https://sts.internal/' }).region).toBe(
-    'us-east-1',
-  );
+  expect(
+    configuredSts({ ...clientConfig.defaults, stsEndpoint: 'https://sts.internal/' }).region,
+  ).toBe('us-east-1');
 });

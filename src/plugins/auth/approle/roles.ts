@@ -13,12 +13,15 @@ import { settingsFrom } from '../token-settings.ts';
 import * as messages from './messages.ts';
 import { kinds, ROLE, type Role, roles } from './records.ts';
 
+const defaults = { bindSecretId: true };
+
 /** Operations on roles, which define who can log in and what their tokens can do. */
 export function roleOperations(): readonly Operation[] {
   return [
     roles.put({
       summary: 'Creates a role, or changes the given settings',
       requestFields: messages.roleChange,
+      defaults,
       changed(c, request, before, name) {
         const roleId = request.roleId || (before?.roleId ?? newUuid(c.random));
         const role = changedRole(request, before, roleId);
@@ -60,7 +63,7 @@ export function changedRole(
   before: Role | undefined,
   roleId: string,
 ): Role {
-  const own = changedFields(messages.roleFields, request, before, { bindSecretId: true });
+  const own = changedFields(messages.roleFields, request, before, defaults);
   if (before !== undefined && (before.localSecretIds ?? false) !== own.localSecretIds)
     throw invalidRequest('local_secret_ids can only be modified during role creation');
   const networks = checkNetworks(own.secretIdBoundCidrs);

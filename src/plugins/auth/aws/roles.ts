@@ -31,6 +31,7 @@ const fields = {
   },
   resolveAwsUniqueIds: {
     type: 'bool',
+    default: true,
     about:
       'Bind the role to their unique ids, so that a later role or user with the same name is refused',
   },
@@ -152,7 +153,7 @@ function changedRole(
   request: RoleInput,
   before: AwsRole | undefined,
 ): Omit<AwsRole, 'uniqueIds' | 'roleId'> {
-  const own = changedFields(fields, request, before, { resolveAwsUniqueIds: true });
+  const own = changedFields(fields, request, before);
   const { boundIamPrincipalArn: patterns } = own;
   if (patterns.length === 0) throw invalidRequest('"bound_iam_principal_arn" can not be empty');
   if (patterns.length > PRINCIPALS_MAX)

@@ -60,6 +60,7 @@ export type CertRole = TokenSettings &
 
 export const roles = loginRoles<CertRole>('cert', kinds.role, {
   isCreatedByEither: true,
+  setting: { defaults: ({ name }) => ({ displayName: String(name).toLowerCase() }) },
   path: 'auth/{mount}/certs/{name}',
   readableFields: { ...fields, ...readableTokenSettings },
 });

@@ -22,6 +22,7 @@ export function roleOperations(): readonly Operation[] {
     roles.put({
       summary: 'Defines an emergency role and how many people must approve it',
       requestFields: roleFields,
+      defaults: { approvals: 1, ttlMs: TTL_DEFAULT_MS, waitMs: TTL_MAX_MS },
       changed: (_, request) => roleFrom(request),
     }),
     ...roles.others({

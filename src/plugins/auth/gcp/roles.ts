@@ -1,6 +1,5 @@
 import { invalidRequest, newUuid } from '../../../lib/index.ts';
 import {
-  changedFields,
   changeOf,
   defaultHttpName,
   defineOperation,
@@ -99,19 +98,19 @@ export const roles = loginRoles<GcpRole>('gcp', kinds.role, {
 });
 
 export function roleOperations(): readonly Operation[] {
-  const put = roles.put({
+  const put = roles.merge({
     summary: 'Creates a role for callers from Google Cloud, or changes the given settings',
-    requestFields: requested,
-    changed({ random }, request, before) {
-      const usual = { maxJwtExpMs: JWT_MS, allowGceInference: true };
-      const own = changedFields(fields, request, before, usual);
+    fields,
+    moreFields: requested,
+    defaults: { maxJwtExpMs: JWT_MS, allowGceInference: true },
+    checked(own, { c, request, before }) {
       if (before !== undefined && own.type !== before.type)
         throw invalidRequest('role type cannot be changed for an existing role');
       const role = {
         ...settingsFrom(request, before),
         ...own,
         ...olderBounds(request),
-        roleId: before?.roleId ?? newUuid(random),
+        roleId: before?.roleId ?? newUuid(c.random),
       };
       check(role);
       return role;

@@ -61,6 +61,7 @@ export function configOperations(outside: Reach): readonly Operation[] {
       summary: 'Configures the organization whose members can log in',
       addsData: true,
       requestFields: request,
+      defaults: (_, { organizationId }) => ({ organizationId }),
       async put(c, input) {
         const wantedIn = (storage: ReadsMount['storage']) =>
           changedConfig(c, input, loginConfig.read({ storage, mount: c.mount }));

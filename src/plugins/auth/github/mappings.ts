@@ -33,7 +33,7 @@ const fields = {
   },
 } as const satisfies MessageSpec;
 
-const records = (what: 'Team' | 'User', kind: number) =>
+const records = (what: 'Team' | 'User', kind: number): NamedRecords<Mapping> =>
   new NamedRecords<Mapping>({
     type: 'github',
     what,
@@ -43,6 +43,10 @@ const records = (what: 'Team' | 'User', kind: number) =>
     names: namesLike(/^[\w-]{1,128}$/, '1 to 128 letters, digits, "_" or "-"'),
     store: storeOf(kind),
     readableFields: fields,
+    setting: {
+      // The read itself also succeeds if there is no mapping.
+      read: (c, { key }) => ({ ...mappings[what].require(c, String(key)) }),
+    },
   });
 const mappings = { Team: records('Team', kinds.team), User: records('User', kinds.user) };
 

@@ -196,14 +196,15 @@ function login(rules: LoginRules): Operation {
 }
 
 function putRole(isLenient: boolean): Operation {
+  const defaults = { aliasNameSource: 'serviceaccount_uid' };
   return roles.put({
     summary: 'Creates a role for service accounts, or changes the given settings',
     requestFields: { ...changeOf(fields), ...tokenSettings },
+    defaults,
     async changed(_, request, before) {
       // Clients send "" for a field that they don't set.
       const input = { ...request, aliasNameSource: request.aliasNameSource || undefined };
-      const usual = { aliasNameSource: 'serviceaccount_uid' };
-      const own = changedFields(fields, input, before, usual);
+      const own = changedFields(fields, input, before, defaults);
       const role = { ...settingsFrom(request, before), ...own };
       await check(role);
       return role;

@@ -40,6 +40,7 @@ export function certOperations(): readonly Operation[] {
       summary:
         'Orders a certificate and keeps it renewed. This also needs `create` and `update` on its secret',
       requestFields: changeOf(certFields),
+      defaults: { keyType: KEY_TYPES[0] },
       async changed(c, request, before, name) {
         requireAccount(c);
         const known = before && (await settingsOf(c, before));

@@ -56,6 +56,7 @@ export function rootOperations(deps: AwsDeps, random: Random): readonly Operatio
       summary: 'Configures the AWS account and the key of the vault there',
       addsData: true,
       requestFields: request,
+      defaults: { usernameTemplate: DEFAULT_TEMPLATE },
       put: (c, input) => putRoot(deps, random, c, input),
     }),
     rootConfig.show('Shows the configuration, but never the secret key'),
@@ -83,7 +84,6 @@ async function putRoot(
       accessKey: roleArn ? '' : (before.key?.id ?? ''),
       roleArn: newKey ? '' : (before.root?.roleArn ?? ''),
     },
-    { maxRetries: RETRIES_BY_DEFAULT },
   );
   check(settings);
   for (const type of ['IAM', 'STS'] as const)

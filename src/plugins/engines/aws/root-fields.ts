@@ -29,6 +29,7 @@ export const rootFields = {
   maxRetries: {
     type: 'uint32',
     httpOff: RETRIES_BY_DEFAULT,
+    default: RETRIES_BY_DEFAULT,
     toHttp: (retries: number) => (retries === RETRIES_BY_DEFAULT ? -1 : retries),
     about: `How often a failed request to AWS is retried, at most ${RETRIES_MAX}; ${RETRIES_BY_DEFAULT}: the default`,
   },

@@ -99,14 +99,10 @@ export function staticRoleOperations(deps: AwsDeps, rotator: KeyRotator): readon
 /** Creates or changes an AWS static role. A new role gets a working key before the request succeeds. */
 function putStaticRole(deps: AwsDeps, rotator: KeyRotator): Operation {
   return defineOperation({
-    name: 'awscredentials.putStaticRole',
-    setting: {},
-    summary:
-      "Creates or updates a static role, whose IAM user's key the vault rotates now and periodically",
-    pathTemplate: staticRoles.path,
-    capability: 'create-or-update',
-    engine: 'awscredentials',
-    exists: (storage, mount, { name }) => staticRoles.read({ storage, mount }, name) !== undefined,
+    ...staticRoles.putFace({
+      summary:
+        "Creates or updates a static role, whose IAM user's key the vault rotates now and periodically",
+    }),
     request: { mount: mountField, name: roleField, ...changeOf(fields) },
     response: { revision },
     run: {

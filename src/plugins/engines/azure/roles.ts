@@ -74,6 +74,7 @@ export function roleOperations(deps: AzureDeps): readonly Operation[] {
     roles.putOutside({
       summary: 'Creates a role for secrets of an application, or changes the given settings',
       requestFields: changeOf(fields),
+      defaults: { azureRoles: '[]', azureGroups: '[]' },
       async put(c, request, name) {
         const { mount } = c;
         const { result: before } = await c.transact((storage) =>

@@ -3,7 +3,7 @@ import type { MessageOf, MessageSpec } from '../../../vault/index.ts';
 
 /** The type of credential that a role issues. */
 export const credentialFields = {
-  credentialType: { type: 'string', max: 64, about: '"password"' },
+  credentialType: { type: 'string', max: 64, default: 'password', about: '"password"' },
   credentialConfig: { type: 'map', about: 'password_policy: a password policy of this namespace' },
 } as const satisfies MessageSpec;
 

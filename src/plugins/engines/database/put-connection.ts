@@ -105,6 +105,7 @@ export function putConnection(databases: Databases, prepareUse = alwaysPrepared)
       },
     },
     requestFields: request,
+    defaults: { verifyConnection: true },
     put: (c, input, name) => put(databases, c, name, input, prepareUse),
   });
 }

@@ -43,6 +43,7 @@ const fields = {
     type: 'string',
     max: 64,
     choices: TYPES,
+    default: 'access_token',
     about: `What it issues: ${TYPES.map((candidate) => `"${candidate}"`).join(' or ')}; it can't be changed`,
   },
   project: {
@@ -149,7 +150,7 @@ export function rolesetOperations(deps: GoogleDeps): readonly Operation[] {
         const { result: before } = await c.transact((storage) =>
           rolesets.read({ storage, mount }, name),
         );
-        const settings = changedFields(fields, request, before, { secretType: 'access_token' });
+        const settings = changedFields(fields, request, before);
         check(settings, before);
         if (bindingsText === undefined && before === undefined)
           throw invalidRequest('A new roleset needs bindings');

@@ -107,6 +107,11 @@ export function configOperations(prepareUse: PrepareUse): readonly Operation[] {
       summary: 'Changes the settings, and generates the default CA the first time',
       needsCreate: true,
       requestFields: configChange,
+      defaults: ({ tlsCaKeyType = 'ec', defaultTlsClientKeyType = 'ec' }) => ({
+        ...configDefaults,
+        tlsCaKeyBits: defaultBits(String(tlsCaKeyType)),
+        defaultTlsClientKeyBits: defaultBits(String(defaultTlsClientKeyType)),
+      }),
       async changed(c, request, before) {
         const changed = await changedConfig(c, request, before);
         await prepareUse('kmip', c.signal);

@@ -99,7 +99,12 @@ export function roleOperations(): readonly Operation[] {
     defineOperation({
       ...atRole,
       name: 'kmip.putRole',
-      setting: {},
+      setting: {
+        defaults: (role) => ({
+          operationNone: !['operationAll', ...Object.keys(singleFlags)].some((name) => role[name]),
+          replaceExisting: role['operationImport'] === true,
+        }),
+      },
       summary: 'Creates or changes a role, which decides what its clients may do',
       capability: 'create-or-update',
       exists: (storage, mount, { scope, role }) =>

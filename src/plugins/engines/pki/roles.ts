@@ -80,6 +80,10 @@ export const roleOperations: readonly Operation[] = [
   defineOperation({
     ...roles.putFace({
       summary: 'Creates or replaces a role, which says what certificates can be issued',
+      defaults({ keyType = roleDefaults.keyType }) {
+        const keyBits = keyBitsOf({ keyType: String(keyType), keyBits: 0 });
+        return { ...roleDefaults, keyBits, signatureBits: keyType === 'rsa' ? 256 : 0 };
+      },
     }),
     request,
     response,
@@ -150,7 +154,7 @@ export function checkRole(input: Role): Role {
 }
 
 /** Returns a role's key length with the default in place of 0, so that readers don't need to know the default. */
-const keyBitsOf = ({ keyType, keyBits }: Role) =>
+const keyBitsOf = ({ keyType, keyBits }: Pick<Role, 'keyType' | 'keyBits'>) =>
   keyBits || ({ rsa: 2048, ec: 256, mldsa: 65 }[keyType] ?? 0);
 
 /** Parses a policy: "1.2.3", or JSON with an oid, a notice and a link. @throws StrongroomError `request.invalid` */

@@ -105,6 +105,7 @@ export function connectionOperations(known: Brokers): readonly Operation[] {
       summary: "Configures the broker, after testing the vault's credentials",
       addsData: true,
       requestFields: request,
+      defaults: { verifyConnection: true },
       put: (c, input) => put(known, c, input),
     }),
     connection.show('Shows the configuration of the broker, without the password'),

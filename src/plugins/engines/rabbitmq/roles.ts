@@ -41,6 +41,7 @@ export function roleOperations(): readonly Operation[] {
     roles.put({
       summary: 'Creates or replaces a role for dynamic credentials',
       requestFields: fields,
+      defaults: { vhosts: '{}', vhostTopics: '{}' },
       changed(_, { tags, vhosts, vhostTopics }) {
         const [permissions, topics] = [permissionsIn(vhosts), topicPermissionsIn(vhostTopics)];
         const stored = tags

@@ -37,6 +37,12 @@ export type Role = MessageOf<typeof fields>;
 export const roles = engineRoles<Role>('serviceaccount', kinds.role, {
   request: { mount: mountField, name: roleField },
   names: recordNames,
+  setting: {
+    defaults: (role) => ({
+      kubernetesRoleType: 'Role',
+      kubernetesRoleRefType: role['kubernetesRoleType'] || 'Role',
+    }),
+  },
   readableFields: { ...fields, name: text('The name') },
 });
 

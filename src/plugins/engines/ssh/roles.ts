@@ -11,6 +11,14 @@ export function roleOperations(): readonly Operation[] {
     roles.put({
       summary: 'Creates or replaces a role; omitted fields get their defaults',
       requestFields: roleFields,
+      defaults: ({ keyType }) =>
+        keyType === 'otp'
+          ? { port: PORT }
+          : {
+              algorithmSigner: 'default',
+              issuerRef: 'default',
+              notBeforeDurationMs: NOT_BEFORE_MS,
+            },
       changed: (_, request) => newRole(request),
     }),
     ...roles.others({

@@ -60,6 +60,8 @@ export interface FieldSpec {
   readonly approversRead?: boolean;
   /** The maximum: of the number itself, of the bytes of a string or bytes field, or of the items of a list or map. */
   readonly max?: number;
+  /** For a field of a setting: its value if the first write leaves it out, unless that is empty. */
+  readonly default?: string | number | boolean;
   /** For a text of a setting: its valid values, with "" if it may be empty. They are checked after the merge. */
   readonly choices?: readonly string[];
   /** For a list of texts: the maximum number of bytes of each. */

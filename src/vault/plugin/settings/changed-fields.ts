@@ -42,7 +42,8 @@ export function changedFields<Fields extends MessageSpec>(
   defaults: Partial<MessageOf<Fields>> = {},
 ): MessageOf<Fields> {
   const changed = Object.entries(fields).map(([name, field]): [string, unknown] => {
-    const value = insideOf(request[name]) ?? before?.[name] ?? defaults[name] ?? absent(field);
+    const usual = defaults[name] ?? field.default ?? absent(field);
+    const value = insideOf(request[name]) ?? before?.[name] ?? usual;
     requireChoice(name, field, value);
     return [name, value];
   });

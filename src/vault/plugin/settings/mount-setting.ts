@@ -88,8 +88,10 @@ export class MountSetting<Stored extends object> extends NamedRecords<Stored> {
     };
     super(options);
     this.#options = options;
-    const empty = Object.fromEntries(fields.map(([name, field]) => [name, absent(field)]));
-    this.defaults = { ...empty, ...declared.defaults } as Stored;
+    const usual = Object.fromEntries(
+      fields.map(([name, field]) => [name, field.default ?? absent(field)]),
+    );
+    this.defaults = { ...usual, ...declared.defaults } as Stored;
   }
 
   override read(c: ReadsMount): Stored | undefined {

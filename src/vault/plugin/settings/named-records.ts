@@ -356,7 +356,14 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
       ...(options.name && { name: `${type}.${options.name}` }),
       http: options.http ?? http,
       summary: options.summary,
-      setting: setting ? { stored, ...setting } : undefined,
+      setting: setting
+        ? {
+            stored,
+            builtIn: [...this.#builtIn.keys()],
+            defaults: options.defaults ?? {},
+            ...setting,
+          }
+        : undefined,
       capability: needsCreate ? 'create-or-update' : 'update',
       addsData: options.addsData ?? (needsCreate || onlyName === undefined),
       isCreatedByEither,

@@ -1,5 +1,4 @@
 import { StrongroomError } from '../../../lib/index.ts';
-import { isName } from '../../storage/paths.ts';
 import type { MessageOf } from '../messages/message.ts';
 import type { ProcedureContext, ReadContext, WriteContext } from '../operations/contexts.ts';
 import type { HttpForm, MessageSpec } from '../operations/operation.ts';
@@ -56,6 +55,8 @@ export interface NamedRecordsOptions<Stored extends object, Owner extends OwnerK
 
 export interface PutFace {
   readonly summary: string;
+  /** The setting's `defaults`. */
+  readonly defaults?: Setting['defaults'];
   /** The last part of the operation's name, if it is not "put" with `what`. */
   readonly name?: string;
   /** Replaces the records' `http` for the write. */
@@ -109,7 +110,10 @@ export interface MergeOptions<
   Stored extends object,
   Fields extends MessageSpec,
   More extends MessageSpec,
-> extends Omit<PutOptions<Stored, NoInfer<ChangeOf<Fields> & More>>, 'requestFields' | 'changed'> {
+> extends Omit<
+    PutOptions<Stored, NoInfer<ChangeOf<Fields> & More>>,
+    'requestFields' | 'changed' | 'defaults'
+  > {
   readonly fields: Fields;
   /** The values of a new record, except "", 0, false and empty lists. */
   readonly defaults?: NoInfer<Partial<MessageOf<Fields>>>;

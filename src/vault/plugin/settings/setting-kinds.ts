@@ -61,9 +61,15 @@ export function valuesOf({ declared, get, fields }: SettingKind, response: Paylo
 }
 
 /** The declared defaults beside these values. The default of any other field is its empty value. */
-export function defaultsOf({ declared }: SettingKind, values: Payload, current: Payload): Payload {
+export function defaultsOf(
+  { declared, fields }: SettingKind,
+  values: Payload,
+  current: Payload,
+): Payload {
   const { defaults = {} } = declared;
-  return typeof defaults === 'function' ? defaults(values, current) : defaults;
+  const own = typeof defaults === 'function' ? defaults(values, current) : defaults;
+  const all = Object.entries(fields).map(([name, field]) => [name, own[name] ?? field.default]);
+  return Object.fromEntries(all.filter(([, value]) => value !== undefined));
 }
 
 /** The fields of the request that writes these values, in place of the current ones. */

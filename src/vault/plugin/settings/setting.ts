@@ -52,8 +52,9 @@ export interface Setting {
   /** Returns the fields that make a write remove what `values` lacks, if it would otherwise merge them with `current`. */
   resets?(values: Payload, current: Payload): Payload;
   /**
-   * The values of the fields that a first write leaves out, unless they are empty. A function gets the fields that are
-   * set, with those of the path. For a value that the vault generates or looks up, it returns the `current` one.
+   * The values of the fields that a first write leaves out, unless they are empty or the field has a `default`.
+   * A function gets the fields that are set, with those of the path.
+   * For a value that the vault generates or looks up, it returns the `current` one.
    */
   readonly defaults?: Payload | ((values: Payload, current: Payload) => Payload);
   /** The names of those that exist without a write. */

@@ -70,6 +70,7 @@ export function configOperations(directories: Directories): readonly Operation[]
       summary: "Configures the directory, after testing the vault's credentials",
       needsCreate: true,
       requestFields: request,
+      defaults: ({ schema }) => ({ ...CONFIG_DEFAULTS, userattr: nameAttributeOf(schema) }),
       put: (c, input) => put(directories, c, input),
     }),
     directoryConfig.show('Shows the configuration, but never passwords or keys'),
@@ -171,9 +172,11 @@ function withNameAttribute(
 ): ConfigFields {
   const isUnchanged = Boolean(request.userattr) || before?.schema === wanted.schema;
   if (isUnchanged && wanted.userattr !== '') return wanted;
-  const userattr = Object.entries(NAME_ATTRIBUTES).find(([schema]) => schema === wanted.schema);
-  return { ...wanted, userattr: userattr?.[1] ?? '' };
+  return { ...wanted, userattr: nameAttributeOf(wanted.schema) };
 }
+
+const nameAttributeOf = (schema: unknown = CONFIG_DEFAULTS.schema) =>
+  Object.entries(NAME_ATTRIBUTES).find(([name]) => name === schema)?.[1] ?? '';
 
 /** @throws StrongroomError `request.invalid` */
 async function check(wanted: ConfigFields, login: Login, isLenient: boolean): Promise<void> {

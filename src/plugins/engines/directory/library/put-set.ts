@@ -26,6 +26,7 @@ import { requireOnlyOne } from '../same-account.ts';
 import { type AccountSet, checkOuts, setFields, sets } from './set-records.ts';
 
 const DAY_MS = 86_400_000;
+const defaults = { ttlMs: DAY_MS, maxTtlMs: DAY_MS };
 const LOOKUP_TIMEOUT_MS = 10_000;
 /** How many passwords of a library are rotated at the same time, after the first one has succeeded. */
 const AT_ONCE = 8;
@@ -36,14 +37,11 @@ const AT_ONCE = 8;
  */
 export function putSet(parts: Parts): Operation {
   return defineOperation({
-    name: 'directory.putLibrary',
-    setting: {},
-    summary:
-      'Creates or changes a library of shared accounts, each of which can be checked out by one user at a time',
-    pathTemplate: sets.path,
-    capability: 'create-or-update',
-    engine: 'directory',
-    exists: (storage, mount, { name }) => sets.read({ storage, mount }, name) !== undefined,
+    ...sets.putFace({
+      summary:
+        'Creates or changes a library of shared accounts, each of which can be checked out by one user at a time',
+      defaults,
+    }),
     request: { mount: mountField, name: setField, ...changeOf(setFields) },
     response: { revision },
     run: {
@@ -56,7 +54,6 @@ export function putSet(parts: Parts): Operation {
           access: requireAccess({ storage, mount }),
         }));
         const { before, access } = known;
-        const defaults = { ttlMs: DAY_MS, maxTtlMs: DAY_MS };
         const wanted = changedFields(setFields, request, before, defaults);
         check(wanted);
         const had = new Set(before?.serviceAccountNames.map(accountKey));

@@ -54,6 +54,7 @@ const setting = pkiSetting<StoredConfig>('acme', {
     defaultDirectoryPolicy: 'sign-verbatim',
     eabPolicy: 'not-required',
     nonceKey: '',
+    maxTtlMs: MAX_TTL_MS,
   },
   describe: inForce,
 });

@@ -9,7 +9,6 @@ import {
 } from '../../../../vault/index.ts';
 import { authenticatorsIn, requireAuthMount, roleInPolicy } from '../device-settings.ts';
 import { failure, refused } from '../errors.ts';
-import { mount } from '../messages.ts';
 import { pkiSetting } from '../pki-setting.ts';
 import { requireRole } from '../roles.ts';
 

@@ -175,6 +175,7 @@ export const putIssuerSettings: Operation = defineOperation({
   name: 'pki.putIssuer',
   setting: {
     isOfKeys: true,
+    defaults: (_, { usage }) => ({ leafNotAfterBehavior: 'err', usage }),
     // The write may change the name by which the request refers to the issuer.
     targetOf(c, request, response) {
       const found = findIssuer(c, String(response?.['issuerId'] ?? request['issuerRef']));

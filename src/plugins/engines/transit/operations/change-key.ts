@@ -46,7 +46,12 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
     summary: 'Changes the given settings of a key',
     request: { ...keyFields, ...settings },
     consent: exportAction,
-    setting: { readBy: 'transit.getKey', listedBy: 'transit.listKeys', isOfKeys: true },
+    setting: {
+      readBy: 'transit.getKey',
+      listedBy: 'transit.listKeys',
+      isOfKeys: true,
+      defaults: { minDecryptionVersion: 1 },
+    },
     run: {
       kind: 'write',
       handle: (c, request) => changed(c, request.name, (key) => configured(key, request)),
