@@ -66,6 +66,7 @@ async function versionsAt(
   do {
     const page = await cli.call('config.listChanges', { prefix: path, maxAgeMs, from });
     versions.push(...page.versions);
+    cli.warn(page);
     from = page.next;
   } while (from !== '');
   return versions.sort((a, b) => a.writtenAtMs - b.writtenAtMs);

@@ -92,7 +92,7 @@ export async function undeleteSetting(
       operation: put.name,
       payload,
       asCallerIn: c.namespace,
-      undeleted: { hidden, settle },
+      undeleted: { saved: { ...values, ...hidden }, settle },
     })
     .catch((error: unknown) => {
       if (hasCode(error, 'config.check-and-set-mismatch'))

@@ -69,7 +69,7 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
   }
 
   get undeleted(): Payload | undefined {
-    return this.#allowed.request.undeleted?.hidden;
+    return this.#allowed.request.undeleted?.saved;
   }
 
   get inOutage(): boolean {

@@ -108,9 +108,7 @@ export class SettingWrite {
     c.afterCommit(() => {
       this.#hasChanged = true;
     });
-    // On a nearly full disk, the history must not keep anybody from taking access away.
-    if (c.growthBytesMax === undefined)
-      recordVersion(c, setting, before?.values, values, credentials);
+    recordVersion(c, setting, before?.values, values, credentials);
   }
 
   /** The deletion of a role or group is one transaction, so nothing is retained if the handler refuses it. */

@@ -119,4 +119,17 @@ it('a group returns with its id, but without the members who have left since', a
     policies: ['ops'],
     memberEntityIds: [items[0]],
   });
+  await v.call('identity.putEntity', { name: 'ben', disabled: false });
+  const groupsOf = async (name: string) =>
+    (await v.call('identity.getEntity', { name })).directGroupIds;
+  expect([await groupsOf('ana'), await groupsOf('ben')]).toEqual([[id], []]);
+});
+
+it('an external group returns under a new id, so that only new logins make members', async () => {
+  const { v } = await start();
+  const { id } = await v.call('identity.putGroup', { name: 'ops', type: 'external' });
+  await v.call('identity.deleteGroup', { id });
+  const { warnings } = await v.call('deleted.undelete', { item: 'identity/group/name/ops' });
+  expect(warnings).toEqual([expect.stringContaining('new id')]);
+  expect((await v.call('identity.getGroup', { name: 'ops' })).id).not.toBe(id);
 });

@@ -7,7 +7,7 @@ import type { ReadContext, WriteContext } from '../../plugin/operations/contexts
 import type { Operation } from '../../plugin/operations/define-operation.ts';
 import { text } from '../../plugin/operations/path-template.ts';
 import { describeGroupAlias } from './group-alias-operations.ts';
-import { groupUndelete } from './group-undelete.ts';
+import { groupUndelete, reclaimedId } from './group-undelete.ts';
 import * as messages from './identity-messages.ts';
 import { identityOperations } from './identity-operations.ts';
 import { checkIdentityName, invalid, settingsOf } from './identity-settings.ts';
@@ -78,9 +78,6 @@ async function changeGroup(
   const before = id === undefined ? undefined : readGroup(storage, namespace, id);
   if (request.id !== '' && before === undefined) throw invalid('invalid group ID');
   if (named !== undefined && named !== before?.id) throw invalid('group name is already in use');
-  const undeletedId = text(c.undeleted?.['id']);
-  if (undeletedId !== '' && readGroup(storage, namespace, undeletedId) !== undefined)
-    throw invalid('the group exists under another name');
   const base = before ?? newGroupRecord(random, nowMs, typeOf(request.type));
   if (request.type !== '' && typeOf(request.type) !== base.type)
     throw invalid('group type cannot be changed');
@@ -88,7 +85,7 @@ async function changeGroup(
     throw invalid("members can't be set for external groups: they come from an auth method");
   const changed: GroupRecord = {
     ...base,
-    id: undeletedId || base.id,
+    id: reclaimedId(c) ?? base.id,
     ...settingsOf(request, before),
     name: name ?? base.name,
     changes: base.changes + 1,

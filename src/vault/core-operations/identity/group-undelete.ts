@@ -1,9 +1,14 @@
+import type { Payload } from '../../../lib/index.ts';
 import { readEntity } from '../../identity/entities.ts';
+import { MEMBERS_MAX } from '../../identity/group-members.ts';
 import { groupIdOfName, readGroup } from '../../identity/groups.ts';
+import { identityArea, identityKind } from '../../identity/identity-records.ts';
+import type { WriteContext } from '../../plugin/operations/contexts.ts';
 import { text } from '../../plugin/operations/path-template.ts';
 import type { Setting } from '../../plugin/settings/setting.ts';
+import { invalid } from './identity-settings.ts';
 
-/** A group returns with its id, which policies and assignments may name. */
+/** A group returns with its id if it can, because policies, assignments and MFA rules may name that. */
 export const groupUndelete: NonNullable<Setting['undelete']> = {
   save({ storage, namespace: { uuid } }, { name }) {
     const id = groupIdOfName(storage, uuid, text(name));
@@ -24,11 +29,42 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
     // These grant access, and need rights at other paths.
     const warnings = textsIn(parents).map((id) => `It is no longer a member of the group ${id}`);
     if (alias !== undefined) warnings.push(`Its alias "${text(alias)}" must be created again`);
+    if (!hasKnownMembers(values))
+      warnings.push(
+        'It has a new id, so update the policies, assignments and MFA rules that name the old one',
+      );
     if (leftOut > 0)
       warnings.push(`Members that are deleted, merged or disabled were left out: ${leftOut}`);
     return { values: { memberEntityIds, memberGroupIds }, warnings };
   },
 };
+
+/**
+ * The id with which a deleted group returns. Its former members' records still name that id, so they are indexed again.
+ * The write then removes those who don't return.
+ */
+export function reclaimedId({
+  storage,
+  namespace: { uuid },
+  undeleted,
+}: WriteContext): string | undefined {
+  if (undeleted === undefined || !hasKnownMembers(undeleted)) return undefined;
+  const id = text(undeleted['id']);
+  if (readGroup(storage, uuid, id) !== undefined)
+    throw invalid('the group exists under another name');
+  for (const former of textsIn(undeleted['memberEntityIds'])) {
+    const entity = readEntity(storage, uuid, former);
+    if (entity?.groups.some(({ group }) => group === id))
+      storage.put(identityArea(uuid, identityKind.member), [id, entity.id], new Uint8Array(0));
+  }
+  return id;
+}
+
+function hasKnownMembers({ type, memberEntityIds }: Payload): boolean {
+  return (
+    type === 'internal' && Array.isArray(memberEntityIds) && memberEntityIds.length <= MEMBERS_MAX
+  );
+}
 
 function textsIn(list: unknown): readonly string[] {
   return Array.isArray(list) ? list.map(text) : [];

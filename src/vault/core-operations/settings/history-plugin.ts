@@ -1,8 +1,8 @@
-import { hex, type Payload, StrongroomError } from '../../../lib/index.ts';
+import { hex, type Payload, rethrowUnless, StrongroomError } from '../../../lib/index.ts';
 import { mountsOf } from '../../mounts/mount-at.ts';
 import type { MountTable } from '../../mounts/mount-table.ts';
 import { systemMount } from '../../mounts/record-kinds.ts';
-import { revision } from '../../plugin/messages/common-fields.ts';
+import { revision, warnings } from '../../plugin/messages/common-fields.ts';
 import { message } from '../../plugin/messages/message.ts';
 import type { ReadContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
@@ -10,6 +10,7 @@ import type { Plugin } from '../../plugin/plugin.ts';
 import { mountField, type SettingKind } from '../../plugin/settings/setting-kinds.ts';
 import { mountedKind } from '../../records/lease-record.ts';
 import { decodeRecord, systemKind } from '../../records/record-areas.ts';
+import type { RecordArea } from '../../storage/storage.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import { CallerRights } from '../../tokens/caller-rights.ts';
 import { PolicyRefusal } from '../../tokens/policy-refusal.ts';
@@ -162,6 +163,7 @@ function listChanges(deps: HistoryDeps): Operation {
       revision,
       versions,
       next: { type: 'string', sensitive: true, about: 'Empty after the last page' },
+      warnings,
     },
     run: {
       kind: 'read',
@@ -169,11 +171,14 @@ function listChanges(deps: HistoryDeps): Operation {
         const isWanted = (one: { readonly writtenAtMs: number }) =>
           maxAgeMs === 0 || one.writtenAtMs >= c.nowMs - maxAgeMs;
         const found = [];
+        const gaps = new Set<string>();
         let count = 0;
         let characters = 0;
-        for await (const { setting, cursor } of recordedSettings(deps, c, prefix, from)) {
+        for await (const { setting, cursor } of recordedSettings(deps, c, { prefix, from }, gaps)) {
           const own = await readHistory(deps, c, setting).catch((error: unknown) => {
-            if (!(error instanceof PolicyRefusal)) throw error;
+            if (error instanceof PolicyRefusal) return;
+            rethrowUnless(error, ['barrier.tampered']);
+            gaps.add(`${pathOf(setting)} is damaged, so its history is left out`);
           });
           // A page ends only at a setting that the caller may read, because the cursor would reveal its name.
           if (!own) continue;
@@ -181,16 +186,21 @@ function listChanges(deps: HistoryDeps): Operation {
           found.push(...shown);
           characters += JSON.stringify(shown).length;
           if (++count === SETTINGS_MAX || characters > PAGE_CHARACTERS_MAX)
-            return { versions: found, next: cursor };
+            return { versions: found, next: cursor, warnings: [...gaps] };
         }
-        return { versions: found, next: '' };
+        return { versions: found, next: '', warnings: [...gaps] };
       },
     },
   });
 }
 
 /** The settings that have a stored history, ordered by area and then as in the store. */
-async function* recordedSettings(deps: HistoryDeps, c: ReadContext, prefix: string, from: string) {
+async function* recordedSettings(
+  deps: HistoryDeps,
+  c: ReadContext,
+  { prefix, from }: { prefix: string; from: string },
+  gaps: Set<string>,
+) {
   const kinds = new Map(deps.kinds().map((kind) => [kind.put.name, kind]));
   const system = systemMount(c.namespace.uuid);
   const areas = [
@@ -202,9 +212,17 @@ async function* recordedSettings(deps: HistoryDeps, c: ReadContext, prefix: stri
       areas.push({ id: hex(mount.uuid), mount, area: mount.area(mountedKind.settingHistory) });
   const [firstId = '', after = ''] = from.split(/\/(.*)/);
   using view = deps.storage.aside().view();
+  async function* reachable(area: RecordArea, last: readonly string[] | undefined) {
+    try {
+      yield* view.walkPast(area, [], last);
+    } catch (error) {
+      rethrowUnless(error, ['seal.wrap-unavailable']);
+      gaps.add('Seal-wrapped mounts are left out, because no HSM can open them');
+    }
+  }
   for (const { id, mount, area } of areas.sort((a, b) => (a.id < b.id ? -1 : 1))) {
     if (id < firstId) continue;
-    for await (const stored of view.walkPast(area, [], id === firstId ? [after] : undefined)) {
+    for await (const stored of reachable(area, id === firstId ? [after] : undefined)) {
       if (stored.value === undefined) continue;
       const [name] = stored.path;
       const record =

@@ -25,7 +25,7 @@ export function rollbackRequest({ setting, current, versions }: History, number:
       `Cannot roll back: the history has no ${number === 0 ? 'previous version' : `values for version ${number}`}`,
     );
   // Without its credentials, a connection might log in anonymously, or as the node.
-  const lost = current ? [] : versions.flatMap(({ credentials = [] }) => credentials);
+  const lost = current ? [] : possibleCredentials(setting, versions);
   const latest = versions.at(-1)?.values;
   // Unchanged fields are sent too, because some writes replace the whole setting.
   const values = { ...current };
@@ -61,4 +61,13 @@ export function rollbackRequest({ setting, current, versions }: History, number:
     request: JSON.stringify(messageJson(request)),
     changes: fieldChanges(kind, latest, wanted.values),
   };
+}
+
+/** The credentials that a setting has had. A history with gaps can rule out none. */
+function possibleCredentials({ kind }: SettingRef, versions: readonly SettingVersion[]): string[] {
+  const isWhole =
+    versions[0]?.version === 1 && versions.every(({ author }) => author !== undefined);
+  return isWhole
+    ? versions.flatMap(({ credentials = [] }) => credentials)
+    : [...(kind.declared.credentials?.fields ?? [])];
 }

@@ -19,11 +19,14 @@ import { policies } from '../../policy-store/policy-operations.ts';
 import { type Author, authorOf } from '../../records/author.ts';
 import { mountedKind } from '../../records/lease-record.ts';
 import type { MountRef } from '../../records/mount-record.ts';
+import { encodeRecord } from '../../records/record-areas.ts';
 import { DAMAGED, unlessProvedDamaged } from '../../storage/damaged.ts';
 import { recordedValues } from './recorded-values.ts';
 import { pathOf, type SettingRef } from './setting-ref.ts';
 
 const HISTORY_BYTES_MAX = 400 * 1024;
+/** Roughly what a record needs besides its versions. */
+const RECORD_BYTES = 1024;
 /** The handlers of policies store their versions themselves, in the form that earlier releases read and write. */
 export const POLICY_KIND = 'policy.put';
 
@@ -92,7 +95,10 @@ export function recordVersion(
     writtenAtMs: c.nowMs,
     author: authorOf(c.caller),
   };
-  const versions = latestVersions(earlier, added, HISTORY_BYTES_MAX);
+  // On a nearly full disk, the history must not keep anybody from taking access away. The old versions make way.
+  const { growthBytesMax = Number.POSITIVE_INFINITY } = c;
+  if (encodeRecord(added).length + RECORD_BYTES > growthBytesMax / 2) return;
+  const versions = latestVersions(earlier, added, Math.min(HISTORY_BYTES_MAX, growthBytesMax / 2));
   const record = { kind: setting.kind.put.name, target: setting.target, versions };
   const { mount, name } = locationOf(c, setting);
   const dueAtMs = after === undefined ? c.nowMs + AFTER_DELETION_MS : 0;

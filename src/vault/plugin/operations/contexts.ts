@@ -87,7 +87,7 @@ export interface ReadContext extends AuthorisedContext<StorageView> {
 export interface WriteContext extends AuthorisedContext<StorageTransaction> {
   /** How much the write may add to the state while a disk is nearly full; otherwise undefined. */
   readonly growthBytesMax?: number | undefined;
-  /** If the write brings back a deleted setting: what its declaration has saved. */
+  /** If the write brings back a deleted setting: its last values, and what its declaration has saved. */
   readonly undeleted?: Payload | undefined;
   /** Runs on this node after the commit and before the response, for example to wake a duty. */
   afterCommit(task: () => void): void;
@@ -102,7 +102,7 @@ export interface DelegatedRequest {
   readonly asCallerIn?: NamespaceRef;
   /** For the write that brings back a deleted setting. `settle` runs in the transaction that creates it. */
   readonly undeleted?:
-    | { readonly hidden: Payload; settle(storage: StorageTransaction): void }
+    | { readonly saved: Payload; settle(storage: StorageTransaction): void }
     | undefined;
   /** The client's certificates as DER, its own first. The engine must have checked that the client has the key. */
   readonly clientCertificates?: readonly Uint8Array[];

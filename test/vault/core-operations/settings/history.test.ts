@@ -122,12 +122,12 @@ it('the pages of the changes contain each setting once', async () => {
   expect(pages.flat().sort()).toEqual([ROLE, ...names.map((name) => `sys/policies/acl/${name}`)]);
 });
 
-it('a change on a nearly full disk succeeds, and shows without an author', async () => {
+it('a change on a nearly full disk succeeds, and still counts for check-and-set', async () => {
   const v = await start();
   v.set.hasRoom = false;
   await v.call('approle.putRoleField', { ...role, field: 'token-num-uses', tokenNumUses: 1 });
   v.set.hasRoom = true;
-  expect((await versionsAt(v)).at(-1)).toMatchObject({ version: 2, writtenBy: '', writtenAtMs: 0 });
+  expect((await versionsAt(v)).at(-1)).toMatchObject({ version: 2, writtenBy: 'root' });
   expect(await v.codeOf('approle.putRole', { ...role, cas: 1 })).toBe(MISMATCH);
 });
 
@@ -162,4 +162,32 @@ it('a write that changes nothing stores no version', async () => {
   await v.call('approle.putRole', { ...role, tokenTtlMs: 60_000 });
   const kinds = v.proposals.at(-1)?.writes.map((write) => 'key' in write && kindOfKey(write.key));
   expect(kinds).not.toContain(mountedKind.settingHistory);
+});
+
+it('a side effect of another request shows as a version without an author', async () => {
+  const v = await start();
+  const { id } = await v.call('identity.putEntity', { name: 'ana' });
+  await v.call('identity.putGroup', { name: 'ops', memberEntityIds: { items: [id] } });
+  await v.call('identity.deleteEntity', { id });
+  const changes = [{ field: 'member_entity_ids', after: '[]' }];
+  expect((await versionsAt(v, 'identity/group/name/ops')).at(-1)).toMatchObject({
+    version: 2,
+    writtenBy: '',
+    changes,
+  });
+});
+
+it('without the HSM, the changes of other mounts are listed with a warning', async () => {
+  const v = await start();
+  await v.call('namespace.mount', {
+    path: 'wrapped',
+    type: 'kv',
+    options: { version: '2' },
+    sealWrap: true,
+  });
+  await v.call('kv.putConfig', { mount: 'wrapped', maxVersions: 3 });
+  v.set.hsmAway = true;
+  const { versions, warnings } = await v.call('config.listChanges', {});
+  expect(versions.map(({ path }) => path)).toContain(ROLE);
+  expect(warnings).toEqual([expect.stringContaining('Seal-wrapped')]);
 });
