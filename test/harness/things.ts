@@ -163,6 +163,8 @@ export function thingsOf(owner: Owner, certificate: string): readonly Thing[] {
       // Nothing listens there, and no address of this machine is contacted in these tests.
       { type: 'gitlab', name, endpoint: 'http://127.0.0.1:9', accessToken: text, projectId: text },
     ],
+    ['consistency.putMountRule', { path: `of-${owner}`, stalenessMs: 0 }],
+    ['kv.allowLink', { mount: 'secret', path: owner, to: [text] }],
     ['cluster.putRateQuota', { name, rate: '1000000', path: owner }],
     ['cluster.putLeaseQuota', { name, max: 1_000_000, path: owner }],
     ['token.create', { displayName: text, policies: ['default'] }],
@@ -205,6 +207,9 @@ export function moreFor(owner: Owner): readonly Thing[] {
     ['namespace.getAuthTuning', { path }],
     ['namespace.tuneMount', { path }],
     ['namespace.tuneAuth', { path }],
+    ['consistency.putMountRule', { path, stalenessMs: 0 }],
+    ['consistency.getMountRule', { path }],
+    ['consistency.deleteMountRule', { path }],
     ['cluster.setPageHeader', { name: `X-${owner}`, values: ['a'] }],
     ['drift.get', { path: `secret/${owner}` }],
     ['drift.forget', { path: `secret/${owner}`, consumer: textOf(owner) }],

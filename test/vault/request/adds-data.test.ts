@@ -4,6 +4,7 @@ import { json, startVault } from '../../harness/vault.ts';
 /** Add each new operation here if it stores no additional data. */
 const goOn = [
   'kv.delete',
+  'kv.deleteLinkPermissions',
   'kv.deleteMetadata',
   'kv.deleteRotation',
   'kv.deleteVersions',
@@ -13,7 +14,6 @@ const goOn = [
   'kv.runRotation',
   'kv.takeBackRotation',
   'kv.undelete',
-  'kv.deleteLinkPermissions',
   'kv.withdrawLink',
   'namespace.delete',
   'namespace.disableAuth',

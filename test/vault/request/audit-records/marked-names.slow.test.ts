@@ -16,6 +16,7 @@ const NAMING =
 /** Fields of these names that were found to hold something else. */
 const OTHER_THINGS = [
   // Namespaces and mounts.
+  /^consistency\.\w+MountRule (?:request\.)?path$/,
   /^namespace\.(?:create|get|delete|patch|lock|unlock|(?:un|re|get|tune)?mount(?:ed|tuning)?|\w+Auth\w*) /i,
   /^(?:namespace\.\w+|counter\.activity|provider\.describeLogin) response\.(?!rules)/,
   /^export\.\w+Move (?:request\.)?path$/,
