@@ -1,11 +1,10 @@
 import { invalidRequest, jsonObjectIn, newUuid } from '../../../lib/index.ts';
 import {
   defineOperation,
-  type MountRef,
   type Operation,
   pageOf,
   pluginError,
-  type StorageView,
+  type ReadContext,
   type WriteContext,
 } from '../../../vault/index.ts';
 import { areWithin, checkNetworks } from '../bound-addresses.ts';
@@ -192,8 +191,7 @@ function lookups(): readonly Operation[] {
       response: messages.lookupResponse,
       run: {
         kind: 'read',
-        handle: ({ storage, mount, nowMs }, request) =>
-          describeSecretId(found(storage, mount, bySecretId(storage, mount, request), nowMs)),
+        handle: (c, request) => describeSecretId(found(c, bySecretId(c, request))),
       },
     }),
     defineOperation({
@@ -207,8 +205,7 @@ function lookups(): readonly Operation[] {
       response: messages.lookupResponse,
       run: {
         kind: 'read',
-        handle: ({ storage, mount, nowMs }, request) =>
-          describeSecretId(found(storage, mount, byAccessor(storage, mount, request), nowMs)),
+        handle: (c, request) => describeSecretId(found(c, byAccessor(c, request))),
       },
     }),
   ];
@@ -227,7 +224,7 @@ function destructions(): readonly Operation[] {
       response: messages.change,
       run: {
         kind: 'write',
-        handle: (c, request) => destroy(c, bySecretId(c.storage, c.mount, request)),
+        handle: (c, request) => destroy(c, bySecretId(c, request)),
       },
     }),
     defineOperation({
@@ -241,35 +238,33 @@ function destructions(): readonly Operation[] {
       response: messages.change,
       run: {
         kind: 'write',
-        handle: (c, request) => destroy(c, byAccessor(c.storage, c.mount, request)),
+        handle: (c, request) => destroy(c, byAccessor(c, request)),
       },
     }),
   ];
 }
 
-function destroy({ storage, mount }: WriteContext, at: readonly [string, string]) {
-  const stored = secretIds.read({ storage, mount }, ...at);
+function destroy(c: WriteContext, at: readonly [string, string]) {
+  const stored = secretIds.read(c, ...at);
   if (stored === undefined) throw notFound();
-  dropSecretId({ storage, mount }, at, stored);
+  dropSecretId(c, at, stored);
   return {};
 }
 
 function bySecretId(
-  storage: StorageView,
-  mount: MountRef,
+  c: ReadContext,
   request: { readonly role: string; readonly secretId: string },
 ): readonly [string, string] {
-  const name = existing(storage, mount, request.role);
-  return [name, hashOf(storage, mount, name, request.secretId.trim())];
+  const name = existing(c, request.role);
+  return [name, hashOf(c.storage, c.mount, name, request.secretId.trim())];
 }
 
 function byAccessor(
-  storage: StorageView,
-  mount: MountRef,
+  c: ReadContext,
   request: { readonly role: string; readonly secretIdAccessor: string },
 ): readonly [string, string] {
-  const name = existing(storage, mount, request.role);
-  const found = accessors.read({ storage, mount }, name, request.secretIdAccessor || '-');
+  const name = existing(c, request.role);
+  const found = accessors.read(c, name, request.secretIdAccessor || '-');
   if (found === undefined) throw notFound();
   return [name, found.hash];
 }
@@ -277,21 +272,16 @@ function byAccessor(
 /**
  * Requires that the role exists. Otherwise a mistyped role would get the same empty response as an unknown secret id.
  */
-function existing(storage: StorageView, mount: MountRef, role: string): string {
+function existing(c: ReadContext, role: string): string {
   const name = roleName(role);
-  if (roles.read({ storage, mount }, name) === undefined)
+  if (roles.read(c, name) === undefined)
     throw invalidRequest(`role "${name}" does not exist`, { details: { because: 'role-absent' } });
   return name;
 }
 
-function found(
-  storage: StorageView,
-  mount: MountRef,
-  at: readonly [string, string],
-  nowMs: number,
-): SecretId {
-  const stored = secretIds.read({ storage, mount }, ...at);
-  if (stored === undefined || (stored.expiresAtMs !== 0 && stored.expiresAtMs <= nowMs))
+function found(c: ReadContext, at: readonly [string, string]): SecretId {
+  const stored = secretIds.read(c, ...at);
+  if (stored === undefined || (stored.expiresAtMs !== 0 && stored.expiresAtMs <= c.nowMs))
     throw notFound();
   return stored;
 }
