@@ -1,5 +1,4 @@
 import { invariant, isPayload, type Payload } from '../../../lib/index.ts';
-import { textMap } from '../messages/common-fields.ts';
 import { absent } from '../messages/message.ts';
 import type { Operation } from '../operations/define-operation.ts';
 import type { MessageSpec } from '../operations/operation.ts';
@@ -84,7 +83,7 @@ export function requestOf(
     const wrapper = typeof type === 'object' && 'message' in type ? type.message : undefined;
     if (wrapper !== undefined && Array.isArray(value)) return [name, { items: value }];
     const isPlainMap = isPayload(value) && !isPayload(value['entries']);
-    return [name, wrapper === textMap && isPlainMap ? { entries: value } : value];
+    return [name, wrapper?.['entries'] && isPlainMap ? { entries: value } : value];
   });
   return Object.fromEntries(sent);
 }
