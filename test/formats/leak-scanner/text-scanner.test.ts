@@ -132,6 +132,12 @@ it('private keys are found in files and in JSON, unless they have a password', (
   expect(rulesIn('-----BEGIN PRIVATE KEY-----\n...\n-----END PRIVATE KEY-----')).toEqual([]);
 });
 
+it('a line of a certificate that contains "pwd" by chance is no name', () => {
+  const next = randomText(64);
+  expect(rulesIn(`${'Q7zX'.repeat(15)}pWd3\n${next}\n`)).toEqual([]);
+  expect(rulesIn(`pwd\n${next}\n`)).toEqual(['named-secret']);
+});
+
 it('a signed token counts until it expires', () => {
   const jwt = (exp: number) =>
     [

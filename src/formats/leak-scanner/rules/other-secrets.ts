@@ -40,6 +40,8 @@ const SEPARATED =
 const ASSIGNMENT = String.raw`[\w.-]{0,40}(?:\\{0,2}["'\`\]]){0,2}(?:${SEPARATED}|\s{0,8}(?:=>|:=|[=:>])\s{0,8}|\s{1,4})`;
 const VALUE = String.raw`(?:\\{0,2}"(?<double>[^"\\\n]{8,256})\\{0,2}"|'(?<single>[^'\n]{8,256})'|\`(?<tick>[^\`\n]{8,256})\`|(?<secret>[^\s"'\`,;(){}[\]<>|\\]{12,256}))`;
 const names = NAMES.join('|');
+/** The rest of a line of PEM, which contains a short name such as "pwd" by chance. */
+const END_OF_BASE64 = String.raw`[a-z\d]{0,40}(?=\r?\n)(?<=[a-z\d+/]{64})`;
 /** Options of a command before the one with the secret. */
 const OPTIONS = String.raw`\s(?:[^\n|;&]{0,400}?\s)?`;
 
@@ -132,7 +134,7 @@ export const otherSecrets: readonly Rule[] = [
     keywords: NAMES,
     // The public key token of a .NET assembly is a part of its name, and not secret.
     pattern: new RegExp(
-      `(?<!checksum/|hash[_-]|digest[_-]|publickey)(?<name>${names})${ASSIGNMENT}${VALUE}`,
+      `(?<!checksum/|hash[_-]|digest[_-]|publickey)(?<name>${names})(?!${END_OF_BASE64})${ASSIGNMENT}${VALUE}`,
       'i',
     ),
     isReal(found) {
