@@ -211,6 +211,8 @@ export function moreFor(owner: Owner): readonly Thing[] {
     ['consistency.getMountRule', { path }],
     ['consistency.deleteMountRule', { path }],
     ['cluster.setPageHeader', { name: `X-${owner}`, values: ['a'] }],
+    ['config.history', { path: `sys/policies/acl/${owner}` }],
+    ['config.planRollback', { path: `sys/policies/acl/${owner}`, version: 1 }],
     ['drift.get', { path: `secret/${owner}` }],
     ['drift.forget', { path: `secret/${owner}`, consumer: textOf(owner) }],
     ['sync.getDestination', { type: 'gitlab' }],

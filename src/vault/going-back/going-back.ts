@@ -37,9 +37,10 @@ export class GoingBack {
       ...plugins.filter(({ kind }) => kind === 'system').flatMap(declaredBy),
     ];
     this.#mounted = own.filter(({ number }) => Object.values<number>(mountedKind).includes(number));
+    const ofSettings: readonly number[] = [mountedKind.settingHistory, mountedKind.savedSetting];
     this.#byType.set(
       'system',
-      own.filter((kind) => !this.#mounted.includes(kind)),
+      own.filter((kind) => !this.#mounted.includes(kind) || ofSettings.includes(kind.number)),
     );
     for (const plugin of plugins)
       if (plugin.kind !== 'system')

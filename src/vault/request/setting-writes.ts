@@ -92,7 +92,7 @@ export class SettingWrite {
   #record(c: WriteContext, before: State | undefined, after: State | undefined): void {
     if (after === undefined) return;
     const { setting, values } = after;
-    const isChanged = !isDeepStrictEqual(before?.values, values);
+    const isChanged = before === undefined || !isDeepStrictEqual(before?.values, values);
     const isStored = isChanged || !isDeepStrictEqual(before?.stored, after.stored);
     const credentials =
       isStored && values && !this.#hasChanged ? this.#credentialsBeside(setting.kind, values) : [];

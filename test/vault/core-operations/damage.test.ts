@@ -135,7 +135,7 @@ it('names are shown as far as the caller may list them, and a deletion by id nee
   await damageLast(v, 2);
   const id = (await found(v))[0]?.id ?? '';
   await v.call('userpass.putUser', { mount: 'userpass', user: 'ana', password: 'p' });
-  await damageLast(v);
+  await damageLast(v, 1);
   const names = async (token?: string) =>
     (await found(v, token)).map(({ mount, kind, name }) => `${mount} ${kind} ${name}`).sort();
   expect(await names()).toEqual(['auth/userpass user ana', 'secret metadata team/db']);
