@@ -71,6 +71,7 @@ const records = (what: 'User' | 'Group', folder: string, responseFields: Message
     ),
     store: storeOf(what === 'User' ? kinds.user : kinds.group),
     readableFields: responseFields,
+    setting: { transient: what === 'Group' ? ['groups'] : [] },
   });
 const users = records('User', 'users', rights);
 const groups = records('Group', 'groups', { policies: rights.policies });

@@ -65,7 +65,9 @@ export function scep(): Plugin {
     operations: [
       login,
       putRole,
-      ...roles.others({ describe: (role, _, name) => ({ ...role, name }) }),
+      ...roles.others({
+        describe: ({ challenge: _challenge, ...role }, _, name) => ({ ...role, name }),
+      }),
     ],
     errors: { 'scep.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: {

@@ -6,37 +6,43 @@ export type Bindings = Readonly<Record<string, readonly string[]>>;
 
 /** The most resources in a roleset's bindings. Each takes two requests to Google while a caller waits. */
 const RESOURCES_MAX = 20;
+const NO_ROLES = 'each resource must have roles = [ … ]';
 const ROLE = /^(?:(?:projects|organizations)\/[\w.:-]+\/)?roles\/[\w.]+$/;
 
 /**
  * Parses a roleset's bindings in Vault's format: `resource "//pubsub.googleapis.com/projects/P/topics/T" { roles =
- * ["roles/pubsub.publisher"] }`, also as JSON or in base 64.
+ * ["roles/pubsub.publisher"] }`, also as JSON or in base 64, or in the form that a read returns.
  * @throws StrongroomError `request.invalid`
  */
 export function bindingsIn(text: string): Bindings {
   const found = new Map<string, Set<string>>();
-  for (const { key, value } of blockIn(text).items) {
-    if (key !== 'resource' || !isBlock(value))
-      throw invalid('each item must look like resource "NAME" { … }');
-    for (const { key: name, value: inside } of value.items) {
-      if (!isBlock(inside)) throw invalid('each resource must have roles = [ … ]');
-      const resource = fullName(name);
-      const roles = found.get(resource) ?? new Set();
-      for (const { key: field, value: content } of inside.items) {
-        if (field !== 'roles' || !isTexts(content))
-          throw invalid('each resource must have roles = [ … ]');
-        for (const role of content) {
-          if (!ROLE.test(role)) throw invalid('roles must look like "roles/viewer"');
-          roles.add(role);
-        }
-      }
-      if (roles.size === 0) throw invalid('each resource must have roles = [ … ]');
-      found.set(resource, roles);
-    }
+  for (const [name, listed] of blockIn(text).items.flatMap(({ key, value }) =>
+    resourcesIn(key, value),
+  )) {
+    if (!listed.every((role) => ROLE.test(role)))
+      throw invalid('roles must look like "roles/viewer"');
+    const resource = fullName(name);
+    const roles = new Set([...(found.get(resource) ?? []), ...listed]);
+    if (roles.size === 0) throw invalid(NO_ROLES);
+    found.set(resource, roles);
   }
   if (found.size === 0 || found.size > RESOURCES_MAX)
     throw invalid(`they must name 1 to ${RESOURCES_MAX} resources`);
   return Object.fromEntries([...found].map(([name, roles]) => [name, [...roles].sort()]));
+}
+
+function resourcesIn(key: string, value: HclValue): [name: string, roles: readonly string[]][] {
+  if (key.includes('/') && isTexts(value)) return [[key, value]];
+  if (key !== 'resource' || !isBlock(value))
+    throw invalid('each item must look like resource "NAME" { … }');
+  return value.items.map(({ key: name, value: inside }) => {
+    if (!isBlock(inside)) throw invalid(NO_ROLES);
+    const roles = inside.items.flatMap(({ key: field, value: content }) => {
+      if (field !== 'roles' || !isTexts(content)) throw invalid(NO_ROLES);
+      return content;
+    });
+    return [name, roles];
+  });
 }
 
 function blockIn(text: string) {

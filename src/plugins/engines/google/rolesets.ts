@@ -172,6 +172,7 @@ export function rolesetOperations(deps: GoogleDeps): readonly Operation[] {
     }),
     ...rolesets.others({
       delete: 'Deletes a roleset with its service account',
+      describe: ({ file: _file, lease: _lease, ...shown }) => shown,
       dropped: ({ storage, mount }, _, { lease }) => endOwnLease(storage, mount, lease),
       deleteWarnings: (c, name) => leasesLeft(c, ['roleset', name]),
     }),

@@ -1,6 +1,7 @@
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/index.ts';
 import { googleKeyIn, googleToken } from '../../../../src/outbound/google/index.ts';
+import { bindingsIn } from '../../../../src/plugins/engines/google/bindings.ts';
 import { googleEngine } from '../../../../src/plugins/engines/index.ts';
 import { type HttpVault, startHttpVault } from '../../../api/http/http-vault.ts';
 import { type FaultyFront, startFaultyFront } from '../../../harness/servers/faulty-front.ts';
@@ -315,4 +316,10 @@ it('settings that cannot work are refused with the reason', async () => {
   const admin = { ...tenant, 'x-vault-token': made.json.auth.client_token };
   const { json } = await http.ask('POST /v1/gcp/config', { credentials }, admin);
   expect(String(json.errors)).toContain('only in the root namespace');
+});
+
+it('bindings are accepted in the form that a read returns', () => {
+  const read = bindingsIn('resource "projects/shop" { roles = ["roles/viewer", "roles/editor"] }');
+  expect(bindingsIn(JSON.stringify(read))).toEqual(read);
+  expect(() => bindingsIn('{"projects/shop": ["viewer"]}')).toThrow('roles must look like');
 });
