@@ -63,6 +63,9 @@ const OTHERS = new Set([
 /** At these paths, the effect of a request also depends on its body, or it consists of several requests. */
 const BODY_DECIDES = /^(?:auth\/token\/create|sys\/capabilities|secret\/detailed-metadata)/;
 
+/** Views that send plain requests. Rules for those apply to them, and their own paths are not paths of policies. */
+const VIEWS = /^(?:secret\/linked-fields|agent-registry\/definition)\//;
+
 const ALL = '"create", "read", "update", "delete", "list", "scan", "patch", "sudo"';
 
 let both: Neighbours;
@@ -132,7 +135,7 @@ function payloadOf(operation: Operation, template: string): Payload {
 
 /** Whether a request at one path can be the same as at another, because each can say what the other one does. */
 function isSame(called: Place, other: Place): boolean {
-  if (OTHERS.has(`${other.path} ${called.path}`)) return false;
+  if (VIEWS.test(other.path) || OTHERS.has(`${other.path} ${called.path}`)) return false;
   return canSay(called, other.fields) && canSay(other, called.fields);
 }
 
@@ -182,6 +185,7 @@ describe.each(RESTRICTIONS)('a %s at one path of a request', (kind, rule, step) 
           // Without the fields in its body, nobody can say more about a path.
           const isDecided = restricted.fields.every((field) => called.fields.includes(field));
           if (kind !== 'deny' || !isDecided || BODY_DECIDES.test(called.path)) continue;
+          if (VIEWS.test(called.path)) continue;
           const paths = [called.path];
           const answer = await both.vault.call('token.capabilities', { token, paths });
           const capabilities = answer.paths[0]?.capabilities ?? [];

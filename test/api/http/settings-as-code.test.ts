@@ -193,3 +193,32 @@ it('a write that takes over a group or replaces its alias warns, and cas=0 refus
   await rollBack(`identity/group-alias/id/${id}`);
   expect((await call('identity.getGroupAlias', { id })).name).toBe('b');
 });
+
+it.each<[string, object]>([
+  ['sys/config/cors', { allowed_origins: ['*'], allowed_headers: ['X-Team'] }],
+  ['sys/config/ui/headers/X-Team', { values: ['a'] }],
+  ['sys/config/auditing/request-headers/x-team', { hmac: true }],
+])('the deletion of %s can be rolled back', async (path, body) => {
+  await write(path, body);
+  const shown = await read(path);
+  await remove(path);
+  await rollBack(path);
+  expect(await read(path)).toEqual(shown);
+});
+
+it.each<[string, object]>([
+  ['sys/internal/counters/config', { retention_months: 30 }],
+  ['identity/oidc/provider/shop', { issuer: 'https://vault.example' }],
+])('%s accepts what it returns', async (path, body) => {
+  await write(path, body);
+  const shown = await read(path);
+  await write(path, shown);
+  expect(await read(path)).toEqual(shown);
+});
+
+it('a deleted sync destination does not return without its token', async () => {
+  const path = 'sys/sync/destinations/gitlab/shop';
+  await write(path, { endpoint: 'http://127.0.0.1:9', access_token: 't', project_id: '1' });
+  await remove(path);
+  await expect(rollBack(path)).rejects.toThrow('does not hold access_token');
+});

@@ -93,6 +93,6 @@ export const putSettingsRequest = {
 function switchOf(sent: unknown): boolean | undefined {
   if (sent === null || sent === '') return undefined;
   if (sent === 'disable') return false;
-  if (sent === 'enable' || sent === 'default') return true;
+  if (sent === 'enable' || sent === 'default' || sent === 'default-enabled') return true;
   throw invalidRequest('enabled must be one of "default", "enable", "disable"');
 }

@@ -31,11 +31,16 @@ export function settingOperations(address: ClusterAddress): readonly Operation[]
     providers.merge({
       summary: 'Creates an OpenID provider, or changes the given settings',
       fields: messages.provider,
-      checked(provider, { c }) {
+      async checked(provider, { c, before, name }) {
         for (const scope of provider.scopesSupported)
           if (scopes.read(c, scope) === undefined)
             throw invalidRequest(`scope "${scope}" does not exist`);
-        return { ...provider, issuer: checkAddress(provider.issuer) };
+        // Over HTTP, a read shows the provider's whole address as its issuer.
+        const isAsRead =
+          before &&
+          provider.issuer.endsWith(`/${name}`) &&
+          provider.issuer === (await issuerOf(c.storage, c.namespace, name, address));
+        return { ...provider, issuer: isAsRead ? before.issuer : checkAddress(provider.issuer) };
       },
       warnings: (_, __, ___, { issuer }) => warningsOfIssuer(issuer),
     }),

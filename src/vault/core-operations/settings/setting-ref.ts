@@ -27,7 +27,7 @@ export async function settingOf(
   const { declared, get } = kind;
   const named = declared.targetOf ? await declared.targetOf(c, request, response) : request;
   if (named === undefined) return undefined;
-  const fields = [...templatesOf(get).flatMap(fieldsIn), ...(declared.alsoNamedBy ?? [])];
+  const fields = [...pathsOf(kind).flatMap(fieldsIn), ...(declared.alsoNamedBy ?? [])];
   const target = Object.fromEntries(fields.map((name) => [name, named[name]]));
   return { kind, target: checkMessage(get.request, target) };
 }
@@ -41,7 +41,7 @@ export function settingAt(
   const fixedLength = (template: string) => template.replace(/\{\w+\}/g, '').length;
   const candidates = kinds
     .filter(({ get }) => get.engine === mount?.type)
-    .flatMap((kind) => templatesOf(kind.get).map((template) => ({ kind, template })))
+    .flatMap((kind) => pathsOf(kind).map((template) => ({ kind, template })))
     .sort((a, b) => fixedLength(b.template) - fixedLength(a.template));
   const below = path.slice(mount?.mount.length ?? 0);
   for (const { kind, template } of candidates) {
@@ -63,6 +63,8 @@ export async function readValues(
   const { run, name } = kind.get;
   invariant(run.kind === 'read', 'A setting has a read', { name });
   try {
+    // Some reads also answer for a setting that is missing or being deleted.
+    if (kind.declared.targetOf && !(await kind.declared.targetOf(c, target))) return undefined;
     const response = await (kind.declared.read?.(c, target) ?? run.handle(c, target));
     const isAbsent = response === NEEDS_WRITE || Object.keys(response).length === 0;
     return isAbsent ? undefined : valuesOf(kind, response);
@@ -77,6 +79,11 @@ export async function readValues(
 /** The fields of the setting's write that name it. */
 export function namingFields({ kind, target }: SettingRef): Payload {
   return Object.fromEntries(fieldsIn(kind.put.pathTemplate).map((name) => [name, target[name]]));
+}
+
+/** A read that is also the list has the folder as its template. */
+function pathsOf({ get, list, put }: SettingKind): readonly string[] {
+  return templatesOf(get === list ? put : get);
 }
 
 function fieldsIn(template: string): readonly string[] {
