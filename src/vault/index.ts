@@ -96,6 +96,7 @@ export {
   IGNORED_PARAMETERS,
   REPLICATED_SECRET_IDS,
   UNFINISHED_UPGRADE,
+  UNPROTECTED,
   UNTESTED_PASSWORD,
 } from './plugin/advice.ts';
 export type {
@@ -226,6 +227,7 @@ export {
   spendableRule,
 } from './plugin/records/restore-rules.ts';
 export { changedFields, changeOf } from './plugin/settings/changed-fields.ts';
+export { type Credentials, exposureOf } from './plugin/settings/credentials.ts';
 export {
   authMountField,
   engineMountField,
@@ -234,6 +236,7 @@ export {
 } from './plugin/settings/mount-setting.ts';
 export { NamedRecords } from './plugin/settings/named-records.ts';
 export type { NameForm } from './plugin/settings/record-options.ts';
+export { weakeningFields, withResetFields } from './plugin/settings/setting-fields.ts';
 export {
   removedKeys,
   requestOf,
@@ -276,6 +279,7 @@ export type { ManagedKeys } from './records/managed-keys.ts';
 export type { MountRef } from './records/mount-record.ts';
 export type { NamespaceRef } from './records/namespace-record.ts';
 export type { TrustedIssuer } from './records/oauth-profile.ts';
+export { isProtected } from './records/protection.ts';
 export { decodeRecord, encodeRecord, ROOT_NAMESPACE, systemKind } from './records/record-areas.ts';
 export { storedFolders } from './records/stored-folders.ts';
 export type { TokenRecord } from './records/token-record.ts';

@@ -1,5 +1,11 @@
 import { type Payload, StrongroomError } from '../../lib/index.ts';
-import { authResponse, defaultHttpName, httpNames, type OperationFace } from '../../vault/index.ts';
+import {
+  authResponse,
+  defaultHttpName,
+  httpNames,
+  type OperationFace,
+  withResetFields,
+} from '../../vault/index.ts';
 import { unsupported } from './failure.ts';
 import { isNumber, requestReader } from './fields/declared-request.ts';
 import { responseFormatter } from './fields/declared-response.ts';
@@ -104,7 +110,7 @@ function handlerOf(operation: OperationFace, verb: Verb, path: string): Route['h
     for (const field of numbers) payload[field] = Number(payload[field]);
     for (const field of encoded)
       payload[field] = new Uint8Array(Buffer.from(String(payload[field]), 'base64'));
-    const reply = answer(c, payload);
+    const reply = answer(c, withResetFields(operation, payload));
     return names.every((field) => NAME.test(String(payload[field]))) ? reply : asNoPath(reply);
   };
 }

@@ -17,6 +17,7 @@ import { Facts } from './facts.ts';
 import { kmipCheck, kmipPortsCheck } from './kmip-check.ts';
 import { RECONNECT, whyUnchecked } from './member-advice.ts';
 import { pluginCheck } from './plugin-check.ts';
+import { protectionCheck } from './protection-check.ts';
 import { recordsCheck } from './records-check.ts';
 import { regionChecks } from './region-checks.ts';
 import { renewalsCheck } from './renewals-check.ts';
@@ -34,6 +35,7 @@ export const checks: readonly Check[] = [
   recordsCheck,
   ...storageChecks,
   ...deletionChecks,
+  protectionCheck,
   ...restoreChecks,
   alertCheck,
   azureRolesCheck,

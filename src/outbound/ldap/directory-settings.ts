@@ -97,3 +97,35 @@ function isPair(certificate: string, key: string): boolean {
     return false;
   }
 }
+
+/** The secrets among a directory's settings, and the values of `serverTrustOf` that they are bound to. */
+export const directoryCredentials = {
+  fields: ['bindpass', 'clientTlsKey'],
+  boundTo: {
+    urls: 'host',
+    isEncrypted: 'tls',
+    isVerified: 'tls',
+    needsTls13: 'tls',
+    allowsTls13: 'tls',
+    ca: 'ca',
+  },
+} as const;
+
+export type ServerSettings = Pick<
+  DirectorySettings,
+  'url' | 'starttls' | 'insecureTls' | 'tlsMinVersion' | 'tlsMaxVersion' | 'certificate'
+>;
+
+/** The values that decide who can get the password. */
+export function serverTrustOf(settings: ServerSettings) {
+  const urls = urlsOf(settings);
+  const usesTls = (url: string) => settings.starttls || url.startsWith('ldaps:');
+  return {
+    urls,
+    isEncrypted: urls.every(usesTls),
+    isVerified: !settings.insecureTls,
+    needsTls13: settings.tlsMinVersion === 'tls13',
+    allowsTls13: settings.tlsMaxVersion !== 'tls12',
+    ca: urls.some(usesTls) && !settings.insecureTls ? settings.certificate : null,
+  };
+}

@@ -7,8 +7,11 @@ export {
 export type { DirectorySettings } from './directory-settings.ts';
 export {
   checkSettings,
+  directoryCredentials,
   hostOf,
   isOpenToOthers,
+  type ServerSettings,
+  serverTrustOf,
   urlsOf,
   warningsOfSettings,
 } from './directory-settings.ts';

@@ -67,8 +67,8 @@ export {
 } from './password-rotator.ts';
 export { requireGone, requireSettled } from './removal.ts';
 export { type Accepted, errorIn, RestApi } from './rest-api.ts';
-export { type RootLogin, rootRotation } from './root-rotation.ts';
-export { firstAccount, type RotatingAccount, wakeOf } from './rotating-account.ts';
+export { type RootLogin, rootRotation, type SharedLogin } from './root-rotation.ts';
+export { firstAccount, passwordsOf, type RotatingAccount, wakeOf } from './rotating-account.ts';
 export {
   beforeNewPlan,
   checkPlan,

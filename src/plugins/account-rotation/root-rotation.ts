@@ -1,14 +1,18 @@
 import type { Random } from '../../lib/index.ts';
+import { StrongroomError } from '../../lib/index.ts';
 import {
   asDuty,
   defineOperation,
   type FieldSpec,
+  isProtected,
   type MountRecords,
   namespaceOf,
   type Operation,
   type RecordKind,
   revision,
   type StorageTransaction,
+  type StorageView,
+  UNPROTECTED,
 } from '../../vault/index.ts';
 import type { PasswordServer } from './account-server.ts';
 import { type AccountUse, accountInRestore } from './in-restore.ts';
@@ -26,10 +30,18 @@ export interface RootLogin {
   /** The name of a password policy; "": `defaultPolicy` applies. */
   readonly passwordPolicy: string;
   readonly defaultPolicy: string;
-  /** Copies a new password to other configurations with the same login, which would be locked out otherwise. */
-  share(storage: StorageTransaction, account: RotatingAccount): void;
+  readonly sharing: readonly SharedLogin[];
   /** Closes the connections that were opened with the previous password. */
   disconnect(): void;
+}
+
+/** Another configuration with the same login, which a rotation would lock out unless it gets the new password. */
+export interface SharedLogin {
+  /** Undefined if it is deleted, so that nobody can correct it. */
+  readonly path: string | undefined;
+  /** See `exposureOf`. */
+  exposure(storage: StorageView): string | undefined;
+  follow(storage: StorageTransaction, account: RotatingAccount): void;
 }
 
 type MountTransaction = MountAccess & { readonly storage: StorageTransaction };
@@ -65,6 +77,7 @@ export function rootRotation(options: RootRotationOptions): {
     root: RootLogin,
   ): RotationOf {
     const record = storedAccount(roots, mount, root.key);
+    const generate = newLogins({ namespace, random }, root.passwordPolicy, root.defaultPolicy);
     return {
       id: `root ${record.id}`,
       graceMs: 0,
@@ -72,9 +85,12 @@ export function rootRotation(options: RootRotationOptions): {
       read: record.read,
       write(storage, account, wakeAtMs) {
         record.write(storage, account, wakeAtMs);
-        root.share(storage, account);
+        share(storage, root, account);
       },
-      fresh: newLogins({ namespace, random }, root.passwordPolicy, root.defaultPolicy),
+      fresh(storage, account) {
+        checkSharing(storage, root);
+        return generate(storage, account);
+      },
       plan: (nowMs) => nextRotationMs(root.plan, nowMs, nowMs),
       windowMs: root.plan.windowMs,
     };
@@ -88,7 +104,10 @@ export function rootRotation(options: RootRotationOptions): {
       capability: 'update',
       engine,
       request,
-      response: { revision },
+      response: {
+        revision,
+        warnings: { type: { list: 'string' }, about: 'Warnings', since: '0.4.0' },
+      },
       run: {
         kind: 'procedure',
         async handle(c, { name = '' }) {
@@ -96,9 +115,10 @@ export function rootRotation(options: RootRotationOptions): {
           const { result: root } = await c.transact((storage) =>
             options.requested({ ...at, storage }, name),
           );
+          const checked = await c.transact((storage) => checkSharing(storage, root));
           await rotator.rotate(asDuty(c, c.mount), rotationOf(at, root));
           root.disconnect();
-          return {};
+          return checked.result.length === 0 ? {} : { warnings: checked.result };
         },
       },
     }),
@@ -108,7 +128,7 @@ export function rootRotation(options: RootRotationOptions): {
         server: async (at, key) => (await options.due(at, key))?.server,
         async replacing(c, key, account) {
           const root = await options.due({ ...c, namespace: namespaceOf(c) }, key);
-          root?.share(c.storage, account);
+          if (root !== undefined) share(c.storage, root, account);
         },
       }),
       changesOutside: () => true,
@@ -121,4 +141,33 @@ export function rootRotation(options: RootRotationOptions): {
       },
     },
   };
+}
+
+/**
+ * Somebody who knew the previous password may have added a configuration that sends the next one to their own server.
+ * @returns warnings
+ * @throws StrongroomError `config.credential-needed`
+ */
+function checkSharing(storage: StorageView, { sharing }: RootLogin): readonly string[] {
+  return sharing.flatMap((other) => {
+    const exposure = other.exposure(storage);
+    if (exposure === undefined || other.path === undefined) return [];
+    const reason = `${other.path} has the same login, and sends its password ${exposure}`;
+    if (!isProtected(storage)) return `${UNPROTECTED}: ${reason}`;
+    throw new StrongroomError(
+      'config.credential-needed',
+      `Cannot rotate the password: ${reason}. Give both the same servers and TLS settings, or separate accounts`,
+    );
+  });
+}
+
+/** Each configuration is checked again, because it may have changed during the rotation. */
+function share(
+  storage: StorageTransaction,
+  { sharing }: RootLogin,
+  account: RotatingAccount,
+): void {
+  for (const other of sharing)
+    if (!isProtected(storage) || other.exposure(storage) === undefined)
+      other.follow(storage, account);
 }

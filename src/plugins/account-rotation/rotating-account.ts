@@ -88,3 +88,9 @@ export function wakeAtMs({ dueAtMs, former }: RotatingAccount): number {
   const times = [dueAtMs, former?.untilMs ?? 0].filter((timeMs) => timeMs > 0);
   return times.length === 0 ? 0 : Math.min(...times);
 }
+
+/** All passwords that the vault may send to the account's server. */
+export function passwordsOf(account: Partial<RotatingAccount> = {}): readonly string[] {
+  const { login, next, former, other, candidates = [] } = account;
+  return [login, next, former, other, ...candidates].flatMap((one) => one?.password ?? []);
+}

@@ -89,6 +89,7 @@ export function catalogueOperations(external: ExternalPlugins): readonly Operati
         listedBy: 'namespace.listPlugins',
         alsoNamedBy: ['version'],
         defaults: ({ name }) => ({ command: name }),
+        credentials: { fields: ['env'], boundTo: {} },
       },
       request: registration,
       consent: (_, { args, name, command, sha256 }) => ({

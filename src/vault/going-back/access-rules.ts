@@ -121,6 +121,7 @@ const RESTRICTING = new Map<string, Label>([
   ['control-group', ['time limit for approvals', 'sys/config/control-group']],
   ['cors', ['CORS setting', 'sys/config/cors']],
   ['plugins', ['catalogue of plug-ins', 'sys/plugins/catalog']],
+  ['protection', ['protection of settings', 'sys/config/protection']],
   ['copies', ['setting for syncs', 'sys/sync/config']],
 ]);
 

@@ -1,5 +1,5 @@
 import type { Payload } from '../../lib/index.ts';
-import { revision } from '../plugin/messages/common-fields.ts';
+import { revision, warnings } from '../plugin/messages/common-fields.ts';
 import { message } from '../plugin/messages/message.ts';
 import type { MessageSpec } from '../plugin/operations/operation.ts';
 
@@ -103,7 +103,10 @@ export const leaseQuota = message(
   },
   () => ({ type: 'lease-count' }),
 );
-export const change = message('QuotaChangeResponse', { revision });
+export const change = message('QuotaChangeResponse', {
+  revision,
+  warnings: { ...warnings, since: '0.4.0' },
+});
 
 const headersAlways = {
   type: 'bool',

@@ -44,6 +44,7 @@ const rateQuotas = new NamedRecords<RateQuota, 'namespace'>({
   }),
   readableFields: messages.rateQuota,
   setting: {
+    restrictions: ['identity', 'address'],
     defaults: ({ path }) => ({ intervalMs: INTERVAL_MS, groupBy: 'ip', inheritable: !path }),
   },
   listedAs: 'names',

@@ -27,6 +27,7 @@ import type { ReadContext, WriteContext } from '../plugin/operations/contexts.ts
 import type { SettingKind } from '../plugin/settings/setting-kinds.ts';
 import type { RequestDeps } from './request-deps.ts';
 import type { AllowedRequest } from './resolved-request.ts';
+import { SettingProtection } from './setting-protection.ts';
 
 /** A setting at one point of a transaction. */
 interface State {
@@ -48,6 +49,7 @@ export function kindsByWrite(
 
 /** One request that changes settings. A procedure may have several transactions, each with several attempts. */
 export class SettingWrite {
+  readonly protection: SettingProtection | undefined;
   readonly #deps: RequestDeps;
   readonly #kinds: readonly SettingKind[];
   readonly #request: AllowedRequest;
@@ -60,15 +62,33 @@ export class SettingWrite {
       ({ declared }) => declared.concerns?.(request.operation.name, request.payload) !== false,
     );
     this.#request = request;
+    this.protection = SettingProtection.of(kinds, request);
   }
 
-  /** Checks the request before its handler runs, because that may call another server. @throws StrongroomError */
-  async admit(c: ReadContext): Promise<void> {
+  /** Runs a handler that has one transaction. @throws StrongroomError */
+  async write(
+    c: WriteContext,
+    handle: (request: Payload) => Payload | Promise<Payload>,
+  ): Promise<Payload> {
+    const request = await this.admit(c);
+    const response = await this.transact(c, () => handle(request));
+    return this.protection?.withWarnings(response) ?? response;
+  }
+
+  /**
+   * Checks the request before its handler runs, because that may call another server.
+   * @returns the request for the handler.
+   * @throws StrongroomError
+   */
+  async admit(c: ReadContext): Promise<Payload> {
     const { payload } = this.#request;
     for (const kind of this.#kinds.filter((one) => this.#hasCas(one))) {
       const setting = await settingOf(c, kind, payload);
       this.#requireVersion(c, setting, setting && (await readValues(c, setting)));
     }
+    if (this.protection === undefined) return payload;
+    const state = await this.#stateOf(c, this.protection.kind);
+    return await this.protection.admit(c, state?.values);
   }
 
   /** Runs the work of one transaction, and records what it has changed. @throws StrongroomError */
@@ -80,6 +100,7 @@ export class SettingWrite {
     const result = await work();
     for (const { kind, before } of states) {
       const after = await this.#stateOf(c, kind, isPayload(result) ? result : undefined);
+      if (kind === this.protection?.kind) this.protection.check(c, after?.values);
       // A rename, or a deletion by id, leaves the old path.
       const isSame = before && after && pathOf(before.setting) === pathOf(after.setting);
       if (before && !isSame)

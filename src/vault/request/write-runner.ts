@@ -139,9 +139,7 @@ export class WriteRunner {
             known.growthBytesMax = limit?.bytesMax;
             context = known;
             if (setting !== undefined)
-              return setting
-                .admit(known)
-                .then(() => setting.transact(known, () => run.handle(known, resolved.payload)));
+              return setting.write(known, (payload) => run.handle(known, payload));
             if (proven === undefined) return run.handle(known, resolved.payload);
             return proven.requireSame(storage).then(() => {
               const grant = proven.found(storage);
@@ -311,14 +309,17 @@ export class WriteRunner {
       delegate,
       requireAllowed,
       recordDelivery: this.#deps.recordDelivery,
+      admitCredentials: (wanted: object, source?: object) =>
+        setting?.protection?.admitCredentials(wanted, source),
       admitLease: () => this.#quotas?.admitLease(operation, request, resolved.payload),
     });
+    let { payload } = resolved;
     if (setting !== undefined) {
       using storage = this.#deps.storage.view();
-      await setting.admit(new HandlerContext(this.#deps, resolved, storage));
+      payload = await setting.admit(new HandlerContext(this.#deps, resolved, storage));
     }
-    const response = await run.handle(context, resolved.payload);
-    return withRevision(response, revision);
+    const response = await run.handle(context, payload);
+    return withRevision(setting?.protection?.withWarnings(response) ?? response, revision);
   }
 
   /** Checks the policies again, because the target may have been created or removed since the first check. */

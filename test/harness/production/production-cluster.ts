@@ -77,6 +77,7 @@ export class ProductionCluster implements AsyncDisposable {
     await this.follow(`${PAGE}#Admit the other nodes`);
     for (const name of NAMES.slice(1)) await this.join(name, `${name}.token`);
     await this.follow(`${PAGE}#Let administrators log in`);
+    await this.follow(`${PAGE}#Protect the settings`);
     await this.follow(`${PAGE}#Prepare for an outage`);
   }
 

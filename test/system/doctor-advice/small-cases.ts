@@ -112,9 +112,10 @@ export const smallCases: readonly Case<SmallCluster>[] = [
   {
     // Dual control refuses a dev slot and a threshold of 1, and turning it off breaks the chain of ceremonies.
     name: 'the seal of a trial grows into one with an HSM and dual control',
-    checks: ['hsm', 'restart', 'shares', 'dual-control'],
+    checks: ['hsm', 'restart', 'shares', 'dual-control', 'protection'],
     async play(c, mend) {
       await c.start();
+      await mend('protection', /only get a warning/, (advice) => advice.run());
       const addHsm = /^add a pkcs11 slot to the configuration of each node \(SIGHUP/;
       await mend('hsm', /stored next to the data/, async (advice) => {
         await c.configureHsm('first');

@@ -3,6 +3,7 @@ import {
   isAboutAbsentPolicy,
   REPLICATED_SECRET_IDS,
   UNFINISHED_UPGRADE,
+  UNPROTECTED,
   UNTESTED_PASSWORD,
 } from '../../../vault/index.ts';
 import type { Reply } from '../route.ts';
@@ -43,6 +44,7 @@ export function onlyWarnings(
         text.startsWith(UNTESTED_PASSWORD) ||
         text.startsWith(IGNORED_PARAMETERS) ||
         text.startsWith(UNFINISHED_UPGRADE) ||
+        text.startsWith(UNPROTECTED) ||
         text === REPLICATED_SECRET_IDS ||
         isAboutAbsentPolicy(text),
     );

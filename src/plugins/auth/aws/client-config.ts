@@ -77,6 +77,9 @@ export const clientConfig = new MountSetting<ClientConfig>({
   readableFields: { accessKey: clientFields.accessKey },
   http: { fixed },
   defaults: { maxRetries: RETRIES_BY_DEFAULT },
+  setting: {
+    credentials: { fields: ['secretKey'], boundTo: { iamEndpoint: 'host', stsEndpoint: 'host' } },
+  },
 });
 
 export const clientOperations = [

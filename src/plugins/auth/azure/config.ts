@@ -71,6 +71,12 @@ export const azureConfig = new MountSetting<AzureConfig>({
   fields,
   http: { fixed },
   defaults: { retryDelayMs: 4_000, maxRetryDelayMs: 60_000 },
+  setting: {
+    credentials: {
+      fields: ['clientSecret'],
+      boundTo: { environment: 'host', customEndpoint: 'host' },
+    },
+  },
 });
 
 const FOR_AZURE =

@@ -108,6 +108,7 @@ export const gcpConfig = new MountSetting<GcpConfig>({
     const { email, keyId, projectId } = googleKeyIn(credentials);
     return { clientEmail: email, privateKeyId: keyId, projectId };
   },
+  setting: { credentials: { fields: ['credentials'], boundTo: { customEndpoint: 'host' } } },
 });
 
 export const configOperations = [

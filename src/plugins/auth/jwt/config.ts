@@ -65,6 +65,12 @@ const configOfType = (type: string) =>
     fields,
     http: { fixed },
     defaults: { stateKey: '', isOutsideOnly: false },
+    setting: {
+      credentials: {
+        fields: ['oidcClientSecret'],
+        boundTo: { oidcDiscoveryUrl: 'host', oidcDiscoveryCaPem: 'ca' },
+      },
+    },
   });
 
 export const jwtConfig = configOfType('jwt');

@@ -46,6 +46,12 @@ export const kubernetesConfig = new MountSetting<KubernetesConfig>({
   defaults: { isOutsideOnly: false },
   readableFields: { tokenReviewerJwtSet: { type: 'bool', about: 'Whether it is set' } },
   describe: ({ tokenReviewerJwt }) => ({ tokenReviewerJwtSet: tokenReviewerJwt !== '' }),
+  setting: {
+    credentials: {
+      fields: ['tokenReviewerJwt'],
+      boundTo: { kubernetesHost: 'host', kubernetesCaCert: 'ca' },
+    },
+  },
 });
 
 export const configOperations = [

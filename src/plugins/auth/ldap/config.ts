@@ -5,7 +5,9 @@ import {
   connectionTexts,
   connectionTimes,
   type DirectorySettings,
+  directoryCredentials,
   hostOf,
+  serverTrustOf,
   urlsOf,
   warningsOfSettings,
 } from '../../../outbound/ldap/index.ts';
@@ -123,6 +125,19 @@ export const ldapConfig = new MountSetting<LdapConfig>({
   readableFields: readableTokenSettings,
   defaults,
   ifUnset: 'defaults',
+  setting: {
+    credentials: {
+      ...directoryCredentials,
+      held(c): object {
+        const config = ldapConfig.current(c);
+        return {
+          ...config,
+          ...serverTrustOf(config),
+          bindpass: [config.bindpass, config.nextBindpass],
+        };
+      },
+    },
+  },
 });
 
 export function configOperations({ isLenient, outside }: DirectoryRules): readonly Operation[] {

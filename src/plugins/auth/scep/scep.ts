@@ -47,6 +47,7 @@ type Role = TokenSettings & MessageOf<typeof fields> & { readonly challenge: str
 
 const roles = loginRoles<Role>(auth, ROLE, {
   setting: {
+    credentials: { fields: ['challenge'], boundTo: {} },
     undelete: {
       save: (c, { name }): Payload => ({ challenge: roles.require(c, String(name)).challenge }),
       adapt: (_c, _values, values) => ({ values, warnings: [] }),

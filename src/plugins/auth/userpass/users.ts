@@ -49,7 +49,10 @@ const passwordHash = {
 export const users = new NamedRecords<User>({
   type: 'userpass',
   what: 'User',
-  setting: { alsoChangedBy: ['userpass.putPolicies'] },
+  setting: {
+    credentials: { fields: ['password', 'passwordHash'], boundTo: {} },
+    alsoChangedBy: ['userpass.putPolicies'],
+  },
   path,
   request: named,
   names: roleNames,

@@ -12,13 +12,7 @@ import {
 } from '../../../vault/index.ts';
 import { mountField, recordNames } from '../common-fields.ts';
 import type { PrepareUse } from '../first-use.ts';
-import {
-  certFields,
-  configFields,
-  type credentialFields,
-  statusFields,
-  zoneFields,
-} from './fields.ts';
+import { certFields, configFields, credentialFields, statusFields, zoneFields } from './fields.ts';
 
 /** The numbers of the ACME engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
@@ -142,6 +136,7 @@ export const caAccount = new MountSetting<Account>({
   },
   defaults: { accountUrl: '' },
   ifUnset: 'defaults',
+  setting: { credentials: { fields: ['eabKid', 'eabHmacKey'], boundTo: {} } },
 });
 export const renewals = new MountRecords<Renewal>(kinds.renewal);
 export const txtRecords = new MountRecords<TxtRecord & { readonly dueAtMs: number }>(
@@ -167,6 +162,7 @@ export const zones = new NamedRecords<Zone>({
   },
   store: storeOf(kinds.zone),
   readableFields: zoneFields,
+  setting: { credentials: { fields: Object.keys(credentialFields), boundTo: {} } },
 });
 
 export const certRequest = {

@@ -41,7 +41,11 @@ const rootConfig = new MountSetting<AwsRoot>({
   what: 'Root',
   http: { fixed: fixedRootFields },
   setting: {
-    stored: (c) => rootOf(c) && { ...rootOf(c), secretKey: rootKeys.read(c, ONLY)?.key?.secret },
+    credentials: { fields: ['secretKey'], boundTo: { iamEndpoint: 'host', stsEndpoint: 'host' } },
+    stored(c) {
+      const { key, next } = rootKeys.read(c, ONLY) ?? {};
+      return rootOf(c) && { ...rootOf(c), secretKey: [key?.secret, next?.secret] };
+    },
   },
   readableFields: rootFields,
   describe: (root, c) => ({
@@ -122,6 +126,7 @@ async function putRoot(
     }),
     ...(federation && { identity: federation.identity }),
   };
+  c.admitCredentials({ ...root, secretKey: secret });
   const credentials = key && { accessKey: key.id, secretKey: key.secret };
   const { account, warnings } = await accountNumber(deps, {
     root,

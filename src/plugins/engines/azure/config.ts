@@ -95,6 +95,10 @@ const azureConfig = new MountSetting<AzureConfig>({
   http,
   defaults: { rootPasswordTtlMs: OWN_SECRET_MS },
   setting: {
+    credentials: {
+      fields: ['clientSecret'],
+      boundTo: { environment: 'host', customEndpoint: 'host' },
+    },
     stored(c): object | undefined {
       const config = azureConfig.read(c);
       return config && { ...config, clientSecret: ownSecretAt(c)?.key?.secret };

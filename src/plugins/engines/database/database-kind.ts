@@ -33,6 +33,8 @@ export interface DatabaseKind {
   endpoints(details: Details): readonly string[];
   /** The connection settings that a client needs besides the endpoints. */
   clientSettings?(details: Details): ClientSettings;
+  /** Whether logins must be bound to the TLS channel (RFC 5929), which defeats an impostor. */
+  bindsChannel?(details: Details): boolean;
   /** Creates a client without connecting yet, so an unreachable server only fails the first query. */
   open(settings: DatabaseSettings): Promise<Database>;
 }

@@ -25,6 +25,7 @@ import {
 } from '../../account-rotation/index.ts';
 import { alwaysPrepared, type PrepareUse } from '../first-use.ts';
 import { planFieldsOf } from '../own-key.ts';
+import { connectionCredentials, heldBy } from './connection-credentials.ts';
 import { type Details, detailFields, secretFields, settingName } from './connection-fields.ts';
 import { type Connection, connections, retireConnection } from './connections.ts';
 import type { DatabaseKind } from './database-kind.ts';
@@ -104,6 +105,7 @@ export function putConnection(databases: Databases, prepareUse = alwaysPrepared)
           typeof pluginName === 'string' && !databases.isBuiltIn(pluginName),
       },
     },
+    setting: { credentials: connectionCredentials(databases) },
     requestFields: request,
     defaults: { verifyConnection: true },
     put: (c, input, name) => put(databases, c, name, input, prepareUse),
@@ -140,7 +142,7 @@ async function put(
   const requestedLogin = loginOf(request, read.login, known.root?.login);
   const isLeftOut = before === undefined && requestedLogin.password === '';
   const wantedLogin = isLeftOut
-    ? await withKnownPassword(databases, c, target, requestedLogin)
+    ? await withKnownPassword(databases, c, target, requestedLogin, request)
     : requestedLogin;
   const rotation = { ...planOf(wanted), isOff: wanted.disableAutomatedRotation };
   await checkPlan(rotation);
@@ -155,8 +157,10 @@ async function put(
     before: before && { ...before, ...before.details, username: known.root?.login.username },
     after: { ...target, ...read.details, username: wantedLogin.username },
   });
-  const check = (one: Login) =>
-    databases.check(kind, name, { details: read.details, isOutsideOnly }, one);
+  const check = (one: Login) => {
+    c.admitCredentials(heldBy(databases, target, { login: one }, request));
+    return databases.check(kind, name, { details: read.details, isOutsideOnly }, one);
+  };
   checkNames(wanted.rootRotationStatements);
   const { login, warnings } = verifyConnection
     ? await workingLogin(check, wantedLogin, known.root)

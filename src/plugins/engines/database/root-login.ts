@@ -15,7 +15,7 @@ import { connectionField } from './names.ts';
 import { passwordServer } from './password-server.ts';
 import { DEFAULT_PASSWORD_POLICY } from './passwords.ts';
 import { roots } from './records.ts';
-import { shareLogin, sharingConnections } from './shared-logins.ts';
+import { sharingConnections } from './shared-logins.ts';
 
 /** Rotates the vault's own login of each database connection. */
 export function databaseRootRotation(
@@ -37,7 +37,7 @@ export function databaseRootRotation(
       plan: connection.rotation,
       passwordPolicy: connection.passwordPolicy,
       defaultPolicy: DEFAULT_PASSWORD_POLICY,
-      share: (transaction, account) => shareLogin(transaction, sharing, root.login, account),
+      sharing,
       disconnect: () => databases.drop(mount, connection),
     };
   }

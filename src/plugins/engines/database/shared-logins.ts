@@ -1,30 +1,25 @@
+import { type Payload } from '../../../lib/index.ts';
 import {
   CallerRights,
+  exposureOf,
   isRestoredCopy,
-  type MountRef,
   mountsWithDeleted,
   type ProcedureContext,
-  type StorageTransaction,
   type StorageView,
 } from '../../../vault/index.ts';
 import {
   isSameLogin,
   type Login,
-  type RotatingAccount,
+  type SharedLogin,
   sharedLogin,
   wakeOf,
 } from '../../account-rotation/index.ts';
+import { connectionCredentials, heldBy } from './connection-credentials.ts';
 import { type Connection, connections, retiredConnections } from './connections.ts';
 import type { Databases } from './databases.ts';
 import { roots } from './records.ts';
 
 type Target = Pick<Connection, 'plugin' | 'details'>;
-
-/** Another connection with the same account. One server often has many databases but a single administrator. */
-export interface SharingConnection {
-  readonly mount: MountRef;
-  readonly id: string;
-}
 
 /**
  * Connections that a change of the vault's own password would lock out, including deleted ones that still have logins.
@@ -35,18 +30,36 @@ export async function sharingConnections(
   namespace: Uint8Array,
   connection: Connection,
   login: Login,
-): Promise<readonly SharingConnection[]> {
-  const found: SharingConnection[] = [];
+): Promise<readonly SharedLogin[]> {
+  const found: SharedLogin[] = [];
+  const credentials = connectionCredentials(databases);
+  const source = heldBy(databases, connection);
   for await (const mount of mountsWithDeleted(storage, namespace, 'database')) {
     const at = { storage, mount };
-    const addIfSharing = (candidate: Connection) => {
+    const addIfSharing = (candidate: Connection, name?: string) => {
       // A restored copy has the ids of its original, and rotates nothing itself.
       const isItself = candidate.id === connection.id && !isRestoredCopy(storage, mount);
       if (isItself || !databases.isSameServer(candidate, connection)) return;
-      if (isSameLogin(roots.read(at, candidate.id)?.login, login))
-        found.push({ mount, id: candidate.id });
+      if (!isSameLogin(roots.read(at, candidate.id)?.login, login)) return;
+      found.push({
+        path: name === undefined || mount.isDeleted ? undefined : `${mount.path}/config/${name}`,
+        exposure(view) {
+          const latest =
+            name === undefined ? candidate : connections.read({ storage: view, mount }, name);
+          return exposureOf(
+            credentials,
+            source,
+            latest?.id === candidate.id ? heldBy(databases, latest) : {},
+          );
+        },
+        follow(transaction, account) {
+          const to = { storage: transaction, mount };
+          const changed = sharedLogin(roots.read(to, candidate.id), login, account);
+          if (changed !== undefined) roots.write(to, [candidate.id], changed, wakeOf(changed));
+        },
+      });
     };
-    for await (const [, candidate] of connections.all(at)) addIfSharing(candidate);
+    for await (const [name, candidate] of connections.all(at)) addIfSharing(candidate, name);
     for await (const candidate of retiredConnections(at)) addIfSharing(candidate);
   }
   return found;
@@ -61,6 +74,7 @@ export async function withKnownPassword(
   c: ProcedureContext,
   target: Target,
   login: Login,
+  request: Payload,
 ): Promise<Login> {
   const { result } = await c.transact(async (storage) => {
     const at = { storage, mount: c.mount };
@@ -69,7 +83,13 @@ export async function withKnownPassword(
       const theirs = roots.read(at, connection.id)?.login;
       const isIt =
         theirs?.username === login.username && hasAllServers(databases, connection, target);
-      if (isIt && rights.may(`${c.mount.path}/config/${name}`, 'update')) return theirs;
+      if (!isIt || !rights.may(`${c.mount.path}/config/${name}`, 'update')) continue;
+      const root = { login: theirs };
+      c.admitCredentials(
+        heldBy(databases, target, root, request),
+        heldBy(databases, connection, root),
+      );
+      return theirs;
     }
     return login;
   });
@@ -87,17 +107,4 @@ function hasAllServers(databases: Databases, source: Target, target: Target): bo
   const known = new Set(serversOf(source));
   const wanted = serversOf(target);
   return wanted.length > 0 && wanted.every((server) => known.has(server));
-}
-
-/** Writes a new password to all connections that used the previous one. */
-export function shareLogin(
-  storage: StorageTransaction,
-  sharing: readonly SharingConnection[],
-  previous: Login,
-  account: RotatingAccount,
-): void {
-  for (const { mount, id } of sharing) {
-    const changed = sharedLogin(roots.read({ storage, mount }, id), previous, account);
-    if (changed !== undefined) roots.write({ storage, mount }, [id], changed, wakeOf(changed));
-  }
 }

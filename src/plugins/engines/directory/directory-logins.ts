@@ -1,3 +1,4 @@
+import { type ServerSettings } from '../../../outbound/ldap/index.ts';
 import type { MountRef, StorageTransaction, StorageView } from '../../../vault/index.ts';
 import type { RotatingAccount } from '../../account-rotation/index.ts';
 
@@ -7,7 +8,7 @@ export interface DirectoryLogins {
   read(
     storage: StorageView,
     mount: MountRef,
-  ): { readonly url: string; readonly binddn: string; readonly bindpass: string } | undefined;
+  ): (ServerSettings & { readonly binddn: string; readonly bindpass: string }) | undefined;
   /**
    * Updates a mount's stored login at each step of a rotation of its account. The pending password `next` may already
    * be valid.

@@ -17,7 +17,7 @@ export const engineLogins: DirectoryLogins = {
   read(storage, mount) {
     const config = directoryConfig.read({ storage, mount });
     const login = readRoot({ storage, mount })?.login;
-    return config && login && { url: config.url, binddn: login.username, bindpass: login.password };
+    return config && login && { ...config, binddn: login.username, bindpass: login.password };
   },
   follow(storage, mount, previous, account) {
     const to = { storage, mount };
@@ -38,7 +38,7 @@ export const engineLogins: DirectoryLogins = {
 
 /** Another mount that uses the same account. */
 export interface SharingMount {
-  readonly mount: MountRef;
+  readonly mount: MountRef & { readonly isDeleted?: true };
   readonly logins: DirectoryLogins;
 }
 

@@ -43,6 +43,7 @@ const appConfig = new MountSetting<GithubConfig>({
   kind: kinds.config,
   fields,
   ifUnset: 'defaults',
+  setting: { credentials: { fields: ['privateKey'], boundTo: { baseUrl: 'host' } } },
 });
 
 /** @throws StrongroomError `request.invalid` */

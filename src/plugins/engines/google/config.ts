@@ -86,9 +86,11 @@ const googleConfig = new MountSetting<GoogleConfig>({
   fields,
   http,
   setting: {
+    credentials: { fields: ['credentials'], boundTo: { customEndpoint: 'host' } },
     stored(c): object | undefined {
       const config = googleConfig.read(c);
-      return config && { ...config, credentials: ownKeyAt(c)?.key?.secret };
+      const { key, next } = ownKeyAt(c) ?? {};
+      return config && { ...config, credentials: [key?.secret, next?.secret] };
     },
   },
 });

@@ -11,6 +11,7 @@ import { PLAIN_READ } from './links/permissions.ts';
 import { refreshAfterWrite, usesChanged } from './links/refresh.ts';
 import type { WrittenContent } from './links/write-linked.ts';
 import { fieldsOf } from './merge-patch.ts';
+import { withoutRetired } from './rotation/retired-values.ts';
 import {
   checkAndSet,
   endOfVersion,
@@ -58,7 +59,12 @@ export function writeVersion(
   const before = secret.record();
   checkAndSet(before, config, cas);
   const linked = secret.linked(before, nowMs);
-  const content = typeof data === 'function' ? data(linked) : withLinksOf(linked, data);
+  const requested = typeof data === 'function' ? data(linked) : withLinksOf(linked, data);
+  const retired =
+    before &&
+    context.caller &&
+    withoutRetired(context, path, requested.data, () => mayCompare(context, path));
+  const content = retired === undefined ? requested : { ...requested, data: retired.data };
   const base = before ?? newRecord(nowMs);
   const version = base.currentVersion + 1;
   const settings = settingsInForce(base, config);
@@ -77,6 +83,7 @@ export function writeVersion(
     mayEndLinks && context.secrets !== undefined
       ? copyWarnings({ storage, mount, nowMs, secrets: context.secrets }, path, base, content)
       : [];
+  if (retired !== undefined) warnings = [...warnings, retired.warning];
   const overMax = Math.max(0, base.versions.length + 1 - settings.maxVersions);
   const dropsMax = context.retainsAll === true ? 0 : PUT_DROPS_MAX;
   const dropped = base.versions.slice(0, Math.min(overMax, dropsMax));

@@ -36,6 +36,7 @@ export const roles = new NamedRecords<Role>({
   request: { mount, name },
   store: eachAlone(({ mount: at }) => at.area(kinds.role)),
   readableFields: roleFields,
+  setting: { restrictions: ['allowedIpSansCidr', 'notAfterBound', 'notBeforeBound', 'notBefore'] },
 });
 
 export type NamedRole = Role & { readonly name: string };

@@ -13,6 +13,7 @@ import {
   type Login,
   nextRotationMs,
   ownLogin,
+  passwordsOf,
   planOf,
   unlessOwnWorks,
   wakeOf,
@@ -23,6 +24,7 @@ import type { Brokers } from './brokers.ts';
 import { userNames } from './names-and-passwords.ts';
 import {
   type Broker,
+  brokerCredentials,
   brokers,
   CURRENT,
   deletePreviousBroker,
@@ -76,7 +78,15 @@ const connection = new MountSetting<Broker>({
   kind: kinds.broker,
   what: 'Connection',
   onlyName: CURRENT,
-  setting: { refersTo: { passwordPolicy: 'policy.putPassword' }, stored: (c) => knownBroker(c) },
+  setting: {
+    refersTo: { passwordPolicy: 'policy.putPassword' },
+    credentials: brokerCredentials,
+    restrictions: ['tlsCa'],
+    stored(c) {
+      const known = knownBroker(c);
+      return known && { ...known.broker, password: passwordsOf(known.root) };
+    },
+  },
   readableFields: {
     ...connectionFields,
     verifyConnection: { type: 'bool', about: 'The connection was tested before it was stored' },
@@ -148,7 +158,10 @@ async function put(connected: Brokers, c: ProcedureContext, input: MessageOf<typ
     }),
   };
   const own = isSame ? before.root : undefined;
-  const check = (login: Login) => connected.check(broker, login);
+  const check = (login: Login) => {
+    c.admitCredentials({ ...broker, password: login.password });
+    return connected.check(broker, login);
+  };
   const { login, warnings } = broker.verifyConnection
     ? await workingLogin(check, wanted, own)
     : await unlessOwnWorks(check, wanted, own);

@@ -76,3 +76,8 @@ export async function deletePreviousBroker(c: WritesMount, id: string): Promise<
   brokers.delete(c, id);
   roots.delete(c, id);
 }
+
+export const brokerCredentials = {
+  fields: ['password'],
+  boundTo: { uri: 'host', tlsCa: 'ca' },
+} as const;

@@ -1,5 +1,10 @@
 import { invalidRequest, type Random } from '../../../lib/index.ts';
-import { type MountRef, mountsWithDeleted, type StorageView } from '../../../vault/index.ts';
+import {
+  exposureOf,
+  type MountRef,
+  mountsWithDeleted,
+  type StorageView,
+} from '../../../vault/index.ts';
 import {
   isSameLogin,
   type MountAccess,
@@ -13,7 +18,7 @@ import { mountField } from '../common-fields.ts';
 import type { Brokers } from './brokers.ts';
 import { rootUse } from './in-restore.ts';
 import { DEFAULT_PASSWORD_POLICY } from './names-and-passwords.ts';
-import { type KnownBroker, knownBroker, roots } from './records.ts';
+import { brokerCredentials, type KnownBroker, knownBroker, roots } from './records.ts';
 
 /** Rotates the vault's own login at the broker. */
 export function brokerRootRotation(brokers: Brokers, random: Random) {
@@ -49,12 +54,14 @@ export function notConfigured() {
   return invalidRequest('no broker is configured: write config/connection first');
 }
 
+type SharingMount = MountRef & { readonly isDeleted?: true };
+
 /** Finds the other mounts that log in to the same broker with the same login. */
 async function sharingMounts(
   { storage, namespace, mount }: MountAccess & { readonly storage: StorageView },
   known: KnownBroker,
-): Promise<readonly MountRef[]> {
-  const sharing: MountRef[] = [];
+): Promise<readonly SharingMount[]> {
+  const sharing: SharingMount[] = [];
   for await (const other of mountsWithDeleted(storage, namespace, 'rabbitmq')) {
     const theirs = knownBroker({ storage, mount: other });
     if (other.accessor === mount.accessor || theirs?.broker.uri !== known.broker.uri) continue;
@@ -67,7 +74,7 @@ function rootLogin(
   brokers: Brokers,
   mount: MountRef,
   known: KnownBroker,
-  sharing: readonly MountRef[],
+  sharing: readonly SharingMount[],
 ): RootLogin {
   const { broker, root } = known;
   return {
@@ -81,15 +88,18 @@ function rootLogin(
     plan: broker.rotation,
     passwordPolicy: broker.passwordPolicy,
     defaultPolicy: DEFAULT_PASSWORD_POLICY,
-    share(storage, account) {
-      for (const other of sharing) {
+    sharing: sharing.map((other) => ({
+      path: other.isDeleted ? undefined : other.path,
+      exposure: (storage) =>
+        exposureOf(brokerCredentials, broker, knownBroker({ storage, mount: other })?.broker ?? {}),
+      follow(storage, account) {
         const at = { storage, mount: other };
         const theirs = knownBroker(at);
         const changed = sharedLogin(theirs?.root, root.login, account);
         if (theirs !== undefined && changed !== undefined)
           roots.write(at, [theirs.broker.id], changed, wakeOf(changed));
-      }
-    },
+      },
+    })),
     disconnect: () => brokers.drop(mount, broker),
   };
 }

@@ -26,6 +26,12 @@ export const clusterConfig = new MountSetting<ClusterConfig>({
   path: '{mount}/config',
   kind: kinds.config,
   fields,
+  setting: {
+    credentials: {
+      fields: ['serviceAccountJwt'],
+      boundTo: { kubernetesHost: 'host', kubernetesCaCert: 'ca' },
+    },
+  },
 });
 
 /**

@@ -24,4 +24,5 @@ export const roles = new NamedRecords<Role>({
   store: storeOf(kinds.role),
   readableFields: readableRole,
   listed: listedRole,
+  setting: { restrictions: ['issuerRef'] },
 });

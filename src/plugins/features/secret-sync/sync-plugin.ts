@@ -11,7 +11,9 @@ import {
   revision,
   setUpAfter,
   type WriteContext,
+  weakeningFields,
 } from '../../../vault/index.ts';
+import { warnings } from '../../../vault/plugin/index.ts';
 import { checkName, type StorageView } from '../../../vault/storage/index.ts';
 import { listOperations, removeOperation, setOperation } from './association-operations.ts';
 import {
@@ -50,6 +52,13 @@ import { testOperation } from './test-destination.ts';
 const DESTINATIONS_MAX = 256;
 
 const setting: Operation['setting'] = {
+  credentials: {
+    fields: [...messages.credentialFields],
+    // A new address always drops them.
+    boundTo: { cloud: 'host', caCert: 'ca' },
+  },
+  stored: ({ storage, namespace }, { type, name }) =>
+    destinationAt(storage, namespace.uuid, [type, name].join('/')),
   transient: ['tagsToRemove', 'resume'],
   // These depend on the type's code, which is loaded on demand.
   defaults: (_, { granularity, secretNameTemplate }) => ({ granularity, secretNameTemplate }),
@@ -156,8 +165,9 @@ function putOperation(copier: Syncer, how: 'put' | 'patch'): Operation {
         about: 'Names to remove from custom_tags',
       },
       resume: resumeField,
+      reuseCredentials: weakeningFields.reuseCredentials,
     },
-    response: messages.destinationResponse,
+    response: { ...messages.destinationResponse, warnings: { ...warnings, since: '0.4.0' } },
     run: {
       kind: 'write',
       async handle(c, request) {

@@ -14,6 +14,7 @@ import type { RecordArea } from '../../storage/storage.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import { CallerRights } from '../../tokens/caller-rights.ts';
 import { PolicyRefusal } from '../../tokens/policy-refusal.ts';
+import { protectionOperations } from './protection-operations.ts';
 import { fieldChanges, fieldName } from './recorded-values.ts';
 import { rollbackRequest } from './rollback-request.ts';
 import {
@@ -82,8 +83,8 @@ export function historyPlugin(deps: HistoryDeps): Plugin {
   return {
     kind: 'system',
     type: 'config',
-    about: 'The history of settings, such as roles, connections and policies.',
-    operations: [history(deps), listChanges(deps), planRollback(deps)],
+    about: 'The history and protection of settings, such as roles, connections and policies.',
+    operations: [history(deps), listChanges(deps), planRollback(deps), ...protectionOperations],
     records: { settingHistory: historyKind },
   };
 }

@@ -138,6 +138,13 @@ export interface ProcedureContext
    * @throws StrongroomError `auth.permission-denied`
    */
   requireAllowed(target: { readonly exists: boolean; readonly needsSudo: boolean }): void;
+  /**
+   * For the write of a setting: checks its credentials before they are sent to a server.
+   * @param wanted what would be stored, in the form of `Credentials.held`.
+   * @param source the same of another setting, if the credentials come from there.
+   * @throws StrongroomError `config.credential-needed`
+   */
+  admitCredentials(wanted: object, source?: object): void;
   /** For operations with `admitsLease`: checks the lease quota. @throws StrongroomError `cluster.too-many-leases` */
   admitLease(): void;
 }

@@ -9,7 +9,7 @@ import type { StorageView } from '../../storage/storage.ts';
 import { warnings } from '../messages/common-fields.ts';
 import type { MessageOf, ResponseFields } from '../messages/message.ts';
 import type { Setting } from '../settings/setting.ts';
-import { withSteeringFields } from '../settings/setting-fields.ts';
+import { isBound, withSteeringFields } from '../settings/setting-fields.ts';
 import { grantsPolicies, warningOfAbsent } from './absent-policies.ts';
 import type { AlsoNeeded } from './also-needed.ts';
 import type { ReadContext } from './contexts.ts';
@@ -275,7 +275,9 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     pathTemplate: options.pathTemplate,
     ...(namedBy === undefined ? {} : { namedBy }),
   };
-  const fields = options.setting ? withSteeringFields(options.request) : options.request;
+  const fields = options.setting
+    ? withSteeringFields(options.request, options.setting)
+    : options.request;
   const fromTemplate = pathFinder({ ...path, request: options.request });
   // The cast drops the messages' types. This is safe, because the vault checks each request against the same
   // declaration.
@@ -304,12 +306,10 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     ...(options.http === undefined ? {} : { http: options.http }),
     repeat: options.repeat ?? (effect === 'read' ? 'always' : 'by-id'),
     request: fields,
-    response:
-      isGranting && !('warnings' in options.response)
-        ? { ...options.response, warnings }
-        : options.response,
+    response: responseOf(options, isGranting),
     portClient: options.portClient && ((c, request) => options.portClient?.(c, typed(request))),
-    needsSudo: (request) => options.needsSudo?.(typed(request)) ?? false,
+    needsSudo: (request) =>
+      request['reuseCredentials'] === true || (options.needsSudo?.(typed(request)) ?? false),
     requestsSudo: (request) => options.requestsSudo?.(typed(request)) ?? false,
     policyPath,
     otherPaths: otherPathsOf(options, templatesOf(path), policyPath),
@@ -357,6 +357,20 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
         : (options.local as Operation['local']),
     run: isGranting && run.kind === 'write' ? warningOfAbsent(run) : run,
   };
+}
+
+/** Adds the field for the warnings that the vault gives besides the handler. */
+function responseOf(
+  {
+    response,
+    setting = {},
+  }: Pick<OperationOptions<MessageSpec, MessageSpec>, 'response' | 'setting'>,
+  isGranting: boolean,
+): MessageSpec {
+  if ('warnings' in response) return response;
+  if (isGranting) return { ...response, warnings };
+  const mayWeaken = isBound(setting) || setting.restrictions !== undefined;
+  return mayWeaken ? { ...response, warnings: { ...warnings, since: '0.4.0' } } : response;
 }
 
 function otherPathsOf<Request extends MessageSpec, Response extends MessageSpec>(

@@ -47,8 +47,8 @@ export class MountRecords<Stored extends object> {
       yield [decodeRecord<Stored>(value), path];
   }
 
-  async isAny({ storage, mount }: WritesMount): Promise<boolean> {
-    return (await storage.list(mount.area(this.#kind), [], { limit: 1 })).names.length > 0;
+  async isAny({ storage, mount }: ListIn<'mount'>, ...folder: readonly string[]): Promise<boolean> {
+    return (await storage.list(mount.area(this.#kind), folder, { limit: 1 })).names.length > 0;
   }
 }
 

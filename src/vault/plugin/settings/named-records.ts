@@ -362,6 +362,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
             builtIn: [...this.#builtIn.keys()],
             defaults: options.defaults ?? {},
             ...setting,
+            ...options.setting,
           }
         : undefined,
       capability: needsCreate ? 'create-or-update' : 'update',

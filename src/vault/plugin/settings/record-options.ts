@@ -54,6 +54,8 @@ export interface NamedRecordsOptions<Stored extends object, Owner extends OwnerK
 }
 
 export interface PutFace {
+  /** The parts of the setting's declaration that need the plug-in's dependencies. */
+  readonly setting?: Setting;
   readonly summary: string;
   /** The setting's `defaults`. */
   readonly defaults?: Setting['defaults'];

@@ -1,5 +1,8 @@
+import { type Payload } from '../../../lib/index.ts';
+import { httpNames } from '../messages/http-names.ts';
 import { message, nameOfMessage } from '../messages/message.ts';
 import type { MessageSpec } from '../operations/operation.ts';
+import { type Setting } from './setting.ts';
 
 /** The fields that steer the write of any setting. */
 export const steeringFields = {
@@ -16,11 +19,60 @@ export const steeringFields = {
 const extended = new WeakMap<MessageSpec, MessageSpec>();
 
 /** Adds the steering fields that a request lacks. */
-export function withSteeringFields(request: MessageSpec): MessageSpec {
-  const fields = { ...request, ...steeringFields, ...request };
+export function withSteeringFields(request: MessageSpec, setting: Setting = {}): MessageSpec {
+  const { reuseCredentials, resetFields } = weakeningFields;
+  const fields = {
+    ...request,
+    ...steeringFields,
+    ...(isBound(setting) && { reuseCredentials }),
+    ...(plainRestrictions(request, setting).length > 0 && { resetFields }),
+    ...request,
+  };
   const name = nameOfMessage(request)?.name;
   if (name === undefined) return fields;
   const named = extended.get(request) ?? message(name, fields);
   extended.set(request, named);
   return named;
+}
+
+/** The fields with which a write weakens a protected setting on purpose. */
+export const weakeningFields = {
+  reuseCredentials: {
+    type: 'bool',
+    optional: true,
+    since: '0.4.0',
+    about:
+      'Use the stored credentials with another host, driver or CA, or weaker TLS; needs `sudo`',
+  },
+  resetFields: {
+    type: 'string',
+    max: 256,
+    optional: true,
+    inRules: { scope: 'none' },
+    since: '0.4.0',
+    about:
+      'The restrictions that are empty on purpose, by their HTTP names with commas. Over HTTP, an empty value is enough',
+  },
+} as const;
+
+/** Whether a write could send the setting's stored credentials to another server. */
+export function isBound({ credentials }: Setting): boolean {
+  return Object.keys(credentials?.boundTo ?? {}).length > 0;
+}
+
+/** Adds `resetFields` for the restrictions that a request empties, because the protocol omits empty values. */
+export function withResetFields(
+  { request, setting }: { readonly request: MessageSpec; readonly setting?: Setting | undefined },
+  sent: Payload,
+): Payload {
+  if (setting?.restrictions === undefined) return sent;
+  const emptied = plainRestrictions(request, setting).filter(([name]) => sent[name] === '');
+  if (emptied.length === 0) return sent;
+  return { ...sent, resetFields: emptied.map(([name, spec]) => httpNames(name, spec)[0]).join() };
+}
+
+function plainRestrictions(request: MessageSpec, { restrictions = [] }: Setting) {
+  return Object.entries(request).filter(
+    ([name, { optional }]) => restrictions.includes(name) && optional !== true,
+  );
 }

@@ -4,7 +4,7 @@ import type { Operation } from '../operations/define-operation.ts';
 import type { MessageSpec } from '../operations/operation.ts';
 import { templateParts } from '../operations/path-template.ts';
 import type { Setting } from './setting.ts';
-import { steeringFields } from './setting-fields.ts';
+import { steeringFields, weakeningFields, withResetFields } from './setting-fields.ts';
 
 /** A kind of setting with its operations. */
 export interface SettingKind {
@@ -73,7 +73,7 @@ export function defaultsOf(
 
 /** The fields of the request that writes these values, in place of the current ones. */
 export function requestOf(
-  { declared, fields }: SettingKind,
+  { declared, fields, put }: SettingKind,
   values: Payload,
   current: Payload = {},
 ): Payload {
@@ -85,7 +85,7 @@ export function requestOf(
     const isPlainMap = isPayload(value) && !isPayload(value['entries']);
     return [name, wrapper?.['entries'] && isPlainMap ? { entries: value } : value];
   });
-  return Object.fromEntries(sent);
+  return withResetFields(put, Object.fromEntries(sent));
 }
 
 /** The field with which requests name the mount at this path. */
@@ -95,7 +95,11 @@ export function mountField(path: string): Payload {
 
 function ownFields({ request, pathTemplate }: Operation, { transient = [] }: Setting): MessageSpec {
   const inPath = templateParts(pathTemplate).filter((_, at) => at % 2 === 1);
-  const others = new Set([...inPath, ...transient, ...Object.keys(steeringFields)]);
+  const others = new Set([
+    ...inPath,
+    ...transient,
+    ...Object.keys({ ...steeringFields, ...weakeningFields }),
+  ]);
   return Object.fromEntries(
     Object.entries(request).filter(
       ([name, { olderNameFor }]) => !others.has(name) && olderNameFor === undefined,

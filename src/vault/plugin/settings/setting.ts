@@ -1,6 +1,7 @@
 import type { Payload } from '../../../lib/index.ts';
 import type { ReadContext } from '../operations/contexts.ts';
 import { type ReadIn } from '../records/record-store.ts';
+import { type Credentials } from './credentials.ts';
 
 /**
  * Declares that an operation writes a whole setting, such as a role (docs/design/settings.md). The operations that read,
@@ -61,6 +62,9 @@ export interface Setting {
   readonly builtIn?: readonly string[];
   /** A field that the values lack differs from an empty one, so a rollback doesn't send it. */
   readonly omitsUnset?: true;
+  readonly credentials?: Credentials;
+  /** For a write that resets omitted fields: those that limit something, and that Vault's clients cannot send. */
+  readonly restrictions?: readonly string[];
   /** Fields that the vault changes by itself, or that steer only one write. Histories and files leave them out. */
   readonly transient?: readonly string[];
   /** The fields that name other settings, each with the operation that writes those. */

@@ -4,7 +4,7 @@ import { hasPostgres, startPostgres } from '../../../harness/servers/postgres.ts
 import { startVault } from '../../../harness/vault.ts';
 
 test.runIf(hasPostgres)(
-  'a new connection borrows a password only from one that has all of its servers',
+  'a password reaches another server neither by borrowing nor, if protected, by a rotation',
   async () => {
     await using known = await startPostgres();
     await using other = await startPostgres();
@@ -33,5 +33,35 @@ test.runIf(hasPostgres)(
     expect(await connect('both', [known, other], { password })).toBe('ok');
     expect(await connect('reordered', [other, known])).toBe('ok');
     expect(await connect('fewer', [other])).toBe('ok');
+
+    const at = (name: string) => ({ mount: 'database', name });
+    await v.call('config.putProtection', { enabled: true });
+    expect(await v.codeOf('database.rotateRoot', at('first'))).toBe('config.credential-needed');
+    await v.call('config.putProtection', { enabled: false });
+    await v.call('database.deleteConnection', at('reordered'));
+    const { warnings } = await v.call('database.rotateRoot', at('first'));
+    expect(warnings).toEqual([expect.stringMatching(/config\/both .* to another host/)]);
+    await v.call('config.putProtection', { enabled: true });
+    await v.call('database.deleteConnection', at('both'));
+    await v.call('database.rotateRoot', at('first'));
+    expect(await connect('same', [known])).toBe('ok');
+
+    // The vault tries its rotated password in place of a wrong one, but not at another server.
+    expect(await connect('same', [known], { password: 'wrong' })).toBe('ok');
+    for (const verifyConnection of [true, false])
+      expect(await connect('same', [other], { password: 'wrong', verifyConnection })).toBe(
+        'config.credential-needed',
+      );
+    expect(await connect('same', [other], { password, allowedRoles: { items: ['*'] } })).toBe('ok');
+
+    await other.query('CREATE ROLE app LOGIN');
+    await v.call('database.putStaticRole', {
+      ...at('app'),
+      dbName: 'same',
+      username: 'app',
+      rotationPeriodMs: 86_400_000,
+    });
+    expect(await connect('same', [other, known], { password })).toBe('config.credential-needed');
+    expect(await connect('same', [other, known], { reuseCredentials: true })).toBe('ok');
   },
 );

@@ -88,6 +88,8 @@ export const postgresql: DatabaseKind = {
     const { database, sslmode } = readAddress(connectionUrl, !disableEscaping);
     return { kind: 'postgresql', database, tls: sslmode };
   },
+  bindsChannel: ({ connectionUrl, disableEscaping }) =>
+    readAddress(connectionUrl, !disableEscaping).isBoundToTls,
   open: (settings) => Promise.resolve(new PostgresDatabase(settings)),
 };
 

@@ -4,6 +4,8 @@ import {
   connectionTexts,
   connectionTimes,
   type DirectorySettings,
+  directoryCredentials,
+  serverTrustOf,
 } from '../../../../outbound/ldap/index.ts';
 import {
   type MessageOf,
@@ -15,11 +17,12 @@ import {
   type WritesMount,
 } from '../../../../vault/index.ts';
 import {
+  passwordsOf,
   planOf,
   type RotatingAccount,
   type RotationPlan,
 } from '../../../account-rotation/index.ts';
-import { kinds } from '../records.ts';
+import { accounts, kinds } from '../records.ts';
 import type { AccountForm } from '../server/directory.ts';
 import type { CredentialType, Schema } from '../server/password-change.ts';
 
@@ -105,11 +108,12 @@ export const directoryConfig = new MountSetting<DirectoryConfig>({
   path: '{mount}/config',
   kind: kinds.config,
   setting: {
+    credentials: { ...directoryCredentials, hasAccounts: (c) => accounts.isAny(c) },
     refersTo: { passwordPolicy: 'policy.putPassword' },
     transient: ['verifyConnection'],
     stored(c): object | undefined {
       const config = directoryConfig.read(c);
-      return config && { ...config, bindpass: readRoot(c)?.login.password };
+      return config && { ...config, ...serverTrustOf(config), bindpass: passwordsOf(readRoot(c)) };
     },
   },
   readableFields: {

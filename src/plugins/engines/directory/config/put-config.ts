@@ -1,5 +1,9 @@
 import { hasCode, invalidRequest, randomLetters, StrongroomError } from '../../../../lib/index.ts';
-import { checkSettings, warningsOfSettings } from '../../../../outbound/ldap/index.ts';
+import {
+  checkSettings,
+  serverTrustOf,
+  warningsOfSettings,
+} from '../../../../outbound/ldap/index.ts';
 import {
   changedFields,
   changeOf,
@@ -116,10 +120,14 @@ async function put(directories: Directories, c: ProcedureContext, request: Confi
     password: request.bindpass ?? known.own?.login.password ?? '',
   };
   await check(wanted, login, directories.isLenient);
+  const test = (one: Login) => {
+    c.admitCredentials({ ...wanted, ...serverTrustOf(wanted), bindpass: one.password });
+    return directories.check(wanted, one);
+  };
   const stored =
     request.verifyConnection === false
-      ? await unlessOwnWorks((one) => directories.check(wanted, one), login, known.own)
-      : await workingLogin((one) => directories.check(wanted, one), login, known.own);
+      ? await unlessOwnWorks(test, login, known.own)
+      : await workingLogin(test, login, known.own);
   const isOtherServer = known.before !== undefined && !isSameServer(known.before, wanted);
   if (isOtherServer && request.verifyConnection !== false)
     await requireIssuedAccounts(directories, c, wanted, stored.login);

@@ -1,4 +1,6 @@
+import { directoryCredentials, serverTrustOf } from '../../../../outbound/ldap/index.ts';
 import type { StorageView } from '../../../../vault/index.ts';
+import { exposureOf } from '../../../../vault/index.ts';
 import { type MountAccess, type RootLogin, rootRotation } from '../../../account-rotation/index.ts';
 import { mountField } from '../../common-fields.ts';
 import type { Parts } from '../deps.ts';
@@ -63,9 +65,17 @@ async function rootLogin(
     plan: rootPlanOf(config),
     passwordPolicy: config.passwordPolicy,
     defaultPolicy: defaultPasswordPolicy(config),
-    share(storage, account) {
-      for (const other of sharing) other.logins.follow(storage, other.mount, root.login, account);
-    },
+    sharing: sharing.map((other) => ({
+      path: other.mount.isDeleted ? undefined : other.mount.path,
+      exposure(storage) {
+        const settings = other.logins.read(storage, other.mount);
+        return (
+          settings &&
+          exposureOf(directoryCredentials, serverTrustOf(config), serverTrustOf(settings))
+        );
+      },
+      follow: (storage, account) => other.logins.follow(storage, other.mount, root.login, account),
+    })),
     disconnect: () => directories.drop(mount),
   };
 }

@@ -1,4 +1,4 @@
-import { defineOperation } from '../../../../vault/index.ts';
+import { defineOperation, isProtected } from '../../../../vault/index.ts';
 import { requireAsApproved, versionToRestore, writeSecret } from '../guarded/index.ts';
 import * as messages from '../messages.ts';
 
@@ -22,7 +22,8 @@ export const rollback = defineOperation({
       const { content, rotated } = versionToRestore(c, { mount: c.mount, path }, version);
       // This satisfies `cas_required` as `vault kv rollback` does, which also reads the current version itself.
       const written = writeSecret(c, path, { content, cas, suppliesCas: true });
-      return rotated.length === 0
+      const isReported = written.warnings !== undefined && isProtected(c.storage);
+      return rotated.length === 0 || isReported
         ? written
         : { ...written, warnings: [...(written.warnings ?? []), ROTATED] };
     },

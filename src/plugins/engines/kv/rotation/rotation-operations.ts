@@ -90,6 +90,8 @@ function putRotation({ hooks, random, order }: RotationDeps): Operation {
       transient: ['resume'],
       defaults: ({ hookFields = [] }) =>
         [hookFields].flat().length > 0 ? {} : { fields: ['password'] },
+      // The key only signs, and the writer must be able to read the secret that the hook gets.
+      credentials: { fields: ['hookKey'], boundTo: {} },
       refersTo: { passwordPolicy: 'policy.putPassword' },
     },
     request: {
@@ -241,9 +243,9 @@ const deleteRotation = ({ order }: RotationDeps): Operation =>
           );
         markChanging(c.storage, { mount: c.mount, path }, false);
         if (state?.canary !== undefined) refreshLinking(c, path);
-        if (state?.next !== undefined) storePendingValue(c, path, state);
         const warnings = await followerWarnings(order, c, { mount: c.mount, name: path });
         forgetRotation(order, c.storage, { mount: c.mount, path });
+        if (state?.next !== undefined) storePendingValue(c, path, state);
         return { warnings };
       },
     },

@@ -51,6 +51,8 @@ export interface RotationState extends RotatingAccount {
   readonly heldUntilMs?: number;
   /** Whether the current value has leaked. It is then replaced for everybody at once, regardless of the settings. */
   readonly isLeaked?: boolean;
+  /** Digests of the fields that rotations have replaced, by who chose their values. Earlier releases record none. */
+  readonly retired?: Readonly<Record<'written' | 'generated', readonly string[]>> | undefined;
 }
 
 /** Records with the same path as their secret. */

@@ -16,6 +16,7 @@ import {
 import { dataNow, markChanging, publish, valuesIn } from './changing-secret.ts';
 import { HOOK_PAUSED } from './hook-outlets.ts';
 import { HookServer } from './hook-server.ts';
+import { retiredAfter } from './retired-values.ts';
 import type { RotationDeps, SecretRotationContext } from './rotation-context.ts';
 import { plannedAfter } from './rotation-fields.ts';
 import {
@@ -142,7 +143,7 @@ export class SecretAccount implements RotationOf {
   ): void {
     const { mount, nowMs } = this.#c;
     const at = { storage, mount };
-    const state = withReason(account, this.#hook?.why ?? '');
+    const state = { ...withReason(account, this.#hook?.why ?? ''), retired: before?.retired };
     if (before?.canary !== undefined) {
       // After a failed trial the record stays due, because the previous value has to be restored regardless of the
       // schedule.
@@ -167,7 +168,7 @@ export class SecretAccount implements RotationOf {
     const at = { storage, mount };
     const path = this.#path;
     const values = this.#valuesOf(account.login, before);
-    const state = { ...account, login: loginOf(values) };
+    const state = { ...account, login: loginOf(values), retired: before && retiredAfter(before) };
     const isTried = hasCanary(this.#rotation) && before?.canary === undefined;
     const versions = publish(storage, { mount, path }, values, { nowMs, isChanging: isTried });
     if (isTried) {
