@@ -12,7 +12,8 @@ afterAll(() => http[Symbol.asyncDispose]());
 
 async function succeed(line: string, body?: object) {
   const { status, json } = await http.ask(line, body);
-  expect(status, JSON.stringify(json)).toBeLessThan(300);
+  expect(json?.errors).toBeUndefined();
+  expect(status).toBeLessThan(300);
   return json?.data;
 }
 const write = (path: string, body: object) => succeed(`POST /v1/${path}`, body);
@@ -62,20 +63,19 @@ describe('an outage rule', () => {
   });
 
   it('obeys the policies for the path of all rules', async () => {
-    const { call, codeOf } = http.vault;
     const caller = await limitedBy(`path "${ALL}" {
     capabilities = ["update", "sudo"]
     allowed_parameters = { mount = ["secret"], outage = [], staleness = [] }
   }`);
     const path = 'secret';
-    await call('consistency.putMountRule', { path, outageMs: 0 }, caller);
+    await http.vault.call('consistency.putMountRule', { path, outageMs: 0 }, caller);
     for (const request of [
       { path: 'auth/people', outageMs: 0 },
       { path, stalenessMs: 0 },
     ])
-      expect(await codeOf('consistency.putMountRule', request, caller)).toBe(DENIED);
-    expect(await codeOf('consistency.getMountRule', { path }, caller)).toBe(DENIED);
-    expect(await codeOf('consistency.deleteMountRule', { path }, caller)).toBe(DENIED);
+      expect(await http.vault.codeOf('consistency.putMountRule', request, caller)).toBe(DENIED);
+    expect(await http.vault.codeOf('consistency.getMountRule', { path }, caller)).toBe(DENIED);
+    expect(await http.vault.codeOf('consistency.deleteMountRule', { path }, caller)).toBe(DENIED);
     await remove(ALL);
   });
 });
@@ -169,29 +169,33 @@ it.each<[string, string, object, object]>([
 });
 
 it('a write that takes over a group or replaces its alias warns, and cas=0 refuses a taken name', async () => {
-  const { call, codeOf } = http.vault;
   const team = { name: 'team', memberEntityIds: { items: [] } };
-  expect((await call('identity.putGroup', team)).warnings ?? []).toEqual([]);
+  expect((await http.vault.call('identity.putGroup', team)).warnings ?? []).toEqual([]);
   const again = await http.ask('POST /v1/identity/group', { name: 'team', member_entity_ids: [] });
   expect(again.status).toBe(204);
-  expect((await call('identity.putGroup', team)).warnings).toEqual([
+  expect((await http.vault.call('identity.putGroup', team)).warnings).toEqual([
     expect.stringContaining('already existed'),
   ]);
-  expect(await codeOf('identity.putGroup', { ...team, cas: 0 })).toBe(
+  expect(await http.vault.codeOf('identity.putGroup', { ...team, cas: 0 })).toBe(
     'config.check-and-set-mismatch',
   );
 
-  const { accessor: mountAccessor } = await call('namespace.getAuth', { path: 'people' });
-  const { canonicalId } = await call('identity.putGroupAlias', { name: 'a', mountAccessor });
+  const { accessor: mountAccessor } = await http.vault.call('namespace.getAuth', {
+    path: 'people',
+  });
+  const { canonicalId } = await http.vault.call('identity.putGroupAlias', {
+    name: 'a',
+    mountAccessor,
+  });
   const alias = { name: 'b', mountAccessor, canonicalId };
-  const { id, warnings } = await call('identity.putGroupAlias', alias);
+  const { id, warnings } = await http.vault.call('identity.putGroupAlias', alias);
   expect(warnings).toEqual([expect.stringContaining('previous alias')]);
-  expect(await codeOf('identity.putGroupAlias', { ...alias, cas: 0 })).toBe(
+  expect(await http.vault.codeOf('identity.putGroupAlias', { ...alias, cas: 0 })).toBe(
     'config.check-and-set-mismatch',
   );
-  await call('identity.putGroupAliasById', { id, name: 'c' });
+  await http.vault.call('identity.putGroupAliasById', { id, name: 'c' });
   await rollBack(`identity/group-alias/id/${id}`);
-  expect((await call('identity.getGroupAlias', { id })).name).toBe('b');
+  expect((await http.vault.call('identity.getGroupAlias', { id })).name).toBe('b');
 });
 
 it.each<[string, object]>([
