@@ -83,7 +83,6 @@ function systemSamples(name: SampleName, servers: SampleServers): Samples {
     'cors.set': { allowedOrigins: [servers.cloud] },
     'counter.putSettings': { retentionMonths: 50 },
     'leak.configure': { enabled: true },
-    'config.putProtection': { enabled: false },
     'kv.putConfig': { maxVersions: 5 },
     'kv.putRotation': after('kv.put', secret),
     'kv.putLinkPermissions': after('kv.put', secret, {
