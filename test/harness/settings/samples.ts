@@ -200,7 +200,7 @@ function keySamples(name: SampleName, servers: SampleServers): Samples {
     'acme.putCert': { domains: [`${name}.sample.example`], secret: `kv/certificate-${name}` },
     'kmip.putConfig': { listenAddrs: ['127.0.0.1:5696'] },
     'kmip.putScope': {},
-    'kmip.putRole': { scope: 'sample' },
+    'kmip.putRole': { scope: 'sample', operationGet: true },
     'kmip.updateCa': async (call) => {
       const { certificate } = await issue({ name: `CN=${name}`, isCa: true }, Date.now());
       const mapping = { scopeName: 'sample', roleName: 'sample' };
