@@ -40,7 +40,7 @@ export function refuseUnread(route: Place, fields: Fields, path: object): void {
   let compared = 0;
   for (const field of fields.unread) {
     const { name, value } = field;
-    if (isEmpty(value) || Object.hasOwn(path, name)) continue;
+    if (isEmpty(value) || Object.hasOwn(path, name) || isRepetition(field, fields)) continue;
     const listing = listingOf(route, name);
     if (listing !== undefined) {
       if (listing.isHarmless || listing.usual.some((usual) => isSame(value, usual))) continue;
@@ -66,6 +66,12 @@ export function listingOf({ template, type = '' }: Place, name: string): Listing
   if (!LISTED.has(name)) return undefined;
   const place = template.replace('{mount}', type);
   return LISTINGS.find((listing) => listing.name === name && listing.at.test(place));
+}
+
+/** Reads of all roles repeat these limits under their older names, and tools write back what they have read. */
+function isRepetition({ name, value, known }: UnreadField, fields: Fields): boolean {
+  if (name !== 'max_ttl' && name !== 'num_uses') return false;
+  return known().includes(`token_${name}`) && fields.value(`token_${name}`) === value;
 }
 
 function refuseRestriction({ name, known }: UnreadField, isCompared: boolean): void {
