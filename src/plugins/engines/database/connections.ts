@@ -51,7 +51,7 @@ export const connections = new NamedRecords<Connection>({
     writtenAs: writtenDetails,
     stored(c, { name }): object | undefined {
       const found = connections.read(c, String(name));
-      return found && { ...found, ...roots.read(c, found.id)?.login };
+      return found && { ...found, version: '', ...roots.read(c, found.id)?.login };
     },
   },
   readableFields: {

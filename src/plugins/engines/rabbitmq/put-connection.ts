@@ -84,7 +84,7 @@ const connection = new MountSetting<Broker>({
     restrictions: ['tlsCa'],
     stored(c) {
       const known = knownBroker(c);
-      return known && { ...known.broker, password: passwordsOf(known.root) };
+      return known && { ...known.broker, version: '', password: passwordsOf(known.root) };
     },
   },
   readableFields: {

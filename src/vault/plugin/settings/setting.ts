@@ -46,7 +46,10 @@ export interface Setting {
   };
   /** Returns the fields that the read shows under other names or in other forms than the write takes them. */
   writtenAs?(response: Payload): Payload;
-  /** Returns the stored record that a request writes, with its credentials; undefined if there is none. */
+  /**
+   * Returns the stored record that a request writes, with its credentials; undefined if there is none. It blanks fields
+   * that change with every write, because the history would take them for a new credential.
+   */
   stored?(c: ReadIn<'mount'> & ReadIn<'namespace'>, request: Payload): object | undefined;
   /** It configures or names keys, which other operations generate. So a file must neither create nor delete it. */
   readonly isOfKeys?: true;

@@ -113,7 +113,9 @@ export const directoryConfig = new MountSetting<DirectoryConfig>({
     transient: ['verifyConnection'],
     stored(c): object | undefined {
       const config = directoryConfig.read(c);
-      return config && { ...config, ...serverTrustOf(config), bindpass: passwordsOf(readRoot(c)) };
+      if (config === undefined) return undefined;
+      const bindpass = passwordsOf(readRoot(c));
+      return { ...config, version: '', ...serverTrustOf(config), bindpass };
     },
   },
   readableFields: {
