@@ -285,6 +285,8 @@ const exceptions = [
   // The policy that a command needs is that of the operations, as a node declares them.
   { from: '^src/cli/show-policy/show-policy\\.ts$', to: '^src/server/index\\.ts$' },
   { from: '^src/cli/policy-tests/check-expectations\\.ts$', to: '^src/server/index\\.ts$' },
+  // A configuration file has the settings that plug-ins declare.
+  { from: '^src/cli/config-file/kinds\\.ts$', to: '^src/server/index\\.ts$' },
   // Each kind of record declares whether it is exported.
   { from: '^src/cli/migration/export/left-behind\\.ts$', to: '^src/server/index\\.ts$' },
   // A ceremony reaches the HSM as a node does, by the node's own configuration.

@@ -143,6 +143,7 @@ export { shellWord } from './shell-word.ts';
 export { signedClaims } from './signed-claims.ts';
 export { sleep, sleepAcrossSuspend } from './sleep.ts';
 export { decodeSnappyBlock } from './snappy-block.ts';
+export { spacingFault } from './spacing-fault.ts';
 export { isStoreAddress } from './store-address.ts';
 export { SYNCED_WRITES, SYNCS_BY_WRITE, syncFolder, writeAtomically } from './synced-files.ts';
 export { addressUnavailable, splitAddress, TcpPort } from './tcp-port.ts';

@@ -22,7 +22,7 @@ export { removeAbandoned } from './machine/data-directory/remove-abandoned.ts';
 export { MemoryKeeper } from './machine/memory/memory-keeper.ts';
 export { surviveLostConnections } from './machine/process/lost-connections.ts';
 export { type RunningNode, startNode } from './node/start-node.ts';
-export { plugins } from './plugins.ts';
+export { allPlugins, plugins } from './plugins.ts';
 export type { SalvageReport } from './salvage/salvage-node.ts';
 export { needsSudoAt, policyRuleFor, testedRequest } from './serving/policies/policy-rule-for.ts';
 export { policyWarnings } from './serving/policies/policy-warnings.ts';

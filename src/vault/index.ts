@@ -27,6 +27,10 @@ export {
 } from './core-operations/approvals/approvable-request.ts';
 export { approvalSteps } from './core-operations/approvals/approval-steps.ts';
 export {
+  isAddressField,
+  withSafeAddresses,
+} from './core-operations/approvals/read-by-approvers.ts';
+export {
   allSteps,
   nobodyListens,
   type Step,
@@ -53,6 +57,7 @@ export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts'
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export { COMPROMISE_RECORD, type Compromise } from './core-operations/seal/compromise-record.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
+export { isEmpty } from './core-operations/settings/recorded-values.ts';
 export { createVault } from './create-vault.ts';
 export { savedView } from './deleted-items/saved-keys.ts';
 export { retainDeletedItems } from './deleted-items/waiting-time.ts';
@@ -164,6 +169,7 @@ export {
   SWITCHED_OFF_MS,
 } from './plugin/messages/http-names.ts';
 export {
+  absent,
   checkMessage,
   type MessageOf,
   message,
@@ -184,6 +190,7 @@ export { type GuardedAction, type Permit, permits } from './plugin/operations/gu
 export { type NeededRule, neededRule } from './plugin/operations/needed-rule.ts';
 export type { FieldSpec, MessageSpec, OperationFace } from './plugin/operations/operation.ts';
 export { NEEDS_WRITE } from './plugin/operations/operation-run.ts';
+export { compileTemplate, templateParts } from './plugin/operations/path-template.ts';
 export { PORT_MARK, type PortClient } from './plugin/operations/port-client.ts';
 export type { PlainRequest, SecretGuard, SecretRef } from './plugin/operations/secret-guard.ts';
 export { testedParameters } from './plugin/operations/tested-parameters.ts';
@@ -226,7 +233,7 @@ export {
   recordIn,
   spendableRule,
 } from './plugin/records/restore-rules.ts';
-export { changedFields, changeOf } from './plugin/settings/changed-fields.ts';
+export { changedFields, changeOf, insideOf } from './plugin/settings/changed-fields.ts';
 export { type Credentials, exposureOf } from './plugin/settings/credentials.ts';
 export {
   authMountField,
@@ -238,6 +245,8 @@ export { NamedRecords } from './plugin/settings/named-records.ts';
 export type { NameForm } from './plugin/settings/record-options.ts';
 export { weakeningFields, withResetFields } from './plugin/settings/setting-fields.ts';
 export {
+  defaultsOf,
+  mountField,
   removedKeys,
   requestOf,
   type SettingKind,

@@ -1,3 +1,4 @@
+export { eachAtOnce } from './each-at-once.ts';
 export type { ExportOptions } from './export/exported-namespace.ts';
 export { archiveOf, encrypterFor } from './export/to-archive.ts';
 export { carryPages, finishMove, type Transfer } from './export/to-cluster.ts';

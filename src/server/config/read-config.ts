@@ -6,11 +6,13 @@ import {
   encodingFault,
   homePath,
   isStoreAddress,
+  jsonFault,
   nearestWord,
   plainLines,
   StrongroomError,
   savedText,
   schemaFault,
+  spacingFault,
 } from '../../lib/index.ts';
 import { type NodeConfig, nodeConfigSchema } from './schema.ts';
 
@@ -193,7 +195,7 @@ function parseWith<Config>(schema: z.ZodType<Config>, text: string, source: stri
   const problems = result.error.issues.flatMap((issue) => explain(issue, raw, locationOf));
   throw new StrongroomError(
     'config.invalid',
-    `Cannot use configuration ${source}: ${problems.join('; ')}`,
+    `Cannot use configuration ${source}: ${problems.join('; ')}${spacingHint(text)}`,
     { details: { problems: problems.length } },
   );
 }
@@ -239,7 +241,7 @@ function parseYaml(
   const at = first?.linePos?.[0];
   const where = at === undefined ? '' : ` at line ${at.line}, column ${at.col}`;
   // Reports only the position, because the parser's own message quotes the line, which might hold a misplaced secret.
-  if (first !== undefined) throw notYaml(source, `${where} (${first.code})`);
+  if (first !== undefined) throw notYaml(source, `${where} (${first.code})${spacingHint(text)}`);
   const locationOf: PositionOf = (path, what) => {
     const offset = offsetOf(document, path, what);
     if (offset === undefined) return '';
@@ -251,6 +253,12 @@ function parseYaml(
   } catch {
     throw notYaml(source, '');
   }
+}
+
+function spacingHint(text: string): string {
+  // JSON may be indented with tabs.
+  const fault = jsonFault(text) && spacingFault(text);
+  return fault ? `; ${fault}` : '';
 }
 
 function notYaml(source: string, where: string): StrongroomError {

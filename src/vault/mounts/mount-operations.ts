@@ -89,6 +89,7 @@ function mountOperation(
     capability: 'update',
     addsData: true,
     setting: {
+      ...(kind === 'auth' && { referredBy: 'accessor' }),
       listedBy: kind === 'auth' ? 'namespace.listAuth' : 'namespace.listMounts',
       updatedBy: kind === 'auth' ? 'namespace.tuneAuth' : 'namespace.tuneMount',
       // An auth method is also tuned at sys/mounts/auth/NAME/tune.

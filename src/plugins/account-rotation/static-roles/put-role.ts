@@ -38,6 +38,7 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
   return defineOperation({
     name: `${type}.putStaticRole`,
     setting: {
+      rotated: { fields: ['password'] },
       credentials: { fields: ['password'], boundTo: {} },
       transient: ['skipImportRotation'],
       ...(type === 'database' && { refersTo: { dbName: 'database.putConnection' } }),

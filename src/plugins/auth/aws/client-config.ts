@@ -78,6 +78,7 @@ export const clientConfig = new MountSetting<ClientConfig>({
   http: { fixed },
   defaults: { maxRetries: RETRIES_BY_DEFAULT },
   setting: {
+    rotated: { fields: ['accessKey', 'secretKey'] },
     credentials: { fields: ['secretKey'], boundTo: { iamEndpoint: 'host', stsEndpoint: 'host' } },
   },
 });

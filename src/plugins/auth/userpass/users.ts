@@ -50,6 +50,7 @@ export const users = new NamedRecords<User>({
   type: 'userpass',
   what: 'User',
   setting: {
+    rotated: { fields: ['password', 'passwordHash'] },
     credentials: { fields: ['password', 'passwordHash'], boundTo: {} },
     alsoChangedBy: ['userpass.putPolicies'],
   },

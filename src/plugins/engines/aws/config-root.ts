@@ -41,6 +41,7 @@ const rootConfig = new MountSetting<AwsRoot>({
   what: 'Root',
   http: { fixed: fixedRootFields },
   setting: {
+    rotated: { fields: ['accessKey', 'secretKey'] },
     credentials: { fields: ['secretKey'], boundTo: { iamEndpoint: 'host', stsEndpoint: 'host' } },
     stored(c) {
       const { key, next } = rootKeys.read(c, ONLY) ?? {};

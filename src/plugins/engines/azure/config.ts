@@ -95,6 +95,7 @@ const azureConfig = new MountSetting<AzureConfig>({
   http,
   defaults: { rootPasswordTtlMs: OWN_SECRET_MS },
   setting: {
+    rotated: { fields: ['clientSecret'], account: 'clientId' },
     credentials: {
       fields: ['clientSecret'],
       boundTo: { environment: 'host', customEndpoint: 'host' },

@@ -47,6 +47,7 @@ export const connections = new NamedRecords<Connection>({
   names: recordNames,
   store: storeOf(kinds.connection),
   setting: {
+    rotated: { fields: ['password'], account: 'username' },
     refersTo: { passwordPolicy: 'policy.putPassword' },
     writtenAs: writtenDetails,
     stored(c, { name }): object | undefined {

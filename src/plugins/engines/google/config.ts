@@ -86,6 +86,7 @@ const googleConfig = new MountSetting<GoogleConfig>({
   fields,
   http,
   setting: {
+    rotated: { fields: ['credentials'] },
     credentials: { fields: ['credentials'], boundTo: { customEndpoint: 'host' } },
     stored(c): object | undefined {
       const config = googleConfig.read(c);

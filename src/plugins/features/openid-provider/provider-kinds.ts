@@ -62,6 +62,7 @@ export const applications = new NamedRecords<Application, 'namespace'>({
   readableFields: messages.client,
   listed: messages.listedClient,
   setting: {
+    referredBy: 'clientId',
     refersTo: { key: 'issuer.putKey', assignments: 'provider.putAssignment' },
     // The default TTLs depend on the key.
     defaults: (_, { idTokenTtlMs, accessTokenTtlMs }) => ({

@@ -16,10 +16,14 @@ export function readByApprovers(spec: MessageSpec): MessageSpec {
 /** The fields of a request, without the passwords that people have written into addresses. */
 export function withSafeAddresses(payload: Payload, digestOf: (text: string) => string): Payload {
   const fields = Object.entries(payload).map(([name, value]): [string, unknown] => {
-    const isAddress = typeof value === 'string' && ADDRESS_FIELD.test(name);
+    const isAddress = typeof value === 'string' && isAddressField(name);
     return [name, isAddress ? hideCredentials(value, digestOf) : value];
   });
   return Object.fromEntries(fields);
+}
+
+export function isAddressField(name: string): boolean {
+  return ADDRESS_FIELD.test(name);
 }
 
 function typeFor(type: FieldSpec['type']): FieldSpec['type'] {

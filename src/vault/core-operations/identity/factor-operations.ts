@@ -45,6 +45,7 @@ const DEFAULTS = {
 
 const setting: Setting = {
   defaults: DEFAULTS,
+  referredBy: 'id',
   readBy: 'mfa.getMethod',
   deletedBy: 'mfa.deleteMethod',
   alsoChangedBy: ['mfa.putMethodById'],

@@ -72,6 +72,7 @@ export function identityOperations<
   const at = { pathTemplate: namedBy.id, namedBy, knownAs } as const;
   const setting: Setting = {
     ...of.setting,
+    referredBy: 'id',
     readBy: `identity.get${what}`,
     listedBy: `identity.list${of.all}`,
     deletedBy: `identity.delete${what}`,

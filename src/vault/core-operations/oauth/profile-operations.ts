@@ -27,7 +27,7 @@ export const profiles = new NamedRecords<OAuthProfile, 'namespace'>({
   request: { name: messages.name },
   store: eachAlone(({ namespace }) => profileArea(namespace.uuid)),
   readableFields: messages.profile,
-  setting: { defaults: USUAL },
+  setting: { defaults: USUAL, referredBy: 'mountAccessor' },
   answers: { put: messages.change, delete: messages.change },
   http: { fixed: { local: { is: false, why: 'all data is replicated to all nodes' } } },
 });

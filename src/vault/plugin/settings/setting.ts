@@ -61,6 +61,10 @@ export interface Setting {
    * For a value that the vault generates or looks up, it returns the `current` one.
    */
   readonly defaults?: Payload | ((values: Payload, current: Payload) => Payload);
+  /** The field of its read with the generated id by which other settings refer to it; by default they use its name. */
+  readonly referredBy?: string;
+  /** The fields that rotations or users change later. A file writes them again only if the field `account` changes. */
+  readonly rotated?: { readonly fields: readonly string[]; readonly account?: string };
   /** The names of those that exist without a write. */
   readonly builtIn?: readonly string[];
   /** A field that the values lack differs from an empty one, so a rollback doesn't send it. */

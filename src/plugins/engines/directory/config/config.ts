@@ -108,6 +108,7 @@ export const directoryConfig = new MountSetting<DirectoryConfig>({
   path: '{mount}/config',
   kind: kinds.config,
   setting: {
+    rotated: { fields: ['bindpass'], account: 'binddn' },
     credentials: { ...directoryCredentials, hasAccounts: (c) => accounts.isAny(c) },
     refersTo: { passwordPolicy: 'policy.putPassword' },
     transient: ['verifyConnection'],

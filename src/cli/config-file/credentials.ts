@@ -1,0 +1,47 @@
+/** A file holds only references to credentials. They are read just before the first write, and never printed. */
+import { dirname, resolve } from 'node:path';
+import { homePath, jsonObjectIn, typedLine, utf8Text } from '../../lib/index.ts';
+import { isAddressField, type SettingKind, withSafeAddresses } from '../../vault/index.ts';
+import type { Cli } from '../cli.ts';
+import { usageError } from '../errors/usage.ts';
+import { secretPath } from '../input/secret-path.ts';
+import { readTextFile } from '../input/secret-text.ts';
+
+export const REFERENCE_FORMS = 'env:NAME, "@FILE" or kv:MOUNT/PATH#FIELD';
+const REFERENCE = /^(?:env:(?<variable>\w+)|@(?<file>.+)|kv:(?<secret>.+)#(?<field>.+))$/;
+/** Options of database drivers whose names only look secret. */
+const HARMLESS = /\bauth(?:Source|Mechanism)=[\w$-]+|(?<=[?&])\w+=(?:true|false)(?=&|$)/g;
+
+/** If a kind declares none, a sensitive field that its read lacks still counts, so that it is never printed. */
+export function credentialFields({ declared, fields, get }: SettingKind): readonly string[] {
+  const isHidden = (name: string) => fields[name]?.sensitive && !(name in get.response);
+  return declared.credentials?.fields ?? Object.keys(fields).filter(isHidden);
+}
+
+/** An address may also come by reference, because it can contain a password. */
+export function isReference(kind: SettingKind, field: string, text: string): boolean {
+  return (credentialFields(kind).includes(field) || isAddressField(field)) && REFERENCE.test(text);
+}
+
+/** Hides the passwords and tokens in an address. Other values are returned unchanged. */
+export function printable(field: string, value: unknown): unknown {
+  if (typeof value !== 'string' || !isAddressField(field)) return value;
+  const hidden = (text: string) => withSafeAddresses({ [field]: text }, () => '(hidden)')[field];
+  const rest = value.replace(HARMLESS, '');
+  return hidden(rest) === rest ? value : hidden(value);
+}
+
+/** @param from the configuration file, at whose folder relative paths start. @throws StrongroomError */
+export async function readCredential(cli: Cli, reference: string, from: string): Promise<string> {
+  const value = await referredValue(cli, reference, dirname(resolve(from)));
+  if (typeof value === 'string' && value.trim() !== '') return value;
+  throw usageError(`${reference} is missing, empty or not a text`);
+}
+
+async function referredValue(cli: Cli, reference: string, folder: string): Promise<unknown> {
+  const { variable, file, secret = '', field = '' } = REFERENCE.exec(reference)?.groups ?? {};
+  if (variable !== undefined) return cli.io.env[variable];
+  if (file !== undefined) return typedLine(readTextFile(resolve(folder, homePath(file, folder))));
+  const { data } = await cli.call('kv.get', secretPath(secret, undefined));
+  return data && jsonObjectIn(utf8Text(data))?.[field];
+}

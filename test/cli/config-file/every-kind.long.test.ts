@@ -1,0 +1,65 @@
+import { expect, it } from 'vitest';
+import { credentialFields } from '../../../src/cli/config-file/credentials.ts';
+import { fileName } from '../../../src/cli/config-file/field-forms.ts';
+import {
+  createEverySetting,
+  mountEveryType,
+  sampleVaultOptions,
+} from '../../harness/settings/every-setting.ts';
+import { CREDENTIAL, startSampleServers } from '../../harness/settings/sample-servers.ts';
+import { json, startVault } from '../../harness/vault.ts';
+import { config } from './config-command.ts';
+
+const mocksIn = (text: string) => text.match(/127\.0\.0\.1:(?!5696)/g)?.length;
+
+it('an export of every kind, applied to an empty cluster, has no difference', async () => {
+  await using servers = await startSampleServers();
+  await using source = await startVault(sampleVaultOptions(servers));
+  await using target = await startVault(sampleVaultOptions(servers));
+  const samples = await createEverySetting(source.call, servers);
+  const exported = await config(source, 'export');
+  const file = exported.out;
+  expect([exported.status, exported.err]).toEqual([0, '']);
+  expect(file).not.toMatch(RegExp(`${CREDENTIAL}|PRIVATE KEY|auth_\\w+_[0-9a-f]{8}`));
+  const env: Record<string, string> = {};
+  const missing = [];
+  for (const { kind, sent } of samples.values()) {
+    const path = kind.put.policyPath(sent).toLowerCase();
+    if (!kind.declared.isOfKeys && !file.toLowerCase().includes(`${path}:`)) missing.push(path);
+    // Without one of its addresses, the target would call a cloud.
+    const { credentials: _, ...shown } = sent;
+    const block = file.split('\n\n').find((one) => `\n${one}`.includes(`\n${path}:`)) ?? '';
+    expect(mocksIn(block), path).toBe(mocksIn(JSON.stringify(shown)));
+    for (const field of credentialFields(kind)) {
+      const name = `${path}_${fileName(kind, field)}`.toUpperCase().replace(/\W+/g, '_');
+      env[name] = String(sent[field]);
+      expect(file.includes(`env:${name}\n`), name).toBe(field in sent);
+    }
+  }
+  // These samples have only defaults.
+  expect(missing).toEqual(['sys/config/protection', 'pki/config/acme', 'kmip/config']);
+  const first = await config(target, 'apply --yes', file, { env });
+  expect(first.out + first.err).not.toContain(CREDENTIAL);
+  // Secrets and keys are not settings, so what needs them follows in a second run.
+  expect(first.out.match(/^(?:failed|differs|skipped): \S+/gm)).toEqual([
+    'failed: kmip/listener/sample',
+    'failed: kv/link-permissions/sample',
+    'failed: kv/rotation/sample',
+  ]);
+  await target.call('kv.put', { mount: 'kv', path: 'sample', data: json({ password: 'any' }) });
+  const ca = { mount: 'kmip', name: 'own-sample', keyType: 'ec', keyBits: 256 };
+  await target.call('kmip.generateCa', ca);
+  expect(await config(target, 'apply --yes', file, { env })).toMatchObject({ status: 0 });
+  for (const v of [source, target])
+    expect((await config(v, 'diff', file)).out).toMatch(/^Secret or .*\nNo differences.\n$/);
+  expect((await config(target, 'export')).out).toBe(file);
+});
+
+it('new mounts have nothing to export but their types', async () => {
+  await using servers = await startSampleServers();
+  await using v = await startVault(sampleVaultOptions(servers));
+  await mountEveryType(v.call);
+  const { status, out } = await config(v, 'export');
+  const rest = out.replace(/^(?:sys\/(?:mounts|auth)\/| {2}(?:type|description):).*/gm, '');
+  expect([status, rest.trim()]).toEqual([0, '']);
+});
