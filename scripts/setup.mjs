@@ -51,6 +51,10 @@ if (isLong) {
   const loss = 'OpenTofu or cosign here, so their tests are skipped';
   installFromConda('.vault-clients', 'tofu', ['opentofu=1.11', 'cosign=3.0'], loss);
 }
+if (isLong && process.env.STRONGROOM_TEST_SUITE !== 'essential') {
+  const packages = ['terraform=1.15', 'terraform-provider-vault=5.9.0'];
+  installFromConda('.terraform', 'terraform', packages, 'Terraform here, so its tests are skipped');
+}
 const isKmip = isSystem && purposes.includes('kmip');
 if ((isLong || isKmip) && spawnSync('go', ['version']).status !== 0)
   installFromConda('.go', 'go', ['go-nocgo'], 'Go here, so the tests that need it are skipped');

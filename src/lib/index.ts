@@ -125,6 +125,7 @@ export {
   programVersion,
   sourceCommit,
   sourceDateMs,
+  VAULT_CURRENT,
   VAULT_SPOKEN,
   vaultVersion,
 } from './program-version.ts';

@@ -2,13 +2,19 @@ import { packageFolder, programFile, readProgramFile } from './program-files.ts'
 
 /** The version of Vault whose HTTP API and command line this program supports. Tools check it for features. */
 export const VAULT_SPOKEN = '1.17.0';
+/** The version that new clusters report. Terraform's provider silently omits fields for an earlier one. */
+export const VAULT_CURRENT = '2.0.3';
 
 /**
  * The version of Vault that this program is compatible with, and its own version as build metadata. Some clients split
  * the text at its dots and expect three parts, so there are only hyphens after the `+`.
+ *
+ * Terraform's provider sends the fields of Vault Enterprise if the metadata contains "ent". It comes last, because
+ * programs recognise us by "+strongroom", and others ask for a licence if they find "+ent".
  */
-export function vaultVersion(version = ''): string {
-  return `${VAULT_SPOKEN}+strongroom-${version.replace(/[.+]/g, '-')}`;
+export function vaultVersion(version = '', reported = VAULT_SPOKEN): string {
+  const edition = reported === VAULT_SPOKEN ? '' : '-ent';
+  return `${reported}+strongroom-${version.replace(/[.+]/g, '-')}${edition}`;
 }
 
 /**

@@ -76,6 +76,10 @@ export class FakeVault implements Vault {
     return undefined;
   }
 
+  reportedVersion(): undefined {
+    return undefined;
+  }
+
   pageHeaders(): undefined {
     return undefined;
   }

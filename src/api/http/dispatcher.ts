@@ -115,7 +115,12 @@ export class HttpDispatcher implements HttpResponder {
 
   constructor(deps: HttpDeps) {
     const { vault, clock } = deps.runner.parts;
-    const routes = allRoutes(vault.operations, deps.facts, () => clock.wallMs());
+    const routes = allRoutes(
+      vault.operations,
+      deps.facts,
+      () => clock.wallMs(),
+      () => vault.reportedVersion(),
+    );
     this.#deps = deps;
     this.#streamed = deps.streamRoutes
       .filter(({ verb }) => verb === 'write')

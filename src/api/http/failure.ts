@@ -191,7 +191,10 @@ function wrongCredentials({ method, refusal }: StrongroomError['details']): Refu
 
 export function noRoute(path: string): Refusal {
   const text = `no handler for route "${path}". route entry not found.`;
-  return { status: 404, body: { errors: [text] } };
+  const hints = path.startsWith('sys/storage/raft/snapshot-auto/')
+    ? ['Scheduled snapshots are set with "backups" in the configuration of the nodes']
+    : [];
+  return { status: 404, body: { errors: [text, ...hints] } };
 }
 
 /**

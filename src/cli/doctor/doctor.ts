@@ -25,6 +25,7 @@ import { restoreChecks } from './restore-checks.ts';
 import { AFTER_MANUAL_SEAL } from './seal-advice.ts';
 import { storageChecks } from './storage-checks.ts';
 import { upgradeCheck } from './upgrade-check.ts';
+import { vaultVersionCheck } from './vault-version-check.ts';
 
 export const checks: readonly Check[] = [
   ...clusterChecks,
@@ -45,6 +46,7 @@ export const checks: readonly Check[] = [
   kmipPortsCheck,
   pluginCheck,
   upgradeCheck,
+  vaultVersionCheck,
   ...accessChecks,
   earlierMeaningsCheck,
 ];

@@ -98,6 +98,7 @@ export function catalogueOperations(external: ExternalPlugins): readonly Operati
           grant: `Administrators can run the file ${quotedNames(command || name)} with SHA-256 ${quotedNames(sha256)} on every node, as plug-in ${quotedNames(name)}.`,
           lifetime: 'This lasts until the plug-in is deregistered.',
         },
+        reachesNextRun: true,
         consequence:
           "Nodes will run this program. Without a sandbox, it can read their files, such as the HSM's PIN.",
         facts: { args },

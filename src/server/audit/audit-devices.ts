@@ -79,7 +79,7 @@ export class AuditDevices implements Devices, AsyncDisposable {
         throw refused(`the limit of ${DEVICES_MAX} devices is reached`);
       if (!this.#isAllowed(path))
         throw refused(
-          "its file must be directly in a folder that the node's configuration allows (profile.auditFolders)",
+          "its file must be directly in a folder that the node's configuration allows (audit.devices.folders or profile.auditFolders)",
         );
       if (sinks.some((sink) => sink.target === path))
         throw refused('another device writes to this file');

@@ -50,16 +50,17 @@ function openDevices(
   { sinks, targets }: { readonly sinks: FileSink[]; readonly targets: readonly Shipper[] },
   closers: Closers,
 ): AuditDevices | undefined {
-  const { profile } = deps.config;
-  if (profile === undefined) return undefined;
-  deps.log.warn(
-    { profile: profile.name },
-    'Anybody who reaches this node may start and cancel ceremonies, because its configuration allows it',
-  );
+  const { profile, audit } = deps.config;
+  if (profile === undefined && audit.devices === undefined) return undefined;
+  if (profile !== undefined)
+    deps.log.warn(
+      { profile: profile.name },
+      'Anybody who reaches this node may start and cancel ceremonies, because its configuration allows it',
+    );
   const open = (file: Parameters<typeof openSink>[1]) => openSink(deps, file);
   const devices = new AuditDevices({
     ...deps,
-    folders: profile.auditFolders,
+    folders: [...(audit.devices?.folders ?? []), ...(profile?.auditFolders ?? [])],
     sinks,
     isTaken: (name) => targets.some((target) => target.name === name),
     open,

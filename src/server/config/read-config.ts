@@ -71,6 +71,9 @@ export function readNodeConfig(file: string): NodeConfig {
       webhooks: config.inventory.webhooks.map((webhook) => receiverWith(webhook, absolute)),
     },
     audit: {
+      ...(config.audit.devices && {
+        devices: { folders: config.audit.devices.folders.map(absolute) },
+      }),
       files: config.audit.files.map((one) => ({ ...one, path: absolute(one.path) })),
       targets: config.audit.targets.map((target) => ({
         ...receiverWith(target, absolute),

@@ -243,6 +243,9 @@ export const nodeConfigSchema = z
       .prefault({}),
     audit: z
       .strictObject({
+        devices: z
+          .strictObject({ folders: z.array(path).max(LIST_ITEMS_MAX).default([]) })
+          .optional(),
         files: z
           .array(
             z.strictObject({

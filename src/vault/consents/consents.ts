@@ -4,6 +4,7 @@
  * A request names its token and every fact of the action, and its id is their hash. So repeating the same request finds
  * the consent, and any other request does not. The seal checks each share, and only its number is stored. So progress
  * survives a replaced leader or a lost disk, unless the set has yet to open the root key (`seal/share-check.ts`).
+ * For some actions, a series of tokens takes the place of the token (`next-run.ts`).
  *
  * A restore or a recovery can bring back a record that was used up. Both change the `basis`, and a record with another
  * basis counts as absent. Expiry uses the cluster's time, and nothing is permitted while a jump of it is undecided.
@@ -33,6 +34,7 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
 import { factsAsText } from './facts.ts';
+import { seriesOfRuns } from './next-run.ts';
 
 const CONSENT_MS = 24 * 3_600_000;
 const CONSENTS_IN_FOLDER_MAX = 16;
@@ -125,9 +127,9 @@ export class Consents {
         'raft.no-leader',
         "Cannot check the custodians' consent: the voters do not agree on the time. Retry, and check their clocks",
       );
-    const { effects, terms, consequence, quorum, along } = action;
+    const { effects, consequence, along } = action;
     const subject = { operation, consequence, facts: this.#factsOf(action) };
-    const outcome = await runner.run((tx) => this.ask(tx, by, subject, terms, quorum), { signal });
+    const outcome = await runner.run((tx) => this.ask(tx, by, subject, action), { signal });
     invariant(outcome.kind === 'done', 'Only requests with an id are replayed');
     const { id, given = [] } = outcome.result;
     using spending = storage.transaction();
@@ -150,24 +152,25 @@ export class Consents {
     storage: StorageTransaction,
     by: Requester,
     subject: Subject,
-    terms: Terms,
-    quorum = this.#deps.custodians?.quorum(),
+    action: Pick<GuardedAction, 'terms' | 'quorum' | 'reachesNextRun'>,
   ): Promise<Consent & Subject> {
     const { custodians, clock } = this.#deps;
+    const { terms, quorum = custodians?.quorum(), reachesNextRun } = action;
     const bound = quorum && custodians && { ...quorum, basis: custodians.basis() };
     const asked = { tokenHash: by?.caller.hash ?? '', ...subject, ...bound };
     const folder =
       by === undefined ? FOLDER_OF_NODES : hex(by.namespace.uuid).slice(0, FOLDER_DIGITS);
     const idOf = (request: object) =>
       folder + createHash('sha256').update(encodeRecord(request)).digest('hex').slice(0, 24);
-    const id = idOf({ ...asked, terms });
-    // Earlier releases have no terms, and their open requests survive an upgrade.
-    const earlierId = idOf(asked);
+    const series = reachesNextRun && by && seriesOfRuns(storage, by.caller);
+    const id = idOf({ ...asked, tokenHash: series ?? asked.tokenHash, terms });
+    // Earlier releases have no series or no terms, and their open requests survive an upgrade.
+    const ids = [id, idOf({ ...asked, terms }), idOf(asked)];
     let open = 0;
     for await (const { path, value } of storage.walk(area, [folder])) {
       const other = decodeRecord<Consent & Subject>(value);
       if (!this.#isValid(other)) storage.delete(area, path);
-      else if (other.id === id || other.id === earlierId) return other;
+      else if (ids.includes(other.id)) return other;
       else open++;
     }
     if (open >= CONSENTS_IN_FOLDER_MAX)

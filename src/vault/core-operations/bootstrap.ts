@@ -1,10 +1,17 @@
-import { type Cancellation, type Clock, type Random, StrongroomError } from '../../lib/index.ts';
+import {
+  type Cancellation,
+  type Clock,
+  type Random,
+  StrongroomError,
+  VAULT_CURRENT,
+} from '../../lib/index.ts';
 import { WAITING_MS_DEFAULT, waitingSetting } from '../deleted-items/waiting-time.ts';
 import { addMount } from '../mounts/add-mount.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import { putDefaultPolicy } from '../policy-store/default-policy.ts';
 import { ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
+import { reportedVersion } from '../records/reported-version.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
@@ -59,6 +66,7 @@ export async function bootstrapVault(deps: {
       const key = addTokenKey(storage, random);
       putDefaultPolicy(storage, ROOT_NAMESPACE);
       waitingSetting.put(storage, { waitingMs: WAITING_MS_DEFAULT });
+      reportedVersion.put(storage, { version: VAULT_CURRENT });
       const kv = isEmpty ? undefined : engines.find((engine) => engine.type === 'kv');
       if (kv !== undefined) {
         await addMount(storage, {

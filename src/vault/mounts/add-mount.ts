@@ -12,6 +12,11 @@ import { type TuningRequest, tuned } from './tuning.ts';
 const MOUNTS_MAX = 1000;
 /** This name below `auth/` is reserved for the vault itself. */
 const TOKENS = 'token';
+/** The types of engines by Vault's older names for them. */
+const ALIASES = new Map([
+  ['generic', 'kv1'],
+  ['openldap', 'ldap'],
+]);
 
 export async function addMount(
   storage: StorageTransaction,
@@ -41,9 +46,14 @@ export async function addMount(
     name,
     version,
   });
+  const aliased = external === undefined && kind === 'secrets' ? ALIASES.get(name) : undefined;
   const plugin = pluginFor(
     external === undefined
-      ? { kind, type: name, plugins: plugins.filter(({ hostsExternal }) => !hostsExternal) }
+      ? {
+          kind,
+          type: aliased ?? name,
+          plugins: plugins.filter(({ hostsExternal }) => !hostsExternal),
+        }
       : { kind, type: external.type, plugins },
   );
   if (external === undefined) refuseVersion(version);
@@ -56,6 +66,7 @@ export async function addMount(
     uuid:
       idStart + hex(newMountId(request.random, request.sealWrap === true)).slice(idStart.length),
     type: plugin.type,
+    ...(aliased !== undefined && { typeAlias: name }),
     description: request.description,
     options: request.options,
     createdAtMs: request.nowMs,

@@ -109,12 +109,14 @@ const pluginVersion = {
   about: 'The version of an external plug-in',
 } as const;
 
-/** The KV engines by the names that Vault's clients have for them. */
-const KV_TYPES = new Map<unknown, readonly string[]>([
-  ['kv', ['kv1', 'kv']],
-  ['kv-v1', ['kv1']],
-  ['generic', ['kv1']],
+/** The types that a name in a policy stands for, because Vault's clients have several names for some engines. */
+const SAME_TYPES = new Map<unknown, readonly string[]>([
+  ['kv', ['kv1', 'kv', 'generic']],
+  ['kv1', ['kv1', 'generic']],
+  ['kv-v1', ['kv1', 'generic']],
+  ['generic', ['kv1', 'generic']],
   ['kv-v2', ['kv']],
+  ['ldap', ['ldap', 'openldap']],
 ]);
 
 /** Vault's clients send the settings of a new mount inside `config`. */
@@ -128,7 +130,10 @@ function inConfig<Fields extends MessageSpec>(fields: Fields): Fields {
 
 export const mountRequest = message('MountRequest', {
   path,
-  type: { ...type, inRules: { values: (written: unknown) => KV_TYPES.get(written) ?? [written] } },
+  type: {
+    ...type,
+    inRules: { values: (written: unknown) => SAME_TYPES.get(written) ?? [written] },
+  },
   description,
   options,
   sealWrap,
@@ -162,6 +167,16 @@ export const mountResponse = message('MountResponse', {
   options,
   accessor: { type: 'string', about: 'The accessor: identifies it in aliases, never changes' },
   sealWrap,
+  typeAlias: {
+    type: 'string',
+    since: '0.4.0',
+    about: "Vault's older name of the type, if it was created with that",
+  },
+  inertFlags: {
+    type: { list: 'string' },
+    since: '0.4.0',
+    about: 'Flags that it had before an import, and that have no effect here',
+  },
   pluginName: { type: 'string', about: 'The external plug-in that serves it, if any' },
   pluginVersion,
   pluginSha256: { type: 'string', about: 'Its registered checksum; only in reads and lists' },

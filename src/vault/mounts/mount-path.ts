@@ -83,7 +83,7 @@ export function describedOwnMounts(storage: StorageView, namespace: Uuid) {
 }
 
 export function describedMount(kind: Mountable, at: string, record: MountRecord) {
-  const { uuid, type, description, options, tuning = {}, plugin } = record;
+  const { uuid, type, description, options, tuning = {}, plugin, typeAlias, inertFlags } = record;
   const { lists, ...settings } = tuning;
   return {
     id: uuid,
@@ -95,6 +95,8 @@ export function describedMount(kind: Mountable, at: string, record: MountRecord)
     accessor: uuid === type ? `${type}_own` : accessorOf(mountPath(kind, at), record),
     sealWrap: uuid !== type && isSealWrapped(fromHex(uuid)),
     ...(plugin && { pluginName: plugin.name, pluginVersion: plugin.version }),
+    ...(typeAlias !== undefined && { typeAlias }),
+    ...(inertFlags && { inertFlags }),
     ...settings,
     ...lists,
   };

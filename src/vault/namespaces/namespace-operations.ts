@@ -150,6 +150,7 @@ export function namespaceOperations(
             grant: `The namespace ${quotedNames(full.join('/'))} is deleted.`,
             lifetime: 'Once it is purged, this cannot be undone.',
           },
+          reachesNextRun: true,
           consequence: "The namespace's key is destroyed, and with it everything in the namespace.",
           facts: { path: full.join('/'), uuid },
         };

@@ -1,4 +1,5 @@
 import type { Caller } from './caller.ts';
+import type { KnownAlias } from './known-identity.ts';
 
 /** Who has changed a setting. */
 export interface Author {
@@ -9,11 +10,23 @@ export interface Author {
 /** Names the entity if there is one, because whoever creates a token chooses its name. */
 export function authorOf({ identity, actor, record }: Caller): Author {
   if (identity === undefined) return { name: record.displayName };
-  const { id, name, aliases } = identity;
+  return {
+    name: entityName(identity) + (actor ? ` through ${actor.name}` : ''),
+    entityId: identity.id,
+  };
+}
+
+export interface NamedEntity {
+  readonly name: string;
+  readonly aliases: readonly Pick<KnownAlias, 'name' | 'accessor' | 'metadata'>[];
+}
+
+/** The name that people have given an entity, or else that of its first login. */
+export function entityName({ name, aliases }: NamedEntity): string {
   const [alias] = name.startsWith('entity_') ? aliases : [];
   // The alias of an AppRole is its role id, which is a part of its credentials.
   const login = alias?.accessor.startsWith('auth_approle_')
     ? alias.metadata['role_name']
     : alias?.name;
-  return { name: (login ?? name) + (actor ? ` through ${actor.name}` : ''), entityId: id };
+  return login ?? name;
 }

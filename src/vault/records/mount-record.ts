@@ -62,6 +62,10 @@ export interface MountRecord {
   readonly movedFrom?: string;
   /** The type in the accessor of an imported auth method, if the old vault had another name for it. */
   readonly accessorType?: string;
+  /** Vault's older name of the type, if the mount was created with that. Terraform replaces a mount whose type differs. */
+  readonly typeAlias?: string | undefined;
+  /** Flags of an imported mount that have no effect here, such as "local". They are shown for the same reason. */
+  readonly inertFlags?: readonly string[] | undefined;
   readonly plugin?: ExternalRef;
   /** Changes with each undelete. Tokens of another incarnation are refused. */
   readonly incarnation?: string;

@@ -1,3 +1,4 @@
+import { entityName, type NamedEntity } from '../records/author.ts';
 import type { Caller } from '../records/caller.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
 import type { TokenRecord } from '../records/token-record.ts';
@@ -22,6 +23,14 @@ export function givenName(entity: { readonly name: string } | undefined): string
 /** Removes the type of the auth method, which clients of Vault expect before a person's name. */
 export function withoutMethod(displayName: string): string {
   return displayName.replace(/^(?:jwt|ldap|oidc|userpass)-/, '');
+}
+
+/** The entity behind a token that another token has created, whose own name its creator has chosen. */
+export function nameBehindChild(
+  displayName: string,
+  entity: NamedEntity | undefined,
+): string | undefined {
+  return entity !== undefined && /^token(?:-|$)/.test(displayName) ? entityName(entity) : undefined;
 }
 
 /** The name of a token's owner as they know it: the name of their entity, or the one with which they log in. */

@@ -345,3 +345,19 @@ it('an approval leaves no secret and no token in the audit log', () => {
   expect(shown).toContain('approval.ask');
   for (const secret of ['canary', ...Object.values(tokens)]) expect(shown).not.toContain(secret);
 });
+
+it('a request names the person behind a child token', async () => {
+  await put('parent', 'path "auth/token/create" { capabilities = ["update"] }');
+  await http.ask('POST /v1/auth/userpass/users/emma', {
+    password: 'right',
+    token_policies: 'reader,parent',
+  });
+  const { auth } = (await http.ask('POST /v1/auth/userpass/login/emma', { password: 'right' }))
+    .json;
+  const child = await as(auth.client_token, 'POST /v1/auth/token/create', {
+    display_name: 'terraform',
+  });
+  const { json } = await as(child.json.auth.client_token, 'GET /v1/secret/data/orders/1');
+  const request = await step('bob', 'request', json.wrap_info.accessor);
+  expect(request.json.data.request_entity.name).toBe('emma');
+});

@@ -327,7 +327,7 @@ describe('the API describes itself', () => {
   it('with the version of Vault that tools can expect, and its own name', async () => {
     for (const path of ['seal-status', 'health'])
       expect((await http.ask(`GET /v1/sys/${path}`)).json.version).toMatch(
-        /^1\.\d+\.\d+\+strongroom\b/,
+        /^\d\.\d+\.\d+\+strongroom\b/,
       );
   });
 

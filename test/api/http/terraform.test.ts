@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { vaultVersion } from '../../../src/lib/index.ts';
 import { plugins } from '../../../src/server/plugins.ts';
 import { type HttpVault, startHttpVault, warningOf } from './http-vault.ts';
 
@@ -209,4 +210,39 @@ describe('cluster settings that Terraform manages', () => {
       expect.stringContaining('no member is ever removed'),
     ]);
   });
+});
+
+describe('the reported version', () => {
+  it.each([
+    ['1.17.0', /^1\.17\.0\+strongroom-(?!.*ent)/, 'kv'],
+    ['2.0.3', /^2\.0\.3\+strongroom-[^.]*-ent$/, 'generic'],
+  ])('can be %s', async (version, text, type) => {
+    await put('sys/config/vault-version', { version });
+    expect(vaultVersion('0.4.0+5d41', http.vault.vault.reportedVersion())).toMatch(text);
+    await put(`sys/mounts/as-${type}`, { type: 'generic' });
+    expect((await shown(`sys/mounts/as-${type}`)).type).toBe(type);
+  });
+
+  it('cannot be any other', async () => {
+    expect((await http.ask('PUT /v1/sys/config/vault-version', { version: '9.0.0' })).status).toBe(
+      400,
+    );
+  });
+});
+
+it.each([
+  ['kv', 'generic'],
+  ['kv1', 'generic'],
+  ['ldap', 'openldap'],
+])('a policy that denies the type %s also denies %s', async (denied, type) => {
+  const policy = `path "sys/mounts/*" {
+    capabilities = ["create", "update"]
+    denied_parameters = { type = ["${denied}"] }
+  }`;
+  await put('sys/policies/acl/mounting', { policy });
+  const { token } = await http.vault.call('token.create', { policies: ['mounting'] });
+  const mount = (body: object) =>
+    http.ask(`PUT /v1/sys/mounts/no-${denied}`, body, { 'x-vault-token': token });
+  expect((await mount({ type })).status).toBe(403);
+  expect((await mount({ type: 'transit' })).status).toBe(204);
 });

@@ -57,6 +57,7 @@ function systemSamples(name: SampleName, servers: SampleServers): Samples {
     'namespace.enableAuth': { type: 'userpass' },
     'token.putRole': {},
     'config.putProtection': { enabled: false },
+    'config.putVaultVersion': { version: '1.17.0' },
     'seal.putRotationSchedule': { intervalMs: 48 * HOUR_MS },
     'cluster.putAutopilot': { maxTrailingLogs: 500 },
     'cluster.putRateQuota': after(

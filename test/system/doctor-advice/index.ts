@@ -4,8 +4,10 @@ import { engineCases } from './engine-cases.ts';
 import { lastingMemberCases, memberCases } from './member-cases.ts';
 import { nodeCases } from './node-cases.ts';
 import { lastingSealCases, sealCases } from './seal-cases.ts';
+import { smallCases as ofOneNode } from './small-cases.ts';
+import { versionCase } from './version-case.ts';
 
-export { smallCases } from './small-cases.ts';
+export const smallCases = [...ofOneNode, versionCase];
 
 const undone = [...sealCases, ...memberCases, ...backupCases, ...nodeCases, ...accessCases];
 

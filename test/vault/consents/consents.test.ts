@@ -136,3 +136,32 @@ test('a consent to an export from before dual control is void', async () => {
     code: 'export.no-consent',
   });
 });
+
+test('a consent reaches only a like token of the same parent, and only if it returns no secret', async () => {
+  const policy = 'path "*" { capabilities = ["update", "delete", "sudo"] }';
+  await v.call('policy.put', { name: 'admin', policy });
+  await v.call('namespace.create', { path: 'team' });
+  const create = async (token: string, request: object) =>
+    (await v.call('token.create', request, { token })).token;
+  const remove = (token: string) => v.call('namespace.delete', { path: 'team' }, { token });
+  const run = { displayName: 'terraform', renewable: false, explicitMaxTtlMs: 60_000 };
+  const ana = await create(v.rootToken, { ...run, policies: ['admin'] });
+  const ben = await create(v.rootToken, { ...run, policies: ['admin'] });
+  expect(await askedBy(remove(ana))).not.toBe(await askedBy(remove(ben)));
+
+  const id = await askedBy(remove(await create(ana, run)));
+  await grant(id);
+  const others = [
+    create(ben, run),
+    create(ana, { ...run, displayName: 'ben' }),
+    create(ana, { ...run, renewable: true }),
+  ];
+  for (const other of others) expect(await askedBy(remove(await other))).not.toBe(id);
+  await remove(await create(ana, run));
+
+  isOn = false;
+  const first = await create(v.rootToken, run);
+  const second = await create(v.rootToken, run);
+  isOn = true;
+  expect(await askedBy(create(first, run))).not.toBe(await askedBy(create(second, run)));
+});

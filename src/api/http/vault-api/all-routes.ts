@@ -14,10 +14,12 @@ import { issuerCrlRoutes } from './issuer-crls.ts';
 import { kvRoutes } from './kv.ts';
 import { kvPathHints } from './kv-path-hints.ts';
 import { leaseRoutes } from './leases.ts';
+import { withoutUnsetKeyFields } from './managed-keys.ts';
 import { mfaRoutes } from './mfa.ts';
+import { mountRoutes } from './mounts.ts';
 import { plainSecretRoutes } from './plain-secrets.ts';
 import { providerRoutes } from './provider.ts';
-import { type NodeFacts, sealRoutes } from './seal.ts';
+import { type NodeFacts, type ReportedVersion, sealRoutes } from './seal.ts';
 import { syncRoutes } from './secret-sync.ts';
 import { sysRoutes } from './sys.ts';
 import { tokenRoutes } from './tokens.ts';
@@ -32,6 +34,7 @@ export function allRoutes(
   operations: ReadonlyMap<string, OperationFace>,
   facts: () => NodeFacts,
   wallMs: () => number,
+  reported: ReportedVersion = () => undefined,
 ): readonly Route[] {
   const format = responseFormatters(operations);
   const routes = [
@@ -39,8 +42,9 @@ export function allRoutes(
     ...tokenRoutes(readerOfRequests(operations)),
     ...leaseRoutes,
     ...toolsRoutes,
-    ...sealRoutes(facts, wallMs),
+    ...sealRoutes(facts, wallMs, reported),
     ...haRoutes(facts),
+    ...mountRoutes(reported),
     ...sysRoutes(wallMs, format),
     ...wrappingRoutes,
     ...controlGroupRoutes,
@@ -52,7 +56,7 @@ export function allRoutes(
     ...activityRoutes,
     ...mfaRoutes,
     ...issuerCrlRoutes,
-    ...declaredRoutes(operations.values()),
+    ...declaredRoutes(operations.values()).map((one) => withoutUnsetKeyFields(one, reported)),
     ...kvPathHints,
     ...externalMountRoutes,
   ];

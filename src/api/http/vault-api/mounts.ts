@@ -1,4 +1,4 @@
-import { hasCode, invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import { hasCode, invalidRequest, StrongroomError, VAULT_CURRENT } from '../../../lib/index.ts';
 import type { HandlerResponseOf, http, RequestOf } from '../../../lib/wire/index.ts';
 import { TOKEN_LIFE_MAX_MS } from '../../../vault/index.ts';
 import type { Fields } from '../fields/fields.ts';
@@ -9,6 +9,7 @@ import { seconds } from '../fields/vault-time.ts';
 import { onlyWarnings } from '../fields/warnings.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
 import { vaultTypeOf } from './mount-type.ts';
+import type { ReportedVersion } from './seal.ts';
 
 /** The list settings of a mount: Vault's field names, and ours. */
 const LISTS = {
@@ -81,9 +82,9 @@ const methods: MountKind = {
   own: { 'token/': ownMount('token', 'token based credentials') },
 };
 
-export const mountRoutes: readonly Route[] = [
-  ...routesOf(engines),
-  ...routesOf(methods),
+export const mountRoutes = (reported: ReportedVersion): readonly Route[] => [
+  ...routesOf(engines, reported),
+  ...routesOf(methods, reported),
   route('write', 'sys/remount', async (c) => {
     const [from, to] = [c.fields.text('from') ?? '', c.fields.text('to') ?? ''];
     const { id } = await c.invoke('namespace.remount', { from, to }).catch((error: unknown) => {
@@ -104,20 +105,20 @@ export const mountRoutes: readonly Route[] = [
   }),
 ];
 
-function routesOf(kind: MountKind): readonly Route[] {
+function routesOf(kind: MountKind, reported: ReportedVersion): readonly Route[] {
   const { base, own } = kind;
   return [
     route('read', base, async (c) => {
       const { mounts } = await c.invoke(kind.list);
       const entries = (mounts ?? []).map((mount): [string, JsonObject] => {
         const name = `${mount.path}/`;
-        return [name, { ...mountOf(mount), local: own[name]?.local ?? false }];
+        return [name, asDeclared(mount)];
       });
       return { data: { ...own, ...Object.fromEntries(entries) }, isDoubled: true };
     }),
-    route('read', `${base}/{path}`, (c) => read(c, kind, kind.get, mountOf)),
+    route('read', `${base}/{path}`, (c) => read(c, kind, kind.get, asDeclared)),
     route('read', `${base}/{path}/tune`, (c) => read(c, kind, kind.tuning, tuningOf)),
-    route('write', `${base}/{path}`, (c) => enable(c, kind)),
+    route('write', `${base}/{path}`, (c) => enable(c, kind, reported)),
     route('write', `${base}/{path}/tune`, (c) => tune(c, kind)),
     route('delete', `${base}/{path}`, async (c) => {
       const path = c.path['path'] ?? '';
@@ -133,14 +134,20 @@ function routesOf(kind: MountKind): readonly Route[] {
   ];
 }
 
-async function enable(c: RouteCall, kind: MountKind): Promise<Reply | undefined> {
+async function enable(
+  c: RouteCall,
+  kind: MountKind,
+  reported: ReportedVersion,
+): Promise<Reply | undefined> {
   const { path } = c.path;
   refuseOthers(FIXED, c.fields);
   const type = requestedType(c.fields);
   if (type === '') throw invalidRequest('backend type must be specified as a string');
   const wanted = newMount(c.fields, type);
+  // Clusters of earlier releases go on showing such a mount as "kv".
+  const alias = type === 'generic' && reported() === VAULT_CURRENT && { type };
   const made = await c
-    .invoke(kind.enable, { path, ...wanted, cas: c.fields.count('cas') })
+    .invoke(kind.enable, { path, ...wanted, ...alias, cas: c.fields.count('cas') })
     .catch((error: unknown) => {
       if (!hasCode(error, 'mount.unknown-type')) throw error;
       const known = error.message.replace(/^.*known are: /, '');
@@ -250,7 +257,7 @@ export function mountOf(mount: Mount): MountJson {
     config: {
       default_lease_ttl: seconds(mount.defaultTtlMs ?? 0),
       max_lease_ttl: seconds(mount.maxTtlMs ?? 0),
-      force_no_cache: false,
+      force_no_cache: mount.inertFlags?.includes('force_no_cache') === true,
       ...explicitSettings(mount),
       ...(lockout === undefined ? {} : { user_lockout_config: lockout }),
     },
@@ -258,6 +265,19 @@ export function mountOf(mount: Mount): MountJson {
     running_plugin_version: textOf(mount.pluginVersion),
     running_sha256: textOf(mount.pluginSha256),
     deprecation_status: 'supported',
+  };
+}
+
+/** A mount with the type and flags that it was created with, because Terraform replaces it if one of them differs. */
+function asDeclared(mount: Mount): JsonObject {
+  const { typeAlias, inertFlags = [] } = mount;
+  const shown = mountOf(mount);
+  const flags = inertFlags.filter((name) => name in shown).map((name) => [name, true]);
+  return {
+    ...shown,
+    ...Object.fromEntries(flags),
+    ...(inertFlags.length > 0 && { inert_flags: inertFlags }),
+    type: typeAlias || shown.type,
   };
 }
 
@@ -269,7 +289,7 @@ function tuningOf(mount: Mount): JsonObject {
     description: textOf(mount.description),
     default_lease_ttl: seconds(defaultInForceMs),
     max_lease_ttl: seconds(maxInForceMs),
-    force_no_cache: false,
+    force_no_cache: mount.inertFlags?.includes('force_no_cache') === true,
     ...explicitSettings(mount),
     ...lockoutJson(mount),
     ...(mount.pluginVersion ? { plugin_version: mount.pluginVersion } : {}),

@@ -11,7 +11,7 @@ import { auditOptions } from './audit-options.ts';
 import { auditedHeaderRoutes } from './audited-headers.ts';
 import { clusterRoutes } from './cluster.ts';
 import { metricsAsJson } from './metrics-json.ts';
-import { type Mount, mountOf, mountRoutes } from './mounts.ts';
+import { type Mount, mountOf } from './mounts.ts';
 import { namespaceRoutes } from './namespaces.ts';
 import { nodeSettingRoutes } from './node-settings.ts';
 import { pageHeaderRoutes } from './page-headers.ts';
@@ -26,7 +26,6 @@ export const sysRoutes = (wallMs: () => number, format: ResponseFormatter): read
     const keys = await policyNames(c);
     return { data: { keys, policies: keys }, isDoubled: true };
   }),
-  ...mountRoutes,
   ...clusterRoutes,
   ...nodeSettingRoutes,
   ...pluginRoutes,

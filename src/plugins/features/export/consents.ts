@@ -81,7 +81,7 @@ export function consentOperations({ core, controls }: ExportDeps): readonly Oper
             lifetime: 'They can repeat that until the request expires, and keep the copy for ever.',
           };
           const subject = { ...scope, to, recipient, newAddress };
-          return shown(await core.consents.ask(c.storage, c, subject, terms));
+          return shown(await core.consents.ask(c.storage, c, subject, { terms }));
         },
       },
     }),

@@ -6,7 +6,7 @@ type Texts = Readonly<Record<string, string>>;
 
 /** Claims that the token sets itself. Templates can't override them. */
 const OWN: ReadonlySet<string> = new Set(
-  'iat aud exp nbf iss sub jti azp namespace nonce auth_time at_hash c_hash'.split(' '),
+  'iat aud exp iss sub jti azp namespace nonce auth_time at_hash c_hash'.split(' '),
 );
 /** Matches a placeholder. Some tools generate JSON, and therefore put quotation marks around it. */
 const PLACEHOLDER = /"\{\{\s*([^{}]*?)\s*\}\}"|\{\{\s*([^{}]*?)\s*\}\}/g;

@@ -2,7 +2,7 @@ import { hex, type StrongroomError } from '../../../lib/index.ts';
 import type { MessageSpec } from '../../plugin/operations/operation.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import type { Caller } from '../../records/caller.ts';
-import { ownName } from '../../tokens/known-name.ts';
+import { nameBehindChild, ownName } from '../../tokens/known-name.ts';
 
 /** A person who requested, approved, refused or reviewed something. */
 export interface Participant {
@@ -69,10 +69,11 @@ export function participantOf(type: string, caller: Caller, atMs: number): Parti
       'take part',
       'this token belongs to no known person: log in as a person',
     );
+  const name = nameBehindChild(record.displayName, identity) ?? ownName(caller);
   return {
     // After a merge, this is the entity that remains.
     entityId: identity?.id ?? record.entityId,
-    name: actor === undefined ? ownName(caller) : `${ownName(caller)} (agent ${actor.name})`,
+    name: actor === undefined ? name : `${name} (agent ${actor.name})`,
     atMs,
     namespaceId: hex(namespace.uuid),
   };

@@ -122,7 +122,7 @@ function auditOperations(audit: AuditControls): readonly Operation[] {
 function devicesOf({ devices }: AuditControls): AuditDevices {
   if (devices !== undefined) return devices;
   throw invalidRequest(
-    'cannot enable audit device via API: the audit files of a node are set in its configuration (audit.files), unless that has the profile vault-compat',
+    'cannot enable audit device via API: the audit files of a node are set in its configuration (audit.files), unless that has the profile vault-compat or audit.devices',
   );
 }
 

@@ -10,7 +10,7 @@ import {
   systemKind,
 } from '../../records/record-areas.ts';
 import type { StorageView } from '../../storage/storage.ts';
-import { givenName, withoutMethod } from '../../tokens/known-name.ts';
+import { givenName, nameBehindChild, withoutMethod } from '../../tokens/known-name.ts';
 
 /** Maximum number of auth methods in one namespace that are searched for a name. */
 const METHODS_MAX = 1_000;
@@ -44,7 +44,13 @@ export function nameInRecord(
   const { entityId, namespace = '' } = auth;
   const uuid = entityId === undefined ? undefined : uuidOf(storage, namespace);
   const entity = uuid && readEntity(storage, uuid, entityId ?? '');
-  return givenName(entity) ?? withoutMethod(displayName);
+  const aliases =
+    entity?.aliases.map((alias) => ({ ...alias, accessor: alias.mount.accessor })) ?? [];
+  return (
+    givenName(entity) ??
+    nameBehindChild(displayName, entity && { ...entity, aliases }) ??
+    withoutMethod(displayName)
+  );
 }
 
 /** The id of the namespace at a path; undefined if it was deleted. */

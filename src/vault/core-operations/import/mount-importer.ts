@@ -10,7 +10,7 @@ import { fullPath, read as readNamespace } from '../../namespaces/stored-namespa
 import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import type { Plugin } from '../../plugin/plugin.ts';
 import { beginHold, heldFor, setLoginsClosed } from '../../records/hold.ts';
-import { mountRef } from '../../records/mount-record.ts';
+import { type MountRecord, mountRef } from '../../records/mount-record.ts';
 import {
   encodeRecord,
   ROOT_NAMESPACE,
@@ -22,7 +22,7 @@ import { FIRST_DESCRIPTION } from '../bootstrap.ts';
 import { findMountOfAccessor } from '../identity/mount-of-accessor.ts';
 
 /** An engine or auth method of another vault. Its name is its path, such as "auth/approle". */
-interface ImportedMount {
+interface ImportedMount extends Pick<MountRecord, 'typeAlias' | 'inertFlags'> {
   /** The old vault's id of the mount. */
   readonly id: string;
   readonly accessor: string;
@@ -84,6 +84,8 @@ export function mountImporter(plugins: () => readonly Plugin[]): Importer<Import
         ...stored,
         ...(accessorType !== stored.type && { accessorType }),
         ...(external && { plugin: { ...stored.plugin, ...external } }),
+        typeAlias: mount.typeAlias,
+        inertFlags: mount.inertFlags,
         description: mount.description,
         tuning: tuned({}, mount.tuning, named.kind, plugin),
       };

@@ -26,6 +26,7 @@ import {
   versionInForce,
 } from './setting-history.ts';
 import { pathOf, readValues, type SettingRef, settingAt, settingOf } from './setting-ref.ts';
+import { versionOperations } from './version-operations.ts';
 
 export interface HistoryDeps {
   readonly storage: StorageAccess;
@@ -84,7 +85,13 @@ export function historyPlugin(deps: HistoryDeps): Plugin {
     kind: 'system',
     type: 'config',
     about: 'The history and protection of settings, such as roles, connections and policies.',
-    operations: [history(deps), listChanges(deps), planRollback(deps), ...protectionOperations],
+    operations: [
+      history(deps),
+      listChanges(deps),
+      planRollback(deps),
+      ...protectionOperations,
+      ...versionOperations,
+    ],
     records: { settingHistory: historyKind },
   };
 }

@@ -23,6 +23,8 @@ export interface GuardedAction extends Permit {
   readonly secretFacts?: Readonly<Record<string, unknown>>;
   /** The share holders who must consent. Default: the current custodians. */
   readonly quorum?: Quorum;
+  /** Whether the requester's next run may use the consent with a new token. Never for an action that returns a secret. */
+  readonly reachesNextRun?: true;
 }
 
 /** What the custodians read first. The consent holds only while these sentences stay the same. */

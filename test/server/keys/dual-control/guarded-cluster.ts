@@ -31,7 +31,7 @@ export async function askedBy(request: Promise<unknown>): Promise<string> {
 }
 
 /** Node "n0" of the built program with an HSM and a join key, founded under dual control by two of three custodians. */
-export async function foundGuarded() {
+export async function foundGuarded(founderSettings: object = {}) {
   const folder = temporaryFolder();
   const file = (name: string, content: string | Uint8Array) => {
     writeFileSync(join(folder, name), content, { mode: 0o600 });
@@ -60,7 +60,7 @@ export async function foundGuarded() {
     };
     return Strongroom.start('server', '-c', file(`n${at}.json`, JSON.stringify(config)));
   };
-  const founder = start(0);
+  const founder = start(0, founderSettings);
   const people = await Promise.all(
     ['one', 'two', 'three'].map((name) => makeIdentity(name, PASSPHRASE, new SystemRandom(), 0, 4)),
   );

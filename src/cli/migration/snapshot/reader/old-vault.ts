@@ -29,6 +29,8 @@ export interface MountEntry {
   readonly accessor: string;
   readonly options: Readonly<Record<string, string>> | null;
   readonly seal_wrap?: boolean;
+  readonly local?: boolean;
+  readonly external_entropy_access?: boolean;
   readonly plugin_version?: string;
   readonly running_sha256?: string;
   readonly tainted?: boolean;
@@ -38,6 +40,7 @@ export interface MountEntry {
     readonly plugin_name?: string;
     readonly default_lease_ttl?: number;
     readonly max_lease_ttl?: number;
+    readonly force_no_cache?: boolean;
     readonly listing_visibility?: string;
     readonly token_type?: number | string;
     readonly audit_non_hmac_request_keys?: readonly string[];

@@ -142,6 +142,7 @@ function exportAction(
       grant: `Anybody whose policy allows it can take the transit key ${quotedNames(path)} out of the vault.`,
       lifetime: 'This lasts as long as the key, and they keep their copy for ever.',
     },
+    reachesNextRun: true,
     consequence: `The transit key ${path} can then leave the vault in plain text, with all its present and future versions. This cannot be undone.`,
     facts: {
       key: path,

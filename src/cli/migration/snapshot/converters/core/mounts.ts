@@ -7,6 +7,18 @@ import { plainConverter, versionedConverter } from './kv.ts';
 
 const BUILT_IN: readonly string[] = ['system', 'identity', 'cubbyhole', 'token', 'agent_registry'];
 const KV = /^(?:kv|kv-v1|kv-v2|generic)$/;
+const INERT_FLAGS = [
+  {
+    name: 'seal_wrap',
+    why: 'it is imported without seal wrap, which had no effect in the old vault',
+  },
+  {
+    name: 'local',
+    why: 'local has no effect, because all nodes store all data, also read replicas',
+  },
+  { name: 'external_entropy_access', why: 'external_entropy_access has no effect' },
+  { name: 'force_no_cache', why: 'force_no_cache has no effect, because no cache is ever stale' },
+] as const;
 /** The types of tokens, by the number that is stored for them. */
 export const TOKEN_TYPES = ['', 'service', 'batch', 'default-service', 'default-batch'] as const;
 
@@ -34,8 +46,8 @@ export function* mountItems({ mounts }: FoundNamespace): Generator<Item> {
       if (type === 'token' && isTuned) yield mountItem(mount, what);
     } else {
       yield mountItem(mount, what);
-      const why = 'it is imported without seal wrap, which had no effect in the old vault';
-      if (entry.seal_wrap === true) yield { kind: 'left', what: '', path, why, isExpected: true };
+      for (const { why } of inertFlagsOf(entry))
+        yield { kind: 'left', what: '', path, why, isExpected: true };
     }
   }
 }
@@ -44,16 +56,25 @@ function mountItem(mount: FoundMount, what: string): Item {
   const { at, type, accessor, entry } = mount;
   const kv = isVersioned(mount)
     ? { type: 'kv', options: { version: '2' } }
-    : { type: 'kv1', options: { version: '1' } };
+    : { type: 'kv1', options: mount.options['version'] ? { version: '1' } : {} };
+  const inertFlags = inertFlagsOf(entry).map(({ name }) => name);
   const value = {
     id: entry.uuid,
     accessor,
     ...(KV.test(type) ? kv : { type: type === 'openldap' ? 'ldap' : type, options: {} }),
     ...(!isBuiltIn(mount) && converterOf(mount) === externalConverter && externalOf(mount)),
+    ...(['generic', 'openldap'].includes(type) && { typeAlias: type }),
+    ...(inertFlags.length > 0 && { inertFlags }),
     description: entry.description,
     tuning: tuningOf(entry),
   };
   return { kind: 'record', what, importer: 'import.mount', name: at, value };
+}
+
+/** The flags that have no effect here. They are still shown, because Terraform would otherwise replace the mount. */
+function inertFlagsOf(entry: MountEntry) {
+  const flags = { ...entry, ...entry.config };
+  return INERT_FLAGS.filter(({ name }) => flags[name] === true);
 }
 
 /** A type that isn't built in here may be registered as an external plug-in, also if the old vault had it built in. */

@@ -1,0 +1,39 @@
+import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { fromHex } from '../../lib/index.ts';
+import { DEFAULT_POLICY_NAME } from '../policy/default-policies.ts';
+import type { Caller } from '../records/caller.ts';
+import { encodeRecord } from '../records/record-areas.ts';
+import type { StorageView } from '../storage/storage.ts';
+import { readToken } from '../tokens/token-store.ts';
+
+/**
+ * Identifies the runs of a program such as Terraform, which creates a token for each: a copy of its own that cannot be
+ * renewed. Runs belong together if their tokens are alike, and come from the same token or the same login of one entity.
+ * The entity alone is not enough, because tokens that were created for other people inherit it, and aliases can be added.
+ *
+ * @returns undefined for any other token.
+ */
+export function seriesOfRuns(
+  storage: StorageView,
+  { record, namespace }: Caller,
+): string | undefined {
+  const { parent: link, displayName, policies, entityId, meta } = record;
+  const isForOneRun = !record.renewable && record.explicitMaxTtlMs > 0 && record.role === undefined;
+  if (link === undefined || !isForOneRun) return undefined;
+  const parent = readToken(storage, { namespace: fromHex(link.namespace), hash: link.hash });
+  if (parent === undefined || !isDeepStrictEqual(chosen(parent.policies), chosen(policies)))
+    return undefined;
+  const isLogin =
+    parent.issuer !== undefined && parent.parent === undefined && entityId !== undefined;
+  const origin = isLogin
+    ? [entityId, parent.issuer, parent.path, parent.displayName, parent.meta]
+    : link;
+  const series = [origin, namespace.path, displayName, policies, meta];
+  return createHash('sha256').update(encodeRecord(series)).digest('hex');
+}
+
+/** A child may get the default policy without asking for it. */
+function chosen(policies: readonly string[]): readonly string[] {
+  return policies.filter((name) => name !== DEFAULT_POLICY_NAME);
+}
