@@ -1,4 +1,5 @@
 import { invalidRequest } from '../../lib/index.ts';
+import type { Caller } from '../records/caller.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import {
   defaultLeaseQuotas,
@@ -33,16 +34,32 @@ export function moveQuotas(
   });
 }
 
-/** Removes the quotas of a mount, or with "" of a namespace, so that the next one at its path doesn't inherit them. */
+/**
+ * Removes the quotas of a mount, or with "" of a namespace, so that the next one at its path doesn't inherit them. They
+ * stay unless the caller may delete them, or a tenant could shed its limits by creating the mount again.
+ */
 export function removeQuotas(
   storage: StorageTransaction,
+  caller: Caller,
   namespace: string,
   mount: string,
 ): RemovedQuotas | undefined {
   const record = unlessDamaged(() => readQuotas(storage));
   if (record === DAMAGED) return undefined;
   const own = quotasAt(record, namespace, mount);
-  if (own === undefined) return undefined;
+  if (own === undefined || caller.namespace.path !== '') return undefined;
+  const mayDelete =
+    (kind: string) =>
+    ({ name }: QuotaScope) =>
+      caller.acl.allows({
+        path: `sys/quotas/${kind}/${name}`,
+        capability: 'delete',
+        sudo: false,
+        wrapMs: undefined,
+        parameters: () => ({}),
+      });
+  if (!own.rates.every(mayDelete('rate-limit')) || !own.leases.every(mayDelete('lease-count')))
+    return undefined;
   putQuotas(storage, {
     ...record,
     rates: without(record.rates, own.rates),

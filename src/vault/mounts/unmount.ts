@@ -101,14 +101,14 @@ async function forgetGroups(
 /** Frees a mount's path, and lets its data wait or erases it. @returns whether any leases remain. */
 async function remove(
   storage: StorageTransaction,
-  { namespace: { uuid: namespace, path: namespacePath }, nowMs }: ProcedureContext,
+  { namespace: { uuid: namespace, path: namespacePath }, nowMs, caller }: ProcedureContext,
   { kind, path: name, plugins, leases, deletedItems }: Unmounting,
 ): Promise<boolean> {
   const record = readMount(storage, namespace, kind, name);
   const path = mountPath(kind, name);
   const removed = { namespace, path, record, nowMs };
   const rule = moveRule(storage, record.uuid, undefined);
-  const quotas = removeQuotas(storage, namespacePath, path);
+  const quotas = removeQuotas(storage, caller, namespacePath, path);
   storage.delete(systemArea(namespace, systemKind.mount), pathSegments(path, 'path'));
   if (kind === 'auth') leaveTokens(storage, namespace, path, record);
   if (deletedItems.waitingMs(storage) === 0)

@@ -21,6 +21,7 @@ import { defineOperation, type Operation } from '../plugin/operations/define-ope
 import type { MessageSpec } from '../plugin/operations/operation.ts';
 import { removedKeys } from '../plugin/settings/setting-kinds.ts';
 import { putDefaultPolicy } from '../policy-store/default-policy.ts';
+import type { Caller } from '../records/caller.ts';
 import type { DeletionKeeper } from '../records/deleted-item.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import { encodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
@@ -334,9 +335,12 @@ async function remove(
       isLeft = true;
     try {
       // From here on, requests in the namespace are refused, and a retry gets the stored response.
-      const { result: uuid } = await context.transact((tx) => mark(tx, issued, full, left), {
-        answer,
-      });
+      const { result: uuid } = await context.transact(
+        (tx) => mark(tx, context.caller, issued, full, left),
+        {
+          answer,
+        },
+      );
       if (uuid !== undefined) await deletion.finish(uuid, full.join('/'));
       return answer();
     } catch (error) {
@@ -377,6 +381,7 @@ async function requireEmpty(
 /** Lets a namespace wait, or marks it as being deleted. @returns its id, if it is to be erased now. */
 async function mark(
   storage: StorageTransaction,
+  caller: Caller,
   issued: IssuedByMounts & Ending,
   full: readonly string[],
   above: LeftTo,
@@ -392,7 +397,7 @@ async function mark(
   );
   // The next tenant with this name must not be redirected to where parts of this one have moved.
   for await (const { path } of storage.walk(forwardings, full)) storage.delete(forwardings, path);
-  const quotas = removeQuotas(storage, full.join('/'), '');
+  const quotas = removeQuotas(storage, caller, full.join('/'), '');
   const { deletedItems } = issued;
   if (hasKey && found.deleting !== true && deletedItems.waitingMs(storage) > 0) {
     eraseCredentials(storage, fromHex(found.uuid));

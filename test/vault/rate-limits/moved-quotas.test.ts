@@ -42,3 +42,11 @@ it.each([
     });
   },
 );
+
+it('a caller who may only manage mounts cannot shed a quota by deleting its mount', async () => {
+  await using v = await startVault();
+  await v.call('cluster.putRateQuota', { name: 'q', path: 'secret', rate: '1000' });
+  const token = await v.tokenWith('path "sys/mounts/*" { capabilities = ["delete"] }');
+  await v.call('namespace.unmount', { path: 'secret' }, { token });
+  expect((await v.call('cluster.listRateQuotas')).names).toEqual(['q']);
+});

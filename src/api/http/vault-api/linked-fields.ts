@@ -31,16 +31,21 @@ async function replaceLinks(
   c: RouteCall,
   wanted: Readonly<Record<string, string>>,
 ): Promise<Reply | undefined> {
+  const sent = c.fields.count('cas');
   const { links: current, hasData, cas } = await currentLinks(c);
   const ended = Object.keys(current).map((field) => [field, ''] as const);
   const links = { ...Object.fromEntries(ended), ...wanted };
-  if (Object.entries(links).every(([field, text]) => current[field] === text)) return undefined;
+  if (
+    (sent ?? cas) === cas &&
+    Object.entries(links).every(([field, text]) => current[field] === text)
+  )
+    return undefined;
   const request = {
     mount: c.path['mount'],
     path: c.path['path'],
     data: utf8Bytes('{}'),
     links,
-    cas,
+    cas: sent ?? cas,
   };
   const { warnings = [] } = await c.invoke(hasData ? 'kv.patch' : 'kv.put', request);
   return warnings.length === 0 ? undefined : { headerWarnings: warnings };

@@ -201,6 +201,10 @@ const putPermissions = (prepare: PrepareUse): Operation =>
     run: {
       kind: 'write',
       async handle(c, { path, permissions }) {
+        if (permissions.length === 0)
+          throw invalidRequest(
+            'Invalid request: "permissions" is empty. To withdraw all, delete this path',
+          );
         const others = permissions.map((one) => one.to);
         if (allowable(c, path, others).size < others.length)
           throw invalidRequest('Invalid request: "permissions" names a secret twice');
@@ -254,9 +258,15 @@ const listPermissions = defineOperation({
       const shown = c.secrets.list(folder);
       if (shown === undefined) c.secrets.require(folder, { as: 'list' });
       const area = c.mount.area(kinds.linkPermissions);
-      return c.storage.list(area, folderSegments(request.path, 'path'), {
+      const segments = folderSegments(request.path, 'path');
+      return c.storage.list(area, segments, {
         ...pageOf(request),
-        ...shown,
+        isShown: (name) =>
+          shown?.isShown?.(name) !== false &&
+          !c.secrets.forbids(
+            { mount: c.mount, path: [...segments, name].join('/') },
+            { as: 'getLinks' },
+          ),
       });
     },
   },
