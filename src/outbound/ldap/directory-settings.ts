@@ -107,6 +107,7 @@ export const directoryCredentials = {
     isVerified: 'tls',
     needsTls13: 'tls',
     allowsTls13: 'tls',
+    plainUrls: 'host',
     ca: 'ca',
   },
 } as const;
@@ -121,7 +122,9 @@ export function serverTrustOf(settings: ServerSettings) {
   const urls = urlsOf(settings);
   const usesTls = (url: string) => settings.starttls || url.startsWith('ldaps:');
   return {
-    urls,
+    // The two default ports count as one server, so that TLS can be switched on.
+    urls: urls.map((url) => url.toLowerCase().replace(/^ldaps?:\/\/|(?::389|:636)?\/?$/g, '')),
+    plainUrls: urls.filter((url) => !usesTls(url)),
     isEncrypted: urls.every(usesTls),
     isVerified: !settings.insecureTls,
     needsTls13: settings.tlsMinVersion === 'tls13',

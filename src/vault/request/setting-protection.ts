@@ -42,10 +42,7 @@ export class SettingProtection {
   /** Begins an attempt. @returns the request for the handler, with the restrictions that stay. */
   async admit(c: ReadContext, values: Payload | undefined): Promise<Payload> {
     this.#isOn = isProtected(c.storage);
-    this.#held = this.#heldIn(c);
-    const { credentials } = this.kind.declared;
-    this.#hasAccounts =
-      this.#held !== undefined && (await credentials?.hasAccounts?.(c, this.#sent)) === true;
+    await this.refresh(c);
     this.#values = values;
     this.#refusal = undefined;
     this.#warnings.clear();
@@ -53,6 +50,14 @@ export class SettingProtection {
     const current = requestOf(this.kind, values);
     const retained = this.#omitted.map((name): [string, unknown] => [name, current[name]]);
     return { ...this.#sent, ...Object.fromEntries(retained) };
+  }
+
+  /** Reads what is to be protected. It may change while a procedure waits for the server that its caller chose. */
+  async refresh(c: ReadContext): Promise<void> {
+    this.#held = this.#heldIn(c);
+    const { credentials } = this.kind.declared;
+    this.#hasAccounts =
+      this.#held !== undefined && (await credentials?.hasAccounts?.(c, this.#sent)) === true;
   }
 
   /** See `ProcedureContext.admitCredentials`. Each secret that the request does not contain counts as a stored one. */

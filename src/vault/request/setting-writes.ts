@@ -93,6 +93,7 @@ export class SettingWrite {
 
   /** Runs the work of one transaction, and records what it has changed. @throws StrongroomError */
   async transact<T>(c: WriteContext, work: () => T | Promise<T>): Promise<T> {
+    if (!this.#hasChanged) await this.protection?.refresh(c);
     const states = [];
     for (const kind of this.#kinds) states.push({ kind, before: await this.#stateOf(c, kind) });
     for (const { kind, before } of states)

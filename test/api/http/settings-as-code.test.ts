@@ -97,6 +97,11 @@ describe('links', () => {
       await write('secret/linked-fields/api', { links });
       expect(await read('secret/linked-fields/api')).toEqual({ links });
     }
+    const stale = await http.ask('POST /v1/secret/linked-fields/api', {
+      links: { a: 'db#host' },
+      cas: 1,
+    });
+    expect(stale.text).toContain('check-and-set');
     await write(PERMISSIONS, { permissions: [permissions[0], { to: 'new' }] });
     expect(await statusOf('secret/data/api')).toBe(409);
     expect((await read('secret/data/web')).data).toEqual({ host: 'h' });

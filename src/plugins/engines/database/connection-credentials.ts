@@ -29,6 +29,7 @@ export function connectionCredentials(databases: Databases): Credentials {
       tlsServerName: 'host',
       external: 'host',
       tlsMode: 'tls',
+      refusesPlaintext: 'tls',
       bindsChannel: 'tls',
       ca: 'ca',
     },
@@ -62,12 +63,19 @@ export function heldBy(
     tlsServerName: details.tlsServerName,
     // A plug-in may put the name into its address without escaping it.
     external: details.external && {
+      version: details.external.version,
       username: root?.login.username,
       settings: Object.fromEntries(settings.filter(([name]) => !HARMLESS.includes(name))),
     },
     tlsMode: TLS_MODES.indexOf(tls),
+    refusesPlaintext:
+      TLS_MODES.indexOf(tls) >= TLS_MODES.indexOf('require') &&
+      !kind.fallsBackToPlaintext?.(details),
     bindsChannel: kind.bindsChannel?.(details) ?? false,
-    ca: details.tlsCa || details.caCert || (tls.startsWith('verify') ? '' : null),
+    ca:
+      (driver === 'redis' && details.caCert) ||
+      details.tlsCa ||
+      (tls.startsWith('verify') ? '' : null),
   };
 }
 

@@ -35,6 +35,8 @@ export interface DatabaseKind {
   clientSettings?(details: Details): ClientSettings;
   /** Whether logins must be bound to the TLS channel (RFC 5929), which defeats an impostor. */
   bindsChannel?(details: Details): boolean;
+  /** Whether a server without TLS is accepted, although certificates are checked. */
+  fallsBackToPlaintext?(details: Details): boolean;
   /** Creates a client without connecting yet, so an unreachable server only fails the first query. */
   open(settings: DatabaseSettings): Promise<Database>;
 }

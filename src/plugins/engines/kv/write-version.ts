@@ -24,7 +24,7 @@ import {
 } from './secret.ts';
 import type { SecretRecord, StoredVersion } from './secret-record.ts';
 import { encodeContent, NO_LINKS, type VersionContent } from './version-content.ts';
-import { withWriter, writerOf } from './writers.ts';
+import { isWrittenByCallers, withWriter, writerOf } from './writers.ts';
 
 /**
  * The most versions that one transaction deletes. A transaction is limited to 4 MiB, and the path of each version can
@@ -61,9 +61,9 @@ export function writeVersion(
   const linked = secret.linked(before, nowMs);
   const requested = typeof data === 'function' ? data(linked) : withLinksOf(linked, data);
   const retired =
-    before &&
-    context.caller &&
-    withoutRetired(context, path, requested.data, () => mayCompare(context, path));
+    before && context.caller && !isWrittenByCallers(before)
+      ? withoutRetired(context, path, requested.data, () => mayCompare(context, path))
+      : undefined;
   const content = retired === undefined ? requested : { ...requested, data: retired.data };
   const base = before ?? newRecord(nowMs);
   const version = base.currentVersion + 1;

@@ -12,6 +12,11 @@ export function writerOf({ writers }: Pick<SecretRecord, 'writers'>, version: nu
   return linesOf(writers).findLast(([first]) => first <= version)?.[1] ?? '';
 }
 
+/** Whether callers are known to have written every version that the secret ever had, so that it was never rotated. */
+export function isWrittenByCallers({ writers = '' }: Pick<SecretRecord, 'writers'>): boolean {
+  return writers.startsWith('1 ') && !writers.endsWith(' ') && !writers.includes(' \n');
+}
+
 /** Adds the writer of the newest version, and forgets those whose versions are all gone. */
 export function withWriter(
   { writers }: Pick<SecretRecord, 'writers'>,

@@ -2,6 +2,7 @@ import { type Payload } from '../../../lib/index.ts';
 import { httpNames } from '../messages/http-names.ts';
 import { message, nameOfMessage } from '../messages/message.ts';
 import type { MessageSpec } from '../operations/operation.ts';
+import { text } from '../operations/path-template.ts';
 import { type Setting } from './setting.ts';
 
 /** The fields that steer the write of any setting. */
@@ -68,7 +69,8 @@ export function withResetFields(
   if (setting?.restrictions === undefined) return sent;
   const emptied = plainRestrictions(request, setting).filter(([name]) => sent[name] === '');
   if (emptied.length === 0) return sent;
-  return { ...sent, resetFields: emptied.map(([name, spec]) => httpNames(name, spec)[0]).join() };
+  const names = emptied.map(([name, spec]) => httpNames(name, spec)[0]);
+  return { ...sent, resetFields: [text(sent['resetFields']), ...names].filter(Boolean).join() };
 }
 
 function plainRestrictions(request: MessageSpec, { restrictions = [] }: Setting) {

@@ -70,6 +70,12 @@ export async function credentialSamples(first: string, second: string): Promise<
       breaks: { allowsTls13: { tls_max_version: 'tls12' } },
       harmless: { starttls: true, certificate: ca },
     }),
+    ...each(['ldap.configure', 'directory.configure'], {
+      fields: { url: `ldaps://${first},ldap://${second}`, binddn: 'cn=vault' },
+      secrets: { bindpass: 'secret' },
+      breaks: { plainUrls: { url: `ldap://${first},ldap://${second}` } },
+      harmless: { url: `ldaps://${first},ldaps://${second}` },
+    }),
     ...each(['aws.configure', 'awscredentials.putRoot'], {
       fields: { access_key: 'AKIAEXAMPLE', iam_endpoint: url, sts_endpoint: url, max_retries: 0 },
       secrets: { secret_key: 'secret' },
@@ -171,6 +177,17 @@ function databaseSamples(
         ca: { plugin_name: 'mysql-legacy-database-plugin', tls_ca: undefined },
       },
     ),
+    sample(
+      'mysql',
+      { connection_url: `${login}@tcp(${first})/?tls=true` },
+      {
+        refusesPlaintext: {
+          connection_url: `${login}@tcp(${first})/?tls=preferred`,
+          tls_certificate_key: `${certificate}\n${privateKey}`,
+        },
+      },
+    ),
+    sample('redis', { host: first, tls: true, tls_ca: ca }, { ca: { ca_cert: otherCa } }),
     sample(
       'redis',
       { host: first, tls: true },

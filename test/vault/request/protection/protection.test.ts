@@ -102,3 +102,12 @@ test('a retired password stays out of a secret, also after its version is gone',
   expect((await put('first')).text).toMatch(/has restored a retired value/);
   expect((await stored()).password).toBe('first');
 });
+
+test('a write that mixes a retired value with a new one is refused', async () => {
+  const path = '/v1/secret/data/pair';
+  await protect(true);
+  await http.ask(`POST ${path}`, { data: { id: 'a', key: 'first' } });
+  await http.ask('POST /v1/secret/rotation/pair', { fields: ['id', 'key'] });
+  await http.ask('POST /v1/secret/rotate/pair');
+  expect((await http.ask(`POST ${path}`, { data: { id: 'a', key: 'new' } })).status).toBe(400);
+});

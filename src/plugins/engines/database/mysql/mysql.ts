@@ -94,6 +94,8 @@ export const mysql: DatabaseKind = {
     readAddress(connectionUrl, tlsCa !== '' || tlsCertificateKey !== '').hosts.map((host) =>
       'socketPath' in host ? host.socketPath : `${host.host}:${host.port}`,
     ),
+  fallsBackToPlaintext: ({ connectionUrl, tlsCa, tlsCertificateKey }) =>
+    tlsCa === '' && readAddress(connectionUrl, tlsCertificateKey !== '').tls === 'preferred',
   clientSettings({ connectionUrl, tlsCa, tlsCertificateKey, tlsSkipVerify }) {
     const isTlsSet = tlsCa !== '' || tlsCertificateKey !== '';
     const { database, tls } = readAddress(connectionUrl, isTlsSet);

@@ -39,14 +39,16 @@ export function withoutRetired(
   data: Uint8Array,
   isReader: () => boolean,
 ): { readonly data: Uint8Array; readonly warning: string } | undefined {
-  const replacements = unlessDamaged(() => replacementsFor(c, path, data));
-  if (replacements === DAMAGED || replacements.length === 0) return undefined;
+  const found = unlessDamaged(() => replacementsFor(c, path, data));
+  if (found === DAMAGED || !found?.replacements.length) return undefined;
+  const { replacements, hasNewValue } = found;
   const names = replacements.map(([field]) => JSON.stringify(field)).join(', ');
   if (!isProtected(c.storage)) {
     const warning = `${UNPROTECTED}: this write has restored a retired value of ${names}. Rotate the secret now`;
     return isReader() ? { data, warning } : undefined;
   }
-  if (!isReader())
+  // A retired user name with a new password would become a login that never existed.
+  if (hasNewValue || !isReader())
     throw new StrongroomError(
       'kv.value-retired',
       'Cannot write the secret: a rotation has retired one of these values. Patch only the other fields',
@@ -58,10 +60,10 @@ export function withoutRetired(
 }
 
 /** The fields to which `data` would restore a retired value, each with its current one. */
-function replacementsFor(c: Context, path: string, data: Uint8Array): readonly [string, unknown][] {
+function replacementsFor(c: Context, path: string, data: Uint8Array) {
   const state = states.read(c, path);
   const rotation = state?.rotatedAtMs ? rotations.read(c, path) : undefined;
-  if (state === undefined || rotation === undefined) return [];
+  if (state === undefined || rotation === undefined) return undefined;
   const secret = new Secret(c.storage, c.mount, path);
   const record = secret.requireRecord();
   const rotated = [...rotation.fields, ...rotation.hookFields];
@@ -87,9 +89,14 @@ function replacementsFor(c: Context, path: string, data: Uint8Array): readonly [
   const valid = [...latest, ...stored, ...beforeTrial];
   for (const field of valid) retired.delete(digestOf(field));
   const current = new Map(valid);
-  return fieldsIn(data)
-    .filter((field) => current.has(field[0]) && retired.has(digestOf(field)))
-    .map(([name]) => [name, current.get(name)]);
+  const sent = fieldsIn(data).filter(([name]) => current.has(name));
+  const known = new Set([...retired, ...valid.map(digestOf)]);
+  return {
+    replacements: sent
+      .filter((field) => retired.has(digestOf(field)))
+      .map(([name]) => [name, current.get(name)] as const),
+    hasNewValue: sent.some((field) => !known.has(digestOf(field))),
+  };
 }
 
 function digestOf(field: readonly [name: string, value: unknown]): string {
