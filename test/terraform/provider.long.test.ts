@@ -116,9 +116,7 @@ it.runIf(hasAll && hasHashicorpVault)(
     await using node = await startMovingIn();
     const snapshot = join(node.home, 'vault.snap');
     await vault.cli(['operator', 'raft', 'snapshot', 'save', snapshot]);
-    expect
-      .soft(replacementsIn(await terraform.planImport(importId)))
-      .toEqual(REPLACED_AFTER_IMPORT);
+    expect(replacementsIn(await terraform.planImport(importId))).toEqual(REPLACED_AFTER_IMPORT);
     await vault.kill();
     const imported = await node.run(
       ['import', 'snapshot', snapshot, '--shares', '-'],
