@@ -1,12 +1,11 @@
 /** Which of a cluster's settings belong in a file, and in what order. */
 import { essentialValues, withoutDefaults } from './field-forms.ts';
 import {
-  AUTH,
   CATALOGUE,
-  ENGINE,
   ENTITY,
   ENTITY_ALIAS,
   type Entry,
+  isMount,
   keyByName,
   kinds,
   mountKeyOf,
@@ -48,7 +47,7 @@ function isChanged(entry: Entry): boolean {
 export function inFileOrder<One extends Entry>(entries: Iterable<One>): readonly One[] {
   const ranked = [...entries].map((entry) => {
     const { kind, key } = entry;
-    const mount = kind === ENGINE || kind === AUTH ? key : mountKeyOf(entry);
+    const mount = isMount(kind) ? key : mountKeyOf(entry);
     const sections = [
       kind === CATALOGUE,
       kind === POLICY,
@@ -74,6 +73,8 @@ export function inWriteOrder<One extends Entry>(entries: Iterable<One>): readonl
     for (const other of prerequisitesOf(entry)) add(other);
     ordered.push(entry);
   };
+  // Mounts come first, because the write of a policy warns about paths without one.
+  for (const { kind, key } of waiting.values()) if (kind === CATALOGUE || isMount(kind)) add(key);
   for (const key of waiting.keys()) add(key);
   return ordered;
 }
