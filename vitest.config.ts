@@ -22,7 +22,11 @@ const filesOf = (...suffixes: readonly string[]) =>
   suffixes.map((suffix) => `{test,chaos}/**/*${suffix}.test.ts`);
 
 /** `.cases` files that are slow even with few cases. */
-const SLOW_CASES = ['test/api/authorised.cases.test.ts', 'test/api/http/every-route.cases.test.ts'];
+const SLOW_CASES = [
+  'test/api/authorised.cases.test.ts',
+  'test/api/http/every-route.cases.test.ts',
+  'test/vault/core-operations/settings/every-kind.cases.test.ts',
+];
 /** The long tests run all cases of a `.cases` file, so the other projects leave it out of the same run. */
 const excluded = ['**/node_modules/**', ...(hasLongTests ? longFiles : [])];
 

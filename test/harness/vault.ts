@@ -142,7 +142,7 @@ export interface VaultFixture extends AsyncDisposable {
    * `call<string>` accepts any payload, for tests of invalid requests.
    * @throws StrongroomError
    */
-  call<Name extends string>(...call: Call<Name>): Promise<ResponseOf<Name>>;
+  call: <Name extends string>(...call: Call<Name>) => Promise<ResponseOf<Name>>;
   /** The code of the failure, or "ok". */
   codeOf<Name extends string>(...call: Call<Name>): Promise<string>;
   /** A token with only this policy. */

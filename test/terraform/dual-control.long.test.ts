@@ -8,7 +8,9 @@ import { hasTerraform, Workspace } from './workspace.ts';
 
 async function consentsOf(run: Promise<string>): Promise<readonly string[]> {
   const output = await run.catch(String);
-  return output.match(/(?<=consent\s+)[\da-f]{32}/g) ?? expect.fail(output);
+  const ids = output.match(/(?<=consent\s+)[\da-f]{32}/g);
+  if (ids === null) throw new Error(output);
+  return ids;
 }
 
 test.runIf(hasTerraform)(

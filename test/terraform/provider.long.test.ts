@@ -122,7 +122,7 @@ it.runIf(hasAll && hasHashicorpVault)(
       ['import', 'snapshot', snapshot, '--shares', '-'],
       vault.shares.join('\n'),
     );
-    expect(imported.status, imported.out + imported.err).toBe(0);
+    expect(imported.status, `${imported.out}${imported.err}`).toBe(0);
     expect(imported.out).toContain('local has no effect');
 
     await terraform.connect(node.address, rootToken);

@@ -12,7 +12,10 @@ const BRIEF: Columns = {
   Accessor: ({ accessor }) => accessor,
   Description: ({ description }) => description,
 };
-const REPLICATION: Columns = { Replication: ({ local }) => (local ? 'local' : 'replicated') };
+const REPLICATION: Columns = {
+  Replication: ({ local, inert_flags }) =>
+    local && !inert_flags?.includes('local') ? 'local' : 'replicated',
+};
 const VERSION: Columns = { Version: (mount) => mount['plugin_version'] };
 const DETAILS_020: Columns = {
   ...BRIEF,
@@ -58,7 +61,7 @@ function details({ out }: VaultCall, title: string, setting: string): Columns {
     'Max TTL': ttl('max_lease_ttl'),
     [title]: ({ config }) => config?.[setting],
     ...REPLICATION,
-    'Seal Wrap': ({ seal_wrap }) => seal_wrap,
+    'Seal Wrap': ({ seal_wrap, inert_flags }) => seal_wrap && !inert_flags?.includes('seal_wrap'),
     'External Entropy Access': (mount) => mount['external_entropy_access'],
     Options: ({ options }) => options ?? {},
     Description: ({ description }) => description,

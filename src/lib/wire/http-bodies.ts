@@ -68,6 +68,8 @@ export type Mount = {
   readonly uuid: string;
   readonly local: boolean;
   readonly seal_wrap: boolean;
+  /** The flags of an imported mount that read as true, but have no effect. */
+  readonly inert_flags?: readonly string[];
   readonly options: { readonly version?: string } | null;
   readonly config?: { readonly default_lease_ttl?: number };
 };

@@ -3,12 +3,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { fromHex } from '../../lib/index.ts';
 import { DEFAULT_POLICY_NAME } from '../policy/default-policies.ts';
 import type { Caller } from '../records/caller.ts';
-import { encodeRecord } from '../records/record-areas.ts';
+import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import type { TokenRecord } from '../records/token-record.ts';
 import type { StorageView } from '../storage/storage.ts';
-import { readToken } from '../tokens/token-store.ts';
 
 /**
- * Identifies the runs of a program such as Terraform, which creates a token for each: a copy of its own that cannot be
+ * Identifies the runs of Terraform, which creates a token for each: a copy of its own that cannot be
  * renewed. Runs belong together if their tokens are alike, and come from the same token or the same login of one entity.
  * The entity alone is not enough, because tokens that were created for other people inherit it, and aliases can be added.
  *
@@ -21,15 +21,25 @@ export function seriesOfRuns(
   const { parent: link, displayName, policies, entityId, meta } = record;
   const isForOneRun = !record.renewable && record.explicitMaxTtlMs > 0 && record.role === undefined;
   if (link === undefined || !isForOneRun) return undefined;
-  const parent = readToken(storage, { namespace: fromHex(link.namespace), hash: link.hash });
+  // A broker may hand such tokens to different people, so the name must say that they are Terraform's.
+  if (!displayName.includes('terraform')) return undefined;
+  const bytes = storage.get(systemArea(fromHex(link.namespace), systemKind.token), [link.hash]);
+  const parent = bytes && decodeRecord<TokenRecord>(bytes);
   if (parent === undefined || !isDeepStrictEqual(chosen(parent.policies), chosen(policies)))
     return undefined;
   const isLogin =
     parent.issuer !== undefined && parent.parent === undefined && entityId !== undefined;
   const origin = isLogin
-    ? [entityId, parent.issuer, parent.path, parent.displayName, parent.meta]
+    ? [
+        entityId,
+        parent.issuer,
+        parent.path,
+        parent.displayName,
+        parent.meta,
+        parent.credentialMadeBy,
+      ]
     : link;
-  const series = [origin, namespace.path, displayName, policies, meta];
+  const series = [origin, namespace.path, displayName, policies, meta, record.boundCidrs];
   return createHash('sha256').update(encodeRecord(series)).digest('hex');
 }
 

@@ -30,6 +30,7 @@ export type SampleServers = Awaited<ReturnType<typeof startSampleServers>>;
  * @param options.hasRealServers also starts PostgreSQL, OpenLDAP and SoftHSM.
  */
 export async function startSampleServers({ hasRealServers = false } = {}) {
+  // oxlint-disable-next-line no-restricted-globals -- tests run on Node 24
   await using stack = new AsyncDisposableStack();
   const pluginFolder = await realpath(await mkdtemp(join(tmpdir(), 'strongroom-plugins-')));
   stack.defer(() => rm(pluginFolder, { recursive: true }));

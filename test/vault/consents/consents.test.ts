@@ -157,6 +157,8 @@ test('a consent reaches only a like token of the same parent, and only if it ret
     create(ana, { ...run, renewable: true }),
   ];
   for (const other of others) expect(await askedBy(remove(await other))).not.toBe(id);
+  const handedOut = async () => askedBy(remove(await create(ana, { ...run, displayName: '' })));
+  expect(await handedOut()).not.toBe(await handedOut());
   await remove(await create(ana, run));
 
   isOn = false;

@@ -105,6 +105,8 @@ async function readMount(
 
 export function settingsOf(mount: http.Mount): Payload {
   const config: Payload = mount.config ?? {};
+  const hasEffect = (flag: 'seal_wrap' | 'local') =>
+    mount[flag] && !mount.inert_flags?.includes(flag);
   const isKv = typeOf(mount) === 'kv';
   const set = SETTINGS.flatMap((name) => {
     const value = config[name];
@@ -115,8 +117,8 @@ export function settingsOf(mount: http.Mount): Payload {
   return {
     type: typeOf(mount),
     // `seal_wrap` is copied, so if the target doesn't support it, the mount fails until a person has decided.
-    ...(mount.seal_wrap === true ? { seal_wrap: true } : {}),
-    ...(mount.local === true ? { local: true } : {}),
+    ...(hasEffect('seal_wrap') ? { seal_wrap: true } : {}),
+    ...(hasEffect('local') ? { local: true } : {}),
     ...(isKv ? { version: versionOf(mount) } : {}),
     description: mount.description ?? '',
     ...Object.fromEntries(set),
@@ -134,8 +136,9 @@ function lockoutOf(lockout: unknown): Payload {
   return { lockout: Object.fromEntries(entries) };
 }
 
-/** Returns a mount's type, with "kv" for all the names that Vault has used for that engine. */
+/** Returns a mount's type, also if it has one of Vault's older names. */
 function typeOf({ type }: http.Mount): string {
+  if (type === 'openldap') return 'ldap';
   return /^(?:kv|kv-v1|kv-v2|generic)$/.test(type) ? 'kv' : type;
 }
 

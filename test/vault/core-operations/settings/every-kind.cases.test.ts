@@ -84,9 +84,12 @@ it('a setting that was never written is absent or has its declared defaults', as
   await mountEveryType(vault.call);
   for (const { kind, target } of [...samples.values()].filter(({ kind }) => isSingle(kind))) {
     const values = await valuesAt(vault, { kind, target });
-    if (values) expect.soft(values, kind.put.name).toEqual(withDefaults(kind, target, values));
+    expect(values, `of ${kind.put.name}`).toEqual(values && withDefaults(kind, target, values));
   }
 });
+
+/** Unlike `runIf`, it doesn't count a test as skipped for the kinds that it does not concern. */
+const onlyIf = (applies: unknown) => (applies ? [true] : []);
 
 const tried = allKinds.filter(({ put }) => triesAll || !NEEDS_REAL_SERVERS.includes(put.name));
 
@@ -119,14 +122,17 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
 
   it('can be written back as it is read', () => expectWrittenBack(http, setting, 'the sample'));
 
-  if (kind.declared.credentials && kind.declared.stored && !CREDENTIAL_NOT_STORED.includes(name))
-    it('still has its credentials, so that sending them again changes nothing', async () => {
-      const request = setting.request({ ...setting.sent, ...(await setting.state()).values });
-      expect(await setting.send(name, request)).toMatchObject({
-        refusal: undefined,
-        isChanged: false,
-      });
+  it.each(
+    onlyIf(
+      kind.declared.credentials && kind.declared.stored && !CREDENTIAL_NOT_STORED.includes(name),
+    ),
+  )('still has its credentials, so that sending them again changes nothing', async () => {
+    const request = setting.request({ ...setting.sent, ...(await setting.state()).values });
+    expect(await setting.send(name, request)).toMatchObject({
+      refusal: undefined,
+      isChanged: false,
     });
+  });
 
   it('is written only at the version in cas', async () => {
     const { values, version } = await setting.state();
@@ -170,8 +176,8 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
     it(`records a change by ${operation.name}`, async () => {
       const { version, values } = await setting.state();
       expect(await changeBy(setting, operation, variations)).toBe(true);
-      if (operation.capability === 'delete')
-        expect(await setting.rollBack(version)).toEqual(values);
+      if (operation.capability !== 'delete') return;
+      expect(await setting.rollBack(version)).toEqual(values);
     });
 
   it('returns no credential', async () => {
@@ -197,13 +203,15 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
   // With real servers, static roles depend on the directory, so it cannot be deleted.
   if (remove === undefined || (triesAll && name === 'directory.configure')) return;
 
-  if (/\.put(?:Role|Group|GroupByName)$/.test(name))
-    it('has the same values after an undelete', async () => {
+  it.each(onlyIf(/\.put(?:Role|Group|GroupByName)$/.test(name)))(
+    'has the same values after an undelete',
+    async () => {
       const { before, isChanged } = await setting.send(remove, setting.target);
       expect(isChanged).toBe(true);
       const { refusal, after } = await setting.send('deleted.undelete', { item: setting.path });
       expect(refusal ?? after.values).toEqual(before.values);
-    });
+    },
+  );
 
   it('is deleted alone, and a rollback brings it back unless it had a secret', async () => {
     const neighbours = await valuesBeside(setting);
@@ -211,11 +219,9 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
     expect(refusal).toBeUndefined();
     try {
       // As in Vault, some reads show defaults for a setting that doesn't exist.
-      if (!DELETED_LATER.includes(name))
-        expect(after.values).toEqual(
-          after.values && withDefaults(kind, setting.target, after.values),
-        );
-      if (!isSingle(kind)) expect(after.version).toBe(0);
+      const left = DELETED_LATER.includes(name) ? undefined : after.values;
+      expect(left).toEqual(left && withDefaults(kind, setting.target, left));
+      expect(isSingle(kind) || after.version === 0).toBe(true);
       expect(await valuesBeside(setting)).toEqual(neighbours);
       // A history that has dropped its first version cannot rule a credential out.
       const { versions } = await http.vault.call('config.history', { path: setting.path });
@@ -223,12 +229,9 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
         (field) => field in setting.sent || versions[0]?.version !== 1,
       );
       const restored = await setting.rollBack(before.version);
-      if (kind.declared.isOfKeys || NOT_BACK_AT_ONCE.includes(name))
-        expect(restored).toBeTypeOf('string');
-      else
-        expect(restored).toEqual(
-          hasCredential ? expect.stringContaining('does not hold') : before.values,
-        );
+      const isRefused = kind.declared.isOfKeys || NOT_BACK_AT_ONCE.includes(name);
+      const why = expect.stringContaining(isRefused ? '' : 'does not hold');
+      expect(restored).toEqual(isRefused || hasCredential ? why : before.values);
     } finally {
       // Other kinds need the mount's connection.
       if (isSingle(kind)) await http.vault.call(name, requestOf(kind, setting.sent));

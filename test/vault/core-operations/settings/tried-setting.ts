@@ -107,13 +107,12 @@ export class TriedSetting {
     const isChanged =
       !isDeepStrictEqual(before.values, after.values) ||
       (before.version > 0 && after.version === 0);
-    if (outcome.refusal !== undefined || !isChanged)
-      expect.soft(after, `${label} changes nothing`).toEqual(before);
+    if (outcome.refusal !== undefined || !isChanged) expectUnchanged(label, before, after);
     else {
       // A new id has a new history.
       const previous = before.latest?.path === after.latest?.path ? before.latest?.version : 0;
       const added = { version: (previous ?? 0) + 1, entityId: this.#author.entityId };
-      expect.soft(after.latest, `${label} adds a version`).toMatchObject(added);
+      expectVersion(label, after.latest, added);
     }
     return { refusal: outcome.refusal, isChanged, before, after };
   }
@@ -129,4 +128,12 @@ export class TriedSetting {
     const { refusal, after } = await this.send(plan.operation, request, 'a rollback');
     return refusal ?? after.values;
   }
+}
+
+function expectUnchanged(label: string, before: object, after: object): void {
+  expect.soft(after, `${label} changes nothing`).toEqual(before);
+}
+
+function expectVersion(label: string, latest: unknown, added: object): void {
+  expect.soft(latest, `${label} adds a version`).toMatchObject(added);
 }
