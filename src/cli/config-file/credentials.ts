@@ -1,7 +1,7 @@
 /** A file holds only references to credentials. They are read just before the first write, and never printed. */
 import { dirname, resolve } from 'node:path';
 import { homePath, jsonObjectIn, typedLine, utf8Text } from '../../lib/index.ts';
-import { isAddressField, type SettingKind, withSafeAddresses } from '../../vault/index.ts';
+import { isAddressField, type SettingKind } from '../../vault/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { secretPath } from '../input/secret-path.ts';
@@ -9,8 +9,6 @@ import { readTextFile } from '../input/secret-text.ts';
 
 export const REFERENCE_FORMS = 'env:NAME, "@FILE" or kv:MOUNT/PATH#FIELD';
 const REFERENCE = /^(?:env:(?<variable>\w+)|@(?<file>.+)|kv:(?<secret>.+)#(?<field>.+))$/;
-/** Options of database drivers whose names only look secret. */
-const HARMLESS = /\bauth(?:Source|Mechanism)=[\w$-]+|(?<=[?&])\w+=(?:true|false)(?=&|$)/g;
 
 /** If a kind declares none, a sensitive field that its read lacks still counts, so that it is never printed. */
 export function credentialFields({ declared, fields, get }: SettingKind): readonly string[] {
@@ -21,14 +19,6 @@ export function credentialFields({ declared, fields, get }: SettingKind): readon
 /** An address may also come by reference, because it can contain a password. */
 export function isReference(kind: SettingKind, field: string, text: string): boolean {
   return (credentialFields(kind).includes(field) || isAddressField(field)) && REFERENCE.test(text);
-}
-
-/** Hides the passwords and tokens in an address. Other values are returned unchanged. */
-export function printable(field: string, value: unknown): unknown {
-  if (typeof value !== 'string' || !isAddressField(field)) return value;
-  const hidden = (text: string) => withSafeAddresses({ [field]: text }, () => '(hidden)')[field];
-  const rest = value.replace(HARMLESS, '');
-  return hidden(rest) === rest ? value : hidden(value);
 }
 
 /** @param from the configuration file, at whose folder relative paths start. @throws StrongroomError */

@@ -12,7 +12,7 @@ import {
   type SettingKind,
 } from '../../vault/index.ts';
 import { exactDurationText } from '../output/times.ts';
-import { type Entry, identifyingFields, isMount } from './kinds.ts';
+import { ENTITY, type Entry, identifyingFields, isMount } from './kinds.ts';
 
 /** The names of a field in a file, the usual one first. Those of a mount are nested, as in "config.max_lease_ttl". */
 export function fileNames(name: string, spec: FieldSpec): readonly string[] {
@@ -34,7 +34,9 @@ export function plainType({ type }: FieldSpec): FieldSpec['type'] {
 /** Adds the default of each field that the cluster shows and the entry leaves out. */
 export function withDefaults(entry: Entry, current: Payload): Payload {
   const omitted = entry.kind.declared.isOfKeys ? current : defaultsFor(entry, current);
-  return { ...omitted, ...entry.values };
+  // An older file must not undo an offboarding.
+  const retained = entry.kind === ENTITY && { disabled: current['disabled'] };
+  return { ...omitted, ...retained, ...entry.values };
 }
 
 /** The values that a file needs to describe this setting. */

@@ -89,6 +89,11 @@ export class PlanWriter {
       const { code, message } = refusalOf(error);
       if (code === 'auth.approval-needed')
         return { result: 'failed', reason: `${message}. Request approval with --reason` };
+      if (code === 'config.credential-needed')
+        return {
+          result: 'failed',
+          reason: `${message}. A file cannot set that: refer to the current credential, and add --send-credentials ${change.key}`,
+        };
       return { result: code === 'seal.consent-needed' ? 'waiting' : 'failed', reason: message };
     }
   }

@@ -2,7 +2,8 @@ import { type Payload, StrongroomError, unknownWord } from '../../lib/index.ts';
 import { isEmpty } from '../../vault/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
-import { credentialFields } from './credentials.ts';
+import { fitsMasked, isMasked } from './addresses.ts';
+import { credentialFields, readCredential } from './credentials.ts';
 import { describedSettings, inWriteOrder, isBuiltIn, loginEntityOf } from './described-settings.ts';
 import { essentialValues, fileName, isSame, withDefaults, withoutDefaults } from './field-forms.ts';
 import {
@@ -55,14 +56,18 @@ interface Sides {
   readonly live: LiveSettings;
   readonly wanted: ReadonlyMap<string, FileEntry>;
   readonly existing: ReadonlyMap<string, LiveEntry>;
+  /** Why an address that the file refers to is unknown, by the key of its setting. */
+  readonly unresolved: ReadonlyMap<string, string>;
 }
 
 /** Compares a file with the cluster, and changes nothing. @throws StrongroomError `cli.invalid-file` */
 export async function makePlan(cli: Cli, file: string, options: PlanOptions): Promise<Plan> {
   const sides = await readSides(cli, file);
-  const { live, wanted, existing } = sides;
+  const { live, wanted, existing, unresolved } = sides;
   const { others, resent = [] } = options;
-  const unknown = resent.find((path) => isEmpty(wanted.get(path)?.credentials));
+  const unknown = resent.find((path) =>
+    isEmpty({ ...wanted.get(path)?.credentials, ...wanted.get(path)?.addresses }),
+  );
   if (unknown) throw usageError(`Cannot send the credentials of ${unknown}: the file has none`);
   const needsAll = others === 'prune' || others === 'report';
   const unchecked = new Map(needsAll ? live.unchecked.map((one) => [one.path, one]) : []);
@@ -71,15 +76,19 @@ export async function makePlan(cli: Cli, file: string, options: PlanOptions): Pr
   for (const entry of wanted.values()) {
     const { kind, key } = entry;
     const current = existing.get(key);
-    const reason = (current ? undefined : live.whyUnknown(entry)) ?? checkReferences(sides, entry);
+    const reason =
+      unresolved.get(key) ??
+      (current ? undefined : live.whyUnknown(entry)) ??
+      checkReferences(sides, entry);
     if (reason !== undefined) unchecked.set(key, { path: key, reason });
     else if (!current || (await awaitsCredentials(live, entry, current)))
       writes.push(creation(sides, entry));
     else {
       const change = update(entry, current, resent.includes(key));
-      if (change.fields.length + change.credentials.length > 0) writes.push(change);
+      if (change.fields.length > 0 || resent.includes(key)) writes.push(change);
       for (const field of Object.keys(entry.lines).filter((one) => one in kind.fields))
-        if (!isCompared(entry, field, current.values)) uncompared.add(fileName(kind, field));
+        if (!isCompared(entry, field, current.values) || isMasked(field, current.values[field]))
+          uncompared.add(fileName(kind, field));
     }
   }
   const rest = others === 'ignore' ? [] : await otherSettings(sides, others === 'prune');
@@ -93,11 +102,12 @@ export function differingFields(entry: Entry | FileEntry, current: Payload): rea
   return Object.keys(values).filter(
     (field) =>
       isCompared(entry, field, current) &&
+      !fitsMasked(field, values[field], current[field]) &&
       !isSame(entry.kind, field, values[field], current[field]),
   );
 }
 
-function isCompared(entry: Entry | FileEntry, field: string, current: Payload): boolean {
+export function isCompared(entry: Entry | FileEntry, field: string, current: Payload): boolean {
   const { fields, get, declared } = entry.kind;
   if (declared.rotated?.fields.includes(field)) return false;
   if ('credentials' in entry && field in entry.credentials) return false;
@@ -119,12 +129,22 @@ async function readSides(cli: Cli, file: string): Promise<Sides> {
     ...referred.flatMap(({ key }) => locate(key, live.mounts) ?? []),
   ]);
   const wanted = new Map<string, FileEntry>();
+  const unresolved = new Map<string, string>();
   for (const entry of entries) {
-    const values = live.ids.named(entry.kind, entry.values);
+    const stated: Record<string, unknown> = { ...entry.values };
+    for (const [field, reference] of Object.entries(entry.addresses)) {
+      try {
+        stated[field] = (await readCredential(cli, reference, file)).trim();
+      } catch (error) {
+        if (!(error instanceof StrongroomError)) throw error;
+        unresolved.set(entry.key, `${fileName(entry.kind, field)}: ${error.message}`);
+      }
+    }
+    const values = live.ids.named(entry.kind, stated);
     const key = keyOf(entry, values);
     wanted.set(key, { ...entry, key, values });
   }
-  return { source, live, wanted, existing: live.entries() };
+  return { source, live, wanted, existing: live.entries(), unresolved };
 }
 
 /** @returns why an id is unknown. @throws StrongroomError if a name belongs to nothing. */
@@ -201,7 +221,10 @@ async function otherSettings(
   for (const current of others) {
     // A mount takes its settings with it, so that an undelete brings them back too.
     if (keys.has(mountKeyOf(current) ?? '')) continue;
-    const action = prunes ? await pruningOf(live, current, aliases.get(current.key)) : 'keep';
+    const action =
+      prunes && !blocksLogins(current, existing)
+        ? await pruningOf(live, current, aliases.get(current.key))
+        : 'keep';
     const change = { ...current, action, current, fields: [], credentials: [] };
     if (action === 'reset') {
       const bare = { ...current, values: essentialValues(current) };
@@ -210,6 +233,15 @@ async function otherSettings(
     } else changes.push(change);
   }
   return changes;
+}
+
+/** Without a disabled entity or its alias, the next login would create an enabled one. */
+function blocksLogins(entry: LiveEntry, existing: Sides['existing']): boolean {
+  const entity =
+    entry.kind === ENTITY_ALIAS
+      ? existing.get(keyByName(ENTITY, String(entry.values['canonicalId'])))
+      : entry;
+  return entity?.kind === ENTITY && entity.values['disabled'] === true;
 }
 
 async function pruningOf(

@@ -1,6 +1,6 @@
 import { isScalar, isSeq } from 'yaml';
 import { hasCode, nearestWord, type Payload, StrongroomError } from '../../lib/index.ts';
-import { checkMessage, parsePolicy, requestOf } from '../../vault/index.ts';
+import { checkMessage, parsePolicy, requestOf, weakeningFields } from '../../vault/index.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { credentialFields, isReference, REFERENCE_FORMS } from './credentials.ts';
 import { isBuiltIn } from './described-settings.ts';
@@ -29,6 +29,8 @@ export interface FileEntry extends Entry {
   readonly lines: Readonly<Record<string, number>>;
   /** The references to credentials, by field. */
   readonly credentials: Readonly<Record<string, string>>;
+  /** The references to addresses, by field. A plan adds what they refer to to the values. */
+  readonly addresses: Readonly<Record<string, string>>;
 }
 
 export function pathsIn(source: YamlSource): readonly Member[] {
@@ -77,6 +79,7 @@ function readEntry(source: YamlSource, located: Located, entry: Member): FileEnt
   const stated: Record<string, unknown> = {};
   const lines: Record<string, number> = {};
   const credentials: Record<string, string> = {};
+  const addresses: Record<string, string> = {};
   // A file that was cut off here would otherwise reset the setting.
   if (isScalar(entry.node) && entry.node.value === null)
     throw source.fault(line, `${entry.name} has no fields: indent them, or write {} for defaults`);
@@ -85,8 +88,14 @@ function readEntry(source: YamlSource, located: Located, entry: Member): FileEnt
     const text = (isScalar(node) && node.source) || '';
     const isOption = spec.type === 'bool';
     lines[field] = member.line;
-    if (isReference(kind, field, text)) credentials[field] = text;
-    else if (credentialFields(kind).includes(field))
+    const isCredential = credentialFields(kind).includes(field);
+    if (field in weakeningFields)
+      throw source.fault(
+        member.line,
+        `${name} would lift the protection for every later change, so a file cannot have it`,
+      );
+    if (isReference(kind, field, text)) (isCredential ? credentials : addresses)[field] = text;
+    else if (isCredential)
       throw source.fault(member.line, `${name} is a credential: write ${REFERENCE_FORMS}`);
     else if (field in kind.fields || isOption)
       stated[field] = atLine(source, member.line, () => readValue(source, member));
@@ -95,7 +104,16 @@ function readEntry(source: YamlSource, located: Located, entry: Member): FileEnt
   const values = isMount(kind) ? atLine(source, line, () => writtenMount(stated)) : stated;
   const missing = kind.declared.identifiedBy?.find((field) => !values[field]);
   if (missing) throw source.fault(line, `${fileName(kind, missing)} is missing`);
-  const read = { kind, naming, key: keyOf(located, values), values, line, lines, credentials };
+  const read = {
+    kind,
+    naming,
+    key: keyOf(located, values),
+    values,
+    line,
+    lines,
+    credentials,
+    addresses,
+  };
   checkLimits(source, read);
   if (kind === POLICY && !values['policy'] && !isBuiltIn(read))
     throw source.fault(line, 'policy is missing');

@@ -68,7 +68,7 @@ afterEach(() => v[Symbol.asyncDispose]());
 
 async function apply(text = FILE, flags = '', options: Parameters<typeof config>[3] = {}) {
   const { status, out, err } = await config(v, `apply --yes${flags}`, text, { env, ...options });
-  expect(status, out + err).toBe(0);
+  expect(status, `${out}${err}`).toBe(0);
   return out;
 }
 
@@ -191,7 +191,7 @@ it('what the token cannot list or read is reported, and is neither absent nor eq
     ['apply --yes --prune', own],
   ] as const) {
     const { status, out, err } = await config(v, line, text, { as, env });
-    expect(status, err).toBe(2);
+    expect(status, `${line}: ${err}`).toBe(2);
     expect(out).toContain('Not checked: sys/policies/acl/');
     expect(out).not.toMatch(/to create|No differences|Applied/);
   }
@@ -217,6 +217,103 @@ it('a write that waits for approval is not done', async () => {
   const { status, out } = await config(v, 'apply --yes --reason review', file, { as: { token } });
   expect(out).toMatch(/waiting: sys\/policies\/acl\/new.*\nApplied 0 of 1[^]*approval apply/);
   expect(status).toBe(3);
+});
+
+it('a disabled entity stays so, also with --prune, until the file enables it', async () => {
+  await apply();
+  await v.call('identity.putEntityByName', { name: 'Ana', disabled: true });
+  expect(await apply()).toContain('No differences');
+  expect(await apply('identity/entity/name/Ana: { policies: [own] }')).toContain('Applied 1 of 1');
+  await apply(FILE.slice(0, FILE.indexOf('identity/entity/')), ' --prune');
+  expect(await logIn('ana', 'first-password')).toBe('auth.wrong-credentials');
+  await apply('identity/entity/name/Ana: { disabled: false }');
+  expect(await logIn('ana', 'first-password')).toBe('ok');
+});
+
+it('a plan names the keys and credentials that --prune loses', async () => {
+  await apply();
+  const { out } = await config(v, 'apply --prune', 'sys/auth/people: { type: userpass }');
+  expect(out).toContain('- identity/oidc/key/wiki (DELETES ITS KEY PAIRS');
+  expect(out).toContain('- auth/people/users/ana (DELETES ITS STORED CREDENTIALS)');
+});
+
+it('a plan lists what an update sends without comparing it', async () => {
+  await apply();
+  const out = await apply('auth/approle/role/web: { role_id: chosen }');
+  expect(out).toContain('role_id: "chosen" (also sent)');
+});
+
+const connection = (fields: string) => `sys/mounts/db: { type: database }
+db/config/shop: { plugin_name: postgresql-database-plugin, verify_connection: false, ${fields} }`;
+
+it('an address by reference is compared and shown without its password, or is not checked', async () => {
+  const file = connection('connection_url: env:DB, username: root');
+  const at = (port: number, password = 'hunter2') => ({
+    env: { DB: `postgresql://root:${password}@127.0.0.1:${port}/shop` },
+  });
+  expect(await apply(file, '', at(1))).toContain('root:(hidden)@127.0.0.1:1/shop" from env:DB');
+  for (const [options, expected, text] of [
+    [at(1), 0, 'not compared: connection_url'],
+    [at(1, 'a@hunter2'), 0, 'No differences'],
+    [at(2), 3, ':1/shop" -> "postgresql://root:(hidden)@127.0.0.1:2/shop"'],
+    [at(2, 'a@hunter2'), 3, '-> "(hidden)"'],
+    [{ env: { DB: 'hunter2' } }, 3, '-> "(hidden)"'],
+    [{}, 2, 'Not checked: db/config/shop: connection_url: env:DB is missing'],
+  ] as const) {
+    const { status, out } = await config(v, 'diff', file, options);
+    expect([status, out]).toEqual([expected, expect.stringContaining(text)]);
+    expect(out + (await config(v, 'diff --format json', file, options)).out).not.toContain(
+      'hunter2',
+    );
+  }
+  expect(await apply(file, ' --send-credentials db/config/shop', at(1))).toContain(
+    'Applied 1 of 1',
+  );
+  await v.call('config.putProtection', { enabled: true });
+  expect(await apply(file, '', at(2))).toContain('Applied 1 of 1');
+});
+
+it('the path and query of a hook or canary are compared, but neither printed nor exported', async () => {
+  await apply();
+  await v.call('kv.put', { mount: 'apps', path: 'a', data: json({ password: 'any' }) });
+  const file = `apps/rotation/a: { hook_url: env:HOOK, canary_url: "https://127.0.0.1:1/?t=hunter2",
+    canary: 1m, canary_percent: 10, grace: 1h, resume: true }`;
+  const created = await apply(file, '', { env: { HOOK: 'https://127.0.0.1:1/hunter2' } });
+  const changed = await apply(file, '', { env: { HOOK: 'https://127.0.0.1:1/hunter22' } });
+  expect(changed).toMatch(/:1\/\(hidden\)" from env:HOOK\n +resume: true \(also sent\)/);
+  const { out } = await config(v, 'export');
+  expect(out).toContain('hook_url: env:APPS_ROTATION_A_HOOK_URL');
+  expect(out).toContain('canary_url: env:APPS_ROTATION_A_CANARY_URL');
+  expect(created + changed + out).not.toContain('hunter2');
+});
+
+it('with protection, a host changes only with its credential, and the plan shows both', async () => {
+  await v.call('config.putProtection', { enabled: true });
+  const at = (
+    port: number,
+  ) => `${connection(`connection_url: "postgresql://127.0.0.1:${port}/shop", username: root, password: env:PW`)}
+sys/auth/ldap: { type: ldap }
+auth/ldap/config: { url: "ldap://127.0.0.1:${port}", binddn: cn=a, userdn: dc=a, bindpass: env:PW }`;
+  const options = { env: { PW: 'hunter2' } };
+  await apply(at(1), '', options);
+  const { out } = await config(v, 'apply --yes', at(2), options);
+  expect(out).toMatch(/failed: db.*--send-credentials db\/config\/shop\nApplied 1 of 2/);
+  await apply(at(2), ' --send-credentials db/config/shop', options);
+  expect(await apply(at(2), ' --send-credentials auth/ldap/config', options)).toContain(
+    'url: "ldap://127.0.0.1:2" (also sent)\n    bindpass: (credential) from env:PW\n',
+  );
+  const { err } = await config(v, 'apply', connection('reuse_credentials: true'));
+  expect(err).toMatch(/line 2: reuse_credentials .* a file cannot have it/);
+});
+
+it('with protection, a restriction that leaves the file is removed', async () => {
+  await v.call('config.putProtection', { enabled: true });
+  await apply(`sys/mounts/pki: { type: pki }
+pki/roles/web: { allowed_ip_sans_cidr: [127.0.0.0/8], not_after_bound: forbid }
+sys/quotas/rate-limit/a: { rate: 1000, address: 127.0.0.2 }`);
+  const file = 'pki/roles/web: {}\nsys/quotas/rate-limit/a: { rate: 1000 }';
+  expect(await apply(file)).toContain('Applied 2 of 2');
+  expect((await config(v, 'export')).out).not.toMatch(/127|forbid/);
 });
 
 it('a bad file changes nothing, and the error names its line and cause', async () => {

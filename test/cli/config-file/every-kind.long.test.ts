@@ -1,18 +1,47 @@
+import { isDeepStrictEqual } from 'node:util';
 import { expect, it } from 'vitest';
 import { credentialFields } from '../../../src/cli/config-file/credentials.ts';
 import { fileName } from '../../../src/cli/config-file/field-forms.ts';
+import { SeededRandom } from '../../../src/lib/index.ts';
 import {
   createEverySetting,
   mountEveryType,
+  type SampleSetting,
   sampleVaultOptions,
 } from '../../harness/settings/every-setting.ts';
 import { CREDENTIAL, startSampleServers } from '../../harness/settings/sample-servers.ts';
-import { json, startVault } from '../../harness/vault.ts';
+import { variationsOf } from '../../harness/settings/variations.ts';
+import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
+import {
+  MORE_VARIATIONS,
+  WITHOUT_VARIATIONS,
+} from '../../vault/core-operations/settings/kind-exceptions.ts';
+import { TriedSetting, valuesAt } from '../../vault/core-operations/settings/tried-setting.ts';
 import { config } from './config-command.ts';
 
 const mocksIn = (text: string) => text.match(/127\.0\.0\.1:(?!5696)/g)?.length;
 
-it('an export of every kind, applied to an empty cluster, has no difference', async () => {
+/** Changes up to three fields by hand, but no address or name. @returns whether the vault accepted any. */
+async function vary(v: VaultFixture, sample: SampleSetting): Promise<boolean> {
+  const { kind } = sample;
+  const setting = new TriedSetting(v, { token: '', entityId: '' }, sample);
+  const changes = [
+    ...(MORE_VARIATIONS[kind.put.name] ?? []),
+    ...variationsOf(kind, new SeededRandom(42)),
+  ];
+  const changed = new Set<string>();
+  for (const change of changes) {
+    const [field = ''] = Object.keys(change);
+    if (changed.size === 3 || changed.has(field) || kind.declared.identifiedBy?.includes(field))
+      continue;
+    const before = await valuesAt(v, sample);
+    await v.codeOf(setting.update.name, setting.request({ ...before, ...change }, before));
+    if (!isDeepStrictEqual(before, await valuesAt(v, sample))) changed.add(field);
+  }
+  return changed.size > 0;
+}
+
+it('an export of every kind, applied to an empty cluster, has no difference, and undoes later changes', async () => {
   await using servers = await startSampleServers();
   await using source = await startVault(sampleVaultOptions(servers));
   await using target = await startVault(sampleVaultOptions(servers));
@@ -29,11 +58,11 @@ it('an export of every kind, applied to an empty cluster, has no difference', as
     // Without one of its addresses, the target would call a cloud.
     const { credentials: _, ...shown } = sent;
     const block = file.split('\n\n').find((one) => `\n${one}`.includes(`\n${path}:`)) ?? '';
-    expect(mocksIn(block), path).toBe(mocksIn(JSON.stringify(shown)));
+    expect(mocksIn(block), `in ${path}`).toBe(mocksIn(JSON.stringify(shown)));
     for (const field of credentialFields(kind)) {
       const name = `${path}_${fileName(kind, field)}`.toUpperCase().replace(/\W+/g, '_');
       env[name] = String(sent[field]);
-      expect(file.includes(`env:${name}\n`), name).toBe(field in sent);
+      expect(file.includes(`env:${name}\n`), `for ${name}`).toBe(field in sent);
     }
   }
   // These samples have only defaults.
@@ -53,6 +82,24 @@ it('an export of every kind, applied to an empty cluster, has no difference', as
   for (const v of [source, target])
     expect((await config(v, 'diff', file)).out).toMatch(/^Secret or .*\nNo differences.\n$/);
   expect((await config(target, 'export')).out).toBe(file);
+
+  const unvaried = [];
+  for (const [name, sample] of samples)
+    if (!sample.kind.declared.isOfKeys && !(await vary(source, sample))) unvaried.push(name);
+  // The variations of these two need another name or role.
+  expect(unvaried.filter((name) => !WITHOUT_VARIATIONS.includes(name))).toEqual([
+    'identity.putGroupAlias',
+    'ssh.putZeroAddress',
+  ]);
+  await source.call('config.putProtection', { enabled: true });
+  const whole = `${file.replace('entity/name/sample: {}', 'entity/name/sample: { disabled: false }')}
+sys/config/protection: { enabled: true }
+pki/config/acme: {}
+kmip/config: {}`;
+  const undone = await config(source, 'apply --yes', whole, { env });
+  expect(undone).toMatchObject({ status: 0, out: expect.stringMatching(/Applied \d{3} of/) });
+  await source.call('config.putProtection', { enabled: false });
+  expect((await config(source, 'export')).out).toBe(file);
 });
 
 it('new mounts have nothing to export but their types', async () => {

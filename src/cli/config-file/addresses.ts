@@ -1,0 +1,50 @@
+/** Addresses may contain passwords and tokens, so they are printed and compared in their own way. */
+import { isAddressField, withSafeAddresses } from '../../vault/index.ts';
+
+export const HIDDEN = '(hidden)';
+/** What the read of a database connection has in place of a password. */
+const MASK = '*****';
+/** Options of database drivers whose names only look secret. */
+const HARMLESS = /\bauth(?:Source|Mechanism)=[\w$-]+|(?<=[?&])\w+=(?:true|false)(?=&|$)/g;
+/** Any part of their path or query may be a token. */
+const WEBHOOKS = new Set(['hookUrl', 'canaryUrl']);
+/** A URL, MySQL's form, or PostgreSQL's keywords. */
+const ADDRESS = /^(?:[\w+.-]+:\/\/[^\s;]+|(?:\S*@)?tcp\(\S+|(?:\w+=\S* +)*host=.*)$/;
+
+/** Hides the passwords and tokens in an address. Other values are returned unchanged. */
+export function printable(field: string, value: unknown): unknown {
+  if (typeof value !== 'string' || value === '' || !isAddressField(field)) return value;
+  if (WEBHOOKS.has(field)) {
+    if (!URL.canParse(value)) return HIDDEN;
+    const url = new URL(value);
+    return url.href === `${url.origin}/` ? value : `${url.origin}/${HIDDEN}`;
+  }
+  const hidden = (text: string) => withSafeAddresses({ [field]: text }, () => HIDDEN)[field];
+  const rest = value.replace(HARMLESS, '');
+  return hidden(rest) === rest ? value : hidden(value);
+}
+
+/** A wrong reference may lead to any secret, so its value is printed only if this holds. */
+export function looksLikeAddress(value: unknown): boolean {
+  return typeof value === 'string' && ADDRESS.test(value);
+}
+
+/** Whether a field says which server gets the credentials of its setting. */
+export function namesServer(field: string): boolean {
+  return isAddressField(field) || /(?:host|endpoint|^server|^port)$/i.test(field);
+}
+
+export function isMasked(field: string, shown: unknown): shown is string {
+  return isAddressField(field) && typeof shown === 'string' && shown.includes(MASK);
+}
+
+/** Whether an address differs from the one that a read shows only in the masked password. */
+export function fitsMasked(field: string, wanted: unknown, shown: unknown): boolean {
+  if (typeof wanted !== 'string' || !isMasked(field, shown)) return false;
+  const pattern = shown.split(MASK).map((part, at) => {
+    // Neither form can include another host or parameter.
+    const password = part.startsWith('@') ? '[^@]*|[^/?]*' : "'[^']*'|[^\\s&]*|[^\\s=]*";
+    return (at === 0 ? '' : `(?:${password})`) + part.replace(/\W/g, '\\$&');
+  });
+  return RegExp(`^${pattern.join('')}$`).test(wanted);
+}
