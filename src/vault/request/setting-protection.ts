@@ -56,15 +56,18 @@ export class SettingProtection {
   async refresh(c: ReadContext): Promise<void> {
     this.#held = this.#heldIn(c);
     const { credentials } = this.kind.declared;
-    this.#hasAccounts =
-      this.#held !== undefined && (await credentials?.hasAccounts?.(c, this.#sent)) === true;
+    this.#hasAccounts = (await credentials?.hasAccounts?.(c, this.#sent)) === true;
   }
 
   /** See `ProcedureContext.admitCredentials`. Each secret that the request does not contain counts as a stored one. */
   admitCredentials(wanted: object | undefined, source = this.#held): void {
     const { credentials } = this.kind.declared;
-    if (!credentials || !source || !wanted || this.#sent['reuseCredentials'] === true) return;
-    const exposure = exposureOf(credentials, source, wanted);
+    if (!credentials || !wanted || this.#sent['reuseCredentials'] === true) return;
+    // Accounts outlive the deletion of their connection, whose server is then unknown.
+    const isSuccessor = this.#held === undefined && this.#hasAccounts;
+    const exposure = isSuccessor
+      ? 'to a new connection'
+      : source && exposureOf(credentials, source, wanted);
     if (exposure === undefined) return;
     const stored = credentials.fields.filter(
       (name) => !isProvided(this.#sent[name], Reflect.get(wanted, name)),

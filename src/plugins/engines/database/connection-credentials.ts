@@ -33,7 +33,7 @@ export function connectionCredentials(databases: Databases): Credentials {
       bindsChannel: 'tls',
       ca: 'ca',
     },
-    hasAccounts: (c, { name }) => owners.isAny(c, String(name)),
+    hasAccounts: (c, { name }) => owners.isAny(c, connections.spelled(String(name))),
     held(c, request) {
       const found = connections.read(c, String(request['name']));
       return found && heldBy(databases, found, roots.read(c, found.id), request);

@@ -63,5 +63,8 @@ test.runIf(hasPostgres)(
     });
     expect(await connect('same', [other, known], { password })).toBe('config.credential-needed');
     expect(await connect('same', [other, known], { reuseCredentials: true })).toBe('ok');
+    await v.call('database.deleteConnection', at('same'));
+    expect(await connect('same', [other], { password })).toBe('config.credential-needed');
+    expect(await connect('same', [other], { password, reuseCredentials: true })).toBe('ok');
   },
 );
