@@ -11,10 +11,10 @@ export function namesOwnMachine(address: string): boolean {
   if (address.startsWith('/')) return true;
   const authority = address.trim().replace(/^\w+:\/\//, '');
   // Drivers write IPv6 addresses without brackets. The scheme makes the parser normalise "127.1".
-  const url =
-    URL.parse(`http://${authority}`) ??
-    URL.parse(`http://[${authority.replace(/(?:%.*)?:\d+$/, '')}]`);
-  const host = url?.hostname.replace(/\.$/, '');
+  const url = [`http://${authority}`, `http://[${authority.replace(/(?:%.*)?:\d+$/, '')}]`].find(
+    (one) => URL.canParse(one),
+  );
+  const host = url && new URL(url).hostname.replace(/\.$/, '');
   if (host === undefined) return false;
   if (!isOutsideAddress(host) || /(?:^|\.)localhost$/.test(host)) return true;
   return host === hostname().toLowerCase() || localNames().includes(host);

@@ -16,7 +16,8 @@ export function isOwnCluster(address: string, isTrusted: boolean): boolean {
     return name === process.env['KUBERNETES_SERVICE_HOST'] || SERVICE_NAME.test(name);
   }
   if (href !== `https://${host}/`) return false;
-  const own = URL.parse(podApiServer() ?? '');
+  const server = podApiServer() ?? '';
+  const own = URL.canParse(server) ? new URL(server) : undefined;
   return host === own?.host || (SERVICE_NAME.test(hostname) && (port === '' || port === own?.port));
 }
 
