@@ -1,41 +1,12 @@
 import { hasCode, type Payload } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
-import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
-import { flag } from '../input/flag.ts';
 import { diffText } from '../output/policy-preview.ts';
 import { safeForTerminal } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
 
-const noPolicy = 'the rights depend on the setting: see docs/guides/operations/setting-history.md';
-
-export const configHistoryCommands: CommandTable = {
-  config: { about: 'manage settings as a file, and see or undo their changes' },
-  'config history': {
-    about: 'show who changed which field of a setting, the latest change first',
-    args: {
-      '[path]':
-        'a setting, such as auth/approle/role/web, or a folder; default: the whole namespace',
-    },
-    flags: { '--since <duration>': flag.duration('only changes of at most this age, such as 24h') },
-    noPolicy,
-    run: history,
-  },
-  'config rollback': {
-    about: 'write an earlier version of a setting again, after a preview',
-    args: { '<path>': 'such as auth/approle/role/web' },
-    flags: {
-      '--version <number>': flag.count('the version to restore; default: the previous one'),
-      '--dry-run': 'only show what would change',
-      '--yes': "don't ask for confirmation",
-    },
-    noPolicy,
-    run: rollBack,
-  },
-};
-
-async function history(cli: Cli, typed = ''): Promise<void> {
+export async function history(cli: Cli, typed = ''): Promise<void> {
   const maxAgeMs = cli.options.number('since') ?? 0;
   const found = await versionsAt(cli, typed.replace(/^\//, ''), maxAgeMs);
   const versions = found
@@ -73,7 +44,7 @@ async function versionsAt(
 }
 
 /** Rolls back with an ordinary write, so that limits on parameters apply, and approvers see the values. */
-async function rollBack(cli: Cli, path: string): Promise<number> {
+export async function rollBack(cli: Cli, path: string): Promise<number> {
   const { io, options } = cli;
   const plan = await cli.call('config.planRollback', {
     path,

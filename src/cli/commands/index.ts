@@ -8,8 +8,7 @@ import { auditCommands } from './audit.ts';
 import { brokerCommands } from './broker.ts';
 import { ceremonyCommands } from './ceremony/index.ts';
 import { chaosCommands } from './chaos.ts';
-import { configFileCommands } from './config-file.ts';
-import { configHistoryCommands } from './config-history.ts';
+import { configCommands } from './config.ts';
 import { databaseCommands } from './database.ts';
 import { deletedCommands } from './deleted.ts';
 import { doctorCommand } from './doctor.ts';
@@ -117,8 +116,7 @@ const sections: Readonly<Record<string, readonly CommandTable[]>> = {
     secretsCommands,
     pluginCommands,
     namespaceCommands,
-    configHistoryCommands,
-    configFileCommands,
+    configCommands,
   ],
   'Find and stop leaks:': [inventoryCommand, scanCommand, leakedCommand, leaverCommand],
   'Undo a mistake (one secret: "kv undelete", "kv rollback"; all data: "operator snapshot"):': [
