@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { FieldNumbers } from '../../scripts/protocol/field-numbers.ts';
 import type { MessageSpec } from '../../src/vault/index.ts';
 
-// These fields were released, so their order can't change.
-const known = ['id', 'name', 'canonicalId', 'mountAccessor', 'customMetadata'];
+// These fields have their numbers, so their order can't change.
+const known = ['id', 'name', 'canonicalId', 'mountAccessor', 'customMetadata', 'cas'];
 
 const message = (...names: string[]) => ({
   name: 'AliasPutRequest',
@@ -18,12 +18,13 @@ test('a field may join a message anywhere, and gets the next number', () => {
   const numbers = new FieldNumbers();
   const fields = numbers.fieldsOf(message('joined', ...known));
   expect(fields.map(({ name, number }) => [name, number])).toEqual([
-    ['joined', 6],
+    ['joined', 7],
     ['id', 1],
     ['name', 2],
     ['canonical_id', 3],
     ['mount_accessor', 4],
     ['custom_metadata', 5],
+    ['cas', 6],
   ]);
   expect(Object.keys(JSON.parse(numbers.toString()).AliasPutRequest)[0]).toBe('joined');
 });

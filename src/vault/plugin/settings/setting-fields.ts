@@ -49,7 +49,7 @@ export const weakeningFields = {
     type: 'string',
     max: 256,
     optional: true,
-    inRules: { scope: 'none' },
+    inRules: { scope: 'if-named' },
     since: '0.4.0',
     about:
       'The restrictions that are empty on purpose, by their HTTP names with commas. Over HTTP, an empty value is enough',
