@@ -68,6 +68,7 @@ export {
   type Holding,
   MEANINGS_WORST_FIRST,
 } from './going-back/difference.ts';
+export { Exceptions } from './going-back/exceptions.ts';
 export { GoingBack } from './going-back/going-back.ts';
 export type { MountCompareOptions } from './going-back/mount-comparison.ts';
 export { RestoreReport, type Sight } from './going-back/restore-report.ts';

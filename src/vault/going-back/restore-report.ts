@@ -3,6 +3,7 @@ import { type MessageOf, message } from '../plugin/messages/message.ts';
 /** The titles of a report's groups, the worst first: if the change is lost, and if it is carried forward. */
 const TITLES = {
   revocation: ['Access that becomes valid or looser again', 'Revocations and restrictions'],
+  excepted: ['Access that becomes valid or looser again because of --except'],
   key: ['Keys that are lost', 'Keys'],
   mirror: ['Passwords and leases that no longer match their servers', 'Passwords and leases'],
   unreadable: ['Records that cannot be compared'],
