@@ -195,6 +195,8 @@ export interface RestoreOptions {
   readonly rehearsal?: boolean;
   /** The id of a replaced state, which is restored instead of a file. */
   readonly replacedState?: string;
+  /** The paths that are not carried forward, each with its namespace in front. A release before 0.4.0 refuses them. */
+  readonly except?: readonly string[];
   /** Called with everything that the restore loses or carries forward. */
   readonly onReport?: (report: messages.ClusterRestoreReport) => void;
   /** Called for each thing that had ended after the snapshot and is valid again, such as a revoked certificate. */
@@ -217,9 +219,9 @@ export async function restoreSnapshot(
   const stopListening = cancelWith(caller, options, call);
   try {
     const { foreign = false, shares = [], reviveTokens = false, replacedState = '' } = options;
-    const { dryRun = false, carryForward = false, rehearsal = false } = options;
+    const { dryRun = false, carryForward = false, rehearsal = false, except = [] } = options;
     const flags = { foreign, reviveTokens, dryRun, carryForward, rehearsal };
-    let first: object = { ...flags, shares: [...shares], replacedState };
+    let first: object = { ...flags, shares: [...shares], except: [...except], replacedState };
     for await (const data of replacedState === '' ? chunks : [new Uint8Array()]) {
       if (answered.aborted) break;
       const chunk = { ...first, data };

@@ -31,6 +31,8 @@ export interface RestoreOptions {
   readonly rehearsal?: boolean;
   /** The id of a replaced state, which is restored instead of a file. */
   readonly replacedState?: string;
+  /** The paths that are not carried forward, each with its namespace in front. A release before 0.4.0 refuses them. */
+  readonly except?: readonly string[];
   /** Called with everything that the restore loses or carries forward. */
   readonly onReport?: (report: messages.ClusterRestoreReport) => void;
   /** Called for each thing that had ended since the snapshot and is valid again, such as a revoked certificate. */

@@ -25,11 +25,12 @@ export function snapshotRoutes(controls: SnapshotControls): readonly DirectRoute
   return [
     // Not redirected, because Vault's Go client reads the body of the redirect as the snapshot.
     { isStream: true, verb: 'read', template: PATH, respond: (call) => save(call, controls) },
-    upload('', { foreign: false, dryRun: false, carryForward: false }),
-    upload('-force', { foreign: true, dryRun: false, carryForward: false }),
+    upload('', { foreign: false, dryRun: false, carryForward: false, except: [] }),
+    upload('-force', { foreign: true, dryRun: false, carryForward: false, except: [] }),
     // These are paths, because an older leader would ignore a parameter, and restore without it.
-    upload('-dry-run', { dryRun: true }),
-    upload('-carry-forward', { dryRun: false, carryForward: true }),
+    upload('-dry-run', { dryRun: true, except: [] }),
+    upload('-carry-forward', { dryRun: false, carryForward: true, except: [] }),
+    upload('-carry-forward-except', { carryForward: true }),
   ];
 }
 
@@ -38,7 +39,10 @@ async function restore(call: HttpCall, controls: SnapshotControls, fixed: Partia
   const has = (name: string) => call.query.flag(name) ?? false;
   const asked = { dryRun: has('dry_run'), carryForward: has('carry_forward') };
   const flags = { foreign: fixed.foreign ?? has('force'), reviveTokens: has('revive_tokens') };
-  const options = { ...asked, ...flags, shares: [], ...fixed };
+  const except = call.query.list('except') ?? [];
+  const options = { ...asked, ...flags, shares: [], except, ...fixed };
+  if (except.length > options.except.length)
+    throw invalidRequest(`Nothing was restored: use ${PATH}-carry-forward-except`);
   if ((asked.dryRun && !options.dryRun) || (asked.carryForward && !options.carryForward))
     throw invalidRequest(`Nothing was restored: use ${PATH}-dry-run or ${PATH}-carry-forward`);
   const wantsReport = options.dryRun || options.carryForward || has('report');

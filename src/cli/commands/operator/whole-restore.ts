@@ -11,6 +11,7 @@ import { restoreSnapshot } from '../../backups/restore-snapshot.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
+import { flag } from '../../input/flag.ts';
 import { readShares } from '../../input/secret-text.ts';
 import { safeForTerminal } from '../../output/table.ts';
 import { timeText } from '../../output/times.ts';
@@ -18,10 +19,16 @@ import { timeText } from '../../output/times.ts';
 const NO_LEADER =
   'A restore needs a majority of the voters. If most are lost for good, run "strongroom operator recover" on a remaining node, which has newer data than a backup.';
 const idArg = { '<id>': 'the replaced state, from "operator snapshot replaced"' };
+const exceptFlag = {
+  '--except <path>': flag.list(
+    'do not carry this forward, with its namespace in front; can be repeated',
+  ),
+};
 
 export const restoreFlags = {
   '--dry-run': 'only list what would be lost, or become valid again',
   '--carry-forward': 'keep newer keys, passwords, leases and revocations',
+  ...exceptFlag,
   '--yes': 'confirm that everything else written since then is lost',
   '--revive-tokens': 'also restore tokens that have expired or been revoked since then',
 };
@@ -77,6 +84,7 @@ export async function restore(
     shares: await readShares(io, options.list('shares-from')),
     reviveTokens: options.flag('revive-tokens'),
     carryForward: options.flag('carry-forward'),
+    except: options.list('except'),
     rehearsal: options.flag('rehearsal'),
     dryRun,
     replacedState,

@@ -50,6 +50,8 @@ export interface ReplacedState {
   /** The restore erases nothing before `copied`, and has finished at `kept`. */
   readonly phase: 'copying' | 'copied' | 'kept';
   readonly carriesForward: boolean;
+  /** The restore's exceptions, until it has finished. */
+  readonly except?: readonly string[] | undefined;
   readonly replacedAtMs: number;
   /** 0: the copy lasts only for its restore. */
   readonly waitingMs: number;

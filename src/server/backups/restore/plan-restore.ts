@@ -36,6 +36,8 @@ export interface RestorePlan {
   readonly revivesTokens: boolean;
   /** A repeat carries forward if the interrupted attempt did, so that a forgotten flag loses nothing. */
   readonly carriesForward: boolean;
+  /** The paths that are not carried forward. A repeat has those of the interrupted attempt. */
+  readonly except: readonly string[];
   /** False if an interrupted attempt may have erased a part of the present state. */
   readonly isIntact: boolean;
   readonly copy: ReplacedState | undefined;
@@ -57,6 +59,11 @@ export async function planRestore(
   const isRepeat = interruptedRestore(deps.store) !== undefined;
   const begun = deps.replaced.list().find(({ phase }) => phase !== 'kept');
   const carriesForward = request.carryForward === true || begun?.carriesForward === true;
+  const except = (begun?.carriesForward === true ? begun : request).except ?? [];
+  if (except.length > 0 && !carriesForward)
+    throw invalidRequest('Cannot restore: --except needs --carry-forward');
+  if (request.except?.some((path) => !except.includes(path)) === true)
+    request.onWarning?.('Only the exceptions of the interrupted restore apply');
   const mayKeep = allows(deps.allowedFormat(), 'replacedStates');
   const noWaiting = mayKeep
     ? 'the waiting time for deleted items is zero'
@@ -71,12 +78,16 @@ export async function planRestore(
   return {
     revivesTokens: isForeign || request.reviveTokens,
     carriesForward,
+    except,
     isIntact: !isRepeat || begun?.phase === 'copying',
     lacksSpace:
       isRepeat && begun?.phase === 'copying' && !hasSpace(deps, source.bytes + begun.bytes),
     ...(typeof copy === 'string'
       ? { copy: undefined, whyNoCopy: copy }
-      : { copy: { ...copy, carriesForward }, whyNoCopy: copy.waitingMs > 0 ? '' : noWaiting }),
+      : {
+          copy: { ...copy, carriesForward, except },
+          whyNoCopy: copy.waitingMs > 0 ? '' : noWaiting,
+        }),
   };
 }
 
@@ -157,6 +168,7 @@ function factsOf(
     foreign,
     reviveTokens,
     ...(plan.carriesForward && { carryForward: true }),
+    ...(plan.except.length > 0 && { except: plan.except }),
     ...(rehearsal && { rehearsal }),
     ...(plan.whyNoCopy !== '' &&
       allows(deps.allowedFormat(), 'replacedStates') && { keepsNoState: true }),

@@ -190,7 +190,9 @@ export class RestoreAttempt {
     for (const state of states) await replacement.fill(replaced.copyOf(state).outdatedMarks());
     const ended = store.revision;
     const done = { phase: 'kept', losses: this.#losses, restoredRevision: ended } as const;
-    const kept = states.map((state) => (state.phase === 'kept' ? state : { ...state, ...done }));
+    const kept = states.map((state) =>
+      state.phase === 'kept' ? state : { ...state, ...done, except: undefined },
+    );
     const records = new Map<string, Uint8Array | undefined>(restored.last)
       .set(LINEAGE_RECORD, extendedLineage(lineageOf(staged), { ...origin, began, ended }))
       .set(REHEARSAL_RECORD, this.#request.rehearsal === true ? Uint8Array.of(1) : undefined);

@@ -30,7 +30,7 @@ export interface RestoreDeps extends KeepDeps {
 export interface RestoreFacts
   extends Pick<
     RestoreOptions,
-    'foreign' | 'reviveTokens' | 'carryForward' | 'rehearsal' | 'replacedState'
+    'foreign' | 'reviveTokens' | 'carryForward' | 'rehearsal' | 'replacedState' | 'except'
   > {
   /** Of the snapshot, without an archive around it. */
   readonly sha256?: string;

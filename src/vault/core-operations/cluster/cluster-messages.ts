@@ -266,6 +266,14 @@ export const snapshotChunk = message('ClusterSnapshotChunk', {
   data: { type: 'bytes', sensitive: true, about: 'A piece of the snapshot' },
 });
 
+const except = {
+  type: { list: 'string' },
+  max: 64,
+  itemMax: 1024,
+  since: '0.4.0',
+  about: 'Paths that are not carried forward, each with its namespace in front',
+} as const;
+
 export const restoreSnapshotRequest = {
   ...snapshotChunk,
   foreign: {
@@ -297,4 +305,5 @@ export const restoreSnapshotRequest = {
     max: 64,
     about: 'In the first message only: restore the replaced state with this id instead of a file',
   },
+  except,
 } as const satisfies MessageSpec;
