@@ -55,10 +55,10 @@ import {
   leakPlugin,
   leaverPlugin,
   mountDiscoveryPlugin,
-  type OpenBackup,
   openFeatureParts,
   pageHeaderPlugin,
   providerPlugin,
+  type RestoreSources,
   restorePlugin,
   searchPlugin,
   syncPlugin,
@@ -164,11 +164,11 @@ export function features(
   core: VaultCore,
   allowAddresses = new Networks([]),
   exportControls?: ExportControls,
-  openBackup?: OpenBackup,
+  sources?: RestoreSources,
 ): Features {
   const deps = openFeatureParts(core, allowAddresses);
   const exports = exportsOf(deps, exportControls);
-  const restores = restorePlugin({ ...deps, exported, openBackup });
+  const restores = restorePlugin({ ...deps, exported, sources });
   return {
     ...deps,
     plugins: [...featurePlugins(deps), exports, restores],
@@ -233,7 +233,7 @@ export function allPlugins(): readonly Plugin[] {
   return declaredPlugins([
     ...featurePlugins(idle),
     exportsOf(idle),
-    restorePlugin({ ...idle, exported, openBackup: undefined }),
+    restorePlugin({ ...idle, exported, sources: undefined }),
     ...plugins(),
   ]);
 }

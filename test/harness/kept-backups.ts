@@ -1,14 +1,14 @@
 import { buffer } from 'node:stream/consumers';
 import { type Barrier, SEALED_SPACE } from '../../src/barrier/index.ts';
 import { type Clock, invariant } from '../../src/lib/index.ts';
-import type { OpenBackup } from '../../src/plugins/features/index.ts';
+import type { RestoreSources } from '../../src/plugins/features/index.ts';
 import { secretsRestorer } from '../../src/server/backups/secret-restore/restore-secrets.ts';
 import type { Store, View } from '../../src/store/index.ts';
 import { noBackups } from '../../src/vault/core-operations/cluster/backup-operations.ts';
 import { type BackupControls, EarlierReleases } from '../../src/vault/index.ts';
 
 /** Backups for a vault without a seal. Each is an open view of its store, and its file has only its number. */
-export class KeptBackups {
+export class KeptBackups implements RestoreSources {
   readonly controls: BackupControls;
   readonly #kept: { view: View; barrier: Barrier; takenAtMs: number }[] = [];
   readonly #store: Store;
@@ -39,8 +39,21 @@ export class KeptBackups {
     return entries.map(({ key, value }) => ({ key, value }));
   }
 
-  readonly open: OpenBackup = async (file) => ({
-    ...this.#find(await buffer(file)),
+  list() {
+    const sources = this.#kept.map(({ takenAtMs }, at) => ({
+      name: String(at),
+      kind: 'backup',
+      takenAtMs,
+      isVerified: true,
+    }));
+    return Promise.resolve({ sources: sources.reverse() });
+  }
+
+  readonly open: RestoreSources['open'] = async (source) => ({
+    ...this.#find(
+      typeof source === 'string' ? Uint8Array.of(Number(source)) : await buffer(source),
+    ),
+    identity: {},
     earlierReleases: new EarlierReleases(this.#store),
     clusterId: 'c',
     warnings: [],

@@ -5,12 +5,14 @@ import type { VaultFixture } from './vault.ts';
 /** Runs a partial restore as the command does. @param afterStep gets the items so far. */
 export async function restoreItem(
   v: Pick<VaultFixture, 'call'>,
-  file: Uint8Array,
+  source: Uint8Array | string,
   selection: RequestOf<'restore.begin'>,
   sender: Partial<VaultRequest> = {},
   afterStep?: (items: readonly messages.RestoreItem[]) => unknown,
 ) {
-  const { session } = await v.call('restore.open', {}, sender);
+  const isStored = typeof source === 'string';
+  const file = isStored ? new Uint8Array() : source;
+  const { session } = await v.call('restore.open', isStored ? { source } : {}, sender);
   try {
     await v.call('restore.upload', { session, chunk: file }, sender);
     await v.call('restore.upload', { session, offset: file.length }, sender);

@@ -326,7 +326,7 @@ export async function startVault(
     engines: [kvEngine(options.kv), ...(options.plugins ?? [])],
     features(core) {
       options.external?.attach(core);
-      return features(core, options.allowAddresses, options.exportControls, backups.open);
+      return features(core, options.allowAddresses, options.exportControls, backups);
     },
     signedTokens: signedTokenVerifier(options.allowAddresses),
     ...(options.namespacesBelowMax === undefined

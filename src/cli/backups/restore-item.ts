@@ -1,5 +1,5 @@
 import { StrongroomError } from '../../lib/index.ts';
-import type { messages, ResponseOf } from '../../lib/wire/index.ts';
+import type { messages, RequestOf, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { readShares } from '../input/secret-text.ts';
@@ -16,38 +16,70 @@ const DOCUMENT_ITEMS_MAX = 10_000;
 /** After these errors, everything that was written is known. */
 const REFUSALS = /^(auth\.|mount\.|namespace\.|request\.invalid|restore\.(refused|not-found))/;
 
-/** Uploads a backup, and restores or previews one item of it. @returns the exit status. */
-export async function restoreItem(
-  cli: Cli,
-  item: { readonly kind: string; readonly from: string },
-  file: AsyncIterable<Uint8Array>,
-): Promise<number> {
+/** A file, or the name of one of the cluster's own sources. */
+type Source = AsyncIterable<Uint8Array> | string;
+type Item = Omit<RequestOf<'restore.begin'>, 'session' | 'namespace'>;
+type Steps = AsyncIterable<ResponseOf<'restore.step'>>;
+
+/** Lists the cluster's replaced states and configured backups, the newest first. */
+export function restoreSources(cli: Cli): Promise<ResponseOf<'restore.listSources'>> {
+  return cli.at('').call('restore.listSources', {});
+}
+
+/** Restores or previews an item from one of `restoreSources`, and prints nothing. */
+export function restoreFromSource(cli: Cli, source: string, item: Item) {
+  return inSession(cli, source, {}, async ({ takenAtMs, warnings }, begin) => {
+    const items = warnings.map((detail) => ({ result: 'warning', path: source, detail }));
+    let unchanged = 0;
+    for await (const step of await begin(item)) {
+      items.push(...step.items);
+      unchanged += step.unchanged;
+    }
+    return { takenAtMs, items, unchanged };
+  });
+}
+
+/** Restores or previews an item as the flags say, and prints the results. @returns the exit status. */
+export async function restoreItem(cli: Cli, item: Item, source: Source): Promise<number> {
   const { io, options } = cli;
   const shares = await readShares(io, options.list('shares-from'));
-  const client = await cli.client();
-  // The right to restore belongs to the root namespace, wherever the item is.
-  const how = { namespace: '', signal: io.signal, timeoutMs: CALL_MS };
-  const { session } = await client.call(
-    'restore.open',
-    { foreign: options.flag('foreign'), shares },
-    how,
-  );
-  try {
-    const backup = await upload(client, session, file, how);
+  const opening = { foreign: options.flag('foreign'), shares };
+  return await inSession(cli, source, opening, async (backup, begin) => {
     cli.warn(backup);
-    const write = options.flag('yes');
-    const choices = {
+    const steps = await begin({
+      ...item,
       to: options.text('as') ?? '',
+      write: options.flag('yes'),
       reviveRevoked: options.flag('revive-revoked'),
       reviveDestroyed: options.flag('revive-destroyed'),
-    };
-    await client.call(
-      'restore.begin',
-      { ...item, ...choices, namespace: cli.namespace, session, write },
-      how,
-    );
-    const report = new Report(cli, backup.takenAtMs);
-    return await report.follow((number) => client.call('restore.step', { session, number }, how));
+    });
+    return await new Report(cli, backup.takenAtMs).follow(steps);
+  });
+}
+
+async function inSession<T>(
+  cli: Cli,
+  source: Source,
+  opening: RequestOf<'restore.open'>,
+  run: (backup: ResponseOf<'restore.upload'>, begin: (item: Item) => Promise<Steps>) => Promise<T>,
+): Promise<T> {
+  const client = await cli.client();
+  // The right to restore belongs to the root namespace, wherever the item is.
+  const how = { namespace: '', signal: cli.io.signal, timeoutMs: CALL_MS };
+  const request = typeof source === 'string' ? { ...opening, source } : opening;
+  const { session } = await client.call('restore.open', request, how);
+  async function* steps(): Steps {
+    for (let number = 1; ; number++) {
+      const step = await client.call('restore.step', { session, number }, how);
+      yield step;
+      if (step.isDone) return;
+    }
+  }
+  try {
+    return await run(await upload(client, session, source, how), async (item) => {
+      await client.call('restore.begin', { ...item, namespace: cli.namespace, session }, how);
+      return steps();
+    });
   } finally {
     // The leader also ends an idle session by itself.
     await client
@@ -59,7 +91,7 @@ export async function restoreItem(
 async function upload(
   client: ApiClient,
   session: string,
-  file: AsyncIterable<Uint8Array>,
+  source: Source,
   how: Parameters<ApiClient['call']>[2],
 ): Promise<ResponseOf<'restore.upload'>> {
   let offset = 0;
@@ -71,12 +103,14 @@ async function upload(
     pending = pending.subarray(chunk.length);
     return response;
   };
-  for await (const bytes of file) {
+  for await (const bytes of typeof source === 'string' ? [] : source) {
     pending = Buffer.concat([pending, bytes]);
     while (pending.length >= CHUNK_BYTES) await send();
   }
   if (pending.length > 0) await send();
-  return await send();
+  let backup = await send();
+  while (backup.isReading) backup = await send();
+  return backup;
 }
 
 /** Prints results as they arrive, so that an interruption hides none, and they take no memory. */
@@ -92,14 +126,12 @@ class Report {
     this.#takenAtMs = takenAtMs;
   }
 
-  async follow(step: (number: number) => Promise<ResponseOf<'restore.step'>>): Promise<number> {
+  async follow(steps: Steps): Promise<number> {
     const { io, options } = this.#cli;
     try {
-      for (let number = 1, isDone = false; !isDone; number++) {
-        const response = await step(number);
+      for await (const response of steps) {
         this.#count('unchanged', response.unchanged);
         for (const item of response.items) this.#add(item);
-        isDone = response.isDone;
       }
     } catch (error) {
       if (this.#counts.size > 0) this.#printSummary(false);

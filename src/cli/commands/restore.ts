@@ -1,6 +1,9 @@
+import { existsSync } from 'node:fs';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { flag } from '../input/flag.ts';
+import { renderTable } from '../output/table.ts';
+import { timeText } from '../output/times.ts';
 import { SOURCE, snapshotAt } from './operator/snapshot.ts';
 
 const destroyed = { '--revive-destroyed': 'include KV versions that were destroyed since then' };
@@ -24,6 +27,20 @@ export const restoreCommands: CommandTable = {
     destroyed,
   ),
   ...command('policy', 'a policy', 'its name'),
+  'restore sources': {
+    about: 'list the replaced states and backups that the cluster can read itself',
+    async run(cli: Cli) {
+      const { restoreSources } = await import('../backups/restore-item.ts');
+      const document = await restoreSources(cli);
+      const rows = document.sources.map(({ name, takenAtMs, kind, isVerified }) => [
+        `cluster:${name}`,
+        timeText(takenAtMs),
+        isVerified ? `verified ${kind}` : kind,
+      ]);
+      cli.print({ document, table: () => renderTable(['Source', 'Taken at', 'Kind'], rows) });
+      cli.warn(document);
+    },
+  },
   'restore release': {
     about: 'let a restored copy of a mount rotate passwords, once its original is gone',
     args: { '<path>': 'the path of the copy' },
@@ -42,7 +59,9 @@ function command(kind: string, what: string, name: string, flags = {}): CommandT
       about: `restore ${what}`,
       args: { '<name>': name },
       flags: {
-        '--from <file>': flag.text(SOURCE, { isRequired: true }),
+        '--from <file>': flag.text(`cluster:NAME of "restore sources", ${SOURCE}`, {
+          isRequired: true,
+        }),
         '--as <name>': 'restore it beside the original, under this name',
         '--yes': 'restore it; without this, only show what would change',
         ...flags,
@@ -51,7 +70,9 @@ function command(kind: string, what: string, name: string, flags = {}): CommandT
       },
       async run(cli: Cli, from: string) {
         const { restoreItem } = await import('../backups/restore-item.ts');
-        return restoreItem(cli, { kind, from }, snapshotAt(cli.io, cli.options.text('from') ?? ''));
+        const path = cli.options.text('from') ?? '';
+        const stored = existsSync(path) ? undefined : /^cluster:(.+)/.exec(path)?.[1];
+        return restoreItem(cli, { kind, from }, stored ?? snapshotAt(cli.io, path));
       },
     },
   };

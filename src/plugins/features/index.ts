@@ -24,7 +24,7 @@ export { mountDiscoveryPlugin } from './mount-discovery/reachable-mounts.ts';
 export { leaverPlugin } from './offboarding/leaver-plugin.ts';
 export { providerPlugin } from './openid-provider/provider-plugin.ts';
 export { pageHeaderPlugin } from './page-headers/page-operations.ts';
-export type { OpenBackup } from './restore/restore-job.ts';
+export type { OpenedBackup, Opening, RestoreSources } from './restore/restore-job.ts';
 export { restorePlugin } from './restore/restore-plugin.ts';
 export { searchPlugin } from './search/search-plugin.ts';
 export { syncPlugin } from './secret-sync/sync-plugin.ts';

@@ -2,7 +2,7 @@ import { CancelSource } from '../../lib/index.ts';
 import { runGuarded } from '../../lib/jobs/index.ts';
 import { permits } from '../../vault/index.ts';
 import { eraseReplacedState, replacedControls } from '../backups/replaced/replaced-controls.ts';
-import { backupOpener } from '../backups/secret-restore/open-backup.ts';
+import { restoreSources } from '../backups/restore-sources.ts';
 import type { ControlKey } from '../cluster/lost-majority/control-key.ts';
 import { forgetCaKey, readCaKey } from '../cluster/records/ca-key.ts';
 import { onEveryNode, scrubCluster } from '../cluster/scrub/on-every-node.ts';
@@ -46,7 +46,7 @@ export function openControls(core: Core, controlKey: ControlKey): ProcessDeps {
     },
     exports: createExportControls(core),
     access: { ...access, eraseReplacedState: (id) => eraseReplacedState(core, id) },
-    openBackup: backupOpener(core),
+    restoreSources: restoreSources(core),
     hsms: core.hsms,
     prepareUse: (name, signal) => prepareFormat(core, name, signal),
     custodians: custody.dualControl,

@@ -2,7 +2,11 @@ import { learnOperations } from '../../lib/wire/index.ts';
 import { signedTokenVerifier } from '../../plugins/auth/index.ts';
 import { handedOut, type PrepareUse } from '../../plugins/engines/index.ts';
 import { ExternalPlugins } from '../../plugins/external/index.ts';
-import { Deliveries, type ExportControls, type OpenBackup } from '../../plugins/features/index.ts';
+import {
+  Deliveries,
+  type ExportControls,
+  type RestoreSources,
+} from '../../plugins/features/index.ts';
 import {
   createVault,
   type FullVault,
@@ -42,7 +46,7 @@ export interface ProcessDeps
   readonly prepareUse?: PrepareUse;
   /** Only the main process has them, for the same reason. */
   readonly exports?: ExportControls;
-  readonly openBackup?: OpenBackup;
+  readonly restoreSources?: RestoreSources;
 }
 
 /**
@@ -53,7 +57,7 @@ export async function openVault(
   node: Pick<ClusterParts, 'config' | 'store' | 'clock' | 'log'> &
     Pick<VaultOptions, 'metrics'> & { readonly tracing: Tracing | undefined },
   gate: Gate,
-  { access, hsms, prepareUse, exports, openBackup, ...own }: ProcessDeps,
+  { access, hsms, prepareUse, exports, restoreSources, ...own }: ProcessDeps,
 ) {
   const { config, store, tracing, clock, log, metrics } = node;
   const gated: VaultBackend = { ...access, store, barrier: () => gate.barrier() };
@@ -73,7 +77,7 @@ export async function openVault(
     engines,
     features(core) {
       external.attach(core);
-      return features(core, rotation.allowAddresses, exports, openBackup);
+      return features(core, rotation.allowAddresses, exports, restoreSources);
     },
     signedTokens: signedTokenVerifier(rotation.allowAddresses),
     approvalOutlet: outlets.approval,

@@ -25,9 +25,9 @@ export function formatIn(allowed: { readonly value: Uint8Array } | undefined): n
 }
 
 export class EarlierReleases {
-  readonly #store: Store;
+  readonly #store: Pick<Store, 'view'>;
 
-  constructor(store: Store) {
+  constructor(store: Pick<Store, 'view'>) {
     this.#store = store;
   }
 

@@ -23,6 +23,13 @@ export const selection = {
 
 export type Selection = MessageOf<typeof selection>;
 
+export const storedSource = message('RestoreSource', {
+  name: { type: 'string', about: 'The `source` for `restore.open`' },
+  kind: { type: 'string', about: 'backup; state: a restore has replaced it' },
+  takenAtMs: { type: 'uint64', about: 'When it was taken or replaced' },
+  isVerified: { type: 'bool', about: 'Whether it is a backup that has passed its test restore' },
+});
+
 const item = message('RestoreItem', {
   result: {
     type: 'string',

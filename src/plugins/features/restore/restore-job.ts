@@ -1,5 +1,6 @@
 import type { Barrier, Uuid } from '../../../barrier/index.ts';
-import type { StrongroomError } from '../../../lib/index.ts';
+import type { Cancellation, StrongroomError } from '../../../lib/index.ts';
+import type { HandlerResponseOf } from '../../../lib/wire/index.ts';
 import {
   CallerRights,
   type Exported,
@@ -18,7 +19,7 @@ import { openStorageView } from '../../../vault/storage/index.ts';
 import type { DueNamespaces } from '../indexing/due-namespaces.ts';
 import type { Selection } from './messages.ts';
 
-/** A snapshot that is staged on the leader's disk, authenticated and unsealed. Disposal deletes it. */
+/** An authenticated and unsealed state. Disposal deletes what was staged on the leader's disk. */
 export interface OpenedBackup extends AsyncDisposable {
   readonly view: ReturnType<VaultCore['backend']['store']['view']>;
   readonly barrier: Barrier;
@@ -26,20 +27,36 @@ export interface OpenedBackup extends AsyncDisposable {
   readonly clusterId: string;
   readonly takenAtMs: number;
   readonly warnings: readonly string[];
+  /** What a consent is bound to. A file's name is not enough, because its store could change the content. */
+  readonly identity: { readonly sha256?: string; readonly replacedState?: string };
+  /** @throws StrongroomError if it was purged meanwhile. */
+  requireKept?(): void;
 }
 
-/** @throws StrongroomError `store.snapshot-invalid`, `store.disk-full`, `seal.foreign-closed` */
-export type OpenBackup = (
-  file: AsyncIterable<Uint8Array>,
-  opening: { readonly foreign: boolean; readonly shares: readonly string[] },
-) => Promise<OpenedBackup>;
+export interface Opening {
+  readonly foreign: boolean;
+  readonly shares: readonly string[];
+}
+
+export interface RestoreSources {
+  list(signal: Cancellation): Promise<HandlerResponseOf<'restore.listSources'>>;
+  /**
+   * @param source a file, or a name from `list`.
+   * @throws StrongroomError `store.snapshot-invalid`, `store.disk-full`, `seal.foreign-closed`, `restore.not-found`
+   */
+  open(
+    source: AsyncIterable<Uint8Array> | string,
+    opening: Opening,
+    signal: Cancellation,
+  ): Promise<OpenedBackup>;
+}
 
 export interface RestoreDeps {
   readonly core: VaultCore;
   readonly due: Pick<DueNamespaces, 'arrives'>;
   readonly exported: Readonly<Record<string, Exported>>;
   /** Absent in a vault without a node. */
-  readonly openBackup: OpenBackup | undefined;
+  readonly sources: RestoreSources | undefined;
 }
 
 /** A line of the report. `left` stays as it is on purpose, and `skipped` could not be restored. */

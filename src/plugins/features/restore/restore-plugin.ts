@@ -1,14 +1,14 @@
 /**
  * `restore.*`: brings one item back from a backup while the cluster serves. See docs/design/going-back.md.
  *
- * The client uploads the file to the leader, and then asks for one step after the other. Each is an ordinary request, so
- * any node forwards it, and it is authorised, limited and audited by itself.
+ * The client uploads a file or names a stored source, and then asks for one step after the other. Each is an ordinary
+ * request, so any node forwards it, and it is authorised, limited and audited by itself.
  *
  * Only the leader's memory knows a job. Every write is a transaction that decides again from the present state, so after
  * a replaced leader or a lost disk the client simply starts again. A whole restore refuses the steps at its fence, and
  * ends all sessions. No decision depends on the wall clock, except whether a version has expired.
  */
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, withTimeout } from '../../../lib/index.ts';
 import {
   defineOperation,
   type Operation,
@@ -17,7 +17,7 @@ import {
   revision,
   systemKind,
 } from '../../../vault/index.ts';
-import { id, progress, type Selection, selection } from './messages.ts';
+import { id, progress, type Selection, selection, storedSource } from './messages.ts';
 import { release } from './release.ts';
 import { type RestoreDeps, RestoreJob, type Steps } from './restore-job.ts';
 import { restoreKey } from './restore-keys.ts';
@@ -25,6 +25,7 @@ import { restoreNamedMount } from './restore-mount.ts';
 import { restoreNamespace } from './restore-namespace.ts';
 import { restorePolicy } from './restore-policy.ts';
 import { restoreNamedSecrets } from './restore-secrets.ts';
+import { requireStoredSources } from './rights.ts';
 import { Sessions } from './sessions.ts';
 import { eraseAbandoned, useConsent } from './staging.ts';
 
@@ -37,6 +38,8 @@ const KINDS = new Map<string, (job: RestoreJob) => Steps>([
   ['policy', restorePolicy],
 ]);
 
+/** Shorter than a client's attempt, so that a silent store does not hide the replaced states. */
+const LIST_MS = 4_000;
 const face = { capability: 'update', rootNamespaceOnly: true, repeat: 'always' } as const;
 
 /** `forget` ends all sessions. Call it when the node is sealed or stops. */
@@ -46,13 +49,14 @@ export function restorePlugin(deps: RestoreDeps): Plugin & { forget(): void } {
     kind: 'system',
     type: 'restore',
     about: 'Restores one mount, namespace, key, secret or policy from a backup.',
-    actions: ['open', 'upload', 'close', 'begin', 'step', 'release'],
+    actions: ['listSources', 'open', 'upload', 'close', 'begin', 'step', 'release'],
     errors: {
       'restore.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'restore.refused': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
       'restore.interrupted': { grpc: 'ABORTED', http: 409, retry: 'never' },
     },
     operations: [
+      listSources(deps),
       ...fileOperations(sessions),
       begin(deps, sessions),
       step(deps, sessions),
@@ -62,6 +66,29 @@ export function restorePlugin(deps: RestoreDeps): Plugin & { forget(): void } {
     duties: [{ name: 'partial-restores', run: () => eraseAbandoned(deps.core, sessions) }],
     forget: () => sessions.forget(),
   };
+}
+
+function listSources({ sources }: RestoreDeps): Operation {
+  return defineOperation({
+    ...face,
+    name: 'restore.listSources',
+    summary: 'Lists the replaced states and the backups that the leader can read itself',
+    pathTemplate: 'sys/restore/sources',
+    request: {},
+    response: {
+      revision,
+      sources: { type: { list: { message: storedSource } }, about: 'The newest first' },
+      warnings: { type: { list: 'string' }, about: 'Why backups are missing from the list' },
+    },
+    run: {
+      kind: 'procedure',
+      async handle(c) {
+        requireStoredSources(c);
+        using signal = withTimeout(c.signal, LIST_MS);
+        return (await sources?.list(signal)) ?? {};
+      },
+    },
+  });
 }
 
 function fileOperations(sessions: Sessions): readonly Operation[] {
@@ -78,9 +105,21 @@ function fileOperations(sessions: Sessions): readonly Operation[] {
           about: 'Accept a snapshot of a cluster that the leader can unseal',
         },
         shares: { type: { list: 'string' }, sensitive: true, about: 'Key shares of its time' },
+        source: {
+          type: 'string',
+          max: 256,
+          since: '0.4.0',
+          about: 'A name from `restore.listSources`; then upload only the empty chunk',
+        },
       },
       response: { revision, session: { ...id, about: 'The id of the session' } },
-      run: { kind: 'procedure', handle: (c, opening) => ({ session: sessions.open(c, opening) }) },
+      run: {
+        kind: 'procedure',
+        handle(c, opening) {
+          if (opening.source !== '') requireStoredSources(c);
+          return { session: sessions.open(c, opening) };
+        },
+      },
     }),
     defineOperation({
       ...face,
@@ -97,15 +136,17 @@ function fileOperations(sessions: Sessions): readonly Operation[] {
         sha256: { type: 'string', about: 'After the last chunk: the digest of the file' },
         takenAtMs: { type: 'uint64', about: 'After the last chunk: when it was taken' },
         warnings: { type: { list: 'string' }, sensitive: true, about: 'Warnings about its origin' },
+        isReading: { type: 'bool', since: '0.4.0', about: 'Send the empty chunk again' },
       },
       run: {
         kind: 'procedure',
         async handle(c, request) {
           const session = sessions.get(c, request.session);
           await session.upload(request.offset, request.chunk);
-          if (session.sha256 === undefined) return {};
-          const { takenAtMs, warnings } = await session.backup();
-          return { sha256: session.sha256, takenAtMs, warnings };
+          if (!session.isComplete) return {};
+          if (await session.isReading()) return { isReading: true };
+          const { identity, takenAtMs, warnings } = await session.backup();
+          return { sha256: identity.sha256 ?? '', takenAtMs, warnings };
         },
       },
     }),
@@ -135,8 +176,7 @@ function begin(deps: RestoreDeps, sessions: Sessions): Operation {
         `Invalid request: "kind" must be one of ${[...KINDS.keys()].join(', ')}`,
       );
     const session = sessions.get(c, request.session);
-    if (session.sha256 === undefined)
-      throw invalidRequest('Cannot begin: the upload has not ended');
+    if (!session.isComplete) throw invalidRequest('Cannot begin: the upload has not ended');
     return { session, restore };
   };
   return defineOperation({
@@ -150,9 +190,9 @@ function begin(deps: RestoreDeps, sessions: Sessions): Operation {
     async consent(c, request) {
       const { session } = uploaded(c, request);
       if (!isGuarded(request) || session.job !== undefined) return undefined;
-      const { clusterId, takenAtMs } = await session.backup();
+      const { identity, clusterId, takenAtMs } = await session.backup();
       const file = {
-        sha256: session.sha256,
+        ...identity,
         ofCluster: clusterId,
         takenAt: new Date(takenAtMs).toUTCString(),
       };
@@ -162,8 +202,7 @@ function begin(deps: RestoreDeps, sessions: Sessions): Operation {
           grant: `${quotedNames(request.from)} comes back from the snapshot of ${file.takenAt}, as ${quotedNames(request.to || request.from)}.`,
           lifetime: 'It stays until somebody deletes it.',
         },
-        consequence:
-          'This item comes back from a snapshot, with its keys and settings. Compare the SHA-256 with that of a backup that you trust.',
+        consequence: `This item comes back from a snapshot, with its keys and settings. ${identity.sha256 ? 'Compare the SHA-256 with that of a backup that you trust.' : 'The cluster took it before a restore.'}`,
         // The consent is for the file, because the command uploads it again in another session.
         facts: { ...file, session: undefined, from: request.from, to: request.to || undefined },
         secretFacts: { from: undefined, to: undefined },
@@ -205,6 +244,7 @@ function step(deps: RestoreDeps, sessions: Sessions): Operation {
       handle(c, request) {
         const session = sessions.get(c, request.session);
         const { job } = session;
+        job?.backup.requireKept?.();
         if (job?.selection.write === true) deps.core.backend.requireDiskSpace?.();
         if (job !== undefined && isGuarded(job.selection)) job.requireSameCustody();
         return session.step(c, request.number);

@@ -1,5 +1,11 @@
 import { StrongroomError } from '../../../lib/index.ts';
+import { CallerRights, type ProcedureContext } from '../../../vault/index.ts';
 import type { RestoreJob } from './restore-job.ts';
+
+/** Stands in for having the file. It takes `sudo`, because an old state holds what a new snapshot no longer has. */
+export function requireStoredSources(c: ProcedureContext): void {
+  new CallerRights(c).demand('sys/storage/raft/snapshot', 'read', true);
+}
 
 /** Records other than secrets have no path of their own, so the caller needs the rights to all paths below theirs. */
 export async function requireFullRights(job: RestoreJob, path: string): Promise<void> {

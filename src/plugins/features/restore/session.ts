@@ -1,12 +1,19 @@
-import { createHash } from 'node:crypto';
 import { PassThrough } from 'node:stream';
-import { type Clock, invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import {
+  CancelSource,
+  type Clock,
+  deferred,
+  invalidRequest,
+  StrongroomError,
+} from '../../../lib/index.ts';
 import type { ProcedureContext } from '../../../vault/index.ts';
 import {
   interrupted,
   type OpenedBackup,
+  type Opening,
   type Outcome,
   type RestoreJob,
+  type RestoreSources,
   type Steps,
 } from './restore-job.ts';
 
@@ -20,23 +27,30 @@ interface Progress {
   readonly isDone: boolean;
 }
 
-/** The upload of one backup, and the job that reads it. The latest chunk and the latest step can be sent again. */
+/** One uploaded or stored backup, and the job that reads it. The latest chunk and the latest step can be sent again. */
 export class Session implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #file = new PassThrough();
-  readonly #digest = createHash('sha256');
   readonly #opening: Promise<OpenedBackup>;
+  readonly #closing = new CancelSource();
+  readonly #isStored: boolean;
   #bytes = 0;
-  #sha256: string | undefined;
+  #isComplete: boolean;
   #running: { readonly job: RestoreJob; readonly steps: Steps } | undefined;
   #last: { readonly number: number; readonly progress: Promise<Progress> } | undefined;
   #failure: { readonly error: unknown } | undefined;
   /** Wakes the request whose chunk waits for the disk. */
   #resume: (() => void) | undefined;
 
-  constructor(clock: Clock, open: (file: AsyncIterable<Uint8Array>) => Promise<OpenedBackup>) {
+  constructor(
+    clock: Clock,
+    sources: RestoreSources,
+    opening: Opening & { readonly source: string },
+  ) {
     this.#clock = clock;
-    this.#opening = open(this.#file);
+    this.#isStored = opening.source !== '';
+    this.#isComplete = this.#isStored;
+    this.#opening = sources.open(opening.source || this.#file, opening, this.#closing);
     // The reader's own error is reported instead of the stream's.
     this.#file.on('error', () => {});
     this.#opening.catch(() => this.#file.destroy());
@@ -47,9 +61,18 @@ export class Session implements AsyncDisposable {
     return this.#running?.job;
   }
 
-  /** Undefined until the upload is complete. */
-  get sha256(): string | undefined {
-    return this.#sha256;
+  /** Whether the client has nothing more to upload. */
+  get isComplete(): boolean {
+    return this.#isComplete;
+  }
+
+  /** Whether the leader still reads a stored backup after the time of one step. */
+  async isReading(): Promise<boolean> {
+    if (!this.#isStored) return false;
+    const { promise, resolve } = deferred<boolean>();
+    const timer = this.#clock.after(STEP_MS, () => resolve(true));
+    const opened = this.#opening.then(() => false);
+    return await Promise.race([promise, opened]).finally(() => timer.cancel());
   }
 
   /** Resolves once the upload is complete. */
@@ -60,15 +83,14 @@ export class Session implements AsyncDisposable {
   /** Adds a chunk to the file. An empty one ends it. */
   async upload(offset: number, chunk: Uint8Array): Promise<void> {
     if (chunk.length > 0 && offset + chunk.length === this.#bytes) return;
-    if (offset !== this.#bytes || (chunk.length > 0 && this.#sha256 !== undefined))
+    if (offset !== this.#bytes || (chunk.length > 0 && this.#isComplete))
       throw invalidRequest('Cannot add the chunk: it does not continue the file');
     if (chunk.length === 0) {
-      this.#sha256 ??= this.#digest.digest('hex');
+      this.#isComplete = true;
       this.#file.end();
       return;
     }
     this.#bytes += chunk.length;
-    this.#digest.update(chunk);
     await new Promise<void>((resolve) => {
       this.#resume = resolve;
       this.#file.write(Buffer.from(chunk), () => resolve());
@@ -122,6 +144,7 @@ export class Session implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#failure ??= { error: interrupted() };
     this.#file.destroy(interrupted());
+    this.#closing.abort(interrupted());
     await using _backup = await this.#opening.catch(() => undefined);
     await this.#running?.steps.return();
   }

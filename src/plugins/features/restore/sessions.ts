@@ -1,6 +1,6 @@
 import { hex, StrongroomError, type Timer } from '../../../lib/index.ts';
 import type { ReadContext } from '../../../vault/index.ts';
-import { interrupted, type OpenBackup, type RestoreDeps, refused } from './restore-job.ts';
+import { interrupted, type Opening, type RestoreDeps, refused } from './restore-job.ts';
 import { Session } from './session.ts';
 
 const SESSIONS_MAX = 4;
@@ -26,9 +26,9 @@ export class Sessions {
   }
 
   /** @returns the id of a new session. */
-  open({ caller }: Calling, opening: Parameters<OpenBackup>[1]): string {
-    const { core, openBackup } = this.#deps;
-    if (openBackup === undefined)
+  open({ caller }: Calling, opening: Opening & { readonly source: string }): string {
+    const { core, sources } = this.#deps;
+    if (sources === undefined)
       throw new StrongroomError('request.unknown-operation', 'Cannot read snapshots here');
     // A command that was killed has not closed its session, and must be repeatable at once.
     const [oldest] = [...this.#open].find(([, { tokenHash }]) => tokenHash === caller.hash) ?? [];
@@ -38,7 +38,7 @@ export class Sessions {
         `${SESSIONS_MAX} other restores are running; an abandoned one ends within three minutes`,
       );
     const id = hex(core.random.bytes(16));
-    const session = new Session(core.clock, (file) => openBackup(file, opening));
+    const session = new Session(core.clock, sources, opening);
     this.#open.set(id, { session, tokenHash: caller.hash, timer: this.#closeLater(id) });
     return id;
   }

@@ -146,7 +146,7 @@ export class ReplacedStates {
     return { store, view, [Symbol.dispose]: () => view[Symbol.dispose]() };
   }
 
-  async open(state: ReplacedState): Promise<SourceState> {
+  async open(state: ReplacedState): Promise<SourceState & { readonly barrier: Barrier }> {
     const { keyring, seal, clusterId } = this.#deps;
     const store = this.copyOf(state);
     const read = readerOf(store);
@@ -161,7 +161,7 @@ export class ReplacedStates {
       const barrier = keyring.openSnapshotBarrier(sealed, (epoch) => wrap.keyFor(epoch), read);
       const view = openStorageView({ barrier, view: store.view() });
       held.push(barrier, view);
-      return { store, view, root, [Symbol.dispose]: dispose };
+      return { store, view, root, barrier, [Symbol.dispose]: dispose };
     } catch (error) {
       dispose();
       throw error;
