@@ -26,6 +26,7 @@ const SLOW_CASES = [
   'test/api/authorised.cases.test.ts',
   'test/api/http/every-route.cases.test.ts',
   'test/vault/core-operations/settings/every-kind.cases.test.ts',
+  'test/vault/going-back/every-setting.cases.test.ts',
 ];
 /** The long tests run all cases of a `.cases` file, so the other projects leave it out of the same run. */
 const excluded = ['**/node_modules/**', ...(hasLongTests ? longFiles : [])];

@@ -71,6 +71,7 @@ export {
 export { Exceptions } from './going-back/exceptions.ts';
 export { GoingBack } from './going-back/going-back.ts';
 export type { MountCompareOptions } from './going-back/mount-comparison.ts';
+export { reportRemainder } from './going-back/remainder.ts';
 export { RestoreReport, type Sight } from './going-back/restore-report.ts';
 export type { StateMount } from './going-back/state-mounts.ts';
 export type { SpendableRange, Survival } from './going-back/survival.ts';
@@ -203,6 +204,7 @@ export {
   type Change,
   type Described,
   type InRestore,
+  type Item,
   type Meaning,
   type MirrorRule,
   type MountState,
@@ -234,6 +236,7 @@ export {
   recordIn,
   spendableRule,
 } from './plugin/records/restore-rules.ts';
+export { settingItem } from './plugin/records/setting-rules.ts';
 export { changedFields, changeOf, insideOf } from './plugin/settings/changed-fields.ts';
 export { type Credentials, exposureOf } from './plugin/settings/credentials.ts';
 export {

@@ -4,6 +4,8 @@ import { durationText } from '../output/times.ts';
 
 type Group = messages.ClusterRestoreGroup;
 
+const OF_DATA = ['setting', 'secret', 'count'];
+
 export const carryCommand = (id: string) => `strongroom operator snapshot carry-forward ${id}`;
 
 /** The names in a group, and the number of those that it leaves out. */
@@ -21,8 +23,10 @@ export function renderGroups(groups: readonly Group[]): string {
 }
 
 export function renderDryRun(report: messages.ClusterRestoreReport): string {
+  const isOnlyData = report.groups.every(({ meaning }) => OF_DATA.includes(meaning));
   const found =
-    renderGroups(report.groups) || 'Found no newer key, password, lease or revocation.\n';
+    renderGroups(report.groups) +
+    (isOnlyData ? 'Found no newer key, password, lease or revocation.\n' : '');
   const kept =
     report.keptForMs > 0
       ? `be kept for ${durationText(report.keptForMs)}`
@@ -46,6 +50,9 @@ export function renderAftermath(report: messages.ClusterRestoreReport): string {
         : 'what an earlier restore has lost';
     lines.push(`To bring back ${lost}: ${carryCommand(state)}`);
   }
-  const others = groups.filter(({ isCarried, meaning }) => isCarried || meaning === 'credential');
+  const others = groups.filter(
+    ({ isCarried, meaning }) =>
+      isCarried || ['excepted', 'credential', ...OF_DATA].includes(meaning),
+  );
   return renderGroups(others) + lines.map((line) => `${safeForTerminal(line)}\n`).join('');
 }

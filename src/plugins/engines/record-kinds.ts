@@ -1,4 +1,4 @@
-import { type InRestore, mountedKind, type RecordKind } from '../../vault/index.ts';
+import { type InRestore, mountedKind, type RecordKind, settingItem } from '../../vault/index.ts';
 
 /**
  * Declares every kind of record in an engine's table of numbers, so that none can be forgotten.
@@ -26,5 +26,18 @@ type Traits = InRestore | Omit<RecordKind, 'number'>;
 /** For the settings and notes that an engine needs to revoke its leases. */
 export const forLeases: InRestore = { partOf: mountedKind.lease, isBrought: true };
 
-/** For roles and settings. They go back in a restore, but a mount that is carried forward needs them. */
+/** For a mount's only connection. Its credential has a record of its own, which must never get another address. */
+export function connectionAt(path: string, credentialKind: number): Traits {
+  const item = settingItem([`setting ${path}`, path], {
+    parts: (_, name) => [{ kind: credentialKind, path: name }],
+    async isNeeded({ source, target: { storage, mount } }) {
+      if (source.value !== undefined) return false;
+      const { names } = await storage.list(mount.area(mountedKind.lease), [], { limit: 1 });
+      return names.length > 0;
+    },
+  });
+  return { inRestore: forLeases, items: [item] };
+}
+
+/** For roles and settings, which a mount that is carried forward needs. */
 export const mountSetup = { inRestore: 'data', comesWithMount: true } as const;

@@ -7,7 +7,7 @@ import {
   effectiveRule,
 } from '../../replication/regions/index.ts';
 import { leaveTokens } from '../mounts/unmount.ts';
-import type { Change, RecordPair, RestoreRule } from '../plugin/records/in-restore.ts';
+import type { Change, Item, RecordPair, RestoreRule } from '../plugin/records/in-restore.ts';
 import {
   copyChange,
   decodePair,
@@ -16,6 +16,7 @@ import {
   type Label,
   namespaceOf,
 } from '../plugin/records/restore-rules.ts';
+import { settingItem } from '../plugin/records/setting-rules.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import { type MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
@@ -115,26 +116,38 @@ export const holdRule: RestoreRule = {
       : undefined,
 };
 
-/** The settings that restrict something, by the names of their records. The later one counts. All others are data. */
-const RESTRICTING = new Map<string, Label>([
-  ['audited-headers', ['list of audited headers', 'sys/config/auditing/request-headers']],
-  ['control-group', ['time limit for approvals', 'sys/config/control-group']],
-  ['cors', ['CORS setting', 'sys/config/cors']],
-  ['plugins', ['catalogue of plug-ins', 'sys/plugins/catalog']],
-  ['protection', ['protection of settings', 'sys/config/protection']],
-  ['copies', ['setting for syncs', 'sys/sync/config']],
-]);
+const single = (only: string, label: Label, compare?: RestoreRule['compare']): Item => ({
+  only,
+  label,
+  ...(compare && {
+    stays: { compare: (pair) => (pair.isSourceLater ? compare(pair) : undefined) },
+  }),
+});
+const later = (only: string, label: Label) =>
+  single(only, label, (pair) => copyChange(pair, label));
+const PASSWORD_POLICY: Label = ['password policy', 'sys/policies/password/{last}'];
 
-export const settingRule: RestoreRule = {
-  compare(pair) {
-    const name = pair.path.join('/');
-    if (!pair.isSourceLater) return undefined;
-    if (name === 'consistency') return stricterConsistency(pair);
-    if (name === 'quotas') return stricterQuotas(pair);
-    const label = RESTRICTING.get(name);
-    return label && copyChange(pair, label);
-  },
-};
+/** The cluster's settings, by the names of their records. Those without a rule go back. */
+export const singleItems: readonly Item[] = [
+  later('audited-headers', ['list of audited headers', 'sys/config/auditing/request-headers']),
+  later('control-group', ['time limit for approvals', 'sys/config/control-group']),
+  later('cors', ['CORS setting', 'sys/config/cors']),
+  later('plugins', ['catalogue of plug-ins', 'sys/plugins/catalog']),
+  later('protection', ['protection of settings', 'sys/config/protection']),
+  later('copies', ['setting for syncs', 'sys/sync/config']),
+  single('consistency', ['consistency rule', 'sys/config/consistency'], stricterConsistency),
+  single('quotas', ['list of quotas', 'sys/quotas/config'], stricterQuotas),
+  // A new one stays, too, because a connection that stays may name it.
+  settingItem(PASSWORD_POLICY, { only: 'password-policies', defaults: {} }),
+  single('autopilot', ['autopilot setting', 'sys/storage/raft/autopilot/configuration']),
+  single('client-counting', ['counting of clients', 'sys/internal/counters/config']),
+  single('deletion-wait', ['waiting time of deleted items', 'sys/deleted/config']),
+  single('life-times', ['default lifetime of leases', 'sys/mounts']),
+  single('page-headers', ["list of the console's headers", 'sys/config/ui/headers']),
+  single('recognised-namespaces', ['setting for leaks', 'sys/leaks/config']),
+  single('rotation', ['schedule of the keyring', 'sys/rotate/config']),
+  single('vault-version', ['reported version', 'sys/config/vault-version']),
+];
 
 function stricterConsistency(pair: RecordPair): Change | undefined {
   const { source, target } = decodePair<ConsistencyRecord>(pair);

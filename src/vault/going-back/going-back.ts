@@ -4,6 +4,7 @@
  * Carrying consists of ordinary transactions, each of which compares again. So after a lost disk or a replaced leader
  * it is simply repeated. Keys are compared by their material, so a wrong clock loses none.
  */
+
 import { hex } from '../../lib/index.ts';
 import { leaveTokens } from '../mounts/unmount.ts';
 import type { Plugin } from '../plugin/plugin.ts';
@@ -15,6 +16,7 @@ import type { MountRecord, MountRef } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { SoundView } from '../storage/storage-view.ts';
+import { withSettings } from './declared-kinds.ts';
 import { type CompareOptions, type Difference, type Holding, pathIn } from './difference.ts';
 import { MissingMounts } from './missing-mounts.ts';
 import {
@@ -32,10 +34,8 @@ export class GoingBack {
 
   constructor(plugins: readonly Plugin[]) {
     const declaredBy = ({ records = {} }: Plugin) => Object.values(records);
-    const own = [
-      ...ownKinds,
-      ...plugins.filter(({ kind }) => kind === 'system').flatMap(declaredBy),
-    ];
+    const system = plugins.filter(({ kind }) => kind === 'system');
+    const own = withSettings([...ownKinds, ...system.flatMap(declaredBy)], system);
     this.#mounted = own.filter(({ number }) => Object.values<number>(mountedKind).includes(number));
     const ofSettings: readonly number[] = [mountedKind.settingHistory, mountedKind.savedSetting];
     this.#byType.set(
@@ -44,7 +44,10 @@ export class GoingBack {
     );
     for (const plugin of plugins)
       if (plugin.kind !== 'system')
-        this.#byType.set(plugin.type, [...declaredBy(plugin), ...this.#mounted]);
+        this.#byType.set(plugin.type, [
+          ...withSettings(declaredBy(plugin), [plugin]),
+          ...this.#mounted,
+        ]);
   }
 
   kindsOf({ type }: Pick<MountRef, 'type'>): readonly DeclaredKind[] {
@@ -73,7 +76,7 @@ export class GoingBack {
         yield* this.mountDifferences(
           state,
           { storage: target, mount: to.mount },
-          { ...options, namespace },
+          { ...options, namespace, isWhole: true },
         );
         continue;
       }

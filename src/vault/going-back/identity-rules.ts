@@ -47,8 +47,8 @@ import {
   namespaceOf,
 } from '../plugin/records/restore-rules.ts';
 
-const ENTITY: Label = ['entity', 'identity/entity/name/{name}'];
-const GROUP: Label = ['group', 'identity/group/name/{name}'];
+export const ENTITY: Label = ['entity', 'identity/entity/name/{name}'];
+export const GROUP: Label = ['group', 'identity/group/name/{name}'];
 
 export const entityRule: RestoreRule = {
   async compare(pair) {

@@ -1,8 +1,10 @@
+import { sealedRange } from '../../barrier/index.ts';
 import { equalBytes, hasCode, StrongroomError } from '../../lib/index.ts';
 import type { RecordKind } from '../plugin/plugin.ts';
 import {
   type CarryContext,
   type Change,
+  type Item,
   type Meaning,
   type MountState,
   type RecordAddress,
@@ -12,14 +14,18 @@ import {
 import { fingerprintsOf } from '../plugin/records/restore-rules.ts';
 import { encodeRecord } from '../records/record-areas.ts';
 import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';
+import { comparePage } from '../storage/sealed-differences.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
+import { itemAt } from './declared-kinds.ts';
 import { type CarryTarget, type CompareOptions, type Difference, pathIn } from './difference.ts';
 import { intactRecords } from './state-mounts.ts';
 
-export type DeclaredKind = Pick<RecordKind, 'number' | 'inRestore' | 'comesWithMount'>;
+export type DeclaredKind = Pick<RecordKind, 'number' | 'inRestore' | 'comesWithMount' | 'items'>;
 
 export interface MountCompareOptions extends CompareOptions {
+  /** Set if whole states are compared, and both have this mount. */
+  readonly isWhole?: boolean;
   /** Compares only the key with this name. */
   readonly keyName?: string | undefined;
   readonly newName?: string | undefined;
@@ -70,10 +76,11 @@ export class MountComparison {
   async *differences(): AsyncIterable<Difference> {
     const { meanings = CARRYING_ORDER, createMount } = this.#options;
     let exists = createMount === undefined;
+    const kinds = await this.#kindsThatMayDiffer();
     for (const meaning of CARRYING_ORDER.filter((one) => meanings.includes(one))) {
       // A mount that stays absent grants nothing.
       if (meaning === 'revocation' && !exists) break;
-      for (const kind of this.#kinds.filter((one) => meaning in rulesOf(one)))
+      for (const kind of kinds.filter((one) => this.#hasRule(one, meaning)))
         for await (const subject of this.#subjects(meaning, kind)) {
           const found = await this.#differenceOf(subject).catch((error: unknown) =>
             this.#skip(error),
@@ -90,6 +97,44 @@ export class MountComparison {
       policyPath,
     });
     yield { ...found, awaitsHsm: this.#awaitsHsm };
+  }
+
+  /** Whether `differences` yields something for a record. @param value the record in the source. */
+  async hasChange(
+    kind: DeclaredKind,
+    path: readonly string[],
+    value: Uint8Array | undefined,
+  ): Promise<boolean> {
+    for (const meaning of CARRYING_ORDER.filter((one) => this.#hasRule(kind, one)))
+      if (
+        (value || meaning !== 'key') &&
+        (await this.#compare({ meaning, kind, path, value }, this.#target.storage))
+      )
+        return true;
+    return false;
+  }
+
+  #hasRule(kind: DeclaredKind, meaning: Meaning): boolean {
+    return (
+      meaning in rulesOf(kind) || (kind.items ?? []).some((item) => this.#ruleOf(item, meaning))
+    );
+  }
+
+  #ruleOf(item: Item | undefined, meaning: Meaning) {
+    return meaning === 'revocation' && this.#options.isWhole ? item?.stays : undefined;
+  }
+
+  /** Most mounts are small, so one page of ciphertext shows that most of their kinds are unchanged. */
+  async #kindsThatMayDiffer(): Promise<readonly DeclaredKind[]> {
+    const source = this.#source.storage.sealed?.view;
+    const target = this.#target.storage.sealed?.view;
+    if (!this.#options.isWhole || !source || !target) return this.#kinds;
+    const { namespace, mount } = this.#source.mount.area(0);
+    const range = sealedRange(namespace, mount);
+    const { found, next } = await comparePage(source, target, range);
+    const differing = new Set(found.map(({ key }) => key[range.start.length]));
+    const unseenFrom = next?.[range.start.length] ?? Number.POSITIVE_INFINITY;
+    return this.#kinds.filter(({ number }) => differing.has(number) || number >= unseenFrom);
   }
 
   async *#subjects(meaning: Meaning, kind: DeclaredKind): AsyncIterable<Subject> {
@@ -191,7 +236,8 @@ export class MountComparison {
       allowedFormat,
       nowMs,
     };
-    return await rulesOf(kind)[meaning]?.compare(pair);
+    const rule = this.#ruleOf(itemAt(kind, path), meaning) ?? rulesOf(kind)[meaning];
+    return await rule?.compare(pair);
   }
 
   /** Compares again in each transaction, so that a repeat changes nothing, and a concurrent write is seen. */

@@ -2,17 +2,19 @@
 
 import { identityKind } from '../identity/identity-records.ts';
 import { issuerPath } from '../identity/oauth-profiles.ts';
-import type { InRestore } from '../plugin/records/in-restore.ts';
+import type { InRestore, Item } from '../plugin/records/in-restore.ts';
 import { grantRule, latestRule } from '../plugin/records/restore-rules.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { OAuthProfile } from '../records/oauth-profile.ts';
-import { systemKind } from '../records/record-areas.ts';
-import { holdRule, mountRule, namespaceRule, policyRule, settingRule } from './access-rules.ts';
+import { decodeRecord, systemKind } from '../records/record-areas.ts';
+import { holdRule, mountRule, namespaceRule, policyRule, singleItems } from './access-rules.ts';
 import {
   aliasEpochRule,
+  ENTITY,
   entityRule,
   factorRulesRule,
   factorSecretRule,
+  GROUP,
   groupRule,
 } from './identity-rules.ts';
 import { tuningRule } from './limit-rules.ts';
@@ -22,10 +24,34 @@ import type { DeclaredKind } from './mount-comparison.ts';
 /** The kind is among the `records` of one of the vault's own plug-ins, where it has its declaration. */
 const BY_PLUGIN = 'by plug-in';
 
+const FACTOR_METHOD = ['MFA method', 'identity/mfa/method/totp/{name}'] as const;
 const ofToken = { partOf: systemKind.token };
 const ofEntity = { partOf: identityKind.entity };
 const ofGroup = { partOf: identityKind.group };
 const ofLease = { partOf: mountedKind.lease };
+
+const nameOf: Item['nameOf'] = (_, value) => {
+  const { name } = decodeRecord<{ readonly name?: string }>(value);
+  return name === undefined ? undefined : [name];
+};
+
+/** The settings that are no `NamedRecords`. Aliases, memberships and agents are parts of an entity or group. */
+const items: Readonly<Record<number, readonly Item[]>> = {
+  [systemKind.namespace]: [{ label: ['namespace', 'sys/namespaces/{name}'] }],
+  [systemKind.mount]: [
+    { only: 'auth', label: ['auth method', 'sys/auth/{name}'], nameOf: (path) => path.slice(1) },
+    { label: ['mount', 'sys/mounts/{name}'] },
+  ],
+  [systemKind.ownMount]: [{ label: ['tuning of', 'sys/mounts/{name}/tune'] }],
+  [systemKind.single]: singleItems,
+  [identityKind.entity]: [{ label: ENTITY, nameOf }],
+  [identityKind.group]: [{ label: GROUP, nameOf }],
+  [identityKind.factorMethod]: [{ label: FACTOR_METHOD }],
+  [identityKind.factorRules]: [
+    { label: ['list of MFA enforcements', 'identity/mfa/login-enforcement'] },
+  ],
+  [identityKind.issuer]: [{ label: ['issuer of identity tokens', 'identity/oidc/config'] }],
+};
 
 export const ownKinds: readonly DeclaredKind[] = [
   ...declared(systemKind, {
@@ -44,7 +70,7 @@ export const ownKinds: readonly DeclaredKind[] = [
     tokenRole: { revocation: grantRule(['token role', 'auth/token/roles/{name}']) },
     policy: { revocation: policyRule },
     policyHistory: BY_PLUGIN,
-    single: { revocation: settingRule },
+    single: 'data',
     managedKey: managedKeyByName,
     managedKeyId: managedKeyById,
     leak: { revocation: latestRule(['report of a leak', 'sys/leaks/found']) },
@@ -83,7 +109,7 @@ export const ownKinds: readonly DeclaredKind[] = [
     groupName: ofGroup,
     groupAlias: ofGroup,
     groupAliasName: ofGroup,
-    factorMethod: { revocation: latestRule(['MFA method', 'identity/mfa/method/totp/{name}']) },
+    factorMethod: { revocation: latestRule(FACTOR_METHOD) },
     factorRules: { revocation: factorRulesRule },
     factorSecret: { revocation: factorSecretRule },
     waitingLogin: BY_PLUGIN,
@@ -130,6 +156,7 @@ function declared<Name extends string>(
 ): DeclaredKind[] {
   return (Object.keys(numbers) as Name[]).flatMap((name) => {
     const inRestore: InRestore | typeof BY_PLUGIN = meanings[name];
-    return inRestore === BY_PLUGIN ? [] : [{ number: numbers[name], inRestore }];
+    const number = numbers[name];
+    return inRestore === BY_PLUGIN ? [] : [{ number, inRestore, items: items[number] ?? [] }];
   });
 }

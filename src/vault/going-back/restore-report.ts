@@ -1,3 +1,4 @@
+import { invariant } from '../../lib/index.ts';
 import { type MessageOf, message } from '../plugin/messages/message.ts';
 
 /** The titles of a report's groups, the worst first: if the change is lost, and if it is carried forward. */
@@ -10,6 +11,9 @@ const TITLES = {
   password: ['Stored passwords that no longer work'],
   untried: ['Stored passwords that could not be tried'],
   credential: ['Credentials that are not restored, so their clients are locked out'],
+  setting: ['Changes of settings that are undone'],
+  secret: ['Changes of secrets that are undone'],
+  count: ['All changes that are undone, in records'],
 } as const;
 const WARNINGS: Readonly<Record<string, string>> = {
   revocation: 'The restore undid this change, so repeat it',
@@ -32,7 +36,7 @@ const group = message('ClusterRestoreGroup', {
   meaning: {
     type: 'string',
     about:
-      'revocation, key or mirror: a change since the snapshot; unreadable; password: its server refuses it; untried: a password that could not be tried; credential: it stays invalid',
+      'revocation, key or mirror: a change since the snapshot; unreadable; password: its server refuses it; untried: a password that could not be tried; credential: it stays invalid; excepted: a revocation that the request lets go back; setting or secret: it goes back; count: numbers of all records that go back',
   },
   isCarried: { type: 'bool', about: 'Whether these changes are carried forward' },
   title: { type: 'string', about: 'A heading for people' },
@@ -69,6 +73,8 @@ interface Finding {
   readonly path: string;
   readonly what: string;
   readonly renamedTo?: string | undefined;
+  /** Findings with another event get their own share of the names. */
+  readonly event?: string;
   /** The command that repairs it, in its namespace. */
   readonly repair?: string | undefined;
 }
@@ -92,7 +98,7 @@ export class RestoreReport {
   }
 
   add(finding: Finding, isCarried = false): void {
-    const { meaning, namespace, mount, path, what } = finding;
+    const { meaning, namespace, mount, path, what, event = '' } = finding;
     const id = `${meaning} ${isCarried}`;
     const tally: Tally = this.#tallies.get(id) ?? { total: 0, hidden: 0, named: new Map() };
     this.#tallies.set(id, tally);
@@ -101,7 +107,8 @@ export class RestoreReport {
       tally.hidden++;
       return;
     }
-    const sort = finding.renamedTo === undefined ? `${mount} ${what.split(' ', 1).join('')}` : '';
+    const sort =
+      finding.renamedTo === undefined ? `${mount} ${what.split(' ', 1).join('')} ${event}` : '';
     const items = tally.named.get(sort) ?? [];
     items.push({ namespace, path, what: describe(finding, isCarried) });
     tally.named.set(sort, items);
@@ -116,6 +123,11 @@ export class RestoreReport {
         const items = [...tally.named]
           .sort(([a, few], [b, many]) => few.length - many.length || a.localeCompare(b))
           .flatMap(([, some]) => some.toSorted((a, b) => a.what.localeCompare(b.what)));
+        invariant(
+          items.length + tally.hidden <= tally.total,
+          'a group counts all that it names',
+          {},
+        );
         const title = isCarried ? `${carried} that are carried forward` : lost;
         return [{ meaning, isCarried, title, total: tally.total, hidden: tally.hidden, items }];
       }),
@@ -136,7 +148,8 @@ export class RestoreReport {
 
   #limit(meaning: Finding['meaning'], isCarried: boolean): number {
     if (this.#isBrief) return NAMED_MAX.brief;
-    const isToRepair = !isCarried && (meaning === 'revocation' || meaning === 'password');
+    const isToRepair =
+      !isCarried && ['revocation', 'excepted', 'password', 'setting'].includes(meaning);
     return isToRepair ? NAMED_MAX.toRepair : NAMED_MAX.usual;
   }
 }

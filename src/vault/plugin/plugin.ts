@@ -19,7 +19,7 @@ import type { Searching } from './hooks/searching.ts';
 import type { Synced } from './hooks/synced.ts';
 import type { ReadContext } from './operations/contexts.ts';
 import type { Operation } from './operations/define-operation.ts';
-import { type InRestore } from './records/in-restore.ts';
+import type { InRestore, Item } from './records/in-restore.ts';
 
 export interface SecretEvent {
   readonly kind: 'put' | 'delete' | 'undelete' | 'destroy' | 'metadata' | 'purge';
@@ -58,6 +58,8 @@ export interface RecordKind {
   readonly number: number;
   /** What an undelete or a restore means for these records. */
   readonly inRestore: InRestore;
+  /** What a whole restore names. The settings of `NamedRecords` are included, unless an item here matches them. */
+  readonly items?: readonly Item[];
   /** For data such as roles: a mount that a restore creates for its keys or passwords gets these records, too. */
   readonly comesWithMount?: true;
   /**

@@ -33,6 +33,8 @@ type Stamp = Pick<StoredEntry, 'revision' | 'expiresAtMs'>;
 
 /** A view outside transactions, which can also skip damaged values. */
 export interface SoundView extends StorageView {
+  /** Its ciphertext, unless it only stands in for a state. */
+  readonly sealed?: Pick<StorageOptions, 'view' | 'barrier'>;
   /** The revision that last wrote a record, and its deadline; undefined if there is no such record. */
   stampOf(area: RecordArea, path: readonly string[]): Promise<Stamp | undefined>;
   /** Like `walk`, but values that can't be decrypted are undefined. */
@@ -61,6 +63,10 @@ class SealedView implements SoundView {
     this.#view = view;
     this.#barrier = barrier;
     this.#onDamagedName = onDamagedName;
+  }
+
+  get sealed() {
+    return { view: this.#view, barrier: this.#barrier };
   }
 
   get revision(): Revision {

@@ -1,7 +1,16 @@
 import { assert, expect } from 'vitest';
+import { SEALED_SPACE } from '../../../src/barrier/index.ts';
 import { quietLogger } from '../../../src/lib/telemetry/index.ts';
 import { plugins } from '../../../src/server/plugins.ts';
-import type { CarryTarget, CompareOptions, Difference, Holding } from '../../../src/vault/index.ts';
+import {
+  type CarryTarget,
+  type CompareOptions,
+  type Difference,
+  type Holding,
+  RestoreReport,
+  reportRemainder,
+  type Sight,
+} from '../../../src/vault/index.ts';
 import { storageOf } from '../../../src/vault/storage/storage-of.ts';
 import type { SoundView } from '../../../src/vault/storage/storage-view.ts';
 import { TransactionRunner } from '../../../src/vault/storage/transaction-runner.ts';
@@ -81,6 +90,25 @@ export function twoStates(v: VaultFixture) {
         signal,
       );
       restoredAt = v.store.revision;
+    },
+    /** The report of all that still differs. */
+    async remainder(sight: Sight = () => true) {
+      assert(replaced !== undefined);
+      using target = storage.view();
+      const report = new RestoreReport(sight);
+      const options = { nowMs: v.clock.nowMs, allowedFormat: 6 };
+      await reportRemainder(goingBack, report, { source: replaced, target }, options);
+      return report.groups();
+    },
+    /** All records of the vault, decrypted. */
+    async plaintext() {
+      using view = storage.view();
+      const locations = (await records())
+        .filter(({ key }) => key[0] === SEALED_SPACE)
+        .flatMap(({ key }) => view.sealed?.barrier.openLocation(key) ?? []);
+      return new Map(
+        locations.map((at) => [JSON.stringify(at), String(view.get(at, at.path)?.join())]),
+      );
     },
     differences: (options: Partial<CompareOptions> = {}) => compare(options, () => {}),
     /** Carries each difference twice, and requires that the second time writes nothing. */

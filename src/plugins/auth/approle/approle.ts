@@ -88,6 +88,7 @@ export function approle(): Plugin {
       },
       secretId: {
         number: kinds.secretId,
+        items: [{ sort: 'credential', label: ['secret id of the role', 'role/{first}'] }],
         endsWithMaker: true,
         inRestore: {
           revocation: spendableRule(['secret id of the role', 'role/{first}'], (_, __, value) =>

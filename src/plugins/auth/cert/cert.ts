@@ -61,6 +61,7 @@ export function cert(
       role: grantKind(kinds.role, ['trusted certificate', 'certs/{name}']),
       crl: {
         number: kinds.crl,
+        items: [{ label: ['revocation list', 'crls/{first}'] }],
         inRestore: { revocation: latestRule(['revocation list', 'crls/{first}']) },
         exportedTo: 'all',
         ended: (c, path, value) => revoked.fetchAgain(c, path, value),

@@ -40,8 +40,12 @@ export function acmeEngine({
     keys: declaredKeys,
     records: recordKinds(kinds, {
       account: { key: namedKeyRule<Account>(['ACME key', 'config'], ({ key }) => key) },
-      zone: { partOf: kinds.txtRecord, isBrought: true },
-      cert: 'data',
+      // Zones and certificates go back together with the orders in progress.
+      zone: {
+        inRestore: { partOf: kinds.txtRecord, isBrought: true },
+        items: [{ label: ['zone', 'zones/{name}'] }],
+      },
+      cert: { inRestore: 'data', items: [{ label: ['certificate', 'certs/{name}'] }] },
       destination: 'data',
       renewal: {
         inRestore: 'data',

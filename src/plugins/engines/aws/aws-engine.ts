@@ -1,9 +1,9 @@
 import { Networks, SystemRandom, systemClock } from '../../../lib/index.ts';
 import { outsideReach } from '../../../outbound/egress/index.ts';
-import type { Plugin } from '../../../vault/index.ts';
+import { type Plugin, settingItem } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
-import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
+import { connectionAt, forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { ownUserKey } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
 import { leaseOperations } from './config-lease.ts';
@@ -37,8 +37,16 @@ export function awsEngine({
         rootKey: rootKeyRecords,
         times: mountSetup,
         role: mountSetup,
-        staticRole: { partOf: kinds.staticKey, isBrought: true },
-        root: forLeases,
+        staticRole: {
+          inRestore: { partOf: kinds.staticKey, isBrought: true },
+          items: [
+            settingItem<{ readonly username: string }>(['static role', 'static-roles/{name}'], {
+              isOnlyDeletion: true,
+              parts: ({ username }) => [{ kind: kinds.staticKey, path: [username] }],
+            }),
+          ],
+        },
+        root: connectionAt('config/root', kinds.rootKey),
         user: forLeases,
         staticKey: staticKeyRecords(deps, rotator),
       },

@@ -3,7 +3,7 @@ import type { Plugin } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { ownKey } from '../own-key.ts';
-import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
+import { connectionAt, forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { type AzureDeps, AzureDirectory } from './azure-account.ts';
 import { configOperations, type KnownAzure, kinds, knownAzure, ownSecrets } from './config.ts';
 import { roleOperations } from './roles.ts';
@@ -26,7 +26,7 @@ export function azureEngine({
     records: recordKinds(kinds, {
       ownSecret: ownSecretRecords,
       role: mountSetup,
-      config: forLeases,
+      config: connectionAt('config', kinds.ownSecret),
       secret: forLeases,
     }),
     errors: { 'azurecredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },

@@ -9,7 +9,7 @@ import { connections, describeConnection, retireConnection } from './connections
 import type { DatabaseKind } from './database-kind.ts';
 import { Databases } from './databases.ts';
 import { databaseImporters } from './importers.ts';
-import { connectionRule, staticRoleRule } from './in-restore.ts';
+import { connectionItem, connectionRule, staticRoleItem, staticRoleRule } from './in-restore.ts';
 import { loginLease } from './login-lease.ts';
 import { issueLogin } from './logins.ts';
 import { mongodb } from './mongodb/mongodb.ts';
@@ -62,9 +62,9 @@ export function databaseEngine({
       {
         root: root.job,
         ...jobs,
-        connection: { mirror: connectionRule },
+        connection: { inRestore: { mirror: connectionRule }, items: [connectionItem] },
         role: mountSetup,
-        staticRole: { mirror: staticRoleRule(databases) },
+        staticRole: { inRestore: { mirror: staticRoleRule(databases) }, items: [staticRoleItem] },
         accountOwner: { partOf: kinds.staticRole },
         order: { partOf: kinds.staticRole },
         login: forLeases,

@@ -10,6 +10,7 @@ import {
   type RecordAddress,
   type RestoreRule,
   recordIn,
+  settingItem,
 } from '../../../vault/index.ts';
 import type { AccountUse } from '../../account-rotation/index.ts';
 import { type Connection, connections, retireConnection } from './connections.ts';
@@ -18,8 +19,18 @@ import { kinds, roots } from './records.ts';
 import { owners, type StaticRole, staticRoles } from './static-role-records.ts';
 
 const CONNECTION: Label = ['database connection', 'config/{name}'];
+const STATIC_ROLE: Label = ['static role', 'static-roles/{name}'];
 
-/** The settings of a connection go back. But one with another id has its own password and leases, which need it. */
+export const connectionItem = settingItem<Connection>(CONNECTION, {
+  // The password follows the address. A deleted connection keeps it for its leases.
+  parts: ({ id }, _, source) => (id === source?.id ? [{ kind: kinds.root, path: [id] }] : []),
+  replacing: (c, { source, target }, name) =>
+    source?.id !== target.id && retireConnection(c, name, target),
+});
+
+export const staticRoleItem = settingItem(STATIC_ROLE, { isOnlyDeletion: true, parts: partsOf });
+
+/** A connection with another id has its own password and leases, which need it. */
 export const connectionRule: RestoreRule = {
   compare(pair) {
     const { source, target } = decodePair<Connection>(pair);
@@ -39,7 +50,7 @@ export const connectionRule: RestoreRule = {
   },
 };
 
-/** A deleted role comes back, unless another one has taken over its account: they would lock each other out. */
+/** A deleted role never comes back if another one has taken over its account, because they would lock each other out. */
 export const staticRoleRule = (databases: Databases): RestoreRule => ({
   async compare(pair) {
     const { source, target } = decodePair<StaticRole>(pair);
@@ -50,10 +61,7 @@ export const staticRoleRule = (databases: Databases): RestoreRule => ({
       connections.read(pair.target, target.dbName),
     ))
       if (ownerRecords({ ...target, dbName: name }).some(({ path }) => owners.read(at, ...path)))
-        return copyChange(pair, ['static role', 'static-roles/{name}'], (_, path) => [
-          ...[kinds.account, kinds.trial, kinds.order].map((kind) => ({ kind, path })),
-          ...ownerRecords(target),
-        ]);
+        return copyChange(pair, STATIC_ROLE, partsOf);
     return undefined;
   },
 });
@@ -104,6 +112,11 @@ async function* toSameServer(databases: Databases, c: MountState, other: Connect
       if (connection.id === other.id || databases.isSameServer(connection, other))
         yield { at, name, connection };
   }
+}
+
+function partsOf(role: StaticRole, path: readonly string[]): RecordAddress[] {
+  const own = [kinds.account, kinds.trial, kinds.order].map((kind) => ({ kind, path }));
+  return [...own, ...ownerRecords(role)];
 }
 
 function ownerRecords({ dbName, username, otherUsername }: StaticRole): RecordAddress[] {

@@ -4,13 +4,14 @@ import type { Plugin } from '../../../vault/index.ts';
 import { latestRule } from '../../../vault/index.ts';
 import { PasswordRotator, passwordImporter, RotationOrder } from '../../account-rotation/index.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
-import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
+import { connectionAt, forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { configOperations } from './config/put-config.ts';
 import { directoryRootRotation } from './config/root-login.ts';
 import { Directories } from './directories.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
 import { accountImporter, accountLease, makeAccount } from './dynamic/make-account.ts';
 import { roleOperations } from './dynamic/roles.ts';
+import { libraryItem, staticRoleItem } from './in-restore.ts';
 import { checkOutLease } from './library/check-out.ts';
 import { libraryImporters } from './library/importers.ts';
 import { libraryOperations } from './library/library.ts';
@@ -57,11 +58,11 @@ export function directoryEngine({
         root: root.job,
         ...jobs,
         role: mountSetup,
-        staticRole: { partOf: kinds.account },
-        set: { partOf: kinds.account },
+        staticRole: { inRestore: { partOf: kinds.account }, items: [staticRoleItem] },
+        set: { inRestore: { partOf: kinds.account }, items: [libraryItem] },
         order: { partOf: kinds.account },
         checkOut: { mirror: latestRule(['check-out of an account', 'library']) },
-        config: forLeases,
+        config: connectionAt('config', kinds.root),
         owner: forLeases,
         made: forLeases,
         deletion: forLeases,

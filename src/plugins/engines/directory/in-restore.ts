@@ -1,8 +1,12 @@
-import { describedAs } from '../../../vault/index.ts';
+import { describedAs, type RecordAddress, settingItem } from '../../../vault/index.ts';
 import type { AccountUse } from '../../account-rotation/index.ts';
 import { CONFIG_KEY, directoryConfig } from './config/config.ts';
-import { ownerOf } from './owners.ts';
+import type { AccountSet } from './library/set-records.ts';
+import { accountKey } from './names.ts';
+import { type OwnedAccount, ownerOf, ownerPaths } from './owners.ts';
 import { kinds } from './records.ts';
+import type { StaticRole } from './static/static-role-records.ts';
+import { entryOf } from './static/static-roles.ts';
 
 export const rootUse: AccountUse = {
   describe: (c) => ({
@@ -38,3 +42,23 @@ export const accountUse: AccountUse = {
     ];
   },
 };
+
+export const staticRoleItem = settingItem<StaticRole>(['static role', 'static-role/{name}'], {
+  isOnlyDeletion: true,
+  parts: (role, path) => [{ kind: kinds.order, path }, ...partsOf(entryOf(role))],
+});
+
+export const libraryItem = settingItem<AccountSet>(['library', 'library/{name}'], {
+  parts: ({ serviceAccountNames, foundAt }) =>
+    serviceAccountNames.flatMap((username) =>
+      partsOf({ username, dn: foundAt[accountKey(username)] ?? '' }),
+    ),
+});
+
+function partsOf(account: OwnedAccount): RecordAddress[] {
+  const path = [accountKey(account.username)];
+  return [
+    ...[kinds.account, kinds.trial, kinds.checkOut].map((kind) => ({ kind, path })),
+    ...ownerPaths(account).map((owner) => ({ kind: kinds.owner, path: owner })),
+  ];
+}

@@ -23,7 +23,7 @@ export interface OwnedAccount {
 const owners = new MountRecords<Owner & { readonly account: string }>(kinds.owner);
 
 /** The record paths of an account's owner. Distinguished names are hashed, because they may be too long. */
-function pathsOf({ username, dn }: OwnedAccount): readonly (readonly string[])[] {
+export function ownerPaths({ username, dn }: OwnedAccount): readonly (readonly string[])[] {
   const dnHash = createHash('sha256').update(dnKey(dn)).digest('hex');
   return [['name', accountKey(username)], ...(dn === '' ? [] : [['dn', dnHash]])];
 }
@@ -43,7 +43,7 @@ export function claimAccount(
     throw invalidRequest(
       `${JSON.stringify(username)} is the vault's own account: rotate-root changes its password`,
     );
-  for (const path of pathsOf(account)) {
+  for (const path of ownerPaths(account)) {
     const known = owners.read(c, ...path);
     const isOwn =
       known?.kind === owner.kind &&
@@ -62,7 +62,7 @@ export function claimAccount(
  * @throws StrongroomError `request.invalid`
  */
 export function requireUnmanaged(c: ReadsMount, binddn: string): void {
-  for (const path of pathsOf({ username: binddn, dn: binddn })) {
+  for (const path of ownerPaths({ username: binddn, dn: binddn })) {
     const known = owners.read(c, ...path);
     if (known !== undefined)
       throw invalidRequest(
@@ -73,13 +73,13 @@ export function requireUnmanaged(c: ReadsMount, binddn: string): void {
 
 /** Whether the account has an owner, by its name or its distinguished name. */
 export function isClaimed(c: ReadsMount, { username, dn }: OwnedAccount): boolean {
-  return pathsOf({ username, dn }).some(
+  return ownerPaths({ username, dn }).some(
     ([kind = '', name = '']) => name !== '' && owners.read(c, kind, name) !== undefined,
   );
 }
 
 export function releaseAccount(c: WritesMount, account: OwnedAccount): void {
-  for (const path of pathsOf(account)) owners.delete(c, ...path);
+  for (const path of ownerPaths(account)) owners.delete(c, ...path);
 }
 
 export function ownerOf(c: ReadsMount, key: string): Owner | undefined {

@@ -4,7 +4,7 @@ import { latestRule } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { ownKey } from '../own-key.ts';
-import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
+import { connectionAt, forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { accountOperations } from './accounts.ts';
 import { configOperations, type KnownGoogle, kinds, knownGoogle, ownKeys } from './config.ts';
 import { GoogleAccounts, type GoogleDeps } from './google-account.ts';
@@ -32,7 +32,7 @@ export function googleEngine({
       impersonated: mountSetup,
       staticAccount: { mirror: latestRule(['static account', 'static-account/{name}']) },
       roleset: { mirror: latestRule(['roleset', 'roleset/{name}']) },
-      config: forLeases,
+      config: connectionAt('config', kinds.ownKey),
       key: forLeases,
       account: forLeases,
     }),

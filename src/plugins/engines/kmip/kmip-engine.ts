@@ -38,8 +38,16 @@ export function kmipEngine(prepareUse = alwaysPrepared): Plugin {
         config: configInRestore,
         ca: caInRestore,
         listener: { partOf: kinds.credential, isBrought: true },
-        scope: { partOf: kinds.object },
-        role: roleInRestore,
+        scope: {
+          inRestore: { partOf: kinds.object },
+          items: [{ label: ['KMIP scope', 'scope/{name}'] }],
+        },
+        role: {
+          inRestore: roleInRestore,
+          items: [
+            { label: ['KMIP scope', 'scope/{name}'], nameOf: (path) => [path.join('/role/')] },
+          ],
+        },
         credential: credentialInRestore,
         ended: { partOf: kinds.credential, isBrought: true },
         revocation: {

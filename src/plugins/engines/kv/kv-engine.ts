@@ -14,6 +14,7 @@ import { restoredSecrets } from './guarded/restore-secret.ts';
 import { importOperation } from './import/import-operation.ts';
 import { origins } from './import/import-secret.ts';
 import { kvImporters } from './import/snapshot-importers.ts';
+import { configItem } from './in-restore.ts';
 import { inventoriedSecrets, secretFacts } from './inventoried-secrets.ts';
 import { linkOperations } from './links/link-operations.ts';
 import { linkingPaths } from './links/permissions.ts';
@@ -151,16 +152,27 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     outlets: hookOutlets,
     inventory: { ...inventoriedSecrets, whyUnchanged: whyUnchanged(order, (path) => path) },
     records: {
-      config: { number: kinds.config, inRestore: 'data', comesWithMount: true, exportedTo: 'all' },
+      config: {
+        number: kinds.config,
+        inRestore: 'data',
+        items: [configItem],
+        comesWithMount: true,
+        exportedTo: 'all',
+      },
       metadata: {
         number: kinds.metadata,
         inRestore: 'data',
+        items: [{ sort: 'secret', label: ['secret', 'metadata/{name}'] }],
         exportedTo: 'all',
         droppedDamaged: (c, path) => purgeSecret(order, c, path),
       },
       data: { number: kinds.data, inRestore: 'data', exportedTo: 'all' },
       loose: { ...looseKind, exportedTo: 'all' },
-      rotation: { number: kinds.rotation, inRestore: { partOf: kinds.rotationState } },
+      rotation: {
+        number: kinds.rotation,
+        inRestore: { partOf: kinds.rotationState },
+        items: [{ label: ['rotation of', 'rotation/{name}'] }],
+      },
       rotationFollowers: {
         number: kinds.rotationFollowers,
         inRestore: { partOf: kinds.rotationState },
@@ -170,6 +182,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       origin: { ...origins.record, exportedTo: 'all' },
       linkPermissions: {
         number: kinds.linkPermissions,
+        items: [{ label: ['permission to link to', 'metadata/{name}'] }],
         inRestore: { revocation: grantRule(['permission to link to', 'metadata/{name}']) },
       },
       linkRefresh: { ...refreshKind, exportedTo: 'all' },

@@ -55,7 +55,12 @@ export function kv1Engine(): Plugin {
     ],
     importers: { secret: plainImporter },
     records: {
-      secret: { number: SECRET, inRestore: 'data', exportedTo: 'all' },
+      secret: {
+        number: SECRET,
+        inRestore: 'data',
+        items: [{ sort: 'secret', label: ['secret', '{name}'] }],
+        exportedTo: 'all',
+      },
       closing: { number: CLOSING, inRestore: 'data', exportedTo: 'all' },
       origin: { ...origins.record, exportedTo: 'all' },
     },

@@ -167,7 +167,17 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
       ...scepOperations(crlFiles),
     ],
     records: {
-      config: { number: kinds.config, inRestore: 'data', comesWithMount: true, exportedTo: 'all' },
+      config: {
+        number: kinds.config,
+        inRestore: 'data',
+        // These restrict nothing, so they go back.
+        items: ['urls', 'cluster', 'crl', 'auto-tidy'].map((only) => ({
+          only,
+          label: [`setting config/${only}`, `config/${only}`],
+        })),
+        comesWithMount: true,
+        exportedTo: 'all',
+      },
       key: { number: kinds.key, inRestore: keyInRestore, exportedTo: 'all' },
       issuer: { number: kinds.issuer, inRestore: issuerInRestore, exportedTo: 'all' },
       role: { number: kinds.role, inRestore: 'data', comesWithMount: true, exportedTo: 'all' },

@@ -4,13 +4,21 @@ import {
   describeChange,
   type Label,
   type RestoreRule,
+  settingItem,
 } from '../../../vault/index.ts';
 import type { AccountUse } from '../../account-rotation/index.ts';
-import { type Broker, brokers } from './records.ts';
+import { type Broker, brokers, CURRENT, kinds } from './records.ts';
 
 const BROKER: Label = ['RabbitMQ connection', 'config/connection'];
 
-/** The settings of a broker go back. But one with another id has its own password and leases, so both stay. */
+export const brokerItem = settingItem<Broker>(BROKER, {
+  only: CURRENT,
+  parts: ({ id }, _, source) => (id === source?.id ? [{ kind: kinds.root, path: [id] }] : []),
+  replacing: (c, { source, target }) =>
+    source?.id !== target.id && brokers.write(c, [target.id], target),
+});
+
+/** A broker with another id has its own password and leases, so both stay. */
 export const brokerRule: RestoreRule = {
   compare(pair) {
     const { source, target } = decodePair<Broker>(pair);

@@ -5,7 +5,7 @@ import { lifetimeFields } from '../common-fields.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
 import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { Brokers } from './brokers.ts';
-import { brokerRule } from './in-restore.ts';
+import { brokerItem, brokerRule } from './in-restore.ts';
 import { issueLogin, loginImporter, loginLease } from './logins.ts';
 import { connectionOperations } from './put-connection.ts';
 import { kinds, times } from './records.ts';
@@ -27,7 +27,7 @@ export function rabbitmqEngine({
       kinds,
       {
         root: root.job,
-        broker: { mirror: brokerRule },
+        broker: { inRestore: { mirror: brokerRule }, items: [brokerItem] },
         role: mountSetup,
         times: mountSetup,
         login: forLeases,

@@ -1,12 +1,18 @@
 import { Networks, SystemRandom } from '../../../lib/index.ts';
 import { outsideReach } from '../../../outbound/egress/index.ts';
-import type { Plugin } from '../../../vault/index.ts';
+import { type Plugin, settingItem } from '../../../vault/index.ts';
 import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { checkEnvironment } from './check.ts';
+import { type ClusterConfig, retireCluster } from './clusters.ts';
 import { configOperations } from './config.ts';
 import { kinds } from './records.ts';
 import { roleOperations } from './roles.ts';
 import { makeToken, tokenImporter, tokenLease } from './tokens.ts';
+
+const configItem = settingItem<ClusterConfig>(['setting config', 'config'], {
+  only: 'config',
+  replacing: (c, { source }) => retireCluster(c, source),
+});
 
 /** Issues tokens for Kubernetes clusters, with temporary service accounts and roles. */
 export function serviceAccountEngine(allowAddresses = new Networks([])): Plugin {
@@ -20,7 +26,7 @@ export function serviceAccountEngine(allowAddresses = new Networks([])): Plugin 
     about: 'Short-lived tokens for Kubernetes clusters.',
     records: recordKinds(
       kinds,
-      { role: mountSetup, config: forLeases, made: forLeases },
+      { role: mountSetup, config: { inRestore: forLeases, items: [configItem] }, made: forLeases },
       { all: ['config', 'role', 'made'] },
     ),
     errors: { 'serviceaccount.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },

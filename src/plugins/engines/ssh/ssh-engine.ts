@@ -1,5 +1,5 @@
 import type { ManagedKeys, Plugin } from '../../../vault/index.ts';
-import { spendableRule } from '../../../vault/index.ts';
+import { settingItem, spendableRule } from '../../../vault/index.ts';
 import { mountSetup, recordKinds } from '../record-kinds.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { issuerImporter } from './importers.ts';
@@ -26,7 +26,15 @@ export function sshEngine(managed: ManagedKeys): Plugin {
       {
         role: mountSetup,
         issuer: issuerInRestore,
-        config: { partOf: kinds.issuer },
+        config: {
+          inRestore: { partOf: kinds.issuer },
+          // A first list only allows more.
+          items: [
+            settingItem(['setting config/zeroaddress', 'config/zeroaddress'], {
+              only: 'zero-addresses',
+            }),
+          ],
+        },
         password: { revocation: spendableRule(['one-time password', 'creds']) },
       },
       { all: ['role', 'issuer', 'config'] },

@@ -2,6 +2,7 @@ import { isPayload, type Payload } from '../../../lib/index.ts';
 import {
   changeOf,
   defineOperation,
+  type Label,
   latestRule,
   type Operation,
   type Plugin,
@@ -9,6 +10,7 @@ import {
   removedKeys,
   resumeField,
   revision,
+  settingItem,
   setUpAfter,
   type WriteContext,
   weakeningFields,
@@ -89,11 +91,11 @@ export function syncPlugin({ copier }: { readonly copier: Syncer }): Plugin {
     records: {
       destination: {
         number: syncKinds.destination,
-        inRestore: { mirror: latestRule(['sync destination', 'sys/sync/destinations/{name}']) },
+        ...mirrored(['sync destination', 'sys/sync/destinations/{name}']),
       },
       copiedSecret: {
         number: syncKinds.copiedSecret,
-        inRestore: { mirror: latestRule(['synced secret', 'sys/sync/associations']) },
+        ...mirrored(['synced secret', 'sys/sync/associations']),
       },
     },
     outlets: syncOutlets,
@@ -279,4 +281,12 @@ async function requireReadable(
         location.path,
       );
   }
+}
+
+/** A sync that was removed must not send secrets again. */
+function mirrored(label: Label) {
+  return {
+    inRestore: { mirror: latestRule(label) },
+    items: [settingItem(label, { isOnlyDeletion: true })],
+  };
 }

@@ -12,7 +12,12 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import { runTask } from '../../../lib/jobs/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
-import { type Difference, REHEARSAL_RECORD, RestoreReport } from '../../../vault/index.ts';
+import {
+  type Difference,
+  REHEARSAL_RECORD,
+  RestoreReport,
+  reportRemainder,
+} from '../../../vault/index.ts';
 import { systemWrites } from '../../cluster/records/system-records.ts';
 import { copiedRecords, supersededStates } from '../replaced/keep-state.ts';
 import { digestsOf, type ReplacedState, type SourceState } from '../replaced/replaced-states.ts';
@@ -235,18 +240,42 @@ export class RestoreAttempt {
       this.#losses = 'unknown';
       this.#mayLoseKeys = true;
     }
+    await this.#reportRemainder(replaced, restored);
+  }
+
+  async #reportRemainder({ view: source }: SourceState, restored: RestoredState): Promise<void> {
+    using target = restored.opened.storage.view();
+    try {
+      await reportRemainder(
+        this.#deps.goingBack,
+        this.#report,
+        { source, target },
+        this.#options(),
+      );
+    } catch (error) {
+      if (isInterruption(error)) throw error;
+      this.#warning('Cannot list all settings and secrets that go back')(error);
+    }
+  }
+
+  #options() {
+    const { allowedFormat, clock } = this.#deps;
+    return {
+      nowMs: clock.wallMs(),
+      allowedFormat: allowedFormat(),
+      sourceKnows: this.#source.isShared,
+    };
   }
 
   async *#differences(replaced: SourceState, restored: RestoredState): AsyncGenerator<Difference> {
-    const { goingBack, allowedFormat, clock, log } = this.#deps;
+    const { goingBack, log } = this.#deps;
     const { carriesForward, revivesTokens } = this.#plan;
     using target = restored.opened.storage.view();
     const into = {
       transact: restored.transact,
       addNamespaceKey: (uuid: Uint8Array) => restored.adoptNamespace(replaced, uuid),
     };
-    const sourceKnows = this.#source.isShared;
-    const options = { nowMs: clock.wallMs(), allowedFormat: allowedFormat(), sourceKnows };
+    const options = this.#options();
     for await (const one of goingBack.differences(replaced.view, target, options)) {
       const isSpent = one.isAutomatic && one.meaning === 'revocation';
       const isCarried =

@@ -18,6 +18,25 @@ export type InRestore =
 
 export type Meaning = 'key' | 'mirror' | 'revocation';
 
+/**
+ * A noun, and a path in policies. There, `{name}` is the record's path, and `{first}` and `{last}` are single segments.
+ * Nothing else of it is ever shown, because it may be the hash of a credential.
+ */
+export type Label = readonly [noun: string, policyPath: string];
+
+/** Records as people know them. A whole restore names them, and only counts all others. */
+export interface Item {
+  readonly label: Label;
+  /** The first segment of their paths, if their kind also has other records. */
+  readonly only?: string | undefined;
+  /** By default they are settings. */
+  readonly sort?: 'secret' | 'credential';
+  /** Their name, if it is not their path; undefined if they have none. */
+  nameOf?(path: readonly string[], value: Uint8Array): readonly string[] | undefined;
+  /** Their rule of revocations in a whole restore. A restore of their mount still sets them back. */
+  readonly stays?: RestoreRule;
+}
+
 export interface RestoreRules {
   /** The record holds key material that cannot be made again. */
   readonly key?: KeyRule;

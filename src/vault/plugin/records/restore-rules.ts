@@ -8,6 +8,7 @@ import type {
   Change,
   Described,
   KeyRule,
+  Label,
   MountState,
   RecordAddress,
   RecordPair,
@@ -15,11 +16,7 @@ import type {
   RevocationRule,
 } from './in-restore.ts';
 
-/**
- * A noun, and a path in policies. There, `{name}` is the record's path and `{first}` its first segment. Nothing else of
- * it is ever shown, because it may be the hash of a credential.
- */
-export type Label = readonly [noun: string, policyPath: string];
+export type { Label };
 
 /** The index entries and other records that move with a record. */
 type PartsOf<Stored> = (record: Stored, path: readonly string[]) => readonly RecordAddress[];
@@ -132,9 +129,8 @@ export function fingerprintsOf(
 }
 
 export function describedAs([noun, template]: Label, path: readonly string[]): Described {
-  const shown = template.includes('{name}')
-    ? path
-    : path.slice(0, template.includes('{first}') ? 1 : 0);
+  const parts = { '{name}': path, '{first}': path.slice(0, 1), '{last}': path.slice(-1) };
+  const [, shown = []] = Object.entries(parts).find(([part]) => template.includes(part)) ?? [];
   const name = shown.join('/');
   return { noun, name, policyPath: template.replace(/\{\w+\}/, () => name) };
 }

@@ -1,6 +1,7 @@
 import { invalidRequest, type Payload, StrongroomError } from '../../../lib/index.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
+import { ROOT_NAMESPACE, systemArea } from '../../records/record-areas.ts';
 import { unlessDamaged } from '../../storage/damaged.ts';
 import { checkName, isName } from '../../storage/paths.ts';
 import type { ListedPage, StorageView } from '../../storage/storage.ts';
@@ -359,6 +360,12 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
       setting: setting
         ? {
             stored,
+            record: {
+              kind: this.#kind(),
+              noun: this.#noun,
+              only: onlyName,
+              defaults: onlyName === undefined ? undefined : options.defaults,
+            },
             builtIn: [...this.#builtIn.keys()],
             defaults: options.defaults ?? {},
             ...setting,
@@ -388,6 +395,14 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     const name = `${type}.${step}${step === 'list' && what !== '' ? plural(what) : what}`;
     const others = alsoAt === undefined ? [] : [step === 'list' ? folderOf(alsoAt) : alsoAt];
     return { name, pathTemplate: path, alsoAt: others, rootNamespaceOnly, ...owner };
+  }
+
+  /** The number of the kind of its records, which is the same in every mount and namespace. */
+  #kind(): number | undefined {
+    const mount = { area: (kind: number) => systemArea(ROOT_NAMESPACE, kind) };
+    const anywhere = this.#in({ mount, namespace: { uuid: ROOT_NAMESPACE } });
+    const location = this.#options.store.locate?.(anywhere, '');
+    return location?.path.length === 1 ? location.area.kind : undefined;
   }
 
   /** The cast is safe, because handlers have both a namespace and a mount. */

@@ -51,6 +51,14 @@ export interface Setting {
    * that change with every write, because the history would take them for a new credential.
    */
   stored?(c: ReadIn<'mount'> & ReadIn<'namespace'>, request: Payload): object | undefined;
+  /** Where it is stored, if it has a record of its own. Restores then name it, and leave it deleted or narrowed. */
+  readonly record?: {
+    readonly kind: number | undefined;
+    readonly noun: string;
+    /** For a mount's only setting of its kind: the record's name, and the values in force without it. */
+    readonly only: string | undefined;
+    readonly defaults: object | undefined;
+  };
   /** It configures or names keys, which other operations generate. So a file must neither create nor delete it. */
   readonly isOfKeys?: true;
   /** Returns the fields that make a write remove what `values` lacks, if it would otherwise merge them with `current`. */

@@ -87,7 +87,7 @@ export function directoryStaticRoles(parts: Parts) {
   });
 }
 
-function entryOf({ username, dn, foundAt }: StaticRole): OwnedAccount {
+export function entryOf({ username, dn, foundAt }: StaticRole): OwnedAccount {
   return { username, dn: dn || foundAt };
 }
 

@@ -1,0 +1,31 @@
+import type { Plugin } from '../plugin/plugin.ts';
+import { type Item, rulesOf } from '../plugin/records/in-restore.ts';
+import { settingItem } from '../plugin/records/setting-rules.ts';
+import type { DeclaredKind } from './mount-comparison.ts';
+
+/** Adds the items that follow from the declarations of settings, so that no plug-in can forget them. */
+export function withSettings(
+  kinds: readonly DeclaredKind[],
+  plugins: readonly Plugin[],
+): DeclaredKind[] {
+  const writes = plugins.flatMap(({ operations }) => operations.filter(({ setting }) => setting));
+  return kinds.map((kind) => {
+    const { key, revocation } = rulesOf(kind);
+    const derived = writes.flatMap(({ setting, pathTemplate }): Item[] => {
+      if (setting?.record?.kind !== kind.number) return [];
+      const { noun, only, defaults } = setting.record;
+      const path = pathTemplate
+        .replace(/^(?:auth\/)?\{mount\}\//, '')
+        .replace(/\{\w+\}$/, '{name}');
+      const label = [only === undefined ? noun : `setting ${path}`, path] as const;
+      if (key || revocation || setting.isOfKeys) return [{ label, only }];
+      // A first connection restricts nothing.
+      return [settingItem(label, { only, defaults: setting.credentials ? undefined : defaults })];
+    });
+    return { ...kind, items: [...(kind.items ?? []), ...derived] };
+  });
+}
+
+export function itemAt({ items }: DeclaredKind, path: readonly string[]): Item | undefined {
+  return items?.find(({ only }) => only === undefined || only === path[0]);
+}
