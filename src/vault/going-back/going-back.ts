@@ -44,14 +44,19 @@ export class GoingBack {
     );
     for (const plugin of plugins)
       if (plugin.kind !== 'system')
-        this.#byType.set(plugin.type, [
+        this.#byType.set(plugin.kind === 'auth' ? `auth/${plugin.type}` : plugin.type, [
           ...withSettings(declaredBy(plugin), [plugin]),
           ...this.#mounted,
         ]);
   }
 
-  kindsOf({ type }: Pick<MountRef, 'type'>): readonly DeclaredKind[] {
-    return this.#byType.get(type) ?? this.#mounted;
+  /** An engine and an auth method may have the same type, as those for GitHub do. */
+  kindsOf({
+    type,
+    path,
+  }: Pick<MountRef, 'type'> & Partial<Pick<MountRef, 'path'>>): readonly DeclaredKind[] {
+    const ofEngine = path?.startsWith('auth/') ? undefined : this.#byType.get(type);
+    return ofEngine ?? this.#byType.get(`auth/${type}`) ?? this.#mounted;
   }
 
   mounts(view: SoundView): AsyncIterable<StateMount> {

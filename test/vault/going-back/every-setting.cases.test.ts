@@ -13,11 +13,17 @@ import { twoStates } from './two-states.ts';
 
 const SEED = Number(process.env['STRONGROOM_PROPERTY_SEED']) || 1;
 
-/** Settings that share a record, with the beginning of the path under which the report names that. */
+/** Settings that share a record or have a second path, with the beginning of the path under which the report names that. */
 const NAMED_AS: readonly (readonly [RegExp, string])[] = [
   [/Quota/, 'sys/quotas/config'],
   [/^consistency/, 'sys/config/consistency'],
   [/^mfa.putRule/, 'identity/mfa/login-enforcement'],
+  [/CacheSettings/, 'transit/config/keys'],
+  [/LinkPermissions/, 'kv/metadata/sample'],
+  [/enableAuth/, 'sys/mounts/auth/sample/tune'],
+  [/^pki.putIssuer$/, 'pki/issuer/'],
+  [/^audit/, 'sys/config/auditing/request-headers'],
+  [/^catalog/, 'sys/plugins/catalog'],
   [/PageHeader/, 'sys/config/ui/headers'],
   [/EntityAlias|^registry/, 'identity/entity/name/'],
   [/GroupAlias/, 'identity/group/name/'],
@@ -28,7 +34,12 @@ const COME_BACK = [
   // They hold secrets.
   'namespace.create',
   'namespace.mount',
-  // They only restrict.
+  // The deleted objects of a scope need it for an undelete.
+  'kmip.putScope',
+  'kmip.putRole',
+  // They only restrict, or are as strict as no rule.
+  'consistency.putClusterRule',
+  'consistency.putMountRule',
   'cluster.putRateQuota',
   'cluster.putLeaseQuota',
   'mfa.putRule',

@@ -179,7 +179,12 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
         exportedTo: 'all',
       },
       key: { number: kinds.key, inRestore: keyInRestore, exportedTo: 'all' },
-      issuer: { number: kinds.issuer, inRestore: issuerInRestore, exportedTo: 'all' },
+      issuer: {
+        number: kinds.issuer,
+        inRestore: issuerInRestore,
+        items: [{ label: ['issuer', 'issuer/{name}'] }],
+        exportedTo: 'all',
+      },
       role: { number: kinds.role, inRestore: 'data', comesWithMount: true, exportedTo: 'all' },
       certificate: {
         number: kinds.certificate,

@@ -82,6 +82,7 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
     records: {
       key: {
         number: KEY,
+        items: [{ label: ['transit key', 'keys/{name}'] }],
         inRestore: keyInRestore,
         exportedTo: 'all',
         droppedDamaged: dropVersions,

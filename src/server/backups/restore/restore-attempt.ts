@@ -14,6 +14,7 @@ import { runTask } from '../../../lib/jobs/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import {
   type Difference,
+  Exceptions,
   REHEARSAL_RECORD,
   RestoreReport,
   reportRemainder,
@@ -51,6 +52,7 @@ export class RestoreAttempt {
   readonly #plan: RestorePlan;
   readonly #report: RestoreReport;
   #losses: ReplacedState['losses'] = 'none';
+  readonly #exceptions: Exceptions;
   #mayLoseKeys = false;
   /** The ids of earlier states whose revocations this restore undoes. */
   readonly #undone = new Set<string>();
@@ -65,6 +67,7 @@ export class RestoreAttempt {
     this.#source = source;
     this.#request = request;
     this.#plan = plan;
+    this.#exceptions = new Exceptions(plan.except);
     this.#report = new RestoreReport(request.sight ?? (() => false));
   }
 
@@ -234,6 +237,10 @@ export class RestoreAttempt {
       );
       await this.#reportTokens();
       yield* this.#earlierRevocations(restored);
+      for (const path of this.#exceptions.unused())
+        this.#warn(
+          `--except ${path} has no effect, because nothing there would be carried forward`,
+        );
     } catch (error) {
       if (isInterruption(error)) throw error;
       this.#warning(UNLISTED)(error);
@@ -277,6 +284,7 @@ export class RestoreAttempt {
     };
     const options = this.#options();
     for await (const one of goingBack.differences(replaced.view, target, options)) {
+      if (this.#isExcepted(one)) continue;
       const isSpent = one.isAutomatic && one.meaning === 'revocation';
       const isCarried =
         carriesForward && !(isSpent && revivesTokens) && (await tryToCarry(one, into, log));
@@ -295,6 +303,7 @@ export class RestoreAttempt {
   async *#earlierRevocations(restored: RestoredState): AsyncGenerator<Loss> {
     const { carriesForward, revivesTokens } = this.#plan;
     for await (const one of earlierRevocations(this.#deps, this.#source, restored)) {
+      if (this.#isExcepted(one)) continue;
       const isWanted = one.isAutomatic ? !revivesTokens : carriesForward;
       const isCarried = isWanted && (await tryToCarry(one, restored, this.#deps.log));
       if (one.isAutomatic) continue;
@@ -303,6 +312,13 @@ export class RestoreAttempt {
       this.#undone.add(one.earlier.id);
       yield one;
     }
+  }
+
+  /** Reports a difference that the operator lets go back. It is no loss, so nothing advises to carry it later. */
+  #isExcepted(one: Difference): boolean {
+    if (!this.#exceptions.covers(one)) return false;
+    this.#report.add({ ...one, meaning: 'excepted' });
+    return true;
   }
 
   async *#marks(losses: AsyncIterable<Loss>): AsyncGenerator<Put> {
@@ -355,8 +371,8 @@ export class RestoreAttempt {
   #logLosses(): void {
     const { log } = this.#deps;
     for (const { meaning, isCarried, title, total, items } of this.#report.groups()) {
-      if (isCarried) continue;
-      if (meaning === 'revocation') {
+      if (isCarried || meaning === 'count') continue;
+      if (meaning === 'revocation' || meaning === 'excepted') {
         const ended = items.map(({ what }) => what);
         log.warn({ ended, total }, 'The restore undoes revocations made since the snapshot');
       } else log.warn({ total }, title);
