@@ -12,10 +12,12 @@ import re
 import struct
 import sys
 import tarfile
+import unicodedata
 import zlib
 from base64 import b64decode, b64encode
 from collections import defaultdict, namedtuple
 from contextlib import contextmanager, suppress
+from getpass import getpass
 from hashlib import blake2b, sha256, sha512
 from pathlib import Path
 
@@ -23,9 +25,11 @@ from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA512
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
+from cryptography.hazmat.primitives.kdf.scrypt import Scrypt
 from nacl.bindings import crypto_aead_xchacha20poly1305_ietf_decrypt as xchacha_decrypt
 from nacl.bindings import crypto_aead_xchacha20poly1305_ietf_encrypt as xchacha_encrypt
 from nacl.exceptions import CryptoError
+from nacl.public import PrivateKey, SealedBox
 
 SNAPSHOT, LIST, GZIP = b"strongroom snapshot 1\n", b"strongroom snapshot 2\n", b"\x1f\x8b"
 CHUNK_BYTES = 262_135
@@ -49,14 +53,13 @@ DAMAGE = (Refused, ValueError, LookupError, TypeError, EOFError, InvalidTag, Cry
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("backup", type=Path, help="a snapshot, its .tar.gz, or the list of an incremental backup")
-    parser.add_argument("share_file", type=Path, nargs="+", help="a file with one key share on each line")
+    parser.add_argument("share_file", type=Path, nargs="+", help="a file with key shares, an identity, or boxes.json")
     args = parser.parse_args()
     try:
-        shares = read_shares(args.share_file)
         header, frames = read_snapshot(args.backup)
         system, encrypted = read_records(frames)
         layout = json.loads(system["seal/layout"])
-        root = open_root(system, layout, shares)
+        root = open_root(system, layout, args.share_file)
         keyring = open_keyring(system["keyring"], layout, root)
         authenticate(header, frames, root, keyring.version >= 4 or int(system.get("format/allowed", 0)) >= 6)
         check("cluster/restoring" not in system, "it was taken during a restore, so it is incomplete")
@@ -259,19 +262,80 @@ def authenticate(header, frames, root, is_required):
 # Shares and keys
 
 
-def read_shares(paths):
-    shares = set()
+def read_shares(paths, system, sets):
+    """Returns enough shares of one set, from files with shares, identities or boxes."""
+    shares, identities, boxes = set(), [], []
     for number, path in enumerate(paths, 1):
-        try:
+        with naming_file(number):
             data = path.read_bytes()
-            encoding = "utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig"
-            shares.update(map(parse_share, data.decode(encoding).split()))
-        except (OSError, *DAMAGE) as error:
-            raise Refused(f"share file {number}: {reason(error)}") from None
-    check(len({share.set for share in shares}) == 1, "it needs shares of exactly one set")
-    threshold = max(share.threshold for share in shares)
-    check(len(shares) >= threshold, f"it needs {threshold} different shares, and got {len(shares)}")
-    return list(shares)[:threshold]
+            text = data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig").strip()
+            if text.startswith("{"):
+                identities.append((number, parse_identity(text)))
+            elif text.startswith("["):
+                boxes += parse_boxes(text, sets)
+            else:
+                shares.update(map(parse_share, text.split()))
+    check(shares or identities, "it needs shares, or the identity files of their custodians")
+    check(len({share.set for share in shares}) <= 1, "it needs shares of exactly one set")
+    for name, value in system.items():
+        if name.startswith("seal/boxes/"):
+            # A custodian's copy can replace a damaged record.
+            with suppress(*DAMAGE):
+                boxes += parse_boxes(value, sets)
+    for number, identity in identities:
+        with naming_file(number):
+            shares.update(open_boxes(identity, boxes))
+    # A custodian can have shares of several slots.
+    groups = [[share for share in shares if share.set == one] for one in {share.set for share in shares}]
+    best = max(groups, key=lambda group: (group[0].set in sets, len(group) - group[0].threshold))
+    threshold = max(share.threshold for share in best)
+    check(len(best) >= threshold, f"it needs {threshold} different shares, and got {len(best)}")
+    return best[:threshold]
+
+
+@contextmanager
+def naming_file(number):
+    try:
+        yield
+    except (OSError, *DAMAGE) as error:
+        raise Refused(f"share file {number}: {reason(error)}") from None
+
+
+def parse_identity(text):
+    identity = json.loads(text)
+    check(identity.get("strongroomIdentity") == 1, "it is not an identity of a known version; a card is not enough")
+    check(identity["cost"] in range(1, 21), "the identity's cost is out of range")
+    return identity
+
+
+def parse_boxes(text, sets):
+    return [(box["name"], bytes.fromhex(box["sealed"])) for box in json.loads(text) if dict(box).get("set") in sets]
+
+
+def open_boxes(identity, boxes):
+    name = identity["name"]
+    own = [sealed for holder, sealed in boxes if holder == name]
+    check(own, f"no box of {name!r} fits this backup; add the boxes.json of that time")
+    opener = SealedBox(unlock_identity(identity))
+    shares = []
+    for sealed in own:
+        with suppress(CryptoError):
+            shares.append(parse_share(opener.decrypt(sealed).decode()))
+    check(shares, f"the box of {name!r} is damaged, or sealed to another identity")
+    return shares
+
+
+def unlock_identity(identity):
+    name = identity["name"]
+    typed = getpass(f"Passphrase of {name!r}: ") if sys.stdin.isatty() else sys.stdin.buffer.readline().decode("utf-8-sig")
+    passphrase = unicodedata.normalize("NFKC", typed.strip()).encode()
+    key = Scrypt(bytes.fromhex(identity["salt"]), 32, 2 ** identity["cost"], 8, 1).derive(passphrase)
+    sealed = bytes.fromhex(identity["sealed"])
+    try:
+        seed = AESGCM(key).decrypt(sealed[:12], sealed[12:], lp(name, identity["key"], identity["box"]))
+    except InvalidTag:
+        raise Refused(f"the passphrase of {name!r} is wrong, or the file was changed") from None
+    return PrivateKey(sha512(hkdf(seed, b"", b"strongroom/identity/v1/box", 32)).digest()[:32])
 
 
 def parse_share(text):
@@ -326,10 +390,11 @@ class Envelope:
         return root
 
 
-def open_root(system, layout, shares):
+def open_root(system, layout, share_files):
     check(layout["format"] == 1, "its seal has an unknown version")
     envelopes = [Envelope(system["seal/slots/" + slot["name"]]) for slot in layout["slots"] if slot["kind"] == "shamir"]
     sets = {envelope.label.decode(): envelope for envelope in envelopes}
+    shares = read_shares(share_files, system, sets)
     envelope = sets.get(shares[0].set)
     check(envelope, f"the shares are of the set {shares[0].set}, but its sets are {list(sets)}")
     root = envelope.open(combine(shares))

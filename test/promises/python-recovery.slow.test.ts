@@ -4,6 +4,8 @@ import { createDecipheriv } from 'node:crypto';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { parseRoster } from '../../src/seal/ceremony/index.ts';
+import { sealShares } from '../../src/seal/ceremony/shares.ts';
 import { hasPythonModule, PYTHON } from '../harness/python-modules.ts';
 import { softHsmInstalled } from '../harness/softhsm.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
@@ -38,6 +40,7 @@ interface KvResponse {
 
 const PROGRAM = 'examples/recovery/recover.py';
 const FIRST_LINE = 'strongroom snapshot 1\n';
+const PASSPHRASE = 'crème brûlée à deux';
 const MESSAGE = 'a message';
 const hasModules =
   hasPythonModule('nacl', 'python3-nacl') &&
@@ -95,6 +98,7 @@ describe.runIf(hasModules && softHsmInstalled)('with a node of this build, Pytho
     const url = `http://${node.address}/v1/sys/storage/raft/snapshot`;
     const archive = await fetch(url, { headers });
     writeFileSync(file('new.tar.gz'), await archive.bytes());
+    await addCustodians(node);
     // The backup has another version of the keyring, with custodians.
     await enableDualControl(node, shares);
     await node.must(command('operator backup'));
@@ -138,6 +142,42 @@ describe.runIf(hasModules && softHsmInstalled)('with a node of this build, Pytho
     expect(run(file('new.snap'), file('little.txt'), file('big.txt')).status).toBe(0);
   });
 
+  const asCustodians = (backup: string, names: readonly string[], input: string) =>
+    spawnSync(PYTHON, [PROGRAM, ...[backup, ...names].map(file)], { encoding: 'utf8', input });
+
+  test.each([[['Zoë.json', 'Ben.json']], [['boxes.json', 'Zoë.json', 'Ben.share']]])(
+    'recovers with what custodians hold: %j',
+    (names) => {
+      const { status, stdout } = asCustodians(
+        'held.snap',
+        names,
+        `${PASSPHRASE.normalize('NFD')}\r\n${PASSPHRASE}`,
+      );
+      expect(status).toBe(0);
+      expect(stdout).toContain('{"owner":"acme"}');
+    },
+  );
+
+  test.each([
+    ['held.snap', ['Zoë.json', 'Ben.json'], "share file 2: the passphrase of 'Ben' is wrong"],
+    ['held.snap', ['Ben.json'], 'needs 2 different shares, and got 1'],
+    ['held.snap', ['Ben.card'], 'a card is not enough'],
+    ['held.snap', ['boxes.json'], 'the identity files of their custodians'],
+    ['new.snap', ['boxes.json', 'Ben.json'], "no box of 'Ben' fits this backup"],
+  ])('refuses %s with %j', (backup, names, reason) => {
+    expect(asCustodians(backup, names, `${PASSPHRASE}\nwrong\n`)).toMatchObject(refusal(reason));
+  });
+
+  test("recovers with a ceremony's boxes, which the backup lacks", async () => {
+    const custodians = ['Zoë', 'Ben']
+      .flatMap((name) => parseRoster(readFileSync(file(`${name}.card`), 'utf8'), name))
+      .map((card) => ({ ...card, role: 'custodian' as const }));
+    const boxes = await sealShares('shares', shares.slice(1), custodians);
+    writeFileSync(file('ceremony.json'), JSON.stringify(boxes));
+    const names = ['ceremony.json', 'Zoë.json', 'Ben.json'];
+    expect(asCustodians('new.snap', names, `${PASSPHRASE}\n`.repeat(2)).status).toBe(0);
+  });
+
   test('prints nothing from a file that was changed', () => {
     const { header, frames } = split(file('new.snap'));
     const older = split(file('old.snap'));
@@ -169,6 +209,28 @@ describe.runIf(hasModules && softHsmInstalled)('with a node of this build, Pytho
     expect(asArguments.stderr).not.toContain('srshare1');
   });
 });
+
+/** Saves `held.snap` while the node has a second slot, whose shares are sealed to two identities. */
+async function addCustodians(node: RecordedNode): Promise<void> {
+  const cli = (line: string) => node.must(command(line));
+  const save = async (name: string, line: string) =>
+    writeFileSync(join(node.folder, name), JSON.stringify(await cli(line)));
+  const passphrase = '--passphrase-from @{folder}/passphrase';
+  writeFileSync(join(node.folder, 'passphrase'), `${PASSPHRASE}\n`);
+  for (const name of ['Zoë', 'Ben']) {
+    await cli(`ceremony identity ${name} --out {folder}/${name}.json ${passphrase}`);
+    await save(`${name}.card`, `ceremony card {folder}/${name}.json`);
+  }
+  await cli(
+    'operator slot add held --kind shamir --key-threshold 2 --holder {folder}/Zoë.card {folder}/Ben.card',
+  );
+  await save('boxes.json', 'operator slot boxes held');
+  await cli(
+    `ceremony open {folder}/boxes.json --identity {folder}/Ben.json --out {folder}/Ben.share ${passphrase}`,
+  );
+  await cli('operator snapshot save {folder}/held.snap');
+  await cli('operator slot remove held');
+}
 
 /** Leaves twin key versions, reused KV places, deleted items, several epochs and chunks, and catch-up records. */
 async function fill(node: RecordedNode): Promise<void> {
