@@ -69,7 +69,7 @@ export class SealWrap implements Disposable {
     for (const key of this.#open) if (key.id === id) return key.secret.reveal();
     throw new StrongroomError(
       'seal.wrap-unavailable',
-      'Cannot decrypt a seal-wrapped mount on this node: no HSM has unwrapped its current key here, or none has in the last hour. Repair the HSM ("strongroom status" shows the problem); all other mounts keep working. If it is lost for good, add a new HSM and disable the old seal-wrapped mounts before you enable new ones',
+      'Cannot decrypt a seal-wrapped mount on this node: no HSM has unwrapped its current key here, or none has in the last hour. Repair the HSM ("strongroom status" shows the problem); all other mounts keep working. If it is lost for good, add a new HSM, then disable the old seal-wrapped mounts and purge them ("strongroom deleted purge") before you enable new ones',
     );
   }
 

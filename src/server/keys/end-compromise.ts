@@ -18,6 +18,7 @@ import { OWN_KEYS, type OwnKey, type ReplacementStep } from '../../barrier/index
 import {
   type Cancellation,
   invalidRequest,
+  invariant,
   KeyedMutex,
   StrongroomError,
   utf8Text,
@@ -170,6 +171,9 @@ export class CompromiseEnd {
       compromise: true,
       ...(slot !== undefined && { renew: { slot, counts, isEnough: this.#hasOnlyShares() } }),
       reseal(key, id) {
+        invariant(id !== leakedRootId, 'New keys are never sealed under the leaked root key');
+        const needsPin = slot !== undefined && dualControl.isDualControlOn();
+        invariant(!needsPin || custodians !== undefined, 'Leaked shares no longer give consent');
         const epoch = (keyring.epochs.at(-1) ?? 0) + 1;
         const compromise: Compromise = {
           epoch,

@@ -23,6 +23,7 @@ import {
 } from '../../barrier/index.ts';
 import {
   type Clock,
+  invariant,
   KeyedMutex,
   lengthPrefixed,
   type Random,
@@ -211,6 +212,7 @@ export class KeyringKeeper implements Disposable {
   resealedAfterLeak(root: Root, custodians = this.custodians()): ReadonlyMap<string, Uint8Array> {
     using leaked = this.#read().keyring;
     using keyring = replaceLeakedKeys(leaked, this.#keyRandom);
+    invariant(keyring.epoch > leaked.epoch, 'New values never use a leaked epoch');
     return new Map([
       [KEYRING_RECORD, this.#sealRenewed(root, keyring, custodians)],
       safeEpochNote(keyring.epoch),

@@ -84,6 +84,9 @@ export interface RecordKind {
   /** The record grants access, and ends when the person who created it (`madeBy`) is offboarded. */
   readonly endsWithMaker?: boolean;
 
+  /** How the list of a compromise counts these credentials. An index of other credentials is not counted. */
+  readonly afterLeak?: 'index' | { readonly plural: string; readonly path: string };
+
   /**
    * Called when the deadline of a record has passed, and again after longer and longer pauses until the record is
    * gone or has a new deadline. To be called again later, it can throw.

@@ -89,6 +89,7 @@ export function approle(): Plugin {
       secretId: {
         number: kinds.secretId,
         items: [{ sort: 'credential', label: ['secret id of the role', 'role/{first}'] }],
+        afterLeak: { plural: 'secret ids', path: 'role' },
         endsWithMaker: true,
         inRestore: {
           revocation: spendableRule(['secret id of the role', 'role/{first}'], (_, __, value) =>
@@ -106,6 +107,7 @@ export function approle(): Plugin {
       },
       accessor: {
         number: kinds.accessor,
+        afterLeak: 'index',
         exportedTo: 'all',
         inRestore: {
           revocation: spendableRule(

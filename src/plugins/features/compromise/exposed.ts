@@ -130,12 +130,13 @@ function* materialReaders(at: StateMount, declared: RecordKind): Iterable<Reader
 
 function* otherReaders(core: VaultCore, at: StateMount, declared: RecordKind): Iterable<Reader> {
   const nowMs = core.clock.wallMs();
-  const { number } = declared;
+  const { number, afterLeak } = declared;
+  if (afterLeak === 'index') return;
   const { revocation } = rulesOf(declared);
   const issued = (kind: ExposedKind, path: string, names: readonly string[]): Exposed => ({
     kind,
     path,
-    what: `${kind} that were issued before`,
+    what: `${afterLeak?.plural ?? kind} that were issued before`,
     material: [idOf(at, number, ...names)],
   });
   if (isSystem(at) && number === TOKEN_KIND)
@@ -146,6 +147,8 @@ function* otherReaders(core: VaultCore, at: StateMount, declared: RecordKind): I
     };
   else if (number === mountedKind.lease)
     yield (_, path) => issued('leases', groupPath(at, 'leases'), path);
+  else if (afterLeak !== undefined)
+    yield (_, path) => issued('credentials', pathIn(at, afterLeak.path), path);
   else if (revocation?.isUnspent !== undefined)
     yield (c, path, value) =>
       revocation.isUnspent?.({ ...c, nowMs }, path, value) === true

@@ -78,7 +78,11 @@ async function* allItems(core: VaultCore, list: LeakList): AsyncIterable<Item> {
   for (const at of await mountsOf(core)) {
     const prefix = at.namespace.path === '' ? '' : `${at.namespace.path}/`;
     if (at.isDeleted || isDismissed(list, prefix + pathIn(at, '*'))) continue;
-    for await (const item of itemsOf(core, list, at)) yield { ...item, path: prefix + item.path };
+    // Release 0.3.0 listed all credentials of a mount at this path.
+    const hidesCredentials = isDismissed(list, prefix + pathIn(at, 'credentials'));
+    for await (const item of itemsOf(core, list, at))
+      if (item.kind !== 'credentials' || !hidesCredentials)
+        yield { ...item, path: prefix + item.path };
   }
 }
 

@@ -16,6 +16,7 @@ import {
   CancelSource,
   errorMessage,
   hasCode,
+  invariant,
   StrongroomError,
   sleep,
   withTimeout,
@@ -145,6 +146,7 @@ export class Scrubber implements AsyncDisposable {
   /** @returns the revision up to which all that was destroyed is gone. */
   async #scrub(requested: number | undefined, signal: Cancellation): Promise<number> {
     const { store, config, participation, scrubWorkers } = this.#deps;
+    invariant(this.#step === undefined, 'A node runs one scrub at a time');
     this.#step = 'catching up';
     if (await this.#waitWhile(() => store.revision < (requested ?? 0), CATCH_UP_MS, signal)) {
       throw new StrongroomError(
@@ -155,6 +157,7 @@ export class Scrubber implements AsyncDisposable {
     // The log goes first, because that frees the space which the state needs.
     this.#step = 'removing the log';
     const revision = await this.#scrubLog(requested !== undefined, signal);
+    invariant(revision <= store.revision, 'A scrub confirms only applied entries', { revision });
     this.#step = 'rewriting the state, once running backups and checks have read it';
     const receiptsUpTo = this.#recent.note(store.revision);
     await store.expireReceipts(receiptsUpTo);

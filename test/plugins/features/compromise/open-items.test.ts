@@ -97,11 +97,26 @@ it("a connection's password and a role's secret ids are listed until they are re
   const { secretId } = await v.call('approle.createSecretId', role);
   await endCompromise(v);
   const both = async () => [...(await open(v, 'password')), ...(await open(v, 'credentials'))];
-  expect(await both()).toEqual(['mq/config/connection', 'auth/approle/credentials']);
+  expect(await both()).toEqual(['mq/config/connection', 'auth/approle/role']);
   await connection('second');
   await v.call('approle.createSecretId', role);
   await v.call('approle.destroySecretId', { ...role, secretId });
   expect(await both()).toEqual([]);
+});
+
+it('each secret id counts once, also with a use limit, and a dismissal of 0.3.0 still covers it', async () => {
+  await using v = await startVault({ plugins: otherEngines });
+  await v.call('namespace.enableAuth', { path: 'approle', type: 'approle' });
+  await v.call('approle.putRole', { mount: 'approle', role: 'app' });
+  await v.call('approle.putRole', { mount: 'approle', role: 'job', secretIdNumUses: 5 });
+  for (const role of ['app', 'app', 'job'])
+    await v.call('approle.createSecretId', { mount: 'approle', role });
+  const { items } = await endCompromise(v);
+  expect(items.filter(({ kind }) => kind === 'credentials')).toMatchObject([
+    { path: 'auth/approle/role', what: 'secret ids that were issued before: 3' },
+  ]);
+  await v.call('compromise.dismiss', { path: 'auth/approle/credentials' });
+  expect(await open(v, 'credentials')).toEqual([]);
 });
 
 it("older tokens are revoked in every namespace, except the caller's and its ancestors", async () => {

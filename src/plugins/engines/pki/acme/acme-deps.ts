@@ -56,6 +56,7 @@ export function acmeParts({
       },
       acmeAccountKey: {
         number: kinds.acmeAccountKey,
+        afterLeak: 'index',
         inRestore: {
           revocation: spendableRule(
             ['key of an ACME account', 'config/acme'],
