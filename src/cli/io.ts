@@ -1,13 +1,13 @@
 import type { Consistency, RestoreOptions, WatchBatch, WatchOptions } from '../client/index.ts';
-import type { Payload } from '../lib/index.ts';
+import { type Payload, type TrustedCa } from '../lib/index.ts';
 import type { CallOperation } from '../lib/wire/index.ts';
 
 /** The cluster that a command connects to, and the credentials. */
 export interface Target {
   /** `host:port` of one or more nodes. */
   readonly addresses: readonly string[];
-  /** The cluster's CA as PEM. Undefined: the system's trust store. */
-  readonly caPem: string | undefined;
+  /** The cluster's CA. Undefined: the system's trust store. */
+  readonly ca: TrustedCa | undefined;
   /** The name to ask for in TLS, if it isn't the host. */
   readonly serverName?: string | undefined;
   readonly insecurePlaintext: boolean;

@@ -2,7 +2,7 @@ import { homedir, userInfo } from 'node:os';
 import { isAbsolute } from 'node:path';
 import { addAbortSignal, type Readable } from 'node:stream';
 import type { Notice } from '../client/index.ts';
-import { StrongroomError } from '../lib/index.ts';
+import { CaFile, caText, StrongroomError } from '../lib/index.ts';
 import { unwritable } from './errors/file-trouble.ts';
 import { usageError } from './errors/usage.ts';
 import { textOf } from './input/secret-text.ts';
@@ -78,7 +78,8 @@ async function connectTo(target: Target, onNotice: (notice: Notice) => void): Pr
   shareHostNames(lookupOutside);
   const client = await connect({
     addresses: target.addresses,
-    ca: target.caPem,
+    ca: target.ca && caText(target.ca),
+    caFile: target.ca instanceof CaFile ? target.ca.path : undefined,
     serverName: target.serverName,
     insecurePlaintext: target.insecurePlaintext,
     token: target.token,

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { connect, isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls';
 import { type ChannelOptions, Client, connectivityState, credentials } from '@grpc/grpc-js';
+import { caOption } from '../lib/index.ts';
 import { type Address, isPlaintext } from './address.ts';
 import { whyNotConnected } from './connect-failure.ts';
 import { unreachable } from './failures.ts';
@@ -29,7 +30,7 @@ export function openChannel(address: Address, settings: ClientSettings): Client 
   const context = createSecureContext({
     minVersion: 'TLSv1.3',
     maxVersion: 'TLSv1.3',
-    ...(settings.ca === undefined ? {} : { ca: settings.ca }),
+    ...caOption(settings.ca),
   });
   // RFC 6066 3 allows no IP address as a server name, so a placeholder is sent. The certificate is checked for the
   // address.

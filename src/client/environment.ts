@@ -20,15 +20,17 @@ export function withEnvironment(
   options: ConnectOptions,
   environment: Readonly<Record<string, string | undefined>>,
 ): ClientOptions {
-  if (options.addresses !== undefined) return { ...options, addresses: options.addresses };
+  const ca = options.ca ?? caIn(options.caFile, '"caFile"');
+  if (options.addresses !== undefined) return { ...options, ca, addresses: options.addresses };
   const variable = (name: string) => environment[`STRONGROOM_${name}`]?.trim() || undefined;
   const insecurePlaintext =
     options.insecurePlaintext ?? ['1', 'true'].includes(variable('INSECURE_PLAINTEXT') ?? '');
+  const caFile = variable('CACERT');
   return {
     ...options,
     addresses: addressesIn(variable('ADDR'), insecurePlaintext),
     insecurePlaintext,
-    ca: options.ca ?? caIn(variable('CACERT')),
+    ...(ca === undefined ? { ca: caIn(caFile, 'STRONGROOM_CACERT'), caFile } : { ca }),
     token: options.token ?? (options.login === undefined ? tokenIn(variable('TOKEN')) : undefined),
     namespace: options.namespace ?? variable('NAMESPACE')?.replace(/^\/+|\/+$/g, ''),
     region: options.region ?? variable('REGION'),
@@ -53,11 +55,11 @@ function addressesIn(text: string | undefined, allowsPlaintext: boolean): readon
   });
 }
 
-function caIn(path: string | undefined): string | undefined {
+function caIn(path: string | undefined, setting: string): string | undefined {
   try {
     return path === undefined ? undefined : readCaFile(path);
   } catch (error) {
-    throw invalidRequest(`Cannot read the CA in STRONGROOM_CACERT: ${errorMessage(error)}`);
+    throw invalidRequest(`Cannot read the CA in ${setting}: ${errorMessage(error)}`);
   }
 }
 

@@ -1,4 +1,5 @@
 import { type Client, connectivityState, Metadata } from '@grpc/grpc-js';
+import { caOption } from '../lib/index.ts';
 import { type Address, isPlaintext, parseAddress } from './address.ts';
 import { channelReady, noConnection, openChannel, requireOpenPort } from './channel.ts';
 import { abortFailure, unreachable } from './failures.ts';
@@ -27,6 +28,7 @@ export class Node {
   readonly #address: Address;
   readonly #settings: ClientSettings;
   #channel: Client | undefined;
+  #channelCa = '';
   #cli: PipelinedCall | undefined;
   #connecting: Promise<Client> | undefined;
   #opening: Promise<PipelinedCall> | undefined;
@@ -108,7 +110,11 @@ export class Node {
     if (this.isUnproven && !this.#closed)
       await requireOpenPort(this.#address, this.#settings, this.#closing.signal);
     if (this.#closed) throw closed();
-    this.#channel ??= openChannel(this.#address, this.#settings);
+    // gRPC reconnects with the CAs that a channel was opened with. Calls in progress outlive their channel.
+    const { ca } = caOption(this.#settings.ca);
+    if (this.#channel !== undefined && String(ca) !== this.#channelCa) this.#leave(this.#channel);
+    this.#channelCa = String(ca);
+    this.#channel ??= openChannel(this.#address, { ...this.#settings, ca });
     const channel = this.#channel;
     try {
       const isPlain = isPlaintext(this.#address, this.#settings);

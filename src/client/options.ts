@@ -1,4 +1,5 @@
 import {
+  CaFile,
   type Clock,
   type Consistency,
   type OnNotice,
@@ -7,6 +8,7 @@ import {
   reportNotice,
   type StrongroomError,
   SystemRandom,
+  type TrustedCa,
   waitingClock,
 } from '../lib/index.ts';
 import type { DeclaredOperation } from '../lib/wire/index.ts';
@@ -20,6 +22,8 @@ export interface ClientOptions {
   readonly addresses: readonly string[];
   /** The cluster's CA certificate as PEM. Default: the system's trusted authorities. */
   readonly ca?: string | undefined;
+  /** A file with the CA, which is read again for each new connection. `ca` then only stands for its first content. */
+  readonly caFile?: string | undefined;
   /**
    * The server name (SNI) to request, if it differs from the address. The certificate must still be valid for the
    * address.
@@ -87,7 +91,7 @@ export interface CallOptions {
 
 /** `ClientOptions` with the defaults filled in. */
 export interface ClientSettings {
-  readonly ca: string | undefined;
+  readonly ca: TrustedCa | undefined;
   readonly serverName: string | undefined;
   readonly insecurePlaintext: boolean;
   /** Returns the token for calls that set none. */
@@ -116,11 +120,11 @@ export function settingsFrom(
   options: ClientOptions,
   token: () => string | undefined = () => options.token,
 ): ClientSettings {
-  const { consistency, onNotice } = options;
+  const { ca, caFile, consistency, onNotice } = options;
   if (options.ca === '' && options.insecurePlaintext !== true)
     process.emitWarning('The option "ca" is empty, so the client trusts the CAs of the system');
   return {
-    ca: options.ca,
+    ca: caFile === undefined ? ca : new CaFile(caFile, ca ? [ca] : undefined),
     serverName: options.serverName,
     insecurePlaintext: options.insecurePlaintext ?? false,
     token,

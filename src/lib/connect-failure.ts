@@ -9,7 +9,7 @@ export interface ConnectFailure {
 const PERMANENT: readonly (readonly [RegExp, string])[] = [
   [/ERR_TLS_CERT_ALTNAME_INVALID/, 'its certificate is not valid for this address'],
   [
-    /self.signed|unable.to.(?:get|verify)|certificate verify failed/i,
+    /self.signed|unable.to.(?:get|verify)|certificate verify failed|cert\w*.signature.failure/i,
     'its certificate is not issued by a trusted CA: provide the certificate of its CA',
   ],
   [/certificate required/, 'it requires a node certificate: that is the port for other nodes'],

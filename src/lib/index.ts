@@ -157,3 +157,4 @@ export {
   type LeaseTokens,
   TokenKeeper,
 } from './token-keeper.ts';
+export { CaFile, caOption, caText, readCaFolder, type TrustedCa } from './trusted-ca.ts';

@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } f
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { defaultDeadlines } from '../../src/hsm/index.ts';
-import { StrongroomError } from '../../src/lib/index.ts';
+import { caText, StrongroomError, type TrustedCa } from '../../src/lib/index.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { run } from './fake-io.ts';
 
@@ -108,7 +108,7 @@ describe('the target of a command', () => {
     });
     expect(target).toEqual({
       addresses: ['a:1', 'b:8200'],
-      caPem: 'PEM',
+      ca: expect.toSatisfy((ca: TrustedCa) => caText(ca) === 'PEM'),
       insecurePlaintext: false,
       token: 't',
       namespace: 'team-a',

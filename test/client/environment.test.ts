@@ -23,6 +23,7 @@ test('a client without addresses takes the variables of the command line', () =>
     addresses: ['a.example:8200', 'https://[::1]:8300'],
     token: 'srt.a',
     ca: 'PEM',
+    caFile: file,
     namespace: 'acme',
     region: 'eu',
     consumer: 'billing',

@@ -1,4 +1,4 @@
-import { programVersion } from '../../lib/index.ts';
+import { caText, programVersion } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
@@ -32,11 +32,11 @@ export const chaosCommands: CommandTable = {
     },
     run: async (cli, file: string) => {
       const { io, options } = cli;
-      const { caPem, insecurePlaintext } = resolveTarget(io, options);
+      const { ca, insecurePlaintext } = resolveTarget(io, options);
       const request = {
         file,
         cli: cli.at(''),
-        caPem,
+        caPem: ca && caText(ca),
         insecurePlaintext,
         ssh: options.text('ssh'),
         context: options.text('context'),

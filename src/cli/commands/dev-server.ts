@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { shellWord, splitAddress } from '../../lib/index.ts';
+import { caText, shellWord, splitAddress } from '../../lib/index.ts';
 import type { NodeConfigInput } from '../../server/config/index.ts';
 import type { Options } from '../input/options.ts';
 import { readTextFile } from '../input/secret-text.ts';
@@ -103,7 +103,7 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
       const address = listen.replace(/^0\.0\.0\.0:/, '127.0.0.1:').replace(/^\[::\]:/, '[::1]:');
       const target = {
         addresses: [setUpAddress],
-        caPem: isSecure ? readTextFile(join(folder, 'data', 'tls', 'ca.pem')) : undefined,
+        ca: isSecure ? readTextFile(join(folder, 'data', 'tls', 'ca.pem')) : undefined,
         insecurePlaintext: !isSecure,
         token: undefined,
         namespace: '',
@@ -118,9 +118,9 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
         if (flags.devKvV1 === true) await dropVersions(io, { ...target, token });
         if (flags.devNoStoreToken !== true) restoreToken = lendToken(io, token);
         const caFile =
-          target.caPem === undefined
+          target.ca === undefined
             ? undefined
-            : writeCa(target.caPem, flags.devTlsCertDir ?? folder);
+            : writeCa(caText(target.ca), flags.devTlsCertDir ?? folder);
         greetingText = greeting({ address, caFile, share, token });
       } finally {
         await client[Symbol.asyncDispose]();

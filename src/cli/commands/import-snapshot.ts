@@ -45,7 +45,7 @@ export async function importFromSnapshot(cli: Cli, file: string): Promise<number
   using old = await migration.openOldVault(archive, sealSource(cli));
   using http = new VaultHttp({
     addresses: httpAddresses(target),
-    ca: target.caPem,
+    ca: target.ca,
     token: target.token,
     consistency: target.consistency ?? ({ kind: 'linearizable' } as const),
     timeoutMs: target.deadlineMs,

@@ -101,7 +101,7 @@ async function importFromVault(cli: Cli): Promise<number> {
     await sourceOf(cli),
     {
       addresses: httpAddresses(target),
-      ca: target.caPem,
+      ca: target.ca,
       token: target.token,
       consistency: target.consistency ?? ({ kind: 'linearizable' } as const),
       timeoutMs: target.deadlineMs,

@@ -107,7 +107,7 @@ async function injector(cli: Cli): Promise<void> {
         image: cli.options.text('image') ?? '',
         addresses,
         consistency,
-        ca: typeof ca === 'string' ? ca : undefined,
+        ca,
       },
       service: { namespace: cluster.namespace, name: cli.options.text('service') ?? '' },
       listen: { host, port: Number(port) },
@@ -183,11 +183,11 @@ async function monitoredPortsOf(cli: Cli) {
 function vaultOf({ io, options }: Cli): VaultHttpOptions {
   // Without `vault.ca`, the chart mounts an empty file, which suits a vault with a public certificate.
   const target = resolveTarget(io, options, { allowsEmptyCa: true });
-  if (target.caPem === '')
+  if (target.ca === '')
     io.err('Warning: the CA file is empty, so the CAs of the system are trusted\n');
   return {
     addresses: httpAddresses(target),
-    ca: target.caPem || undefined,
+    ca: target.ca || undefined,
     consistency: target.consistency,
   };
 }

@@ -124,7 +124,7 @@ async function exporting(
   const own = resolveTarget(io, options);
   using source = new VaultHttp({
     addresses: httpAddresses(own),
-    ca: own.caPem,
+    ca: own.ca,
     token: own.token,
     // An export must not miss recent changes, whatever the operator allows for programs.
     consistency: own.consistency ?? { kind: 'linearizable' },

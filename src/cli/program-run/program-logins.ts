@@ -58,7 +58,7 @@ export class ProgramLogins implements AsyncDisposable {
       call: (operation, payload, options) => session.call(operation, payload, options),
       tokens: session.tokens,
       follow: (mount, name, changed, afterRevision) => {
-        this.#changes ??= session.changes(() => {});
+        this.#changes ??= session.changes();
         return this.#changes.follow(mount, name, changed, { afterRevision });
       },
       onLeft: () => this.#onLeft(path),

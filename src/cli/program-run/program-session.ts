@@ -1,4 +1,4 @@
-import { SecretChanges, SecretCopies } from '../../client/index.ts';
+import { SecretChanges, type SecretChangesOptions, SecretCopies } from '../../client/index.ts';
 import {
   type IssuedToken,
   StrongroomError,
@@ -78,8 +78,8 @@ export class ProgramSession implements AsyncDisposable {
   }
 
   /** Reports changes of secrets until the session is closed. */
-  changes(onUnwatched: (because: StrongroomError, mount: string) => void): SecretChanges {
-    return new SecretChanges(this.#changeSource(), { token: () => this.token, onUnwatched });
+  changes(options: SecretChangesOptions = {}): SecretChanges {
+    return new SecretChanges(this.#changeSource(), { ...options, token: () => this.token });
   }
 
   /** Cached secrets and logins of the program. */

@@ -264,9 +264,14 @@ function follow(
       return values;
     },
   });
-  const changes = sources.session.changes((error, mount) =>
-    notify(io, `Cannot watch ${mount} for changes, polling every minute instead: ${error.message}`),
-  );
+  const changes = sources.session.changes({
+    onFailing: troubleOf(io),
+    onUnwatched: (error, mount) =>
+      notify(
+        io,
+        `Cannot watch ${mount} for changes, polling every minute instead: ${error.message}`,
+      ),
+  });
   sources.logins.onReplaced(() => {
     isLoginReplaced = true;
     watch.refresh();

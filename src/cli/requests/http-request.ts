@@ -55,7 +55,7 @@ async function requestFrom(
 ): Promise<string> {
   using node = new VaultHttp({
     addresses: [`${target.insecurePlaintext ? 'http' : 'https'}://${address}`],
-    ca: target.caPem,
+    ca: target.ca,
     ...target.client,
     token: target.token,
     namespace: target.namespace,

@@ -1,9 +1,11 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  CaFile,
   type Consistency,
   consistencyIn,
   errorMessage,
+  homePath,
   parseConsistency,
   shellWord,
 } from '../../lib/index.ts';
@@ -44,9 +46,10 @@ export function resolveTarget(io: CliIo, options: Options, { allowsEmptyCa = fal
   if (!insecure && parsed.some((address) => address.scheme === 'http'))
     throw usageError(`Cannot use ${written}: an address without TLS needs --insecure-plaintext`);
   const readCa = insecure || allowsEmptyCa ? readLines : readRequiredLines;
+  const pem = caFile === undefined ? undefined : readCa(caFile);
   return {
     addresses: parsed.map((address) => address.address),
-    caPem: caFile === undefined ? undefined : readCa(caFile),
+    ca: caFile && pem && !insecure ? new CaFile(homePath(caFile), [pem]) : pem,
     insecurePlaintext: insecure,
     token: checkedToken(environment('TOKEN')?.trim() ?? storedToken(io)),
     namespace: (options.text('namespace') ?? environment('NAMESPACE') ?? '').replace(

@@ -2,6 +2,7 @@ import { chmodSync, existsSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join, resolve } from 'node:path';
 import { stringify } from 'yaml';
+import { caText } from '../../lib/index.ts';
 import { type NodeConfigInput, parseNodeConfig } from '../../server/config/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
@@ -73,11 +74,11 @@ export function storeJoining({ token, caPem }: Joining): void {
 
 /** Reads what the flags say about the cluster that the node joins. */
 export async function joiningOf({ io, options }: Cli): Promise<Joining> {
-  const { addresses, caPem } = resolveTarget(io, options);
-  if (caPem === undefined || !(options.has('address') || io.env['STRONGROOM_ADDR']))
+  const { addresses, ca } = resolveTarget(io, options);
+  if (ca === undefined || !(options.has('address') || io.env['STRONGROOM_ADDR']))
     throw usageError(
       "Cannot join without --address of a node, and --ca-cert with the cluster's CA",
     );
   const token = await readSecretText(io, `@${options.text('join')}`, 'join token');
-  return { addresses, caPem, token };
+  return { addresses, caPem: caText(ca), token };
 }

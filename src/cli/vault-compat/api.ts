@@ -4,6 +4,7 @@ import { type RequestOptions, request as secureRequest } from 'node:https';
 import { join } from 'node:path';
 import { noticeIn } from '../../client/vault-http/index.ts';
 import {
+  caOption,
   connectFailureIn,
   consistencyHeader,
   type Payload,
@@ -88,14 +89,14 @@ export class Api {
     this.#headers = headersOf({ io, options }, setting, own?.namespace);
     const folder = setting('ca-path');
     const readCa = this.address.protocol === 'http:' ? readLines : readRequiredLines;
-    const ca = file('ca-cert', readCa) ?? (folder === undefined ? own?.caPem : filesIn(folder));
+    const ca = file('ca-cert', readCa) ?? (folder === undefined ? own?.ca : filesIn(folder));
     const cert = file('client-cert');
     const key = file('client-key');
     const servername = setting('tls-server-name');
     this.#options = {
       agent: false,
       timeout: parseDuration(io.env['VAULT_CLIENT_TIMEOUT'] || '60s'),
-      ...(ca === undefined ? {} : { ca }),
+      ...caOption(ca),
       ...(cert === undefined ? {} : { cert }),
       ...(key === undefined ? {} : { key }),
       ...(servername === undefined ? {} : { servername }),

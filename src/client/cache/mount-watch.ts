@@ -24,6 +24,9 @@ const PAUSE = { minMs: 50, maxMs: 2_000 };
  * buffer while this process was frozen: it is true, but does not prove that the copies are current.
  */
 const SILENCE_MS = 5_000;
+/** These failures take a few seconds, so an election is not reported. */
+const QUIET_FAILURES = 7;
+const REASONS_MAX = 16;
 const TOKEN_CHECK_MS = 1_000;
 const COMPARE = { kind: 'compare', version: 0, revision: 0 } as const;
 
@@ -59,6 +62,7 @@ export class MountWatch {
   #isRunning = false;
   #isClosed = false;
   #failures = 0;
+  readonly #reported = new Set<string>();
   /** Wall-clock time up to which all changes were reported. */
   #confirmedAtMs = 0;
   /** When the stream was opened, or when the node last sent a message. */
@@ -151,10 +155,19 @@ export class MountWatch {
         failure = error;
       }
       if (failure?.traits.retry === 'never') await this.#refused(failure, token);
+      else if (failure !== undefined) this.#report(failure);
       const waitMs =
         failure === undefined ? GATHER_MS : spreadBackoffMs(PAUSE, ++this.#failures, random);
       if (!this.#isOver) await sleep(clock, waitMs);
     }
+  }
+
+  #report(failure: StrongroomError): void {
+    // The reason can change: a node is down at first, and then shows a certificate of another CA.
+    const isNew = !this.#reported.has(failure.message) && this.#reported.size < REASONS_MAX;
+    if (!isNew || this.#failures < QUIET_FAILURES || this.#isOver) return;
+    this.#reported.add(failure.message);
+    this.#settings.onFailing?.(failure);
   }
 
   /** Reads the watch stream of one node. @returns the failure that ended it, or undefined if it has to be replaced. */
@@ -201,6 +214,7 @@ export class MountWatch {
       }
     }
     this.#failures = 0;
+    this.#reported.clear();
     this.#compareAtMs = 0;
     // New subscribers join the others once the stream has caught up with the changes that those already know.
     if (upTo >= this.#notified) this.#join(upTo);

@@ -30,6 +30,8 @@ export interface SecretChangesOptions {
    * followers then get a `compare` from time to time.
    */
   readonly onUnwatched?: ((because: StrongroomError, mount: string) => void) | undefined;
+  /** Called once for each reason why a watch keeps failing. It is still retried. */
+  readonly onFailing?: ((because: StrongroomError) => void) | undefined;
   /**
    * Each subscriber is notified after a random part of this time, so that a thousand programs do not read at once.
    * Default: 250, at most 1000.
@@ -45,6 +47,7 @@ export interface SecretChangesOptions {
 export interface ChangeSettings {
   readonly token: () => string | undefined;
   readonly onUnwatched: (because: StrongroomError, mount: string) => void;
+  readonly onFailing: SecretChangesOptions['onFailing'];
   readonly spreadMs: number;
   readonly compareEveryMs: number;
   readonly clock: Clock;

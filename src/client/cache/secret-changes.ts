@@ -54,6 +54,7 @@ export class SecretChanges implements Disposable {
     this.#settings = {
       token: options.token ?? (() => undefined),
       onUnwatched: options.onUnwatched ?? (() => {}),
+      onFailing: options.onFailing,
       spreadMs,
       compareEveryMs: options.compareEveryMs ?? COMPARE_EVERY_MS,
       clock: options.clock ?? systemClock,

@@ -1,4 +1,4 @@
-import { consistencyIn, errorMessage, readCaFile, StrongroomError } from '../../lib/index.ts';
+import { CaFile, consistencyIn, errorMessage, StrongroomError } from '../../lib/index.ts';
 import type { SessionOptions } from './vault-session.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -13,7 +13,7 @@ export function connectionIn(
   const file = of('STRONGROOM_CACERT', 'VAULT_CACERT');
   return {
     addresses: addressesIn(address),
-    ca: of('VAULT_CACERT_BYTES') ?? (file === undefined ? undefined : pemIn(file)),
+    ca: of('VAULT_CACERT_BYTES') ?? (file === undefined ? undefined : caIn(file)),
     namespace: of('STRONGROOM_NAMESPACE', 'VAULT_NAMESPACE'),
     consistency: consistencyIn(environment),
     consumer: of('STRONGROOM_CONSUMER'),
@@ -29,9 +29,9 @@ export function addressesIn(text: string): readonly string[] {
     .map((address) => (/^\w+:\/\//.test(address) ? address : `https://${address}`));
 }
 
-function pemIn(path: string): string {
+function caIn(path: string): CaFile {
   try {
-    return readCaFile(path);
+    return new CaFile(path);
   } catch (cause) {
     throw new StrongroomError(
       'cli.file-unreadable',

@@ -1,6 +1,7 @@
 export { noticeIn, outageAgeMs } from '../../lib/index.ts';
 export { errorsIn, isRefusal, rejectsToken, requireResponse } from './require-response.ts';
 export {
+  tlsOptions,
   VaultHttp,
   type VaultHttpOptions,
   type VaultHttpRequest,

@@ -9,8 +9,10 @@ import { type RequestOptions, Agent as SecureAgent, request as secureRequest } f
 import type { ConnectionOptions } from 'node:tls';
 import {
   type Backoff,
+  CaFile,
   type Clock,
   type Consistency,
+  caOption,
   connectFailureIn,
   consistencyHeader,
   hasCode,
@@ -25,6 +27,7 @@ import {
   sleep,
   spreadBackoffMs,
   stringifyExactly,
+  type TrustedCa,
   waitingClock,
   whyLost,
 } from '../../lib/index.ts';
@@ -32,8 +35,7 @@ import {
 export interface VaultHttpOptions {
   /** The servers, as `https://host:port`, `http://host:port` or `unix:///path`. The first one that answers is used. */
   readonly addresses: readonly string[];
-  /** The CA certificates (PEM) to trust instead of the system's. */
-  readonly ca?: string | readonly string[] | undefined;
+  readonly ca?: TrustedCa | undefined;
   /** The client certificate and its key as PEM. */
   readonly certificate?: string | undefined;
   readonly privateKey?: string | undefined;
@@ -111,16 +113,12 @@ export class VaultHttp implements Disposable {
     this.#servers = options.addresses.map(parseAddress);
     if (this.#servers.length === 0) throw invalidRequest('At least one address is required');
     const sockets = { keepAlive: true, maxSockets: options.socketsMax ?? SOCKETS_MAX };
-    const { ca, certificate, privateKey, serverName } = options;
     this.#plain = new PlainAgent(sockets);
-    const tls: ConnectionOptions = {
-      ...(ca === undefined ? {} : { ca: typeof ca === 'string' ? ca : [...ca] }),
-      ...(certificate === undefined ? {} : { cert: certificate }),
-      ...(privateKey === undefined ? {} : { key: privateKey }),
-      ...(serverName === undefined ? {} : { servername: serverName }),
-      ...(options.skipsVerification === true ? { rejectUnauthorized: false } : {}),
-    };
-    this.#secure = new SecureAgent({ ...sockets, ...tls });
+    // A resumed TLS session would skip the check against a replaced CA.
+    const sessions = options.ca instanceof CaFile ? { maxCachedSessions: 0 } : {};
+    this.#secure = new SecureAgent({ ...sockets, ...sessions, ...tlsOptions(options) });
+    const connect = this.#secure.createConnection.bind(this.#secure);
+    this.#secure.createConnection = (to, done) => connect({ ...to, ...caOption(options.ca) }, done);
     this.#clock = options.clock ?? waitingClock;
     this.#random = options.random ?? new SystemRandom();
   }
@@ -261,6 +259,17 @@ export class VaultHttp implements Disposable {
       ...(body === undefined ? {} : { 'content-type': type, 'content-length': body.length }),
     };
   }
+}
+
+export function tlsOptions(options: VaultHttpOptions): ConnectionOptions {
+  const { ca, certificate, privateKey, serverName, skipsVerification } = options;
+  return {
+    ...caOption(ca),
+    ...(certificate === undefined ? {} : { cert: certificate }),
+    ...(privateKey === undefined ? {} : { key: privateKey }),
+    ...(serverName === undefined ? {} : { servername: serverName }),
+    ...(skipsVerification === true ? { rejectUnauthorized: false } : {}),
+  };
 }
 
 function parseAddress(address: string): URL {

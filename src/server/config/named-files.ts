@@ -2,6 +2,7 @@ import { access, constants, mkdir, readFile, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import {
   blankFault,
+  CaFile,
   encodingFault,
   plainLines,
   StrongroomError,
@@ -34,11 +35,11 @@ export async function readNamedFile(path: string, what: string): Promise<string>
 export async function readNamedCa(
   path: string | undefined,
   what: string,
-): Promise<string | undefined> {
+): Promise<CaFile | undefined> {
   if (path === undefined) return undefined;
   const text = await readNamedFile(path, what);
   const fault = blankFault(text);
-  if (fault === undefined) return text;
+  if (fault === undefined) return new CaFile(path, [text]);
   throw new StrongroomError('config.unreadable', `Cannot read ${what} in ${path}: ${fault}`);
 }
 

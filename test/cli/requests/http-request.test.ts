@@ -27,7 +27,7 @@ it.each([
     const portOf = (server: Server) => (server.address() as AddressInfo).port;
     const target = {
       addresses: [unsure, other].map((server) => `127.0.0.1:${portOf(server)}`),
-      caPem: undefined,
+      ca: undefined,
       insecurePlaintext: true,
       token: undefined,
       consumer: 'billing',

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { SystemRandom, shellWord, systemClock } from '../../../lib/index.ts';
+import { caText, SystemRandom, shellWord, systemClock } from '../../../lib/index.ts';
 import {
   abandonCeremony,
   beginCeremony,
@@ -105,7 +105,7 @@ function environmentOfCluster(
   const open = (token: string | undefined, newCaPem = '') =>
     io.connect({
       ...target,
-      caPem: target.caPem && `${target.caPem}\n${newCaPem}`,
+      ca: target.ca && `${caText(target.ca)}\n${newCaPem}`,
       token: token ?? target.token,
     });
   return clusterEnvironment(tokens, open, nodeActions(io, config, open));

@@ -64,7 +64,7 @@ export class TemporaryNode implements AsyncDisposable {
   connect(token: string | undefined, newCaPem = ''): Promise<ApiClient> {
     return this.#io.connect({
       addresses: [this.#config?.api.listen ?? ''],
-      caPem: readFileSync(join(this.#node.dataDir, 'tls', 'ca.pem'), 'utf8') + newCaPem,
+      ca: readFileSync(join(this.#node.dataDir, 'tls', 'ca.pem'), 'utf8') + newCaPem,
       token,
       insecurePlaintext: false,
       namespace: '',

@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { caText } from '../../../lib/index.ts';
 import type { ResponseOf } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
@@ -83,8 +84,8 @@ async function endCompromise(cli: Cli): Promise<number> {
   else status = await start(cli, status.epoch);
   // The nodes are about to get certificates of a CA that this command's file lacks.
   const target = resolveTarget(io, options);
-  const caPem = target.caPem && `${target.caPem}\n${status.caCertificates}`;
-  await using client = await io.connect({ ...target, caPem });
+  const ca = target.ca && `${caText(target.ca)}\n${status.caCertificates}`;
+  await using client = await io.connect({ ...target, ca });
   const { signal } = io;
   const deadlineMs = performance.now() + (options.number('wait') ?? WAIT_MS);
   while (!status.finished && !status.waitsForClients && performance.now() < deadlineMs) {

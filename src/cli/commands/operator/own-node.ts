@@ -24,10 +24,10 @@ export async function withOwnNode<T>(
   await using client = await io.connect({
     ...target,
     addresses: isNamed ? target.addresses : [own.address],
-    caPem: own.insecurePlaintext
+    ca: own.insecurePlaintext
       ? undefined
       : options.has('ca-cert')
-        ? target.caPem
+        ? target.ca
         : readLines(own.caFile),
     serverName: options.has('ca-cert') ? undefined : own.serverName,
     insecurePlaintext: options.flag('insecure-plaintext') || own.insecurePlaintext,

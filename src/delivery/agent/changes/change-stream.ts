@@ -1,8 +1,13 @@
 import { type ClientHttp2Session, connect, type OutgoingHttpHeaders } from 'node:http2';
 import { connect as connectSocket } from 'node:net';
 import type { CallOptions, WatchBatch, WatchOptions, WatchRequest } from '../../../client/index.ts';
-import type { VaultHttpOptions } from '../../../client/vault-http/index.ts';
-import { consistencyHeader, reportedError, StrongroomError } from '../../../lib/index.ts';
+import { tlsOptions, type VaultHttpOptions } from '../../../client/vault-http/index.ts';
+import {
+  connectFailureIn,
+  consistencyHeader,
+  reportedError,
+  StrongroomError,
+} from '../../../lib/index.ts';
 import { decodeFields, encodeFields, type Field } from './small-protobuf.ts';
 
 const PATH = '/strongroom.v1.WatchService/Watch';
@@ -85,19 +90,12 @@ export class ChangeStream {
   }
 
   #connect(address: string): ClientHttp2Session {
-    const { ca, serverName, skipsVerification, certificate, privateKey } = this.#options;
     const { protocol, pathname } = new URL(address);
     if (protocol === 'unix:')
       return connect('http://localhost', {
         createConnection: () => connectSocket(decodeURIComponent(pathname)),
       });
-    return connect(address, {
-      ...(ca === undefined ? {} : { ca: typeof ca === 'string' ? ca : [...ca] }),
-      ...(serverName === undefined ? {} : { servername: serverName }),
-      ...(certificate === undefined ? {} : { cert: certificate }),
-      ...(privateKey === undefined ? {} : { key: privateKey }),
-      ...(skipsVerification === true ? { rejectUnauthorized: false } : {}),
-    });
+    return connect(address, tlsOptions(this.#options));
   }
 }
 
@@ -190,10 +188,11 @@ function failureIn(end: Headers, address: string, why: string): StrongroomError 
     status === undefined
       ? OTHER_PROTOCOL.test(why)
       : !String(type).startsWith('application/grpc') && !PASSING.has(Number(status));
+  const known = connectFailureIn(why);
   return isOther
     ? new StrongroomError(
         'request.unknown-operation',
         `${address} does not support watching for changes`,
       )
-    : new StrongroomError('client.unreachable', `Cannot watch ${address}: ${why}`);
+    : new StrongroomError('client.unreachable', `Cannot watch ${address}: ${known?.why ?? why}`);
 }

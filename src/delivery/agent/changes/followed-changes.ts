@@ -33,6 +33,7 @@ export class FollowedChanges implements Disposable {
       compareEveryMs: everyMs,
       clock,
       random,
+      onFailing: ({ message }) => log.warn({ error: message }, 'Cannot receive changes: retrying'),
       onUnwatched: (error, mount) => {
         if (isInvalidToken(error)) session.tokens.current?.lifetime.rejected();
         else

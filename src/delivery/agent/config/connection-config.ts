@@ -1,14 +1,16 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { VaultHttpOptions } from '../../../client/vault-http/index.ts';
 import {
   blankFault,
+  CaFile,
   type Consistency,
   consistencyIn,
   errorMessage,
   faultOfConsumer,
   homePath,
   parseConsistency,
+  readCaFolder,
   savedLines,
 } from '../../../lib/index.ts';
 import type { ConfigBlock } from './config-block.ts';
@@ -33,7 +35,6 @@ export interface AgentFlags {
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 const ADDRESS = 'https://127.0.0.1:8200';
-const PEM_FILE = /\.(?:pem|crt|cer)$/i;
 
 export function connectionOf(
   top: ConfigBlock,
@@ -121,10 +122,9 @@ function addressesOf(
   return wrong === undefined ? addresses : [ADDRESS];
 }
 
-function pemsIn(folder: string, block: ConfigBlock): readonly string[] | undefined {
+function pemsIn(folder: string, block: ConfigBlock): CaFile | undefined {
   try {
-    const names = readdirSync(homePath(folder)).filter((name) => PEM_FILE.test(name));
-    return names.map((name) => savedLines(readFileSync(join(homePath(folder), name))));
+    return new CaFile(homePath(folder), readCaFolder(homePath(folder)));
   } catch {
     block.fault(`the folder ${folder} cannot be read`, 'ca_path');
     return undefined;
@@ -136,12 +136,12 @@ export function caAt(
   path: string,
   addresses: readonly string[],
   fault: (why: string) => void,
-): string | undefined {
+): CaFile | undefined {
   const text = textAt(path, fault);
   const blank = text === undefined ? undefined : blankFault(text);
   if (blank !== undefined && addresses.some((address) => /^https:/i.test(address)))
     fault(`the file ${path} has no certificate, because ${blank}`);
-  return text;
+  return text === undefined || blank !== undefined ? undefined : new CaFile(homePath(path), [text]);
 }
 
 function textAt(path: string, fault: (why: string) => void): string | undefined {

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { VaultHttpOptions } from '../../../client/vault-http/index.ts';
-import { readCaFile } from '../../../lib/index.ts';
+import { CaFile } from '../../../lib/index.ts';
 import type { StaleMonitor } from '../../index.ts';
 import type { AccountLogin, SessionPorts } from '../accounts/account-session.ts';
 import { AccountSessions } from '../accounts/account-sessions.ts';
@@ -89,7 +89,7 @@ export class PodVolumes implements AsyncDisposable {
   ): Promise<AccountLogin & { readonly audience: string }> {
     const { vault } = this.#options;
     const { address, caFile, serverName, skipsVerification, audience, pod } = providerClass;
-    const ca = caFile === '' ? vault.ca : readCaFile(caFile);
+    const ca = caFile === '' ? vault.ca : new CaFile(caFile);
     return {
       connection: {
         ...vault,

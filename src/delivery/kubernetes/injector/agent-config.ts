@@ -1,4 +1,9 @@
-import { type Consistency, formatConsistency, type Payload } from '../../../lib/index.ts';
+import {
+  type Consistency,
+  formatConsistency,
+  type Payload,
+  type TrustedCa,
+} from '../../../lib/index.ts';
 import { compileTemplate } from '../compile-template.ts';
 import { annotationNamed, type PodSettings, type WantedFile } from './annotations.ts';
 
@@ -16,8 +21,8 @@ export const READY = `${agentPaths.token}-ready/written`;
 export interface InjectorDefaults {
   /** The vault's nodes. The agent uses the first one that answers. */
   readonly addresses: readonly string[];
-  /** CA certificate of the vault, in PEM. The pod gets it with its configuration. */
-  readonly ca: string | undefined;
+  /** CA certificate of the vault. The pod gets it with its configuration. */
+  readonly ca: TrustedCa | undefined;
   readonly consistency?: Consistency | undefined;
 }
 

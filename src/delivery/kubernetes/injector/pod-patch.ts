@@ -1,4 +1,4 @@
-import { type Payload, StrongroomError } from '../../../lib/index.ts';
+import { caText, type Payload, StrongroomError } from '../../../lib/index.ts';
 import { agentConfig, agentPaths, type InjectorDefaults, READY } from './agent-config.ts';
 import { type PodSettings, readPodSettings, STATUS } from './annotations.ts';
 import { checkFileModes, type PodSecurity } from './file-owner.ts';
@@ -75,7 +75,7 @@ export function podPatch(pod: Pod, settings: InjectorSettings): PodPatch | undef
   const added = {
     [STATUS]: 'injected',
     [CONFIG]: JSON.stringify(agentConfig(podSettings, settings)),
-    ...(settings.ca === undefined ? {} : { [CA]: settings.ca }),
+    ...(settings.ca === undefined ? {} : { [CA]: caText(settings.ca) }),
   };
   return {
     patch: [

@@ -1,6 +1,6 @@
 import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
-import { errorMessage } from '../../../lib/index.ts';
+import { caOption, errorMessage } from '../../../lib/index.ts';
 import { egressAgent } from '../../../outbound/egress/index.ts';
 import { type Receiver, type ReceiverAddress, undelivered } from './receiver.ts';
 
@@ -41,7 +41,7 @@ export async function sendByPost(
     const sent =
       url.protocol === 'http:'
         ? plainRequest(url, options, resolve)
-        : tlsRequest(url, { ...options, ...(ca === undefined ? {} : { ca }) }, resolve);
+        : tlsRequest(url, { ...options, ...caOption(ca) }, resolve);
     sent.once('timeout', () => sent.destroy(new Error('No response')));
     sent.once('error', reject);
     sent.end(Buffer.from(body));

@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../../lib/index.ts';
+import { StrongroomError, type TrustedCa } from '../../../lib/index.ts';
 
 /**
  * Whether the deliveries are known to have arrived when a connection has ended. `arrived`: the other side has all of
@@ -27,7 +27,7 @@ export interface ReceiverAddress {
   /** The destination: `tls://host:port`, `tcp://host:port`, `unix:///path`, `https://...` or `http://...` */
   readonly to: string;
   /** PEM of the authorities that may issue the destination's certificate; default: those of the system. */
-  readonly ca?: string;
+  readonly ca?: TrustedCa;
   /** Returns the Authorization header. It is called for each connection, because the value may change. */
   readonly authorization?: () => Promise<string>;
   /** Headers that prove the sender of a message; created again for each attempt. */

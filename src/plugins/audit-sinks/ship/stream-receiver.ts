@@ -1,6 +1,7 @@
 import { connect as connectPlain, isIP, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { connect as connectTls } from 'node:tls';
+import { caOption } from '../../../lib/index.ts';
 import { type Ending, type Receiver, type ReceiverAddress, undelivered } from './receiver.ts';
 
 const CONNECT_MS_MAX = 5_000;
@@ -109,7 +110,7 @@ class StreamReceiver implements Receiver {
   }
 }
 
-function begin(url: URL, ca: string | undefined): Socket {
+function begin(url: URL, ca: ReceiverAddress['ca']): Socket {
   if (url.protocol === 'unix:') return connectPlain({ path: decodeURIComponent(url.pathname) });
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const port = Number(url.port);
@@ -118,6 +119,6 @@ function begin(url: URL, ca: string | undefined): Socket {
     host,
     port,
     ...(isIP(host) === 0 ? { servername: host } : {}),
-    ...(ca === undefined ? {} : { ca }),
+    ...caOption(ca),
   });
 }

@@ -1,3 +1,4 @@
+import { type TrustedCa } from '../../../lib/index.ts';
 import { type AzureCredentials, azureCredentialsIn } from '../../../outbound/azure/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import { readNamedCa } from '../../config/index.ts';
@@ -11,7 +12,7 @@ export interface AzureStorageSettings {
   /** The storage account's URL, without "/" at the end. */
   readonly endpoint: string;
   /** The CA certificates to trust, in PEM. If undefined, Node's own list is used. */
-  readonly ca: string | undefined;
+  readonly ca: TrustedCa | undefined;
   readonly credentials: AzureCredentials;
 }
 

@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { type TrustedCa } from '../../../lib/index.ts';
 import {
   awsCredentials,
   endpointOf as awsEndpointOf,
@@ -22,7 +23,7 @@ export interface S3Settings {
   readonly region: string;
   readonly isPathStyle: boolean;
   /** The CA certificates to trust, in PEM. If undefined, Node's own list is used. */
-  readonly ca: string | undefined;
+  readonly ca: TrustedCa | undefined;
   readonly credentials: S3Credentials | GoogleCredentials;
 }
 

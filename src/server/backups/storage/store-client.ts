@@ -4,9 +4,11 @@ import {
   asAbortSignal,
   backoffMs,
   type Cancellation,
+  caOption,
   responseText,
   StrongroomError,
   sleep,
+  type TrustedCa,
   waitingClock,
   whyNoResponse,
 } from '../../../lib/index.ts';
@@ -51,7 +53,7 @@ export interface StoreAccess {
   /** The store's name in errors, such as "the S3 store". */
   readonly store: string;
   /** The CA certificates to trust, in PEM. If undefined, Node's own list is used. */
-  readonly ca: string | undefined;
+  readonly ca: TrustedCa | undefined;
   /** Adds the address and the credentials. @param headers what describes the body. */
   prepare(request: StoreRequest, headers: Readonly<Record<string, string>>): Promise<SentRequest>;
 }
@@ -149,7 +151,6 @@ export class StoreClient implements Disposable {
     const send = origin.protocol === 'https:' ? httpsRequest : httpRequest;
     this.#agent ??= await agentFor(origin);
     const agent = this.#agent;
-    const { ca } = this.#access;
     return await new Promise((resolve, reject) => {
       const call = send({
         protocol: origin.protocol,
@@ -160,7 +161,7 @@ export class StoreClient implements Disposable {
         path,
         headers,
         agent,
-        ...(ca === undefined ? {} : { ca }),
+        ...caOption(this.#access.ca),
         signal: asAbortSignal(signal),
         timeout: SILENCE_MS,
       });

@@ -3,6 +3,7 @@ import { connect } from '../../../client/index.ts';
 import {
   type Cancellation,
   type Clock,
+  caText,
   equalBytes,
   hasCode,
   StrongroomError,
@@ -184,7 +185,7 @@ async function trustIn(
         check: ({ caCertificate }) => checkPinnedCa(caCertificate, caFingerprint, address),
       };
     }
-    if (ca !== undefined) return { joinToken, trust: { ca }, check };
+    if (ca !== undefined) return { joinToken, trust: { ca: caText(ca) }, check };
     const pinned = await fetchPinnedCa(address, caFingerprint, signal);
     return { joinToken, trust: { ca: pinned, serverName: NODE_SERVER_NAME }, check };
   };
