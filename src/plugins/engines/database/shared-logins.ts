@@ -41,11 +41,14 @@ export async function sharingConnections(
       const isItself = candidate.id === connection.id && !isRestoredCopy(storage, mount);
       if (isItself || !databases.isSameServer(candidate, connection)) return;
       if (!isSameLogin(roots.read(at, candidate.id)?.login, login)) return;
+      const latestIn = (view: StorageView) =>
+        name === undefined ? candidate : connections.read({ storage: view, mount }, name);
       found.push({
         path: name === undefined || mount.isDeleted ? undefined : `${mount.path}/config/${name}`,
+        hasFurtherHost: (view) =>
+          !hasAllServers(databases, connection, latestIn(view) ?? candidate),
         exposure(view) {
-          const latest =
-            name === undefined ? candidate : connections.read({ storage: view, mount }, name);
+          const latest = latestIn(view);
           return exposureOf(
             credentials,
             source,
@@ -79,19 +82,20 @@ export async function withKnownPassword(
   const { result } = await c.transact(async (storage) => {
     const at = { storage, mount: c.mount };
     const rights = new CallerRights(c);
+    const lenders = [];
     for await (const [name, connection] of connections.all(at)) {
       const theirs = roots.read(at, connection.id)?.login;
       const isIt =
         theirs?.username === login.username && hasAllServers(databases, connection, target);
       if (!isIt || !rights.may(`${c.mount.path}/config/${name}`, 'update')) continue;
       const root = { login: theirs };
-      c.admitCredentials(
-        heldBy(databases, target, root, request),
-        heldBy(databases, connection, root),
-      );
-      return theirs;
+      const wanted = heldBy(databases, target, root, request);
+      lenders.push({ ...root, wanted, source: heldBy(databases, connection, root) });
     }
-    return login;
+    const bound = connectionCredentials(databases);
+    const lender = lenders.find((one) => !exposureOf(bound, one.source, one.wanted)) ?? lenders[0];
+    if (lender) c.admitCredentials(lender.wanted, lender.source);
+    return lender?.login ?? login;
   });
   return result;
 }

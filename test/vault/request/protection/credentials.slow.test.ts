@@ -12,7 +12,7 @@ import { credentialSamples, type Sample } from './credential-samples.ts';
 /** The settings whose credentials are bound to nothing, each with the reason. */
 const UNBOUND = {
   'acme.configure': 'not stored',
-  'acme.putZone': 'each write replaces them',
+  'acme.putZone': 'a write with another address replaces them',
   'catalog.register': 'each write replaces them',
   'database.putStaticRole': 'its connection cannot change',
   'directory.putStaticRole': 'it has no address',
@@ -141,6 +141,11 @@ test('a new connection does not borrow a password for weaker TLS', async () => {
   const weaker = await http.ask(`POST ${path}-new`, { ...same, ...sample.breaks['tlsMode'] });
   expect(weaker.text).toMatch(/stored password over weaker TLS/);
   succeeded(await http.ask(`POST ${path}-new`, same));
+  // The order of the store is random, so most candidates are unsuitable.
+  for (const name of 'abcdefgh') succeeded(await http.ask(`POST ${path}-${name}`, same));
+  const weak = { ...same, ...sample.breaks['tlsMode'] };
+  succeeded(await http.ask(`POST ${path}-weak`, { ...weak, password: sample.secrets['password'] }));
+  succeeded(await http.ask(`POST ${path}-borrowing`, weak));
 });
 
 function sampleOf(name: string): Sample {
