@@ -57,7 +57,7 @@ export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts'
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export { COMPROMISE_RECORD, type Compromise } from './core-operations/seal/compromise-record.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
-export { isEmpty } from './core-operations/settings/recorded-values.ts';
+export { isEmpty, withoutHookPath } from './core-operations/settings/recorded-values.ts';
 export { createVault } from './create-vault.ts';
 export { savedView } from './deleted-items/saved-keys.ts';
 export { retainDeletedItems } from './deleted-items/waiting-time.ts';

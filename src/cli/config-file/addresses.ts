@@ -1,24 +1,19 @@
 /** Addresses may contain passwords and tokens, so they are printed and compared in their own way. */
-import { isAddressField, withSafeAddresses } from '../../vault/index.ts';
+import { isAddressField, withoutHookPath, withSafeAddresses } from '../../vault/index.ts';
 
 export const HIDDEN = '(hidden)';
 /** What the read of a database connection has in place of a password. */
 const MASK = '*****';
 /** Options of database drivers whose names only look secret. */
 const HARMLESS = /\bauth(?:Source|Mechanism)=[\w$-]+|(?<=[?&])\w+=(?:true|false)(?=&|$)/g;
-/** Any part of their path or query may be a token. */
-const WEBHOOKS = new Set(['hookUrl', 'canaryUrl']);
 /** A URL, MySQL's form, or PostgreSQL's keywords. */
 const ADDRESS = /^(?:[\w+.-]+:\/\/[^\s;]+|(?:\S*@)?tcp\(\S+|(?:\w+=\S* +)*host=.*)$/;
 
 /** Hides the passwords and tokens in an address. Other values are returned unchanged. */
 export function printable(field: string, value: unknown): unknown {
   if (typeof value !== 'string' || value === '' || !isAddressField(field)) return value;
-  if (WEBHOOKS.has(field)) {
-    if (!URL.canParse(value)) return HIDDEN;
-    const url = new URL(value);
-    return url.href === `${url.origin}/` ? value : `${url.origin}/${HIDDEN}`;
-  }
+  const ofHook = withoutHookPath(field, value, () => HIDDEN);
+  if (ofHook !== value) return ofHook;
   const hidden = (text: string) => withSafeAddresses({ [field]: text }, () => HIDDEN)[field];
   const rest = value.replace(HARMLESS, '');
   return hidden(rest) === rest ? value : hidden(value);

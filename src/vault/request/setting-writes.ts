@@ -13,6 +13,7 @@ import {
   ownerOf,
   POLICY_KIND,
   recordVersion,
+  UNCOUNTED_MIN,
   versionInForce,
 } from '../core-operations/settings/setting-history.ts';
 import {
@@ -174,7 +175,8 @@ export class SettingWrite {
     const cas = Number(this.#request.payload['cas']);
     if (cas === current) return;
     const expected = cas === 0 ? 'a new setting' : `version ${cas}`;
-    const found = current === 0 ? 'it does not exist' : `its current version is ${current}`;
+    const shown = current < UNCOUNTED_MIN ? current : 'the `version` at sys/config/history/PATH';
+    const found = current === 0 ? 'it does not exist' : `its current version is ${shown}`;
     throw new StrongroomError(
       'config.check-and-set-mismatch',
       `Cannot write the setting: check-and-set expected ${expected}, but ${found}`,

@@ -10,15 +10,27 @@ import { credentialFields, zoneFields } from './fields.ts';
 import { type AcmeDeps, certs, zoneOf, zones } from './records.ts';
 
 const allFields = { ...zoneFields, ...credentialFields } as const;
+const RECIPIENT = [
+  'provider',
+  'server',
+  'endpoint',
+  'region',
+  'cloud',
+  'tenantId',
+  'useNodeIdentity',
+] as const;
 
 export function zoneOperations({ prepareUse }: AcmeDeps): readonly Operation[] {
   return [
-    // All settings are replaced, so nobody can have stored credentials sent to another address.
     zones.put({
       summary: 'Sets how the vault writes records in a DNS zone. It replaces all settings',
       requestFields: changeOf(allFields),
-      async changed(c, request, _, name) {
-        const after = changedFields(allFields, request, undefined);
+      async changed(c, request, before, name) {
+        const sent = changedFields(allFields, request, undefined);
+        // A rollback has `cas`, but no credentials. The stored ones never go to another address.
+        const hasCas = 'cas' in request && request.cas !== undefined;
+        const retains = hasCas && RECIPIENT.every((field) => before?.[field] === sent[field]);
+        const after = { ...sent, ...(retains && changedFields(credentialFields, request, before)) };
         const isOutsideOnly = isOutsideOnlyAfter(c, {
           addresses: ['server', 'nameservers'],
           request,

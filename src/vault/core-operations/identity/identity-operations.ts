@@ -78,6 +78,14 @@ export function identityOperations<
     deletedBy: `identity.delete${what}`,
     alsoChangedBy: [`identity.put${what}`, `identity.put${what}ById`],
     transient: ['id'],
+    renamed: {
+      idOf: (c, { name }) => of.idOfName(c.storage, c.namespace.uuid, text(name)),
+      pathsOf(c, id) {
+        const found = find(c, { id, name: '' });
+        const names = found ? namesInRules(found.name) : [];
+        return [`${path}/id/${id}`, ...names.map((name) => `${path}/name/${name}`)];
+      },
+    },
     targetOf(c, request, response) {
       const id = text(response?.['id'] ?? request['id']);
       const name = text(request['name']).trim();

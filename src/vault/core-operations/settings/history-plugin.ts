@@ -116,7 +116,7 @@ function history(deps: HistoryDeps): Operation {
       kind: 'read',
       async handle(c, request) {
         const found = await historyAt(deps, c, request.path);
-        return { version: versionInForce(found.versions), versions: described(found) };
+        return { version: found.cas, versions: described(found) };
       },
     },
   });
@@ -262,7 +262,24 @@ async function historyAt(deps: HistoryDeps, c: ReadContext, at: string) {
 async function readHistory(deps: HistoryDeps, c: ReadContext, setting: SettingRef) {
   const reader = deps.asReader(c, setting);
   const current = await readValues(reader, setting);
-  return { setting, current, versions: historyOf(reader, setting, current) };
+  const all = historyOf(reader, setting, current);
+  const readable = all.filter(
+    (one) => (current && one === all.at(-1)) || mayRead(reader, setting, one),
+  );
+  return { setting, current, versions: readable, cas: versionInForce(all) };
+}
+
+/** A name may have belonged to a group or entity that the caller is denied. */
+function mayRead(c: ReadContext, setting: SettingRef, { id }: SettingVersion): boolean {
+  if (id === undefined) return true;
+  try {
+    const others = setting.kind.declared.renamed?.pathsOf(c, id);
+    new CallerRights(c).demand(pathOf(setting), 'read', false, others);
+    return true;
+  } catch (error) {
+    if (error instanceof PolicyRefusal) return false;
+    throw error;
+  }
 }
 
 function described({

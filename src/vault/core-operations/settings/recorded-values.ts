@@ -11,6 +11,7 @@ import { withSafeAddresses } from '../approvals/read-by-approvers.ts';
 const VALUES_BYTES_MAX = 192 * 1024;
 const SMALL_BYTES_MAX = 1024;
 const NOT_RECORDED = '(not recorded)';
+const WEBHOOKS = new Set(['hookUrl', 'canaryUrl']);
 
 export interface FieldChange {
   readonly field: string;
@@ -20,7 +21,10 @@ export interface FieldChange {
 
 export function recordedValues(values: Payload): Payload {
   const texts = Object.entries(withSafeAddresses(values, () => NOT_RECORDED)).map(
-    ([name, value]) => ({ name, text: JSON.stringify(messageJson(value)) }),
+    ([name, value]) => ({
+      name,
+      text: JSON.stringify(messageJson(withoutHookPath(name, value, placeholderOf))),
+    }),
   );
   const fits = Buffer.byteLength(texts.map(({ text }) => text).join('')) <= VALUES_BYTES_MAX;
   const recorded = texts.map(({ name, text }): [string, unknown] =>
@@ -29,6 +33,23 @@ export function recordedValues(values: Payload): Payload {
       : [name, `${NOT_RECORDED} sha256:${hash('sha256', text)}`],
   );
   return Object.fromEntries(recorded);
+}
+
+/** Replaces all but the origin of a webhook's address, because any part of its path or query may be a token. */
+export function withoutHookPath(
+  field: string,
+  value: unknown,
+  hide: (url: string) => string,
+): unknown {
+  if (typeof value !== 'string' || value === '' || !WEBHOOKS.has(field)) return value;
+  if (!URL.canParse(value)) return hide(value);
+  const { href, origin } = new URL(value);
+  return href === `${origin}/` ? value : `${origin}/${hide(value)}`;
+}
+
+/** The digest shows that an address has changed, but is too short to identify a token. */
+function placeholderOf(url: string): string {
+  return `${NOT_RECORDED} ${hash('sha256', url).slice(0, 4)}`;
 }
 
 export function isRecordedWhole(value: unknown): boolean {

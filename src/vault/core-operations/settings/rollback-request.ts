@@ -3,17 +3,18 @@ import { absent } from '../../plugin/messages/message.ts';
 import { messageJson } from '../../plugin/messages/message-json.ts';
 import { requestOf } from '../../plugin/settings/setting-kinds.ts';
 import { differingFields, fieldChanges, fieldName, isRecordedWhole } from './recorded-values.ts';
-import { type SettingVersion, versionInForce } from './setting-history.ts';
+import type { SettingVersion } from './setting-history.ts';
 import { namingFields, type SettingRef } from './setting-ref.ts';
 
 interface History {
   readonly setting: SettingRef;
   readonly current: Payload | undefined;
   readonly versions: readonly SettingVersion[];
+  readonly cas: number;
 }
 
 /** Builds the ordinary write that brings a version back. @param number 0: the previous version. @throws StrongroomError */
-export function rollbackRequest({ setting, current, versions }: History, number: number) {
+export function rollbackRequest({ setting, current, versions, cas }: History, number: number) {
   const { kind } = setting;
   const wanted =
     number === 0
@@ -26,7 +27,7 @@ export function rollbackRequest({ setting, current, versions }: History, number:
     );
   // Without its credentials, a connection might log in anonymously, or as the node.
   const lost = current ? [] : possibleCredentials(setting, versions);
-  const latest = versions.at(-1)?.values;
+  const latest = current && versions.at(-1)?.values;
   // Unchanged fields are sent too, because some writes replace the whole setting.
   const values = { ...current };
   for (const name of differingFields(latest ?? {}, wanted.values)) {
@@ -53,7 +54,7 @@ export function rollbackRequest({ setting, current, versions }: History, number:
     ...Object.fromEntries(sent.filter(([name]) => name in write.request)),
     ...(current && kind.declared.identifiedBy && setting.target),
     ...namingFields(setting),
-    cas: versionInForce(versions),
+    cas,
   };
   return {
     version: wanted.version,

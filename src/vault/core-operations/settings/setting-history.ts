@@ -27,11 +27,15 @@ import { pathOf, type SettingRef } from './setting-ref.ts';
 const HISTORY_BYTES_MAX = 400 * 1024;
 /** Roughly what a record needs besides its versions. */
 const RECORD_BYTES = 1024;
+/** Numbers from here on are digests of values, which only readers of the setting may see. */
+export const UNCOUNTED_MIN = 1_000_000_000;
 /** The handlers of policies store their versions themselves, in the form that earlier releases read and write. */
 export const POLICY_KIND = 'policy.put';
 
 export interface SettingVersion {
   readonly version: number;
+  /** The id of the group or entity that had the name then. */
+  readonly id?: string | undefined;
   /** Absent if this version is a deletion. */
   readonly values?: Payload | undefined;
   /** The names of the credentials that were set. */
@@ -71,13 +75,17 @@ export function historyOf(
   const versions = record === DAMAGED ? [] : (record?.versions ?? []);
   const values = current && recordedValues(current);
   if (isDeepStrictEqual(versions.at(-1)?.values, values)) return versions;
-  return [...versions, { version: nextNumber(versions), values, writtenAtMs: 0 }];
+  return [...versions, { version: nextNumber(versions), id: setting.id, values, writtenAtMs: 0 }];
 }
 
 /** The number that `cas` must have; 0 if the setting doesn't exist. */
 export function versionInForce(versions: readonly SettingVersion[]): number {
   const last = versions.at(-1);
-  return last?.values === undefined ? 0 : last.version;
+  if (last?.values === undefined) return 0;
+  if (last.author !== undefined) return last.version;
+  // Nothing has counted the changes since the last recorded one, so only the values can distinguish them.
+  const digest = hash('sha256', JSON.stringify([last.version, last.values]), 'buffer');
+  return UNCOUNTED_MIN + (digest.readUInt32BE() % UNCOUNTED_MIN);
 }
 
 export function recordVersion(
@@ -90,6 +98,7 @@ export function recordVersion(
   const earlier = historyOf(c, setting, before);
   const added: SettingVersion = {
     version: nextNumber(earlier),
+    id: setting.id,
     values: after && recordedValues(after),
     ...(credentials.length > 0 && { credentials }),
     writtenAtMs: c.nowMs,

@@ -11,6 +11,8 @@ export interface SettingRef {
   readonly kind: SettingKind;
   /** The request that reads it. */
   readonly target: Payload;
+  /** See `Setting.renamed`. */
+  readonly id?: string | undefined;
 }
 
 export function pathOf({ kind, target }: SettingRef): string {
@@ -29,7 +31,7 @@ export async function settingOf(
   if (named === undefined) return undefined;
   const fields = [...pathsOf(kind).flatMap(fieldsIn), ...(declared.alsoNamedBy ?? [])];
   const target = Object.fromEntries(fields.map((name) => [name, named[name]]));
-  return { kind, target: checkMessage(get.request, target) };
+  return { kind, target: checkMessage(get.request, target), id: declared.renamed?.idOf(c, target) };
 }
 
 /** The setting that is read at a path. If several templates fit, the one with the most fixed text counts. */

@@ -31,6 +31,11 @@ export interface Setting {
     request: Payload,
     response?: Payload,
   ): Payload | undefined | Promise<Payload | undefined>;
+  /** If it can be renamed. Rules for its id and its present name also limit its history under earlier names. */
+  readonly renamed?: {
+    idOf(c: ReadContext, target: Payload): string | undefined;
+    pathsOf(c: ReadContext, id: string): readonly string[];
+  };
   /** Replaces the read's handler where that would read too much for a transaction. Undefined: the handler runs. */
   read?(c: ReadContext, target: Payload): Payload | undefined;
   /** For a role or group that needs more than its values to return after a deletion. */

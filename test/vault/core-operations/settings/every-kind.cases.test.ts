@@ -25,7 +25,6 @@ import { NEEDS_REAL_SERVERS, samplesOf } from '../../../harness/settings/samples
 import { plainType, variationsOf } from '../../../harness/settings/variations.ts';
 import { startVault } from '../../../harness/vault.ts';
 import {
-  ALWAYS_SENT,
   CREDENTIAL_NOT_STORED,
   DELETED_LATER,
   MORE_VARIATIONS,
@@ -135,7 +134,7 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
   });
 
   it('is written only at the version in cas', async () => {
-    const { values, version } = await setting.state();
+    const { values, cas: version } = await setting.state();
     const write = async (cas: number) =>
       (await setting.send(setting.update.name, { ...setting.request(values), cas })).refusal ??
       'ok';
@@ -318,7 +317,6 @@ async function tryChange(setting: TriedSetting, change: Payload): Promise<boolea
   const request = setting.request({ ...values, ...change }, values);
   const { isChanged, before, after } = await setting.send(setting.update.name, request, label);
   if (!isChanged) return false;
-  if (setting.kind.put.name in ALWAYS_SENT) return true;
   expect.soft(await setting.rollBack(before.version), `rollback of ${label}`).toEqual(values);
   expect.soft(await setting.rollBack(after.version), `rollback to ${label}`).toEqual(after.values);
   await expectWrittenBack(http, setting, label);

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { kindOfKey } from '../../../../src/barrier/index.ts';
 import { mountedKind } from '../../../../src/vault/index.ts';
-import { startVault, type VaultFixture } from '../../../harness/vault.ts';
+import { json, startVault, type VaultFixture } from '../../../harness/vault.ts';
 import {
   afterJobs,
   allow,
@@ -190,4 +190,61 @@ it('without the HSM, the changes of other mounts are listed with a warning', asy
   const { versions, warnings } = await v.call('config.listChanges', {});
   expect(versions.map(({ path }) => path)).toContain(ROLE);
   expect(warnings).toEqual([expect.stringContaining('Seal-wrapped')]);
+});
+
+it.each(['Group', 'Entity'] as const)(
+  'a rule that denies a renamed %s hides its versions under the old name',
+  async (what) => {
+    const v = await start();
+    const base = `identity/${what.toLowerCase()}`;
+    const path = `${base}/name/old`;
+    const { id } = await v.call(`identity.put${what}`, {
+      name: 'old',
+      policies: { items: ['hidden'] },
+    });
+    await v.call(`identity.put${what}ById`, { id, name: 'new' });
+    await v.call(`identity.put${what}`, { name: 'old' });
+    const byName = allow('sys/config/*', 'read') + allow(`${base}/name/*`, 'read');
+    const reader = { token: await v.tokenWith(byName) };
+    expect((await v.call('config.history', { path }, reader)).versions).toHaveLength(3);
+    for (const denied of [`id/${id}`, 'name/new']) {
+      const as = { token: await v.tokenWith(byName + allow(`${base}/${denied}`, 'deny')) };
+      expect(await v.call('config.history', { path }, as)).toMatchObject({
+        version: 3,
+        versions: [{ version: 3 }],
+      });
+      expect(JSON.stringify(await v.call('config.listChanges', {}, as))).not.toContain('hidden');
+      expect(await v.codeOf('config.planRollback', { path, version: 1 }, as)).toBe(
+        'config.not-found',
+      );
+    }
+  },
+);
+
+it("a history shows that a hook's path has changed, but not the path", async () => {
+  const v = await start();
+  const secret = { mount: 'secret', path: 'db' };
+  await v.call('kv.put', { ...secret, data: json({ password: 'any' }) });
+  for (const token of ['first-token', 'second-token'])
+    await v.call('kv.putRotation', { ...secret, hookUrl: `https://127.0.0.1:1/${token}` });
+  const versions = await versionsAt(v, 'secret/rotation/db');
+  expect(versions.at(-1)?.changes).toMatchObject([{ field: 'hook_url' }]);
+  expect(JSON.stringify(versions)).not.toContain('-token');
+  await expect(rollBack(v, 'secret/rotation/db')).rejects.toThrow('does not hold hook_url');
+});
+
+it('check-and-set distinguishes two changes that no write has recorded', async () => {
+  const v = await start();
+  const ana = await v.call('identity.putEntity', { name: 'ana' });
+  const ben = await v.call('identity.putEntity', { name: 'ben' });
+  await v.call('identity.putGroup', { name: 'ops', memberEntityIds: { items: [ana.id, ben.id] } });
+  const numbers = [2];
+  for (const { id } of [ana, ben]) {
+    await v.call('identity.deleteEntity', { id });
+    numbers.push((await v.call('config.history', { path: 'identity/group/name/ops' })).version);
+  }
+  const codes = [];
+  for (const cas of numbers)
+    codes.push(await v.codeOf('identity.putGroupByName', { name: 'ops', cas }));
+  expect(codes).toEqual([MISMATCH, MISMATCH, 'ok']);
 });

@@ -12,7 +12,7 @@ export const NEVER_SHOWN: FieldsByKind = {
   'directory.configure': ['clientTlsCert'],
 };
 
-/** A zone is replaced whole, so each write needs its credential, and a rollback is refused. */
+/** A zone is replaced whole, so a write without `cas` needs its credential. */
 export const ALWAYS_SENT: FieldsByKind = { 'acme.putZone': ['tsigSecret'] };
 
 /** The same credential changes the record again: a password gets a new salt, and a binding registers a new account. */

@@ -72,8 +72,12 @@ export class TriedSetting {
   }
 
   async state() {
-    const { version, versions } = await this.#vault.call('config.history', { path: this.path });
-    return { values: await valuesAt(this.#vault, this), version, latest: versions.at(-1) };
+    const { version: cas, versions } = await this.#vault.call('config.history', {
+      path: this.path,
+    });
+    const latest = versions.at(-1);
+    const version = cas && (latest?.version ?? 0);
+    return { values: await valuesAt(this.#vault, this), cas, version, latest };
   }
 
   /** The request that replaces the current values. */
