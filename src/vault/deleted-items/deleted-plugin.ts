@@ -199,14 +199,14 @@ function undelete(deps: DeletedDeps): Operation {
       async handle(c, request) {
         const item = await findItem(deps.storage, c, request.item);
         const name = bare(request.as);
-        if (item.type === 'mount') return { path: await undeleteMount(deps, c, item, name) };
+        if (item.type === 'mount') return await undeleteMount(deps, c, item, name);
         if (item.type === 'state')
           throw invalidRequest(
             `Cannot undelete a whole state. "strongroom operator snapshot carry-forward ${item.id}" brings back its keys, and "take-back" all of it`,
           );
         if (item.type === 'setting') return await undeleteSetting(deps, c, item, name);
         if (item.type === 'key') return await undeleteKeys(deps, c, item, name);
-        return { path: await undeleteNamespace(deps, c, item, name) };
+        return await undeleteNamespace(deps, c, item, name);
       },
     },
   });

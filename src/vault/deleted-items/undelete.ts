@@ -28,13 +28,13 @@ import { finishReturn } from './purge.ts';
 
 const INCARNATION_BYTES = 8;
 
-/** Brings back an engine or auth method. @param name its new path; "": the old one. @returns its path. */
+/** Brings back an engine or auth method. @param name its new path; "": the old one. */
 export async function undeleteMount(
   deps: DeletedDeps,
   c: ProcedureContext,
   item: DeletedItem<'mount'>,
   name: string,
-): Promise<string> {
+) {
   const namespace = c.namespace.uuid;
   const isAuth = kindOfPath(item.path) === 'auth';
   const named = namedMount('secrets', name || item.path);
@@ -64,22 +64,23 @@ export async function undeleteMount(
     storage.delete(systemArea(namespace, systemKind.leftMount), [item.id]);
     storage.delete(mount.area(mountedKind.removal), REMOVAL);
     if (item.rule !== undefined) restoreRule(storage, item.id, item.rule);
-    if (item.quotas) restoreQuotas(storage, item.quotas, c.namespace.path, path);
+    const warnings = item.quotas ? restoreQuotas(storage, item.quotas, c.namespace.path, path) : [];
     putItem(storage, namespace, { ...item, phase: 'returning' }, AT_ONCE_MS);
     deps.recordsReturn?.(storage, namespace);
+    return { path, warnings };
   };
-  await c.transact(commit, { answer: () => ({ path }) });
+  const { result } = await c.transact(commit, { answer: (response) => response });
   await finishReturn(asDuty(c, mount), item);
-  return path;
+  return result;
 }
 
-/** Brings back a namespace into its parent. @param name its new name; "": the old one. @returns its name. */
+/** Brings back a namespace into its parent. @param name its new name; "": the old one. */
 export async function undeleteNamespace(
   deps: DeletedDeps,
   c: ProcedureContext,
   item: DeletedItem<'namespace'>,
   name: string,
-): Promise<string> {
+) {
   const path = checkName(name || item.path, 'as');
   requireRights(c, item, path, false);
   const record = { ...item.namespace, incarnation: hex(c.random.bytes(INCARNATION_BYTES)) };
@@ -87,15 +88,16 @@ export async function undeleteNamespace(
     requireWaiting(storage, c.namespace.uuid, item);
     const full = fullPath(c.namespace, path);
     await orAdviseName(() => addNamespace(storage, full, record, deps.namespacesBelowMax));
-    if (item.quotas) restoreQuotas(storage, item.quotas, full.join('/'), '');
+    const warnings = item.quotas ? restoreQuotas(storage, item.quotas, full.join('/'), '') : [];
     // A login that was under way may have stored its token after the deletion.
     eraseCredentials(storage, fromHex(item.id));
     renewDefaultPoliciesAgain(storage);
     dropDeletedItem(storage, c.namespace.uuid, item);
     deps.recordsReturn?.(storage, fromHex(item.id));
+    return { path, warnings };
   };
-  await c.transact(commit, { answer: () => ({ path }) });
-  return path;
+  const { result } = await c.transact(commit, { answer: (response) => response });
+  return result;
 }
 
 /** Policies name paths, so a new name changes who has access, as a move does. */

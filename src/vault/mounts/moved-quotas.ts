@@ -1,4 +1,3 @@
-import { invalidRequest } from '../../lib/index.ts';
 import type { Caller } from '../records/caller.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import {
@@ -68,20 +67,24 @@ export function removeQuotas(
   return own;
 }
 
-/** Gives an undeleted mount or namespace its quotas again. @throws StrongroomError if there would be too many. */
+/** Gives an undeleted mount or namespace its quotas again. @returns warnings about those that no longer fit. */
 export function restoreQuotas(
   storage: StorageTransaction,
   removed: RemovedQuotas,
   namespace: string,
   mount: string,
-): void {
+): readonly string[] {
   const record = readQuotas(storage);
+  const warnings: string[] = [];
   const { rates, leases } = relocated(removed, namespace, mount);
   putQuotas(storage, {
     ...record,
-    rates: withAdded(record.rates, rates),
-    ...(leases.length > 0 && { leases: withAdded(record.leases ?? defaultLeaseQuotas, leases) }),
+    rates: withAdded(record.rates, rates, warnings),
+    ...(leases.length > 0 && {
+      leases: withAdded(record.leases ?? defaultLeaseQuotas, leases, warnings),
+    }),
   });
+  return warnings;
 }
 
 type ByName<Quota> = Readonly<Record<string, Quota>>;
@@ -127,17 +130,21 @@ function without<Quota extends QuotaScope>(all: ByName<Quota>, removed: readonly
 }
 
 /** A quota whose name has been taken meanwhile gets a number, so that neither limit is lost. */
-function withAdded<Quota extends QuotaScope>(present: ByName<Quota>, added: readonly Quota[]) {
+function withAdded<Quota extends QuotaScope>(
+  present: ByName<Quota>,
+  added: readonly Quota[],
+  warnings: string[],
+) {
   const all = new Map(Object.entries(present));
   for (const quota of added) {
     let { name } = quota;
     for (let number = 2; all.has(name); number++)
       name = `${quota.name.slice(0, STEM_CHARACTERS_MAX)}-${number}`;
-    all.set(name, { ...quota, name });
+    if (all.size < QUOTAS_MAX) all.set(name, { ...quota, name });
+    else
+      warnings.push(
+        `Its quota ${quota.name} is not back, because the limit of ${QUOTAS_MAX} quotas is reached. Delete one, and create it again`,
+      );
   }
-  if (all.size > QUOTAS_MAX)
-    throw invalidRequest(
-      `Cannot undelete its quotas: there would be over ${QUOTAS_MAX}. Delete some first`,
-    );
   return Object.fromEntries(all);
 }
