@@ -14,6 +14,7 @@ import { dualControlCheck, sharesCheck } from './custodian-checks.ts';
 import { deletionChecks } from './deletion-checks.ts';
 import { earlierMeaningsCheck } from './earlier-meanings-check.ts';
 import { Facts } from './facts.ts';
+import { importedWrapCheck } from './imported-wrap-check.ts';
 import { kmipCheck, kmipPortsCheck } from './kmip-check.ts';
 import { RECONNECT, whyUnchecked } from './member-advice.ts';
 import { pluginCheck } from './plugin-check.ts';
@@ -47,6 +48,7 @@ export const checks: readonly Check[] = [
   pluginCheck,
   upgradeCheck,
   vaultVersionCheck,
+  importedWrapCheck,
   ...accessChecks,
   earlierMeaningsCheck,
 ];

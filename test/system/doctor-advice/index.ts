@@ -1,13 +1,14 @@
 import { accessCases } from './access-cases.ts';
 import { backupCases, outgrownBackup } from './backup-cases.ts';
 import { engineCases } from './engine-cases.ts';
+import { importedWrapCase } from './imported-wrap-case.ts';
 import { lastingMemberCases, memberCases } from './member-cases.ts';
 import { nodeCases } from './node-cases.ts';
 import { lastingSealCases, sealCases } from './seal-cases.ts';
 import { smallCases as ofOneNode } from './small-cases.ts';
 import { versionCase } from './version-case.ts';
 
-export const smallCases = [...ofOneNode, versionCase];
+export const smallCases = [...ofOneNode, versionCase, importedWrapCase];
 
 const undone = [...sealCases, ...memberCases, ...backupCases, ...nodeCases, ...accessCases];
 

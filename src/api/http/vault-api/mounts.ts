@@ -181,12 +181,7 @@ function ignoredOptions({ type, options }: ReturnType<typeof newMount>): readonl
 
 async function tune(c: RouteCall, kind: MountKind): Promise<Reply | undefined> {
   const { path = '' } = c.path;
-  refuseOthers(FIXED, c.fields);
-  if (c.fields.value('seal_wrap') !== undefined) {
-    const { sealWrap = false } = await c.invoke(kind.get, { path });
-    const why = 'it can only be set when the mount is created';
-    refuseOthers({ seal_wrap: { is: sealWrap, why } }, c.fields);
-  }
+  refuseOthers(await fixedFor(c, kind, path), c.fields);
   await tuneAbove(c, kind, path).catch((error: unknown) => {
     if (!hasCode(error, 'mount.not-found')) throw error;
     const text = `tune of path "${path}/" failed: no mount entry found`;
@@ -197,6 +192,16 @@ async function tune(c: RouteCall, kind: MountKind): Promise<Reply | undefined> {
     .filter((name) => c.fields.changedList(name)?.some(Boolean))
     .map((name) => `${name} has no effect on a built-in mount: its values are always hashed`);
   return withTtlWarnings(c.fields, headerWarnings.length === 0 ? undefined : { headerWarnings });
+}
+
+/** Clients write back what they have read, so the flags that an imported mount only shows are accepted too. */
+async function fixedFor(c: RouteCall, kind: MountKind, path: string): Promise<FixedSettings> {
+  const hasFlag = ['local', 'external_entropy_access'].some((name) => c.fields.flag(name));
+  if (!hasFlag && c.fields.value('seal_wrap') === undefined) return FIXED;
+  const { sealWrap = false, inertFlags = [] } = await c.invoke(kind.get, { path });
+  const why = 'it can only be set when the mount is created';
+  const all = Object.entries({ ...FIXED, seal_wrap: { is: sealWrap, why } });
+  return Object.fromEntries(all.filter(([name]) => !inertFlags.includes(name)));
 }
 
 /** As in Vault, the path may continue below the mount: Terraform names `auth/gcp/config` to change a description. */
