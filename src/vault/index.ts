@@ -237,7 +237,12 @@ export {
   spendableRule,
 } from './plugin/records/restore-rules.ts';
 export { settingItem } from './plugin/records/setting-rules.ts';
-export { changedFields, changeOf, insideOf } from './plugin/settings/changed-fields.ts';
+export {
+  changedFields,
+  changeOf,
+  insideOf,
+  requireChoice,
+} from './plugin/settings/changed-fields.ts';
 export { type Credentials, exposureOf } from './plugin/settings/credentials.ts';
 export {
   authMountField,

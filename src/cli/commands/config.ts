@@ -27,6 +27,7 @@ export const configCommands: CommandTable = {
     flags: {
       '--yes': 'apply the plan',
       '--prune': 'also delete the settings that are not in the file, and mounts with their data',
+      '--create-missing': 'create an empty secret or a KMIP CA where a new setting needs one',
       '--send-credentials <path>': flag.list(
         "write this setting's credentials again, also over rotated ones; can be repeated",
       ),

@@ -1,7 +1,7 @@
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { safeForTerminal } from '../output/table.ts';
-import { makePlan, type Plan, requireFeasible } from './plan.ts';
+import { basisOf, makePlan, type Plan, requireFeasible } from './plan.ts';
 import { planDocument, planText } from './plan-text.ts';
 import { PlanWriter } from './plan-writer.ts';
 
@@ -25,6 +25,18 @@ export async function applyConfig(cli: Cli, file: string): Promise<number> {
   if (plan.unchecked.length > 0) {
     printPlan(cli, plan, 'Nothing was changed, because the plan is incomplete.\n');
     return exitStatus.server;
+  }
+  for (const change of plan.changes) {
+    const basis = basisOf(change);
+    if (basis)
+      cli.warn(
+        {
+          warnings: [
+            `It needs its secret or key. If there is none, --create-missing creates ${basis.what}`,
+          ],
+        },
+        change.key,
+      );
   }
   const writer = new PlanWriter(cli, plan);
   if (!cli.options.flag('yes')) {

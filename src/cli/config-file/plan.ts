@@ -21,7 +21,7 @@ import {
 } from './kinds.ts';
 import { type LiveEntry, LiveSettings, refusalOf, type Unchecked } from './live-settings.ts';
 import { hasExternalType, mountTypes } from './mount-types.ts';
-import { type FileEntry, pathsIn, readEntries } from './read-entries.ts';
+import { checkWrite, type FileEntry, pathsIn, readEntries } from './read-entries.ts';
 import { isGeneratedId, prerequisitesOf, referencesOf } from './references.ts';
 import { YamlSource } from './yaml-source.ts';
 
@@ -105,6 +105,11 @@ export function differingFields(entry: Entry | FileEntry, current: Payload): rea
       !fitsMasked(field, values[field], current[field]) &&
       !isSame(entry.kind, field, values[field], current[field]),
   );
+}
+
+/** The secret or key that a new setting needs. */
+export function basisOf({ action, kind, naming, values }: Change) {
+  return action === 'create' ? kind.declared.basis?.({ ...values, ...naming }) : undefined;
 }
 
 export function isCompared(entry: Entry | FileEntry, field: string, current: Payload): boolean {
@@ -270,6 +275,7 @@ async function pruningOf(
 export function requireFeasible({ source, changes, wanted }: Plan): void {
   for (const { action, kind, key, fields, file } of changes) {
     if (file === undefined) continue;
+    checkWrite(source, file);
     if (action === 'create' && kind.declared.isOfKeys)
       throw source.fault(file.line, `${key} configures a key that does not exist: create it first`);
     const fixed = action === 'update' && fields.find((field) => !(field in updateOf(kind).request));

@@ -1,6 +1,12 @@
 import { isScalar, isSeq } from 'yaml';
 import { hasCode, nearestWord, type Payload, StrongroomError } from '../../lib/index.ts';
-import { checkMessage, parsePolicy, requestOf, weakeningFields } from '../../vault/index.ts';
+import {
+  checkMessage,
+  parsePolicy,
+  requestOf,
+  requireChoice,
+  weakeningFields,
+} from '../../vault/index.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { credentialFields, isReference, REFERENCE_FORMS } from './credentials.ts';
 import { isBuiltIn } from './described-settings.ts';
@@ -16,6 +22,7 @@ import {
   type Located,
   locate,
   type Mounts,
+  nameOf,
   POLICY,
 } from './kinds.ts';
 import { mountsIn, writtenMount } from './mount-types.ts';
@@ -66,6 +73,20 @@ export function readEntries(source: YamlSource, existing: Mounts): ReadonlyMap<s
     add(located, member);
   }
   return entries;
+}
+
+/**
+ * Rejects what the cluster would refuse to write. Unchanged settings are exempt, because an import may have stored them.
+ * @throws StrongroomError `cli.invalid-file`
+ */
+export function checkWrite(source: YamlSource, entry: FileEntry): void {
+  const { kind, values, line, lines } = entry;
+  if (nameOf(entry) !== '') atLine(source, line, () => kind.declared.checkName?.(nameOf(entry)));
+  for (const [field, spec] of Object.entries(kind.fields)) {
+    if (values[field])
+      atLine(source, lines[field] ?? line, () => requireChoice(field, spec, values[field]));
+    atLine(source, line, () => spec.precheck?.(requestOf(kind, values)));
+  }
 }
 
 function itemsOf(source: YamlSource, { kind }: Located, member: Member): readonly Member[] {

@@ -70,7 +70,7 @@ const olderName = <Name extends keyof typeof changeFields>(name: Name) => ({
 
 /** The token settings in requests. Absent fields stay unchanged. */
 export const tokenSettings = {
-  tokenPolicies,
+  tokenPolicies: { ...tokenPolicies, precheck },
   policies: olderName('tokenPolicies'),
   ...others,
   // Responses also have the older name, and tools write back what they have read.
@@ -86,6 +86,10 @@ export const tokenSettings = {
 } as const satisfies MessageSpec;
 
 export type RequestedSettings = Partial<MessageOf<typeof tokenSettings>>;
+
+function precheck(request: object): void {
+  settingsFrom(request, undefined);
+}
 
 /** @throws StrongroomError `request.invalid` for the policy "root", however it is written. */
 export function settingsFrom(

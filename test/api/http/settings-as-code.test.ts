@@ -115,6 +115,22 @@ describe('links', () => {
     expect(await statusOf('secret/data/web')).toBe(200);
   });
 
+  it('need cas where the secret requires it', async () => {
+    const path = 'secret/linked-fields/strict';
+    await write('secret/data/source', { data: { host: 'h' } });
+    await write('secret/links/source', { to: ['strict'] });
+    await write('secret/metadata/strict', { cas_required: true });
+    for (const cas of [0, 1]) {
+      const links = { [`host${cas}`]: 'source#host' };
+      expect((await http.ask(`POST /v1/${path}`, { links })).text).toContain('check-and-set');
+      await write(path, { links, cas });
+    }
+    expect((await http.ask(`DELETE /v1/${path}`)).text).toContain('check-and-set');
+    await remove(`${path}?cas=2`);
+    expect(await statusOf(path)).toBe(404);
+    await remove('secret/link-permissions/source');
+  });
+
   const both = 'capabilities = ["update", "delete"]';
   const approval =
     'control_group = { factor "a" { identity { group_names = ["a"], approvals = 1 } } }';

@@ -316,6 +316,23 @@ sys/quotas/rate-limit/a: { rate: 1000, address: 127.0.0.2 }`);
   expect((await config(v, 'export')).out).not.toMatch(/127|forbid/);
 });
 
+it('--create-missing creates a secret only where there is none', async () => {
+  await apply('sys/mounts/apps: { type: kv-v2 }');
+  await v.call('kv.put', { mount: 'apps', path: 'old', data: json({ a: 1 }) });
+  const file = ['old', 'new'].map(
+    (name) => `apps/link-permissions/${name}: { permissions: [{ to: web }] }`,
+  );
+  expect(await config(v, 'apply --yes', file[1])).toMatchObject({
+    status: 2,
+    err: expect.stringContaining('--create-missing'),
+  });
+  await apply(file.join('\n'), ' --create-missing');
+  for (const path of ['old', 'new'])
+    expect(await v.call('kv.getMetadata', { mount: 'apps', path })).toMatchObject({
+      currentVersion: 1,
+    });
+});
+
 it('a bad file changes nothing, and the error names its line and cause', async () => {
   const { length } = v.proposals;
   for (const [good, bad, error] of [
@@ -329,6 +346,11 @@ it('a bad file changes nothing, and the error names its line and cause', async (
     ['["read"]', '["raed"]', /line 2: .*raed/],
     [/env:\w+/, 'hunter2', /line 17: password is a credential/],
     [/env:\w+/, 'env:UNSET', /line 17: .*UNSET is missing/],
+    ['- own', '- root', /line 8: .*"root"/],
+    ['token_ttl: 1h30m', 'token_type: bach', /line 8: .*token_type/],
+    ['1h30m', '2h\n  token_max_ttl: 1h', /line 8: .*cannot be greater/],
+    ['role/web', 'role/w!b', /line 8: .*name/],
+    [/$/, 'sys/config/vault-version: { version: 9 }', /line 51: version must be/],
     ['kv-v2', 'kv', /line 19: .*ambiguous/],
     ['- ops', '- opps', /line 35: .*neither in the file nor in the cluster/],
     ['name/all', 'name/ops', /line 38: .*already in line 34/],

@@ -11,7 +11,7 @@ import {
 } from '../../harness/settings/every-setting.ts';
 import { CREDENTIAL, startSampleServers } from '../../harness/settings/sample-servers.ts';
 import { variationsOf } from '../../harness/settings/variations.ts';
-import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
+import { startVault, type VaultFixture } from '../../harness/vault.ts';
 import {
   MORE_VARIATIONS,
   WITHOUT_VARIATIONS,
@@ -67,18 +67,9 @@ it('an export of every kind, applied to an empty cluster, has no difference, and
   }
   // These samples have only defaults.
   expect(missing).toEqual(['sys/config/protection', 'pki/config/acme', 'kmip/config']);
-  const first = await config(target, 'apply --yes', file, { env });
+  const first = await config(target, 'apply --yes --create-missing', file, { env });
   expect(first.out + first.err).not.toContain(CREDENTIAL);
-  // Secrets and keys are not settings, so what needs them follows in a second run.
-  expect(first.out.match(/^(?:failed|differs|skipped): \S+/gm)).toEqual([
-    'failed: kmip/listener/sample',
-    'failed: kv/link-permissions/sample',
-    'failed: kv/rotation/sample',
-  ]);
-  await target.call('kv.put', { mount: 'kv', path: 'sample', data: json({ password: 'any' }) });
-  const ca = { mount: 'kmip', name: 'own-sample', keyType: 'ec', keyBits: 256 };
-  await target.call('kmip.generateCa', ca);
-  expect(await config(target, 'apply --yes', file, { env })).toMatchObject({ status: 0 });
+  expect(first).toMatchObject({ status: 0 });
   for (const v of [source, target])
     expect((await config(v, 'diff', file)).out).toMatch(/^Secret or .*\nNo differences.\n$/);
   expect((await config(target, 'export')).out).toBe(file);

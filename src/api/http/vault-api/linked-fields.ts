@@ -46,6 +46,7 @@ async function replaceLinks(
     data: utf8Bytes('{}'),
     links,
     cas: sent ?? cas,
+    ...(sent === undefined && { casInferred: true }),
   };
   const { warnings = [] } = await c.invoke(hasData ? 'kv.patch' : 'kv.put', request);
   return warnings.length === 0 ? undefined : { headerWarnings: warnings };

@@ -68,6 +68,13 @@ export const putRequest = { ...secretPath, data, cas } as const satisfies Messag
 export const patchRequest = {
   ...putRequest,
   links: { ...links, about: `${links.about}. "" ends a link` },
+  casInferred: {
+    type: 'bool',
+    optional: true,
+    inRules: { scope: 'none' },
+    since: '0.4.0',
+    about: "`cas` is not the writer's own, so it does not satisfy `cas_required`",
+  },
 } as const satisfies MessageSpec;
 export const linkedPutRequest = {
   ...patchRequest,
@@ -273,3 +280,11 @@ export const putConfigRequest = {
       "Time after which new versions are deleted; 0: as set for each secret; 1: never, regardless of the secret's setting",
   },
 } as const satisfies MessageSpec;
+
+/** See `Setting.basis`. */
+export const emptySecret = (fields: object) => ({
+  what: 'an empty secret',
+  readBy: 'kv.getMetadata',
+  createdBy: 'kv.put',
+  request: { ...fields, data: Buffer.from('{}'), cas: 0 },
+});

@@ -64,6 +64,8 @@ export interface FieldSpec {
   readonly default?: string | number | boolean;
   /** For a text of a setting: its valid values, with "" if it may be empty. They are checked after the merge. */
   readonly choices?: readonly string[];
+  /** Repeats the handler's checks that need no stored data, so that a file can be checked first. @throws StrongroomError */
+  precheck?(request: Payload): void;
   /** For a list of texts: the maximum number of bytes of each. */
   readonly itemMax?: number;
   /**

@@ -50,7 +50,7 @@ export function changedFields<Fields extends MessageSpec>(
   return Object.fromEntries(changed) as MessageOf<Fields>;
 }
 
-function requireChoice(name: string, { choices }: FieldSpec, value: unknown): void {
+export function requireChoice(name: string, { choices }: FieldSpec, value: unknown): void {
   if (choices === undefined || choices.some((choice) => choice === value)) return;
   const named = choices.filter((choice) => choice !== '');
   const allowed = named.length === 2 ? `"${named.join('" or "')}"` : `one of ${named.join(', ')}`;

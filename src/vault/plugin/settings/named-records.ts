@@ -366,6 +366,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
               only: onlyName,
               defaults: onlyName === undefined ? undefined : options.defaults,
             },
+            checkName: (name: string) => this.spelled(name),
             builtIn: [...this.#builtIn.keys()],
             defaults: options.defaults ?? {},
             ...setting,

@@ -25,6 +25,7 @@ export const patch = (prepareUse: PrepareUse): Operation =>
         checkData(data);
         const secret = new Secret(storage, mount, path);
         const record = secret.requireRecord();
+        if (request.casInferred) checkAndSet(record, readConfig(storage, mount), undefined);
         checkAndSet(record, readConfig(storage, mount), cas);
         const present = secret.readable(record, nowMs);
         if (present === undefined) throw secretNotFound();

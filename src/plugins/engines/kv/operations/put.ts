@@ -3,7 +3,7 @@ import type { PrepareUse } from '../../first-use.ts';
 import { refuseErasingHidden } from '../guarded/index.ts';
 import { contentToWrite, hasLinks } from '../links/write-linked.ts';
 import * as messages from '../messages.ts';
-import { checkData, Secret } from '../secret.ts';
+import { checkAndSet, checkData, readConfig, Secret } from '../secret.ts';
 import { NO_LINKS, type VersionContent } from '../version-content.ts';
 import { writeVersion } from '../write-version.ts';
 
@@ -24,6 +24,12 @@ export const put = (prepareUse: PrepareUse): Operation =>
         refuseErasingHidden(context, path);
         checkData(data);
         const { storage, mount } = context;
+        if (request.casInferred)
+          checkAndSet(
+            new Secret(storage, mount, path).record(),
+            readConfig(storage, mount),
+            undefined,
+          );
         const content = (linked: VersionContent | undefined) =>
           linked === undefined && !hasLinks(request)
             ? { data, links: NO_LINKS }
