@@ -2,6 +2,7 @@ export type { RegionLink } from '../replication/regions/index.ts';
 export { isRehearsal, REHEARSAL_RECORD } from './background-jobs/rehearsal.ts';
 export { transactAlone } from './background-jobs/transact.ts';
 export type { Consent, Custodians } from './consents/consents.ts';
+export { servesTerraform } from './consents/next-run.ts';
 export { admissionInWords, quotedNames } from './consents/words.ts';
 export { type AuditRecord, type AuditSink, sinksThatCount } from './contract/audit-sink.ts';
 export type {
@@ -299,6 +300,7 @@ export type { NamespaceRef } from './records/namespace-record.ts';
 export type { TrustedIssuer } from './records/oauth-profile.ts';
 export { isProtected } from './records/protection.ts';
 export { decodeRecord, encodeRecord, ROOT_NAMESPACE, systemKind } from './records/record-areas.ts';
+export { copiedVersion, REPORTED_VERSION_RECORD } from './records/reported-version.ts';
 export { storedFolders } from './records/stored-folders.ts';
 export type { TokenRecord } from './records/token-record.ts';
 export { TOKEN_LIFE_MAX_MS } from './records/token-record.ts';

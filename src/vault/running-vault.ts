@@ -15,7 +15,7 @@ import type { GuardedAction, Permit } from './plugin/operations/guarded-action.t
 import type { UsedRule } from './policy-store/rule-uses.ts';
 import { storeUses } from './policy-store/stored-uses.ts';
 import { ROOT_NAMESPACE } from './records/record-areas.ts';
-import { reportedVersion } from './records/reported-version.ts';
+import { copiedVersion, reportedVersion } from './records/reported-version.ts';
 import { authoriseStream, type StreamEnd } from './request/authorise-stream.ts';
 import { auditRepeatedRestore, permitForRestore } from './request/consented.ts';
 import { handleHereOrAtLeader } from './request/handle-here-or-at-leader.ts';
@@ -150,7 +150,9 @@ export function runningVault<Features extends VaultFeatures>(
     appendAudit: (record) => deps.auditor.append(record),
     cors: () => unlessUnreadable(() => features.browsers.cors()),
     pageHeaders: () => unlessUnreadable(() => features.browsers.pageHeaders()),
-    reportedVersion: () => unlessUnreadable(() => records.read(reportedVersion.kind, ''))?.version,
+    reportedVersion: () =>
+      unlessUnreadable(() => records.read(reportedVersion.kind, ''))?.version ??
+      unlessUnreadable(() => copiedVersion(core.backend.store)),
     allowanceOf: (signal) => quotas.allowanceOf(signal),
     hasRateQuotas: () => unlessUnreadable(() => quotas.hasRates) === true,
     reportsAllowances: () => unlessUnreadable(() => quotas.reportsAllowances) === true,

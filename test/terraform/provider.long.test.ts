@@ -65,13 +65,7 @@ describe.runIf(hasAll)('Terraform on a new cluster', () => {
     expect(await livePassword()).toEqual(password);
     expect((await node.vault.read('live/config/live')).rotation_period).toBe(3600);
     const { certificate } = await node.vault.read('issuing/cert/ca');
-    expect(new X509Certificate(certificate).raw.includes('bank.example')).toBe(true);
-  });
-
-  it('fails instead of creating a CA without a name constraint', async () => {
-    await using other = await Workspace.start(['unsupported']);
-    await other.connect(node.address, rootToken);
-    await expect(other.apply()).rejects.toThrow('excluded_dns_domains is not supported');
+    expect(new X509Certificate(certificate).raw.includes('closed.bank.example')).toBe(true);
   });
 
   it('plans nothing afterwards', async () => {

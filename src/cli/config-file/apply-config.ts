@@ -1,7 +1,8 @@
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { safeForTerminal } from '../output/table.ts';
-import { basisOf, makePlan, type Plan, requireFeasible } from './plan.ts';
+import { mentionBasis } from './basis.ts';
+import { makePlan, type Plan, requireFeasible } from './plan.ts';
 import { planDocument, planText } from './plan-text.ts';
 import { PlanWriter } from './plan-writer.ts';
 
@@ -26,18 +27,7 @@ export async function applyConfig(cli: Cli, file: string): Promise<number> {
     printPlan(cli, plan, 'Nothing was changed, because the plan is incomplete.\n');
     return exitStatus.server;
   }
-  for (const change of plan.changes) {
-    const basis = basisOf(change);
-    if (basis)
-      cli.warn(
-        {
-          warnings: [
-            `It needs its secret or key. If there is none, --create-missing creates ${basis.what}`,
-          ],
-        },
-        change.key,
-      );
-  }
+  for (const change of plan.changes) mentionBasis(cli, change);
   const writer = new PlanWriter(cli, plan);
   if (!cli.options.flag('yes')) {
     printPlan(

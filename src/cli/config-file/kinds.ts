@@ -50,12 +50,6 @@ const patterns = kinds
   })
   .sort((a, b) => b.fixed - a.fixed);
 
-export function operationNamed(name: string): Operation {
-  const operation = operations.get(name);
-  invariant(operation !== undefined, 'A setting names an unknown operation', { name });
-  return operation;
-}
-
 export function kindNamed(name: string): SettingKind {
   const kind = kindsByName.get(name);
   invariant(kind !== undefined, 'A kind of setting is not declared', { name });

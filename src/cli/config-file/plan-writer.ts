@@ -4,6 +4,7 @@ import { type Operation, requestOf } from '../../vault/index.ts';
 import type { Cli } from '../cli.ts';
 import { eachAtOnce } from '../migration/index.ts';
 import { AwaitingApproval } from '../requests/approval-requests.ts';
+import { createBasis } from './basis.ts';
 import { readCredential } from './credentials.ts';
 import { fileName } from './field-forms.ts';
 import {
@@ -13,12 +14,11 @@ import {
   isMount,
   keyOf,
   nameField,
-  operationNamed,
   updateOf,
 } from './kinds.ts';
 import { READS_AT_ONCE, refusalOf, type Target } from './live-settings.ts';
 import { typeOf } from './mount-types.ts';
-import { basisOf, type Change, differingFields, type Plan } from './plan.ts';
+import { type Change, differingFields, type Plan } from './plan.ts';
 import { prerequisitesOf, referencesOf } from './references.ts';
 
 interface Outcome {
@@ -81,7 +81,7 @@ export class PlanWriter {
     this.outcomes.set(change, { result: 'failed', reason: 'Interrupted, so it may be written' });
     try {
       if (!this.#partial.has(change)) await this.#requireUnchanged(change);
-      if (this.#cli.options.flag('create-missing')) await this.#createBasis(change);
+      if (this.#cli.options.flag('create-missing')) await createBasis(this.#cli, change);
       return change.action === 'delete' ? await this.#delete(change) : await this.#put(change);
     } catch (error) {
       // A procedure is never repeated, because another wrong password may lock an account.
@@ -122,18 +122,6 @@ export class PlanWriter {
       'config.check-and-set-mismatch',
       'It has changed since the plan was made',
     );
-  }
-
-  async #createBasis(change: Change): Promise<void> {
-    const basis = basisOf(change);
-    if (basis === undefined) return;
-    try {
-      await this.#send(change, operationNamed(basis.readBy), basis.request);
-    } catch (error) {
-      if (refusalOf(error).traits.grpc !== 'NOT_FOUND') throw error;
-      await this.#send(change, operationNamed(basis.createdBy), basis.request);
-      this.#cli.warn({ warnings: [`Created ${basis.what}`] }, change.key);
-    }
   }
 
   async #delete(change: Change): Promise<Outcome> {

@@ -107,11 +107,6 @@ export function differingFields(entry: Entry | FileEntry, current: Payload): rea
   );
 }
 
-/** The secret or key that a new setting needs. */
-export function basisOf({ action, kind, naming, values }: Change) {
-  return action === 'create' ? kind.declared.basis?.({ ...values, ...naming }) : undefined;
-}
-
 export function isCompared(entry: Entry | FileEntry, field: string, current: Payload): boolean {
   const { fields, get, declared } = entry.kind;
   if (declared.rotated?.fields.includes(field)) return false;

@@ -12,6 +12,7 @@ import {
   TRUE,
   tags,
 } from './der-writer.ts';
+import { encodeConstraints, type NameConstraints } from './name-constraints.ts';
 import { extensionIds, type KeyUsage, keyUsages } from './object-ids.ts';
 
 type Extension = keyof typeof extensionIds;
@@ -77,11 +78,10 @@ export function altNames(names: AltNames, hasSubject: boolean): Buffer | undefin
   return written && named('altNames', written, { isCritical: !hasSubject });
 }
 
-/** Creates the name constraints extension with the only domains that an authority may issue for (RFC 5280 4.2.1.10). */
-export function permittedDomains(domains: readonly string[]): Buffer | undefined {
-  if (domains.length === 0) return undefined;
-  const subtrees = domains.map((domain) => sequence(implicit(2, Buffer.from(domain, 'latin1'))));
-  return named('nameConstraints', sequence(explicit(0, ...subtrees)), CRITICAL);
+/** Creates the extension with the names that an authority may issue for (RFC 5280 4.2.1.10). */
+export function nameConstraints(constraints: NameConstraints): Buffer | undefined {
+  if (constraints.permitted.length + constraints.excluded.length === 0) return undefined;
+  return named('nameConstraints', encodeConstraints(constraints), CRITICAL);
 }
 
 /** The URLs of the authority's certificate, its revocation lists and its OCSP responder. */

@@ -36,11 +36,13 @@ export {
 } from './distinguished-name.ts';
 export type { AuthorityUrls, CertificatePolicy } from './extensions.ts';
 export * as extensions from './extensions.ts';
+export { listedConstraints } from './listed-constraints.ts';
 export {
+  commonConstraints,
   forbiddenName,
   isAddressIn,
   nameConstraintsIn,
-  narrowedToDomains,
+  subtreesOf,
 } from './name-constraints.ts';
 export {
   dottedId,

@@ -1,4 +1,4 @@
-import { derInside, derValues, latin1Text } from '../../lib/index.ts';
+import { derInside, derValues, equalBytes, isNetwork, latin1Text } from '../../lib/index.ts';
 import { type AltNames, addressBytes } from './alt-names.ts';
 import { der, explicit, sequence } from './der-writer.ts';
 import { extensionIds } from './object-ids.ts';
@@ -35,25 +35,66 @@ export function nameConstraintsIn(extensions: Extensions): NameConstraints | und
   return { permitted: subtrees(PERMITTED), excluded: subtrees(EXCLUDED) };
 }
 
-/** Encodes constraints that are narrowed to some domains; undefined if they permit no name in any of them. */
-export function narrowedToDomains(
-  { permitted, excluded }: NameConstraints,
-  domains: readonly string[],
-): Buffer | undefined {
-  const own = permitted.filter(({ tag }) => tag === tags.dns).map(({ base }) => latin1Text(base));
-  const within = (names: readonly string[], bases: readonly string[]) =>
-    names.filter((name) => bases.some((base) => isHostIn(name, base)));
-  const common = own.length === 0 ? domains : [...within(own, domains), ...within(domains, own)];
-  if (common.length === 0) return undefined;
-  const narrowed = [
-    ...[...new Set(common)].map((name) => ({ tag: tags.dns, base: Buffer.from(name, 'latin1') })),
-    ...permitted.filter(({ tag }) => tag !== tags.dns),
-  ];
+/** Parses names of each kind. Networks are written as in "10.0.0.0/8". @throws RangeError */
+export function subtreesOf(
+  names: Partial<Record<keyof typeof tags, readonly string[]>>,
+): readonly Subtree[] {
+  return (['dns', 'ip', 'email', 'uri'] as const).flatMap((kind) =>
+    (names[kind] ?? []).map((name) => ({
+      tag: tags[kind],
+      base: kind === 'ip' ? networkBytes(name) : Buffer.from(name, 'latin1'),
+    })),
+  );
+}
+
+function networkBytes(network: string): Uint8Array {
+  if (!isNetwork(network)) throw new RangeError('a network has the form 10.0.0.0/8');
+  const [text = '', prefix = '128'] = network.split('/');
+  const address = addressBytes(text);
+  if (text.includes(':') && address.length === 4) throw new RangeError('write IPv4 with dots only');
+  const mask = address.map((_, at) => 0xff00 >> Math.min(8, Math.max(0, Number(prefix) - 8 * at)));
+  return Buffer.concat([address.map((byte, at) => byte & (mask[at] ?? 0)), mask]);
+}
+
+/** Encodes constraints that allow only what both allow; undefined if they have no name of some kind in common. */
+export function commonConstraints(a: NameConstraints, b: NameConstraints): Buffer | undefined {
+  const allowedBy = (own: readonly Subtree[], others: readonly Subtree[]) =>
+    own.filter((one) => {
+      const limits = others.filter(({ tag }) => tag === one.tag);
+      return limits.length === 0 || limits.some(({ base }) => isSubtreeIn(one, base));
+    });
+  const common = [...allowedBy(a.permitted, b.permitted), ...allowedBy(b.permitted, a.permitted)];
+  // A kind of name without a permitted subtree would be unlimited.
+  if (a.permitted.some((one) => !common.some(({ tag }) => tag === one.tag))) return undefined;
+  const unique = new Map(common.map((one) => [`${one.tag} ${latin1Text(one.base)}`, one]));
+  const permitted = [...unique.values()].sort(
+    (x, y) => Number(y.tag === tags.dns) - Number(x.tag === tags.dns),
+  );
+  return encodeConstraints({ permitted, excluded: [...a.excluded, ...b.excluded] });
+}
+
+function isSubtreeIn({ tag, base }: Subtree, outer: Uint8Array): boolean {
+  if (equalBytes(base, outer)) return true;
+  if (tag === tags.ip) {
+    const half = base.length / 2;
+    const isNarrower = outer
+      .subarray(half)
+      .every((mask, at) => (mask & (base[half + at] ?? 0)) === mask);
+    return isNarrower && isAddressIn(base.subarray(0, half), outer);
+  }
+  const name = latin1Text(base);
+  const domain = latin1Text(outer);
+  // For mailboxes and URIs, a domain without a leading dot is one host.
+  if (tag === tags.dns || domain.startsWith('.')) return isHostIn(name, domain);
+  return tag === tags.email && name.endsWith(`@${domain}`);
+}
+
+export function encodeConstraints({ permitted, excluded }: NameConstraints): Buffer {
   const encode = (number: number, subtrees: readonly Subtree[]) =>
     subtrees.length === 0
       ? []
       : [explicit(number, ...subtrees.map(({ tag, base }) => sequence(der(tag, base))))];
-  return sequence(...encode(0, narrowed), ...encode(1, excluded));
+  return sequence(...encode(0, permitted), ...encode(1, excluded));
 }
 
 /** Returns the first name that an authority's constraints forbid; undefined if there is none. */

@@ -115,7 +115,10 @@ const named = {
     x509.extensions.ofAuthority(1),
     x509.extensions.keyUsage(['CertSign']),
     x509.extensions.extendedKeyUsage([x509.extendedKeyUsages.ClientAuth]),
-    x509.extensions.permittedDomains(['shop.example']),
+    x509.extensions.nameConstraints({
+      permitted: x509.subtreesOf({ dns: ['shop.example'] }),
+      excluded: [],
+    }),
   ]),
 };
 const authority = await x509.signCertificate(

@@ -246,3 +246,43 @@ it.each([
   expect((await mount({ type })).status).toBe(403);
   expect((await mount({ type: 'transit' })).status).toBe(204);
 });
+
+it('a deletion that needs approval fails for Terraform, which would take status 200 for success', async () => {
+  const policy = `path "auth/token/create" { capabilities = ["update"] }
+  path "sys/policies/acl/*" {
+    capabilities = ["delete"]
+    control_group = { factor "a" { identity { group_names = ["a"], approvals = 1 } } }
+  }`;
+  await put('sys/policies/acl/guarded', { policy });
+  await put('sys/auth/pipeline', { type: 'approle' });
+  await put('auth/pipeline/role/ci', { token_policies: ['guarded'] });
+  const { role_id } = await shown('auth/pipeline/role/ci/role-id');
+  const { secret_id } = (await http.ask('POST /v1/auth/pipeline/role/ci/secret-id', {})).json.data;
+  const { auth } = (await http.ask('POST /v1/auth/pipeline/login', { role_id, secret_id })).json;
+  const run = { displayName: 'terraform', renewable: false, explicitMaxTtlMs: 1_200_000 };
+  const child = await http.vault.call('token.create', run, { token: auth.client_token });
+  const remove = (token: string) =>
+    http.ask('DELETE /v1/sys/policies/acl/guarded', undefined, { 'x-vault-token': token });
+  await put('sys/config/vault-version', { version: '1.17.0' });
+  expect((await remove(child.token)).status).toBe(200);
+  await put('sys/config/vault-version', { version: '2.0.3' });
+  expect((await remove(child.token)).json.errors[0]).toContain('Terraform would report');
+  expect((await remove(auth.client_token)).status).toBe(200);
+});
+
+it("an AppRole shows the capitals in Terraform's policies, and grants them in lower case", async () => {
+  await put('sys/config/vault-version', { version: '2.0.3' });
+  await put('sys/auth/spelled', { type: 'approle' });
+  const run = { displayName: 'terraform', renewable: false, explicitMaxTtlMs: 1_200_000 };
+  const { token } = await http.vault.call('token.create', run);
+  const path = 'auth/spelled/role/web';
+  const role = { token_policies: ['A', 'b'], role_id: 'web' };
+  await http.ask(`PUT /v1/${path}`, role, { 'x-vault-token': token });
+  await put(path, { token_ttl: 60 });
+  expect((await shown(path)).token_policies).toEqual(['A', 'b']);
+  const { secret_id } = (await http.ask(`POST /v1/${path}/secret-id`, {})).json.data;
+  const login = await http.ask('POST /v1/auth/spelled/login', { role_id: 'web', secret_id });
+  expect(login.json.auth.policies).toEqual(['a', 'b', 'default']);
+  await put(path, role);
+  expect((await shown(path)).token_policies).toEqual(['a', 'b']);
+});

@@ -209,6 +209,7 @@ resource "vault_pki_secret_backend_root_sign_intermediate" "issuing" {
   common_name           = each.key
   ttl                   = "600h"
   permitted_dns_domains = ["bank.example"]
+  excluded_dns_domains  = ["closed.bank.example"]
 }
 
 resource "vault_pki_secret_backend_intermediate_set_signed" "issuing" {

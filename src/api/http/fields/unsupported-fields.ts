@@ -147,7 +147,7 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     at: /^pki\//,
     names:
       'permitted_email_addresses permitted_ip_ranges permitted_uri_domains excluded_dns_domains excluded_email_addresses excluded_ip_ranges excluded_uri_domains',
-    why: 'the only name constraint is permitted_dns_domains',
+    why: 'only the certificate of a CA has name constraints',
   },
   {
     at: /^pki\/.*(?:sign-intermediate|generate|rotate)/,

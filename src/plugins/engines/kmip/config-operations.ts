@@ -97,14 +97,6 @@ const namedListeners = new NamedRecords<Listener>({
   names: recordNames,
   store: storeOf(kinds.listener),
   readableFields: listenerFields,
-  setting: {
-    basis: (fields) => ({
-      what: 'a new CA',
-      readBy: 'kmip.getCa',
-      createdBy: 'kmip.generateCa',
-      request: { ...fields, name: fields['ca'], keyType: 'ec' },
-    }),
-  },
   http: { fixed: { tls_cipher_suites: { is: '', why: 'the cipher suites are fixed' } } },
 });
 

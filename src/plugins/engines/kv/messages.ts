@@ -280,11 +280,3 @@ export const putConfigRequest = {
       "Time after which new versions are deleted; 0: as set for each secret; 1: never, regardless of the secret's setting",
   },
 } as const satisfies MessageSpec;
-
-/** See `Setting.basis`. */
-export const emptySecret = (fields: object) => ({
-  what: 'an empty secret',
-  readBy: 'kv.getMetadata',
-  createdBy: 'kv.put',
-  request: { ...fields, data: Buffer.from('{}'), cas: 0 },
-});

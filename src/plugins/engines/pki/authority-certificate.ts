@@ -3,6 +3,7 @@ import {
   addressBytes,
   distinguishedName,
   extensions,
+  listedConstraints,
 } from '../../../formats/x509/index.ts';
 import type { MessageOf } from '../../../vault/index.ts';
 import { otherNameOf, quotedName } from './allowed-names.ts';
@@ -72,13 +73,13 @@ export function authorityLife(request: RequestedAuthority, at: Parameters<typeof
 
 /** The extensions that make the certificate that of an authority. */
 export function ofAuthority(
-  request: Pick<RequestedAuthority, 'keyUsage' | 'permittedDnsDomains'>,
+  request: RequestedAuthority,
   pathLength: number | undefined,
 ): readonly Buffer[] {
   return extensions.present([
     authorityUsages(request.keyUsage),
     extensions.ofAuthority(pathLength),
-    extensions.permittedDomains(request.permittedDnsDomains),
+    extensions.nameConstraints(listedConstraints(request)),
   ]);
 }
 

@@ -3,13 +3,14 @@
 import {
   allowsKeyUsage,
   authorityIn,
+  commonConstraints,
   type Extensions,
   extendedKeyUsages,
   extensionIds,
   extensions,
   keyUsages,
+  listedConstraints,
   nameConstraintsIn,
-  narrowedToDomains,
   purposesIn,
   readExtensions,
 } from '../../../formats/x509/index.ts';
@@ -50,7 +51,7 @@ export function withCsrExtensions(
       shorterPath(csr, own),
       withoutOcspSigning(csr),
       combinedUsages(csr, request.keyUsage),
-      combinedNames(csr, request.permittedDnsDomains),
+      combinedNames(csr, request),
     ]);
     const copied = [...csr].filter(
       ([id]) => !ISSUER_URLS.includes(id) && id !== extensionIds.policyMappings,
@@ -127,13 +128,14 @@ function combinedUsages(csr: Extensions, added: readonly string[]): Buffer | und
   return extensions.keyUsage([...usages, ...keyUsagesOf(added)]);
 }
 
-function combinedNames(csr: Extensions, domains: readonly string[]): Buffer | undefined {
+function combinedNames(csr: Extensions, request: RequestedAuthority): Buffer | undefined {
   const constraints = nameConstraintsIn(csr);
-  if (constraints === undefined || domains.length === 0) return undefined;
-  const value = narrowedToDomains(constraints, domains);
+  const own = listedConstraints(request);
+  if (constraints === undefined || !extensions.nameConstraints(own)) return undefined;
+  const value = commonConstraints(constraints, own);
   if (value === undefined)
     throw refused(
-      'permitted_dns_domains and the name constraints of the signing request have no domain in common',
+      'The permitted names and the name constraints of the signing request have no domain in common',
     );
   return extensions.extension(extensionIds.nameConstraints, value, { isCritical: true });
 }

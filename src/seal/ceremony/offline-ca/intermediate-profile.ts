@@ -1,14 +1,15 @@
 import {
   allowsKeyUsage,
   authorityIn,
+  commonConstraints,
   extensionIds,
   extensions,
   keyIdOf,
   nameConstraintsIn,
-  narrowedToDomains,
   type ReadCertificate,
   type ReadRequest,
   readAttributes,
+  subtreesOf,
 } from '../../../formats/x509/index.ts';
 import { equalBytes, StrongroomError } from '../../../lib/index.ts';
 import { type DraftTerms, extensionName } from '../transcript/index.ts';
@@ -99,11 +100,12 @@ function nameConstraintsOf(
   domains: readonly string[],
 ): Uint8Array | undefined {
   const requested = nameConstraintsIn(request.extensions);
-  if (requested === undefined) return extensions.permittedDomains(domains);
+  const own = { permitted: subtreesOf({ dns: domains }), excluded: [] };
+  if (requested === undefined) return extensions.nameConstraints(own);
   const value =
     domains.length === 0
       ? request.extensions.get(extensionIds.nameConstraints)?.value
-      : narrowedToDomains(requested, domains);
+      : commonConstraints(requested, own);
   if (value === undefined) throw refused("it permits none of the script's permittedDomains");
   return extensions.extension(extensionIds.nameConstraints, value, { isCritical: true });
 }

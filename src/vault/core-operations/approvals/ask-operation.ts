@@ -1,4 +1,5 @@
 import { hex, invalidRequest, type Payload } from '../../../lib/index.ts';
+import { servesTerraform } from '../../consents/next-run.ts';
 import { checkMessage } from '../../plugin/messages/message.ts';
 import { messageJson, messageOfJson } from '../../plugin/messages/message-json.ts';
 import type { WriteContext } from '../../plugin/operations/contexts.ts';
@@ -45,6 +46,12 @@ export function askOperation(deps: ApprovalDeps): Operation {
             TYPE,
             'request approval',
             'it needs no approval; send the request directly',
+          );
+        if (request.form !== '' && servesTerraform(c))
+          throw notPossible(
+            TYPE,
+            'request approval',
+            'Terraform would report the waiting request as done. Make it with the command line',
           );
         const controls = refusals.map(({ grant }) => grant?.controlled);
         const reason = request.reason.trim();

@@ -90,6 +90,8 @@ export interface FieldSpec {
   readonly httpUnset?: 'left-out' | 'null';
   /** The release that added the field. A setting that is stored also says what a rollback would do to it. */
   readonly since?: Release | NewerSetting | readonly NewerSetting[];
+  /** For a new field that is unsafe to ignore: a request with it is not forwarded to a leader of another version. */
+  readonly isVital?: true;
   readonly about: string;
 }
 

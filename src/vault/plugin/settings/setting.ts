@@ -66,13 +66,6 @@ export interface Setting {
   };
   /** Rejects an invalid name without reading anything, so that a file can be checked first. @throws StrongroomError */
   checkName?(name: string): void;
-  /** The secret or key that must exist first, with the operations that read and create it, and their fields. */
-  basis?(fields: Payload): {
-    readonly what: string;
-    readonly readBy: string;
-    readonly createdBy: string;
-    readonly request: Payload;
-  };
   /** It configures or names keys, which other operations generate. So a file must neither create nor delete it. */
   readonly isOfKeys?: true;
   /** Returns the fields that make a write remove what `values` lacks, if it would otherwise merge them with `current`. */

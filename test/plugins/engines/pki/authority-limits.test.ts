@@ -91,3 +91,50 @@ it('a signing request cannot make a CA the OCSP responder of its issuer, or map 
   expect(warnings.join()).toMatch(/lacks OCSPSigning.*lacks policy mappings/);
   expect((await signWith('extendedKeyUsage=OCSPSigning')).errors[0]).toContain('not a CA');
 });
+
+it('name constraints of every kind are written, and limit what the CA issues', async () => {
+  const { certificate, issuer_id } = await pki.data('POST pki/root/generate/internal', {
+    ...ROOT,
+    common_name: 'Other root',
+    permitted_ip_ranges: '10.1.2.3/12,2001:db8::/32',
+    permitted_email_addresses: 'a.test',
+    permitted_uri_domains: '.a.test',
+    excluded_dns_domains: 'bank.test',
+    excluded_ip_ranges: '10.0.0.1',
+    excluded_email_addresses: 'boss@a.test',
+    excluded_uri_domains: 'no.a.test',
+  });
+  expect((await textOf(certificate)).replace(/\s+/g, ' ')).toContain(
+    'critical Permitted: IP:10.0.0.0/255.240.0.0 IP:2001:DB8:0:0:0:0:0:0/FFFF:FFFF:0:0:0:0:0:0 email:a.test URI:.a.test Excluded: DNS:bank.test IP:10.0.0.1/255.255.255.255 email:boss@a.test URI:no.a.test',
+  );
+  await pki.ask('POST pki/roles/any', {
+    allow_any_name: true,
+    key_type: 'ec',
+    ttl: '1h',
+    issuer_ref: issuer_id,
+  });
+  expect((await pki.ask('POST pki/issue/any', { common_name: 'www.bank.test' })).text).toContain(
+    'do not permit',
+  );
+  for (const bad of [{ excluded_dns_domains: '*.test' }, { permitted_ip_ranges: '10.0.0.0/33' }])
+    expect((await sign(bad)).errors[0]).toContain('Invalid name constraint');
+});
+
+it('the networks and exclusions of a signing request and of its signer both apply', async () => {
+  const limits = [
+    'nameConstraints=permitted;IP:10.0.0.0/255.0.0.0,permitted;email:a.test,excluded;DNS:a.test',
+  ];
+  const signWith = (fields: object) => sign({ use_csr_values: true, ...fields }, undefined, limits);
+  const { data } = await signWith({
+    permitted_ip_ranges: '10.0.0.0/16,11.0.0.0/8',
+    excluded_dns_domains: 'b.test',
+  });
+  expect((await textOf(data.certificate)).replace(/\s+/g, ' ')).toContain(
+    'Permitted: email:a.test IP:10.0.0.0/255.255.0.0 Excluded: DNS:a.test DNS:b.test',
+  );
+  for (const apart of [
+    { permitted_ip_ranges: '11.0.0.0/8' },
+    { permitted_email_addresses: 'sub.a.test' },
+  ])
+    expect((await signWith(apart)).errors[0]).toContain('in common');
+});

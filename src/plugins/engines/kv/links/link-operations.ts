@@ -15,7 +15,7 @@ import {
 } from '../../../../vault/index.ts';
 import { warningsField } from '../../common-fields.ts';
 import type { PrepareUse } from '../../first-use.ts';
-import { emptySecret, listRequest, listResponse, pathRequest } from '../messages.ts';
+import { listRequest, listResponse, pathRequest } from '../messages.ts';
 import { kinds, Secret, writeRecord } from '../secret.ts';
 import type { SecretRecord } from '../secret-record.ts';
 import { REFERENCES_MAX, referencesIn, WHOLE } from './declaration.ts';
@@ -194,7 +194,6 @@ const putPermissions = (prepare: PrepareUse): Operation =>
     alsoNeeds: atLinks('update', 'delete'),
     setting: {
       listedBy: 'kv.listLinkPermissions',
-      basis: emptySecret,
       alsoChangedBy: ['kv.allowLink', 'kv.withdrawLink'],
     },
     request: { ...pathRequest, permissions: allowedLinks },

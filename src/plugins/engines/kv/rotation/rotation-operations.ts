@@ -34,7 +34,6 @@ import { resolveContent } from '../links/read-linked.ts';
 import { refreshLinking } from '../links/refresh.ts';
 import { requireUnlinked } from '../links/write-linked.ts';
 import * as messages from '../messages.ts';
-import { emptySecret } from '../messages.ts';
 import { kinds, readConfig, Secret, secretNotFound, settingsInForce } from '../secret.ts';
 import { writeVersion } from '../write-version.ts';
 import { dataNow, markChanging, publish } from './changing-secret.ts';
@@ -88,7 +87,6 @@ function putRotation({ hooks, random, order }: RotationDeps): Operation {
     exists: (storage, mount, { path }) => rotations.read({ storage, mount }, path) !== undefined,
     setting: {
       listedBy: 'kv.listRotations',
-      basis: emptySecret,
       transient: ['resume'],
       defaults: ({ hookFields = [] }) =>
         [hookFields].flat().length > 0 ? {} : { fields: ['password'] },

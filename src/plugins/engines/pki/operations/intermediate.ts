@@ -2,6 +2,7 @@ import {
   authorityIn,
   extensionIds,
   extensions,
+  listedConstraints,
   readPublicKey,
   readRequestPem,
   signRequest,
@@ -135,7 +136,7 @@ async function requestFor(c: ProcedureContext, fields: IntermediateRequest, prep
       ? extensions.ofAuthority(requested.maxPathLength)
       : undefined,
     requested.keyUsage.length > 0 ? authorityUsages(requested.keyUsage) : undefined,
-    extensions.permittedDomains(requested.permittedDnsDomains),
+    extensions.nameConstraints(listedConstraints(requested)),
   ]);
   const signature = { bits: requested.signatureBits, isPss: requested.usePss };
   const request = await signRequest({ subject, extensions: wanted }, key, signature);
