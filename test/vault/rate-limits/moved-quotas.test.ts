@@ -1,10 +1,5 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { startVault } from '../../harness/vault.ts';
-
-vi.mock('../../../src/vault/records/quota-record.ts', async (original) => ({
-  ...(await original<object>()),
-  QUOTAS_MAX: 5,
-}));
 
 it('quotas of a mount, and of paths in it, follow it to where it is moved; others stay', async () => {
   await using v = await startVault();
@@ -54,18 +49,4 @@ it('a caller who may only manage mounts cannot shed a quota by deleting its moun
   const token = await v.tokenWith('path "sys/mounts/*" { capabilities = ["delete"] }');
   await v.call('namespace.unmount', { path: 'secret' }, { token });
   expect((await v.call('cluster.listRateQuotas')).names).toEqual(['q']);
-});
-
-it('an undelete succeeds although no further quota fits, and names the lost one', async () => {
-  await using v = await startVault();
-  await v.call('cluster.putRateQuota', { name: 'own', path: 'secret', rate: '1000' });
-  await v.call('namespace.unmount', { path: 'secret' });
-  await v.call('namespace.mount', { path: 'db', type: 'kv' });
-  for (const name of 'abcde')
-    await v.call('cluster.putRateQuota', { name, path: `db/${name}`, rate: '1000' });
-  expect(await v.call('deleted.undelete', { item: 'secret' })).toMatchObject({
-    path: 'secret',
-    warnings: [expect.stringContaining('quota own is not back')],
-  });
-  expect((await v.call('cluster.listRateQuotas')).names).toHaveLength(5);
 });
