@@ -206,6 +206,7 @@ export {
   type Described,
   type InRestore,
   type Item,
+  type KeyRule,
   type Meaning,
   type MirrorRule,
   type MountState,

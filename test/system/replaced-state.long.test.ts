@@ -104,6 +104,7 @@ test('a restore undoes an unmount with all key versions, and the next backup is 
   const newer = await encrypt('cards');
   await ok('secrets disable transit --yes');
   await ok(`${restore} --carry-forward --yes`);
+  await ok('deleted undelete transit');
   await ok('operator backup');
   await ok(`operator snapshot restore ${to} --yes`);
   expect([await older(), await newer()]).toEqual([true, true]);

@@ -8,7 +8,6 @@ import { addDeletedItem, readItem, waitingItem } from '../records/deleted-item.t
 import { decodeRecord } from '../records/record-areas.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import { allows } from '../storage/data-formats.ts';
-import { keyRulesOf } from './key-watch.ts';
 import { BATCH, type Head } from './saved-keys.ts';
 
 /** A larger item is carried without looking further, because a transaction can read only so much. */
@@ -50,7 +49,7 @@ async function isInTarget(
   { source, target, ...head }: RecordPair,
 ): Promise<boolean> {
   let count = 0;
-  for (const [kind, rule] of keyRulesOf(goingBack, source.mount.type))
+  for (const [kind, rule] of goingBack.keyRulesOf(source.mount.type))
     for await (const saved of source.storage.walk(source.mount.area(head.kind), [
       ...head.path,
       String(kind),

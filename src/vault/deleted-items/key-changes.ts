@@ -65,7 +65,7 @@ export class KeyChanges {
       paths.add(pathIn(this.#mount, policyPath));
       names.set(`${noun} ${name}`, name);
       nouns.add(noun);
-      for (const needed of rule.needs?.(state, path, value) ?? [])
+      for (const needed of (await rule.needs?.(state, path, value)) ?? [])
         this.#needed.set(JSON.stringify([needed.kind, needed.path]), needed);
     }
     const [noun, other] = nouns;

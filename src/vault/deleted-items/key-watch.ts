@@ -15,17 +15,20 @@ import { type KeyRule, rulesOf } from '../plugin/records/in-restore.ts';
 import { type Deletion, waitingItem } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { type MountRef, mountRef } from '../records/mount-record.ts';
-import { encodeRecord, systemKind } from '../records/record-areas.ts';
+import { systemKind } from '../records/record-areas.ts';
 import type { CheckedTransaction, CommitCheck, Touched } from '../storage/commit-check.ts';
 import type { RecordArea, StorageTransaction } from '../storage/storage.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { DeletedItems } from './deleted-items.ts';
 import { KeyChanges } from './key-changes.ts';
-import { BATCH, type SavedRecord, savedAt, saveRecord } from './saved-keys.ts';
-
-const SUFFIX_BYTES = 6;
-/** No request takes this long, so a hidden entry of this age is abandoned. */
-const SAVING_MS = 86_400_000;
+import {
+  BATCH,
+  markSaved,
+  newKeyItemId,
+  SAVING_MS,
+  type SavedRecord,
+  saveRecord,
+} from './saved-keys.ts';
 
 type KeyRules = ReadonlyMap<number, KeyRule>;
 
@@ -50,6 +53,7 @@ export class KeyWatch implements CommitCheck {
   }
 
   interestIn({ mount, kind, owner }: RecordArea): ReturnType<CommitCheck['interestIn']> {
+    if (kind === mountedKind.deletedKey) return 'note';
     if (mount === SYSTEM_MOUNT) {
       // The earlier keys of a managed key's name are deleted with it.
       if (kind === systemKind.managedKeyId) return 'note';
@@ -75,7 +79,11 @@ export class KeyWatch implements CommitCheck {
       }
       const changes = new KeyChanges(c, mount, touched, this.#rulesOf(mount.type));
       hasNewKey ||= changes.hasNewKey;
-      if (changes.mayLoseKeys && this.#items.waitingMs(c.after) > 0)
+      const isSaved = touched.some(
+        ({ area, path, isFolder }) =>
+          area.kind === mountedKind.deletedKey && !isFolder && c.after.has(area, path),
+      );
+      if (changes.mayLoseKeys && !isSaved && this.#items.waitingMs(c.after) > 0)
         await this.#retain(c, mount, changes);
     }
     return { hasNewKey };
@@ -85,7 +93,7 @@ export class KeyWatch implements CommitCheck {
     const lost = await changes.lostKeys();
     if (lost === undefined) return;
     const { namespace } = mount.area(0);
-    const id = `${hex(mount.uuid)}-${hex(this.#random.bytes(SUFFIX_BYTES))}`;
+    const id = newKeyItemId(mount, this.#random);
     const deletion: Deletion = { ...lost, type: 'key', id, hasKeys: true };
     const hidden: Deletion = { ...deletion, hasKeys: false, phase: 'saving' };
     const timed = this.#goingBack()
@@ -114,8 +122,7 @@ export class KeyWatch implements CommitCheck {
       bytes = 0;
     }
     save(c.after);
-    const { area, folder } = savedAt(namespace, id);
-    c.after.put(area, [folder], encodeRecord({}));
+    markSaved(c.after, namespace, id);
     // The copy may have changed the count of running time, so reading that here would cause a conflict.
     if (isLarge) this.#items.addUncounted(c.after, namespace, deletion);
     else this.#items.add(c.after, namespace, deletion);
@@ -124,21 +131,11 @@ export class KeyWatch implements CommitCheck {
   #rulesOf(type: string): KeyRules {
     let rules = this.#rules.get(type);
     if (rules === undefined) {
-      rules = keyRulesOf(this.#goingBack(), type);
+      rules = this.#goingBack().keyRulesOf(type);
       this.#rules.set(type, rules);
     }
     return rules;
   }
-}
-
-/** The rules of the kinds that hold a mount's keys, by number. */
-export function keyRulesOf(goingBack: GoingBack, type: string): KeyRules {
-  const rules = new Map<number, KeyRule>();
-  for (const kind of goingBack.kindsOf({ type })) {
-    const { key } = rulesOf(kind);
-    if (key !== undefined && kind.number !== mountedKind.deletedKey) rules.set(kind.number, key);
-  }
-  return rules;
 }
 
 /** Reading the mount's entry makes the transaction conflict with its deletion. */

@@ -1,7 +1,9 @@
 /** The records of deleted keys stay in their own mount, so those of a seal-wrapped mount stay seal-wrapped. */
 import type { Uuid } from '../../barrier/index.ts';
-import { fromHex } from '../../lib/index.ts';
+import { fromHex, hex, type Random } from '../../lib/index.ts';
+import type { CarryTarget } from '../going-back/difference.ts';
 import type { RecordAddress } from '../plugin/records/in-restore.ts';
+import { addDeletedItem, waitingItem } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
@@ -11,6 +13,9 @@ import type { SoundView } from '../storage/storage-view.ts';
 /** A deadline is saved as a record of its own, so that it doesn't fall due. */
 const DEADLINES = 'due';
 const DELETED_SINGLY_MAX = 64;
+const SUFFIX_BYTES = 6;
+/** No request takes this long, so a hidden entry of this age is abandoned. */
+export const SAVING_MS = 86_400_000;
 
 /** The records that one transaction copies. */
 export const BATCH = { records: 512, bytes: 384 * 1024 };
@@ -41,6 +46,55 @@ export function saveRecord(
   storage.put(area, [folder, String(kind), ...path], value);
   if (expiresAtMs !== undefined)
     storage.put(area, [folder, DEADLINES, String(kind), ...path], encodeRecord({ expiresAtMs }));
+}
+
+export function newKeyItemId(mount: MountRef, random: Random): string {
+  return `${hex(mount.uuid)}-${hex(random.bytes(SUFFIX_BYTES))}`;
+}
+
+/** Writes the head of a complete item. `KeyWatch` does not save the keys again that the same transaction removes. */
+export function markSaved(storage: StorageTransaction, namespace: Uuid, id: string): void {
+  const { area, folder } = savedAt(namespace, id);
+  storage.put(area, [folder], encodeRecord({}));
+}
+
+/** A record by its path below an item's folder. */
+type InItem = Pick<SavedRecord, 'path' | 'value'>;
+
+export async function* savedRecords(
+  view: SoundView,
+  namespace: Uuid,
+  id: string,
+): AsyncIterable<InItem> {
+  const { area, folder } = savedAt(namespace, id);
+  for await (const { path, value } of view.walk(area, [folder]))
+    yield { path: path.slice(1), value };
+}
+
+/** Adds an item unless it waits already. It is hidden until it is complete. */
+export async function addKeyItem(
+  into: CarryTarget,
+  namespace: Uuid,
+  item: Parameters<typeof addDeletedItem>[2],
+  records: AsyncIterable<InItem> | Iterable<InItem>,
+): Promise<void> {
+  if (await into.transact((storage) => waitingItem(storage, namespace, 'key', item.id))) return;
+  const { area, folder } = savedAt(namespace, item.id);
+  const save = (entry: typeof item, some: readonly InItem[]) =>
+    into.transact((storage) => {
+      for (const { path, value } of some) storage.put(area, [folder, ...path], value);
+      if (entry === item) markSaved(storage, namespace, item.id);
+      addDeletedItem(storage, namespace, entry);
+    });
+  const batch: InItem[] = [];
+  let bytes = 0;
+  for await (const record of records) {
+    bytes += record.value.length;
+    if (batch.push(record) < BATCH.records && bytes < BATCH.bytes) continue;
+    await save({ ...item, hasKeys: false, phase: 'saving', waitingMs: SAVING_MS }, batch.splice(0));
+    bytes = 0;
+  }
+  await save(item, batch);
 }
 
 /** Deleting a range makes each node drop its cache of tokens, so a few records are deleted one by one. No value is read. */

@@ -15,7 +15,6 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { CallerRights } from '../tokens/caller-rights.ts';
 import type { DeletedDeps } from './deleted-deps.ts';
 import { requireWaiting } from './find-items.ts';
-import { keyRulesOf } from './key-watch.ts';
 import { eraseSaved, savedAt, savedView } from './saved-keys.ts';
 import { requireRightToRename } from './undelete.ts';
 
@@ -101,7 +100,7 @@ async function refuseMerging(
   live: SoundView,
   newName: string | undefined,
 ): Promise<void> {
-  for (const [kind, rule] of keyRulesOf(deps.goingBack(), mount.type)) {
+  for (const [kind, rule] of deps.goingBack().keyRulesOf(mount.type)) {
     if (!rule.dropsOldMaterial) continue;
     for await (const { path, value } of saved.walk(mount.area(kind), [])) {
       const holder = live.get(mount.area(kind), newName === undefined ? path : [newName]) ?? value;
@@ -143,7 +142,7 @@ async function requireAllBack(
   { storage: saved, mount }: MountState<SoundView>,
 ): Promise<void> {
   using live = deps.storage.aside().view();
-  const rules = keyRulesOf(deps.goingBack(), mount.type);
+  const rules = deps.goingBack().keyRulesOf(mount.type);
   const missing = new Set<string>();
   for (const [kind, rule] of rules)
     for await (const { path, value } of saved.walk(mount.area(kind), [])) {

@@ -17,6 +17,11 @@ export function waitingTimeMs(storage: Pick<StorageView, 'get'>, isDualControlOn
   return setting?.waitingMs || (isDualControlOn ? WAITING_MS_DEFAULT : 0);
 }
 
+/** For purged keys that a restore brings back. They wait even if deletions are final, because no restore may lose a key. */
+export function returnedWait(storage: StorageView, nowMs: number) {
+  return { hasKeys: true, deletedAtMs: nowMs, waitingMs: waitingTimeMs(storage, true) };
+}
+
 /** Copies the setting and the entries of replaced states into the state that a restore is about to install. */
 export async function retainDeletedItems(
   replaced: StorageView,

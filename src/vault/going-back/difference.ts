@@ -48,6 +48,12 @@ export interface CompareOptions {
    * wrote at another revision is not overwritten, and its absence in the source is no revocation.
    */
   readonly sourceKnows?: ((targetRevision: number, meaning: Meaning) => boolean) | undefined;
+  /** Whether the source once had a key that it lacks; undefined if `sourceKnows` has to decide. */
+  readonly sourceHadKey?: ((fingerprints: readonly string[]) => boolean | undefined) | undefined;
+  /** In a take-back: whether the source has a record only because of the restore. It is then no difference. */
+  readonly isRevived?:
+    | ((sourceRevision: number, fingerprints: readonly string[]) => boolean)
+    | undefined;
 }
 
 /** A record with key material, or with a password of an outside server. */
@@ -67,4 +73,17 @@ export interface Holding extends Pick<Described, 'noun' | 'name'> {
 
 export function pathIn(mount: Pick<MountRef, 'path'>, below: string): string {
   return [mount.path, below].filter((part) => part !== '').join('/');
+}
+
+/** A revocation that is only reported. */
+export function revocation(namespace: string, path: string, what: string): Difference {
+  return {
+    meaning: 'revocation',
+    namespace,
+    mount: '',
+    path,
+    what,
+    fingerprints: [],
+    isAutomatic: false,
+  };
 }

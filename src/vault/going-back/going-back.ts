@@ -5,19 +5,28 @@
  * it is simply repeated. Keys are compared by their material, so a wrong clock loses none.
  */
 
-import { hex } from '../../lib/index.ts';
-import { leaveTokens } from '../mounts/unmount.ts';
+import { hex, rethrowUnless } from '../../lib/index.ts';
+import { returnedWait } from '../deleted-items/waiting-time.ts';
+import { leaveLeases, leaveTokens } from '../mounts/unmount.ts';
 import type { Plugin } from '../plugin/plugin.ts';
-import { type MountState, rulesOf } from '../plugin/records/in-restore.ts';
+import { type KeyRule, type MountState, rulesOf } from '../plugin/records/in-restore.ts';
 import { fingerprintsOf } from '../plugin/records/restore-rules.ts';
-import { addDeletedItem, type DeletedItem, itemArea, itemPath } from '../records/deleted-item.ts';
+import { addDeletedItem, itemArea, itemPath } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { MountRecord, MountRef } from '../records/mount-record.ts';
 import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
+import { allows } from '../storage/data-formats.ts';
+import type { StorageTransaction } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
 import { withSettings } from './declared-kinds.ts';
-import { type CompareOptions, type Difference, type Holding, pathIn } from './difference.ts';
+import {
+  type CompareOptions,
+  type Difference,
+  type Holding,
+  pathIn,
+  revocation,
+} from './difference.ts';
 import { MissingMounts } from './missing-mounts.ts';
 import {
   type DeclaredKind,
@@ -25,7 +34,16 @@ import {
   MountComparison,
 } from './mount-comparison.ts';
 import { ownKinds } from './own-kinds.ts';
+import { removedKeys, WAITS } from './removed-keys.ts';
 import { intactRecords, type StateMount, stateMounts } from './state-mounts.ts';
+
+interface States {
+  readonly source: SoundView;
+  readonly target: SoundView;
+  readonly sources: ReadonlyMap<string, StateMount>;
+  /** The target's mounts that carrying has disabled. */
+  readonly freed: Set<StateMount>;
+}
 
 export class GoingBack {
   readonly #byType = new Map<string, readonly DeclaredKind[]>();
@@ -37,10 +55,14 @@ export class GoingBack {
     const system = plugins.filter(({ kind }) => kind === 'system');
     const own = withSettings([...ownKinds, ...system.flatMap(declaredBy)], system);
     this.#mounted = own.filter(({ number }) => Object.values<number>(mountedKind).includes(number));
-    const ofSettings: readonly number[] = [mountedKind.settingHistory, mountedKind.savedSetting];
+    const inSystemToo: readonly number[] = [
+      mountedKind.settingHistory,
+      mountedKind.savedSetting,
+      mountedKind.deletedKey,
+    ];
     this.#byType.set(
       'system',
-      own.filter((kind) => !this.#mounted.includes(kind) || ofSettings.includes(kind.number)),
+      own.filter((kind) => !this.#mounted.includes(kind) || inSystemToo.includes(kind.number)),
     );
     for (const plugin of plugins)
       if (plugin.kind !== 'system')
@@ -59,11 +81,21 @@ export class GoingBack {
     return ofEngine ?? this.#byType.get(`auth/${type}`) ?? this.#mounted;
   }
 
+  /** The rules of the kinds that hold a mount's keys, by number. */
+  keyRulesOf(type: string): ReadonlyMap<number, KeyRule> {
+    const rules = new Map<number, KeyRule>();
+    for (const kind of this.kindsOf({ type })) {
+      const { key } = rulesOf(kind);
+      if (key !== undefined && kind.number !== mountedKind.deletedKey) rules.set(kind.number, key);
+    }
+    return rules;
+  }
+
   mounts(view: SoundView): AsyncIterable<StateMount> {
     return stateMounts(view);
   }
 
-  /** Compares whole states. Mounts are matched by id. Memory grows with their number, and not with that of records. */
+  /** Compares whole states. Mounts are matched by id. Memory grows with their number, and with one mount's keys. */
   async *differences(
     source: SoundView,
     target: SoundView,
@@ -71,7 +103,15 @@ export class GoingBack {
   ): AsyncIterable<Difference> {
     const sources = await mountsById(source);
     const targets = await mountsById(target);
-    const missing = new MissingMounts(source, targets.values());
+    // Removals come first, because they free names and paths.
+    const freed = new Set<StateMount>();
+    if (options.meanings?.includes('revocation') !== false)
+      for (const to of targets.values())
+        yield* this.#removals({ source, target, sources, freed }, to, options);
+    const missing = new MissingMounts(
+      source,
+      [...targets.values()].filter((one) => !freed.has(one)),
+    );
     for (const [id, from] of sources) {
       const state = { storage: source, mount: from.mount };
       const to = targets.get(id);
@@ -87,24 +127,56 @@ export class GoingBack {
       }
       const { namespace, path, create } = missing.plan(from);
       const absent = { storage: emptyLike(target), mount: { ...from.mount, path } };
+      const isRevived = options.isRevived?.(await entryRevision(source, from), []);
       const isMoved = namespace !== from.namespace.path || path !== from.mount.path;
+      // A counter that only the restore has raised must not bring its mount along.
       for await (const one of this.mountDifferences(state, absent, {
         ...options,
         namespace,
         createMount: create,
       }))
-        yield isMoved ? { ...one, renamedTo: pathIn({ path: namespace }, one.path) } : one;
+        if (!(isRevived && one.isAutomatic))
+          yield isMoved ? { ...one, renamedTo: pathIn({ path: namespace }, one.path) } : one;
     }
-    if (options.meanings?.includes('revocation') === false) return;
-    for (const [id, to] of targets) {
-      const from = sources.get(id);
-      const isRemoved =
-        to.mount.path.startsWith('auth/') && !to.isDeleted && from?.isDeleted !== false;
-      if (isRemoved && sources.get(idOf(to.namespace.uuid))?.isDeleted === false)
-        yield* disabledMethod({ source, target }, to, {
-          ...options,
-          item: from?.entries.at(-1)?.item,
-        });
+  }
+
+  /** What the source has removed of one of the target's mounts: some keys, its path, or all of it. */
+  async *#removals(
+    states: States,
+    to: StateMount,
+    options: CompareOptions,
+  ): AsyncIterable<Difference> {
+    const { source, target, sources } = states;
+    const { namespace, mount, record } = to;
+    const from = sources.get(idOf(namespace.uuid, record?.uuid));
+    const keysLackedBy = (storage: SoundView, deletedWith?: string) =>
+      removedKeys({
+        ...options,
+        source: { storage, mount },
+        target: { storage: target, mount },
+        rules: this.keyRulesOf(mount.type),
+        namespace: namespace.path,
+        deletedWith,
+      });
+    // A purged mount may still be listed for its leases.
+    if (from && (!from.isDeleted || from.entries.length > 0)) yield* keysLackedBy(source);
+    if (to.isDeleted) return;
+    if (sources.get(idOf(namespace.uuid))?.isDeleted !== false)
+      yield* keysLackedBy(emptyLike(source), 'its namespace');
+    else if (from?.isDeleted !== false || from.mount.path !== mount.path)
+      yield* removedMount(states, { from, to, key: await this.#firstKey(target, mount) }, options);
+  }
+
+  /** The fingerprints of one key of a mount: empty if it cannot be read, undefined if the mount has none. */
+  async #firstKey(storage: SoundView, mount: MountRef): Promise<readonly string[] | undefined> {
+    try {
+      for (const [kind, rule] of this.keyRulesOf(mount.type))
+        for await (const { path, value } of intactRecords(storage, mount.area(kind)))
+          return fingerprintsOf(rule, path, value);
+      return undefined;
+    } catch (error) {
+      rethrowUnless(error, ['seal.wrap-unavailable']);
+      return [];
     }
   }
 
@@ -183,36 +255,68 @@ async function* undeleted(
   };
 }
 
-/** An auth method that the source has disabled. Its records stay if they wait there for an undelete. */
-async function* disabledMethod(
-  { source, target }: Readonly<Record<'source' | 'target', SoundView>>,
-  { namespace, mount }: StateMount,
-  { sourceKnows, item }: CompareOptions & { readonly item: DeletedItem | undefined },
+/** A mount that the source has moved or disabled. An auth method stays disabled, and an engine with keys waits. */
+async function* removedMount(
+  { source, target, freed }: States,
+  {
+    from,
+    to,
+    key,
+  }: { from: StateMount | undefined; to: StateMount; key: readonly string[] | undefined },
+  { sourceKnows, sourceHadKey, allowedFormat, nowMs }: CompareOptions,
 ): AsyncIterable<Difference> {
-  const area = systemArea(namespace.uuid, systemKind.mount);
-  const path = mount.path.split('/');
-  if (unlessDamaged(() => source.get(area, path)) === DAMAGED) return;
-  if (sourceKnows?.((await target.stampOf(area, path))?.revision ?? 0, 'revocation') === false)
-    return;
-  const uuid = hex(mount.uuid);
-  yield {
-    meaning: 'revocation',
-    namespace: namespace.path,
-    mount: '',
-    path: `sys/${mount.path}`,
-    what: `auth method ${path.slice(1).join('/')}, disabled`,
-    fingerprints: [],
-    isAutomatic: false,
-    carry: (into) =>
-      into.transact((storage) => {
-        const entry = storage.get(area, path);
-        if (entry === undefined || decodeRecord<MountRecord>(entry).uuid !== uuid) return;
-        storage.delete(area, path);
-        leaveTokens(storage, namespace.uuid, mount.path, decodeRecord<MountRecord>(entry));
-        if (item !== undefined) addDeletedItem(storage, namespace.uuid, item);
-        else storage.deleteAll({ namespace: namespace.uuid, mount: mount.uuid });
-      }),
+  const {
+    namespace: { uuid: namespace },
+    mount: { path },
+  } = to;
+  const area = systemArea(namespace, systemKind.mount);
+  const segments = path.split('/');
+  if (unlessDamaged(() => source.get(area, segments)) === DAMAGED) return;
+  const item = from?.entries.at(-1)?.item;
+  // With another incarnation, the target may have undeleted the source's item.
+  const isSame = !from || (from.isDeleted && from.record?.incarnation === to.record?.incarnation);
+  const had = isSame && key?.length ? sourceHadKey?.(key) : undefined;
+  if ((had ?? sourceKnows?.(await entryRevision(target, to), 'revocation')) === false) return;
+  const isAuth = segments[0] === 'auth';
+  const named = (event: string) =>
+    isAuth
+      ? revocation(
+          to.namespace.path,
+          `sys/${path}`,
+          `auth method ${segments.slice(1).join('/')}, ${event}`,
+        )
+      : revocation(to.namespace.path, `sys/mounts/${path}`, `engine ${path}, ${event}`);
+  if (from?.isDeleted === false) return yield named('moved to another path');
+  if (!isAuth && !(key && allows(allowedFormat, 'deletedItems'))) return yield named('disabled');
+  const disable = async (storage: StorageTransaction) => {
+    const entry = storage.get(area, segments);
+    const record = entry && decodeRecord<MountRecord>(entry);
+    if (record === undefined || record.uuid !== to.record?.uuid) return;
+    storage.delete(area, segments);
+    if (isAuth) leaveTokens(storage, namespace, path, record);
+    else await leaveLeases(storage, { namespace, path, record, nowMs });
+    const deletion = item ?? { type: 'mount', id: record.uuid, path, mount: record };
+    if (!isAuth)
+      addDeletedItem(storage, namespace, {
+        ...returnedWait(source, nowMs),
+        ...deletion,
+        hasKeys: true,
+      });
+    else if (item !== undefined) addDeletedItem(storage, namespace, item);
+    else storage.deleteAll({ namespace, mount: to.mount.uuid });
   };
+  yield {
+    ...named(isAuth ? 'disabled' : `disabled ${WAITS}`),
+    async carry(into) {
+      await into.transact(disable);
+      freed.add(to);
+    },
+  };
+}
+
+async function entryRevision(view: SoundView, { namespace, mount, record }: StateMount) {
+  const area = systemArea(namespace.uuid, systemKind.mount);
+  return (record && (await view.stampOf(area, mount.path.split('/')))?.revision) ?? 0;
 }
 
 function idOf(namespace: Uint8Array, mount = ''): string {

@@ -1,11 +1,12 @@
 /** A managed key stays in its HSM, but only these records say where it is and who may use it. */
 import {
+  forgetName,
   type KeyByIdRecord,
   type ManagedKeyRecord,
   readKeyById,
   writeKeyById,
 } from '../managed-keys/key-record.ts';
-import type { CarryContext, InRestore, RecordPair } from '../plugin/records/in-restore.ts';
+import type { InRestore, MountState } from '../plugin/records/in-restore.ts';
 import {
   decodePair,
   describeChange,
@@ -26,30 +27,35 @@ const byName = namedKeyRule<ManagedKeyRecord>(
   (c, name, record) => writeKeyById(c.storage, namespaceOf(c), name, record),
 );
 
-/** Engines may still use the keys that had the name before. @param name the name in the target. */
-async function carryEarlierKeys(
-  c: CarryContext,
-  { source, path: [oldName = ''] }: RecordPair,
-  name: string,
-): Promise<void> {
-  const area = source.mount.area(systemKind.managedKeyId);
-  for (const id of (await source.storage.list(area, [], { limit: KEYS_MAX })).names) {
-    const key = unlessDamaged(() => readKeyById(source.storage, area.namespace, id));
-    if (key !== DAMAGED && key?.names.includes(oldName))
-      writeKeyById(c.storage, namespaceOf(c), name, { ...key, id });
-  }
+/** The keys that have had a name. Engines may still use them. */
+async function keysNamed({ storage, mount }: MountState, [name = '']: readonly string[]) {
+  const area = mount.area(systemKind.managedKeyId);
+  return (await storage.list(area, [], { limit: KEYS_MAX })).names.flatMap((id) => {
+    const key = unlessDamaged(() => readKeyById(storage, area.namespace, id));
+    return key !== DAMAGED && key?.names.includes(name) ? [{ ...key, id }] : [];
+  });
 }
 
 export const managedKeyByName: InRestore = {
   key: {
     ...byName,
+    needs: async (c, path) =>
+      (await keysNamed(c, path)).map(({ id }) => ({ kind: systemKind.managedKeyId, path: [id] })),
+    async remove(c, [name = '']) {
+      c.storage.delete(c.mount.area(systemKind.managedKey), [name]);
+      await forgetName(c.storage, namespaceOf(c), name);
+      for (const key of await keysNamed(c.source, [name]))
+        writeKeyById(c.storage, namespaceOf(c), name, key);
+    },
     async compare(pair) {
       const change = await byName.compare(pair);
       if (change === undefined) return undefined;
       return {
         ...change,
         async carry(c) {
-          await carryEarlierKeys(c, pair, change.renamedTo ?? pair.newName ?? pair.path.join('/'));
+          const name = change.renamedTo ?? pair.newName ?? pair.path.join('/');
+          for (const key of await keysNamed(pair.source, pair.path))
+            writeKeyById(c.storage, namespaceOf(c), name, key);
           await change.carry?.(c);
         },
       };

@@ -177,7 +177,7 @@ export class MountComparison {
       return undefined;
     const change = await this.#compare(subject, this.#target.storage);
     if (change === undefined) return undefined;
-    return {
+    const found: Difference = {
       ...this.#described(meaning, change),
       ...(meaning === 'key' &&
         key &&
@@ -185,8 +185,9 @@ export class MountComparison {
           keyName: key.describe(this.#source, path, value).name,
           fingerprints: fingerprintsOf(key, path, value),
         }),
-      carry: change.carry && ((into) => this.#carry(subject, into)),
+      carry: change.carry && ((into) => this.#carry(subject, into, found)),
     };
+    return found;
   }
 
   #described(meaning: Difference['meaning'], change: Change): Difference {
@@ -210,13 +211,19 @@ export class MountComparison {
     { meaning, kind, path, value }: Subject,
     storage: StorageView,
   ): Promise<Change | undefined> {
-    const { sourceKnows, newName, allowedFormat, nowMs } = this.#options;
+    const { sourceKnows, isRevived, newName, allowedFormat, nowMs } = this.#options;
     const { mount } = this.#target;
     const area = mount.area(kind.number);
     const stored = unlessProvedDamaged(() => storage.get(area, path));
     const present = stored === DAMAGED ? undefined : stored;
     const isSame = value && present ? equalBytes(value, present) : value === present;
     if (isSame && newName === undefined) return undefined;
+    if (value && isRevived) {
+      const stamp = await this.#source.storage.stampOf(this.#source.mount.area(kind.number), path);
+      const key = meaning === 'key' ? rulesOf(kind).key : undefined;
+      if (stamp && isRevived(stamp.revision, key ? fingerprintsOf(key, path, value) : []))
+        return undefined;
+    }
     // The revision is that of the compared view, because carrying other differences may have written the record.
     const isSourceLaterAt = async (record: RecordAddress) => {
       if (sourceKnows === undefined) return true;
@@ -241,7 +248,7 @@ export class MountComparison {
   }
 
   /** Compares again in each transaction, so that a repeat changes nothing, and a concurrent write is seen. */
-  async #carry(subject: Subject, into: CarryTarget): Promise<void> {
+  async #carry(subject: Subject, into: CarryTarget, found: Difference): Promise<void> {
     if (!this.#isCreated)
       await this.#options.createMount?.(into, () =>
         this.#bring(into, (kind) => kind.comesWithMount === true),
@@ -259,6 +266,9 @@ export class MountComparison {
           'store.conflict',
           `Cannot carry forward ${change.what}: it was changed meanwhile`,
         );
+      // A key that was removed before may have freed the name.
+      if (subject.meaning === 'key' && this.#options.isWhole)
+        Object.assign(found, { what: change.what, renamedTo: change.renamedTo });
       await change.carry(this.#context(storage));
       return change.isPartial === true;
     };

@@ -187,7 +187,7 @@ export async function eraseMount(
 }
 
 /** Lets the leader go on revoking the leases of a removed engine. @returns whether it has any. */
-async function leaveLeases(
+export async function leaveLeases(
   storage: StorageTransaction,
   { namespace, path, record, nowMs }: RemovedMount,
 ): Promise<boolean> {

@@ -5,6 +5,7 @@ import { hex } from '../../../src/lib/index.ts';
 import { allPlugins } from '../../../src/server/plugins.ts';
 import { identityKind } from '../../../src/vault/identity/identity-records.ts';
 import { GoingBack, mountedKind, systemKind } from '../../../src/vault/index.ts';
+import { fingerprintsOf } from '../../../src/vault/plugin/records/restore-rules.ts';
 import { storageOf } from '../../../src/vault/storage/storage-of.ts';
 import { type Rewindable, rewindableVault } from './two-states.ts';
 
@@ -126,6 +127,7 @@ const actions: Readonly<Record<string, (name: string, n: number) => readonly Req
   ],
 };
 
+const ONLY_NAMED = /^revocation: (engine \w+, disabled$|.*cannot wait)/;
 const TRANSIT = ['encrypt', 'create', 'rotate', 'trim', 'delete'];
 
 /** Keys for identity tokens are left out, because only their public halves have to last. */
@@ -134,6 +136,18 @@ async function materialOf(v: Rewindable): Promise<readonly string[]> {
     ({ meaning, path }) => meaning === 'key' && !path.startsWith('identity/'),
   );
   return keys.flatMap(({ fingerprints }) => fingerprints);
+}
+
+async function waitingMaterialOf({ fixture }: Rewindable): Promise<readonly string[]> {
+  const { goingBack } = fixture.vault;
+  using view = storageOf(fixture.backend).view();
+  const found: string[] = [];
+  for await (const { mount } of goingBack.mounts(view))
+    for await (const { path, value } of view.walk(mount.area(mountedKind.deletedKey), [])) {
+      const rule = goingBack.keyRulesOf(mount.type).get(Number(path[1]));
+      if (rule !== undefined) found.push(...fingerprintsOf(rule, path.slice(2), value));
+    }
+  return found;
 }
 
 async function requireDeclared({ fixture, records }: Rewindable): Promise<void> {
@@ -187,14 +201,21 @@ test.each([
         const ofTarget = await run(after);
         await v.carry({ allowedFormat });
         // If the target has no changes of its own, it must not matter that carrying has written its records.
-        expect(
-          await v.differences({
-            allowedFormat,
-            ...(after.length === 0 && { meanings: ['key', 'mirror'], sourceKnows: () => true }),
-          }),
-        ).toEqual([]);
-        expect(await v.differences({ allowedFormat })).toEqual([]);
-        expect(await materialOf(v)).toEqual(expect.arrayContaining([...ofSource, ...ofTarget]));
+        if (after.length === 0)
+          expect(
+            await v.differences({
+              allowedFormat,
+              meanings: ['key', 'mirror'],
+              sourceKnows: () => true,
+            }),
+          ).toEqual([]);
+        const left = await v.differences({ allowedFormat });
+        expect(left.filter((line) => !ONLY_NAMED.test(line))).toEqual([]);
+        const material = await materialOf(v);
+        expect(material).toEqual(expect.arrayContaining([...ofSource]));
+        expect([...material, ...(await waitingMaterialOf(v))]).toEqual(
+          expect.arrayContaining([...ofTarget]),
+        );
         for (const name of (await v.send('LIST transit/keys')).json.data?.keys ?? [])
           await v.write(`transit/hmac/${name}`, { input: plaintext });
         await requireDeclared(v);

@@ -3,17 +3,16 @@ import { SEALED_SPACE } from '../../../src/barrier/index.ts';
 import { quietLogger } from '../../../src/lib/telemetry/index.ts';
 import { plugins } from '../../../src/server/plugins.ts';
 import {
-  type CarryTarget,
   type CompareOptions,
   type Difference,
   type Holding,
+  type HsmKeys,
   RestoreReport,
   reportRemainder,
   type Sight,
 } from '../../../src/vault/index.ts';
 import { storageOf } from '../../../src/vault/storage/storage-of.ts';
 import type { SoundView } from '../../../src/vault/storage/storage-view.ts';
-import { TransactionRunner } from '../../../src/vault/storage/transaction-runner.ts';
 import { startHttpVault } from '../../api/http/http-vault.ts';
 import type { Json } from '../../harness/everything/vault-api.ts';
 import type { VaultFixture } from '../../harness/vault.ts';
@@ -24,19 +23,16 @@ const { signal } = new AbortController();
 /** Sets a vault back to saved records, and compares it with the state that this has replaced. */
 export function twoStates(v: VaultFixture) {
   const storage = storageOf(v.backend);
-  const runner = new TransactionRunner(storage, (tx) => v.backend.commit(tx, signal));
   const { goingBack } = v.vault;
-  const transact: CarryTarget['transact'] = async (run) => {
-    const outcome = await runner.run(run, { signal });
-    assert(outcome.kind === 'done');
-    return outcome.result;
-  };
+  const transact = v.vault.restores.transact(signal);
   const records = async () => {
     using view = v.store.view();
     return await view.range({ ...EVERYTHING, limit: 10_000, deadlines: true });
   };
   let saved: Awaited<ReturnType<typeof records>> = [];
   let replaced: SoundView | undefined;
+  let previous = saved;
+  let revivedUpTo = 0;
   let restoredAt = 0;
   let isStarted = false;
 
@@ -50,6 +46,7 @@ export function twoStates(v: VaultFixture) {
       nowMs: v.clock.nowMs,
       allowedFormat: 6,
       sourceKnows: (revision: number) => revision <= restoredAt,
+      isRevived: (revision: number) => revision <= revivedUpTo,
       ...options,
     };
     const lines: string[] = [];
@@ -69,7 +66,25 @@ export function twoStates(v: VaultFixture) {
     return found;
   }
 
+  async function replaceWith(state: typeof saved) {
+    previous = await records();
+    replaced?.[Symbol.dispose]();
+    replaced = storage.view();
+    const puts = state.map(({ key, value, expiresAtMs }) => ({
+      kind: 'put' as const,
+      key,
+      value,
+      ...(expiresAtMs && { expiresAtMs }),
+    }));
+    await v.backend.commit(
+      { reads: [], rangeReads: [], writes: [{ kind: 'delete-range', ...EVERYTHING }, ...puts] },
+      signal,
+    );
+    restoredAt = v.store.revision;
+  }
+
   return {
+    transact,
     compare,
     holdings,
     records,
@@ -77,19 +92,14 @@ export function twoStates(v: VaultFixture) {
       saved = await records();
     },
     async restore() {
-      replaced?.[Symbol.dispose]();
-      replaced = storage.view();
-      const puts = saved.map(({ key, value, expiresAtMs }) => ({
-        kind: 'put' as const,
-        key,
-        value,
-        ...(expiresAtMs && { expiresAtMs }),
-      }));
-      await v.backend.commit(
-        { reads: [], rangeReads: [], writes: [{ kind: 'delete-range', ...EVERYTHING }, ...puts] },
-        signal,
-      );
-      restoredAt = v.store.revision;
+      revivedUpTo = 0;
+      await replaceWith(saved);
+    },
+    async takeBack() {
+      revivedUpTo = restoredAt;
+      await replaceWith(previous);
+      // The restored state never had the newer records, and these revisions cannot tell them from older ones.
+      restoredAt = 0;
     },
     /** The report of all that still differs. */
     async remainder(sight: Sight = () => true) {
@@ -158,8 +168,14 @@ export function twoStates(v: VaultFixture) {
 export type Rewindable = Awaited<ReturnType<typeof rewindableVault>>;
 
 /** A vault with every plug-in. @param mounts types, each of which is mounted under its name. */
-export async function rewindableVault(...mounts: readonly string[]) {
-  const http = await startHttpVault(plugins().filter(({ type }) => type !== 'kv'));
+export function rewindableVault(...mounts: readonly string[]) {
+  return rewindableWith(undefined, mounts);
+}
+
+export async function rewindableWith(hsms: HsmKeys | undefined, mounts: readonly string[]) {
+  const http = await startHttpVault(
+    plugins(undefined, false, hsms).filter(({ type }) => type !== 'kv'),
+  );
   http.vault.clock.nowMs = Date.now();
   const states = twoStates(http.vault);
   const send: typeof http.ask = (line, ...rest) => http.ask(line.replace(' ', ' /v1/'), ...rest);

@@ -143,6 +143,7 @@ export const objectInRestore: InRestore = {
     }),
     needs: (_, path) => [{ kind: kinds.scope, path: path.slice(0, 1) }],
     compare: async (pair) => (await objectRules()).missingObject(pair),
+    remove: async (...record) => (await objectRules()).removeObject(...record),
   },
   mirror: { compare: async (pair) => (await objectRules()).changedObject(pair) },
   revocation: { compare: async (pair) => (await objectRules()).revokedObject(pair) },

@@ -14,9 +14,10 @@ import {
   type MountState,
   type RecordPair,
 } from '../../../vault/index.ts';
+import { defaultKeyItem } from '../default-key-item.ts';
 import { continueCrl, continueCrlAfter } from './crl/crl-job.ts';
 import { type CrlState, readCrlState } from './crl/crl-state.ts';
-import { adoptKey, linkChains } from './issuers.ts';
+import { adoptKey, allIssuers, linkChains } from './issuers.ts';
 import { readKey } from './keys.ts';
 import { readRecord, writeRecord } from './mount-records.ts';
 import { issuersConfig, keysConfig } from './pki-setting.ts';
@@ -27,13 +28,14 @@ import {
   kinds,
   type RevocationRecord,
 } from './records.ts';
-import { refIn, requireFreeName } from './references.ts';
+import { deleteNamed, refIn, requireFreeName } from './references.ts';
 import { revoke } from './revocations.ts';
 
 type Named = 'key' | 'issuer';
 
 const labelOf = (kind: Named): Label => [`PKI ${kind}`, `${kind}/{name}`];
 const CERTIFICATE: Label = ['certificate', 'cert/{name}'];
+const LENIENCE = { err: 0, truncate: 1, permit: 2 };
 const DEFAULTS = ['keys', 'issuers'].map((name) => ({ kind: kinds.config, path: [name] }));
 
 export const keyInRestore: InRestore = {
@@ -44,6 +46,10 @@ export const keyInRestore: InRestore = {
     },
     describe: (_, path, value) => describedAs(labelOf('key'), nameOf(path, decodeRecord(value))),
     needs: () => DEFAULTS,
+    async remove(c, [id = '']) {
+      if ((await allIssuers(c)).every(({ record }) => record.keyId !== id))
+        deleteNamed(c, 'key', id);
+    },
     compare(pair) {
       const { source, target } = decodePair<KeyRecord>(pair);
       if (source === undefined || target !== undefined) return undefined;
@@ -63,6 +69,10 @@ export const issuerInRestore: InRestore = {
       const { keyId } = decodeRecord<IssuerRecord>(value);
       return keyId === undefined ? DEFAULTS : [...DEFAULTS, { kind: kinds.key, path: [keyId] }];
     },
+    async remove(c, [id = '']) {
+      deleteNamed(c, 'issuer', id);
+      await linkChains(c);
+    },
     compare(pair) {
       const { source, target } = decodePair<IssuerRecord>(pair);
       if (source === undefined || target !== undefined) return undefined;
@@ -76,18 +86,32 @@ export const issuerInRestore: InRestore = {
       const usages = target.usages.filter((usage) => source.usages.includes(usage));
       const revokedAtMs = target.revokedAtMs ?? source.revokedAtMs;
       const isRevoked = revokedAtMs !== target.revokedAtMs;
-      if (!isRevoked && usages.length === target.usages.length) return undefined;
+      const isShorter =
+        pair.isSourceLater && LENIENCE[source.leafNotAfter] < LENIENCE[target.leafNotAfter];
+      const { leafNotAfter } = isShorter ? source : target;
+      if (!isRevoked && !isShorter && usages.length === target.usages.length) return undefined;
       return {
         ...describeChange(
           labelOf('issuer'),
           nameOf(pair.path, target),
           isRevoked ? 'revoked' : 'limited in its usages',
         ),
-        carry: (c) => c.write(pair.kind, pair.path, { ...target, usages, revokedAtMs }),
+        carry: (c) =>
+          c.write(pair.kind, pair.path, { ...target, usages, revokedAtMs, leafNotAfter }),
       };
     },
   },
 };
+
+/** The present default issuer and key stay the defaults. */
+export const defaultItems = (['issuer', 'key'] as const).map((kind) =>
+  defaultKeyItem([`default PKI ${kind}`, `config/${kind}s`], {
+    only: `${kind}s`,
+    kind: kinds[kind],
+    read: (c) => refIn(c, kind, 'default'),
+    write: (c) => c.copy(kinds.config, [`${kind}s`]),
+  }),
+);
 
 /** A certificate that the mount does not know cannot be revoked by its serial number. */
 export const certificateInRestore: InRestore = {

@@ -11,6 +11,7 @@ import { importers } from './importers.ts';
 import {
   certificateInRestore,
   crlInRestore,
+  defaultItems,
   issuerInRestore,
   keyInRestore,
   revocationInRestore,
@@ -170,11 +171,14 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
       config: {
         number: kinds.config,
         inRestore: 'data',
-        // These restrict nothing, so they go back.
-        items: ['urls', 'cluster', 'crl', 'auto-tidy'].map((only) => ({
-          only,
-          label: [`setting config/${only}`, `config/${only}`],
-        })),
+        items: [
+          ...defaultItems,
+          // These restrict nothing, so they go back.
+          ...['urls', 'cluster', 'crl', 'auto-tidy'].map((only) => ({
+            only,
+            label: [`setting config/${only}`, `config/${only}`] as const,
+          })),
+        ],
         comesWithMount: true,
         exportedTo: 'all',
       },

@@ -53,3 +53,13 @@ export function requireFreeName(at: WriteIn, kind: Named, name: string, id: stri
 export function freeName(at: WriteIn, kind: Named, name: string): void {
   if (name !== '') deleteRecord(at, 'name', [kind, name]);
 }
+
+/** Deletes an issuer or key with its name. @returns whether it was the default. */
+export function deleteNamed(at: WriteIn, kind: Named, id: string): boolean {
+  freeName(at, kind, readRecord(at, kind, [id])?.name ?? '');
+  deleteRecord(at, kind, [id]);
+  if (defaultOf(at, kind) !== id) return false;
+  if (kind === 'key') keysConfig.save(at, { defaultId: '' });
+  else issuersConfig.save(at, { ...issuersConfig.current(at), defaultId: '' });
+  return true;
+}

@@ -8,7 +8,15 @@ import {
   type Label,
   recordIn,
 } from '../../../vault/index.ts';
-import { type Issuer, issuerIdOf, issuerList, replaceIssuer } from './issuers.ts';
+import { defaultKeyItem } from '../default-key-item.ts';
+import {
+  deleteIssuer,
+  type Issuer,
+  issuerIdOf,
+  issuerList,
+  replaceIssuer,
+  setDefault,
+} from './issuers.ts';
 import { kinds } from './records.ts';
 
 const LABEL: Label = ['SSH issuer', 'issuer/{name}'];
@@ -21,6 +29,7 @@ export const issuerInRestore: InRestore = {
     },
     describe: (_, [id = ''], value) => describedAs(LABEL, [decodeRecord<Issuer>(value).name || id]),
     needs: () => [{ kind: kinds.config, path: ['issuers'] }],
+    remove: (c, [id = '']) => deleteIssuer(c, id),
     compare(pair) {
       const { source, target } = decodePair<Issuer>(pair);
       if (source === undefined || target !== undefined) return undefined;
@@ -41,3 +50,10 @@ export const issuerInRestore: InRestore = {
     },
   },
 };
+
+export const defaultItem = defaultKeyItem(['default SSH issuer', 'config/issuers'], {
+  only: 'issuers',
+  kind: kinds.issuer,
+  read: (c) => issuerIdOf(c, 'default'),
+  write: setDefault,
+});

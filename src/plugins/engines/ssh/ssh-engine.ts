@@ -3,7 +3,7 @@ import { settingItem, spendableRule } from '../../../vault/index.ts';
 import { mountSetup, recordKinds } from '../record-kinds.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { issuerImporter } from './importers.ts';
-import { issuerInRestore } from './in-restore.ts';
+import { defaultItem, issuerInRestore } from './in-restore.ts';
 import { issuerOperations } from './issuer-operations.ts';
 import { passwordImporters, passwordLease, passwordOperations } from './passwords.ts';
 import { kinds } from './records.ts';
@@ -28,8 +28,9 @@ export function sshEngine(managed: ManagedKeys): Plugin {
         issuer: issuerInRestore,
         config: {
           inRestore: { partOf: kinds.issuer },
-          // A first list only allows more.
           items: [
+            defaultItem,
+            // A first list only allows more.
             settingItem(['setting config/zeroaddress', 'config/zeroaddress'], {
               only: 'zero-addresses',
             }),

@@ -224,8 +224,12 @@ export function rootOf({ id, key }: ReplacedState): Root {
 }
 
 /** Identifies a difference without revealing it, also after its mount or namespace was moved. */
-export function digestsOf({ key }: ReplacedState, difference: Difference): readonly Uint8Array[] {
+export function digestsOf(state: ReplacedState, difference: Difference): readonly Uint8Array[] {
   const { meaning, fingerprints, mount, path } = difference;
   const names = fingerprints.length > 0 ? fingerprints : [path.replace(mount, '')];
-  return names.map((name) => createHmac('sha256', key).update(`${meaning} ${name}`).digest());
+  return names.map((name) => digestOf(state, meaning, name));
+}
+
+export function digestOf({ key }: ReplacedState, meaning: string, name: string): Uint8Array {
+  return createHmac('sha256', key).update(`${meaning} ${name}`).digest();
 }

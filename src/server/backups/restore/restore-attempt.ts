@@ -271,6 +271,7 @@ export class RestoreAttempt {
       nowMs: clock.wallMs(),
       allowedFormat: allowedFormat(),
       sourceKnows: this.#source.isShared,
+      ...this.#source.hints,
     };
   }
 

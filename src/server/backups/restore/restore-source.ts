@@ -5,10 +5,10 @@ import { systemKey } from '../../../barrier/index.ts';
 import { asAbortSignal, StrongroomError } from '../../../lib/index.ts';
 import { decodeLayout, LAYOUT_RECORD } from '../../../seal/index.ts';
 import type { Store } from '../../../store/index.ts';
-import { ALLOWED_FORMAT_RECORD } from '../../../vault/index.ts';
+import { ALLOWED_FORMAT_RECORD, type CompareOptions } from '../../../vault/index.ts';
 import { requireRestorable } from '../../cluster/upgrades/formats-in-use.ts';
 import { stageCopy } from '../replaced/keep-state.ts';
-import { rootOf } from '../replaced/replaced-states.ts';
+import { digestOf, type ReplacedState, rootOf } from '../replaced/replaced-states.ts';
 import { unarchived } from '../snapshots/snapshot-archive.ts';
 import {
   readerOf,
@@ -28,6 +28,8 @@ export interface RestoreSource extends StagedState {
   readonly origin: Pick<PastRestore, 'from' | 'ofCluster'>;
   /** Whether the present state descends from one that had the staged record with this revision. */
   readonly isShared: (revision: number) => boolean;
+  /** What kept states know about the earlier restores. */
+  readonly hints: Pick<CompareOptions, 'sourceHadKey' | 'isRevived'>;
   /** Whether a credential comes back although the present state lacks it. */
   readonly isReturning: (key: Uint8Array) => boolean;
   /** See `ForeignSeals.takeOver`. */
@@ -70,6 +72,7 @@ export async function stageFile(
       bytes: arrived.bytes,
       origin: { from: store.revision, ofCluster },
       isShared: sharedHistory({ lineage: presentLineage(deps) }, target),
+      hints: ofCluster === undefined ? { sourceHadKey: keyHistory(deps, store.revision) } : {},
       isReturning: () => false,
       takeOver() {
         const isOfPresentRoot = clusterId === own && rootIdOf(store) === rootIdOf(deps.store);
@@ -106,6 +109,7 @@ export async function stageReplaced(deps: RestoreDeps, id: string): Promise<Rest
     bytes: state.bytes,
     origin: { from: state.revision },
     isShared: (revision) => revision <= sharedUpTo,
+    hints: { sourceHadKey: keyHistory(deps, state.revision), isRevived: revivedBy(deps, state) },
     isReturning: (key) => copy.wasEnded(key),
     takeOver() {
       // A purge may have begun while the copy was read.
@@ -113,6 +117,45 @@ export async function stageReplaced(deps: RestoreDeps, id: string): Promise<Rest
       return foreignSeals.takeOver({ ...staged, clusterId, isOfPresentRoot: false, root }, []);
     },
   };
+}
+
+/**
+ * Revisions cannot tell whether a restore has carried a key or lost it, but the marks of its replaced state can.
+ * @param revision that of the staged state.
+ */
+function keyHistory(deps: RestoreDeps, revision: number): CompareOptions['sourceHadKey'] {
+  const kept = deps.replaced.list();
+  const states = presentLineage(deps).map(({ ended }) =>
+    kept.find((one) => one.restoredRevision === ended),
+  );
+  const latest = states.at(-1);
+  const hadAll = latest && latest.losses !== 'unknown' && descends(deps, latest, revision);
+  return (fingerprints) => {
+    const isLost = states.some((state) => state && fingerprints.some(markedIn(deps, state, 'key')));
+    return isLost ? false : hadAll || undefined;
+  };
+}
+
+/** Only a state that descends from the snapshot has removed on purpose what the restore brought back. */
+function revivedBy(deps: RestoreDeps, state: ReplacedState): CompareOptions['isRevived'] {
+  const restore = presentLineage(deps).find(({ ended }) => ended === state.restoredRevision);
+  if (!restore || restore.ofCluster || !descends(deps, state, restore.from)) return undefined;
+  // Using a key may write its record again, so its material counts too.
+  return (revision, fingerprints) =>
+    revision <= restore.ended ||
+    (fingerprints.length > 0 && fingerprints.every(markedIn(deps, state, 'revocation')));
+}
+
+function descends({ replaced }: RestoreDeps, state: ReplacedState, from: number): boolean {
+  const lineage = lineageOf(replaced.copyOf(state));
+  return sharedHistory({ lineage, revision: state.revision }, { lineage: [] })(from);
+}
+
+/** Whether the restore has lost a key or its removal, and nobody has carried that forward since. */
+function markedIn({ replaced }: RestoreDeps, state: ReplacedState, meaning: 'key' | 'revocation') {
+  const isOpen = state.losses === 'marked' || state.losses === 'unknown';
+  return (fingerprint: string) =>
+    isOpen && replaced.copyOf(state).wasLost(digestOf(state, meaning, fingerprint));
 }
 
 function stageOf({ folder, clock }: RestoreDeps) {

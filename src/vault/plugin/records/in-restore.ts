@@ -61,7 +61,17 @@ export interface KeyRule extends RestoreRule {
   /** Set if rotations discard material that nobody needs again, so that only a deletion is a loss. */
   readonly dropsOldMaterial?: true;
   /** The other records that `compare` and its change read from the source, such as the key's settings. */
-  needs?(c: MountState, path: readonly string[], value: Uint8Array): readonly RecordAddress[];
+  needs?(
+    c: MountState,
+    path: readonly string[],
+    value: Uint8Array,
+  ): readonly RecordAddress[] | Promise<readonly RecordAddress[]>;
+  /** Removes a record's material as the source did, unless another record needs it. By default the record is deleted. */
+  remove?(
+    c: MountState<StorageTransaction> & { readonly source: MountState; readonly nowMs: number },
+    path: readonly string[],
+    value: Uint8Array,
+  ): void | Promise<void>;
 }
 
 export interface MirrorRule extends RestoreRule {

@@ -5,7 +5,7 @@ import { type Logger, quietLogger, quietMetrics } from '../../../../src/lib/tele
 import type { RequestOf } from '../../../../src/lib/wire/index.ts';
 import { kmipEngine } from '../../../../src/plugins/engines/index.ts';
 import { KmipPort } from '../../../../src/plugins/engines/kmip/port/kmip-port.ts';
-import { startVault } from '../../../harness/vault.ts';
+import { startVault, type VaultFixture } from '../../../harness/vault.ts';
 import { WireClient } from './wire-client.ts';
 
 export const mount = 'kmip';
@@ -16,17 +16,21 @@ export async function servedVault({
   namespace = '',
   sealWrap = false,
   config = { tlsCaKeyBits: 256, defaultTlsClientKeyBits: 256 },
+  mounted,
 }: {
+  /** A vault that already has the mount. */
+  mounted?: VaultFixture;
   namespace?: string;
   sealWrap?: boolean;
   config?: RequestOf<'kmip.putConfig'>;
 } = {}) {
-  const v = await startVault({ plugins: [kmipEngine()] });
-  onTestFinished(async () => await v[Symbol.asyncDispose]());
+  const v = mounted ?? (await startVault({ plugins: [kmipEngine()] }));
+  if (!mounted) onTestFinished(async () => await v[Symbol.asyncDispose]());
   // TLS checks certificates by the machine's clock.
-  v.clock.nowMs = Date.now();
+  if (!mounted) v.clock.nowMs = Date.now();
   if (namespace !== '') await v.call('namespace.create', { path: namespace });
-  await v.call('namespace.mount', { path: mount, type: 'kmip', sealWrap }, { namespace });
+  if (!mounted)
+    await v.call('namespace.mount', { path: mount, type: 'kmip', sealWrap }, { namespace });
   await v.call('kmip.putConfig', { mount, ...config }, { namespace });
   const deps = {
     vault: v.vault,

@@ -1,4 +1,4 @@
-/** Compares a managed object in two states. Carrying never erases its content. */
+/** Compares a managed object in two states. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { SystemRandom } from '../../../../lib/index.ts';
@@ -6,7 +6,9 @@ import {
   type CarryContext,
   type Change,
   decodePair,
+  decodeRecord,
   firstName,
+  type KeyRule,
   type RecordPair,
 } from '../../../../vault/index.ts';
 import { states } from '../protocol/constants.ts';
@@ -63,13 +65,22 @@ export function changedObject(pair: RecordPair): Change | undefined {
   };
 }
 
-/** A destroyed object comes back, like every deleted key, but not for protecting new data. */
+/** Saving an object without content takes it out of the index. A destroyed one keeps its attributes. */
+export const removeObject: NonNullable<KeyRule['remove']> = async (c, path, value) => {
+  const later = objects.read(c.source, ...path);
+  const isDestroyed = later !== undefined && later.content === undefined;
+  const stored = isDestroyed ? later : { ...decodeRecord<StoredObject>(value), content: undefined };
+  await save(c, { path, nowMs: c.nowMs }, ManagedObject.open(stored, c.nowMs));
+  if (!isDestroyed) objects.delete(c, ...path);
+};
+
+/** If a destroyed object comes back, it protects no new data. */
 export function revokedObject(pair: RecordPair): Change | undefined {
   const both = opened(pair);
   if (both === undefined || !revokeLike(both.target, both.source)) return undefined;
   const isDestroyed = both.source.content === undefined;
   return {
-    ...described(pair, isDestroyed ? 'destroyed (carried forward, it is only revoked)' : 'revoked'),
+    ...described(pair, isDestroyed ? 'revoked by its destruction' : 'revoked'),
     carry: (c) => save(c, pair, isDestroyed ? both.target : both.source),
   };
 }
@@ -114,8 +125,8 @@ function described({ path }: RecordPair, event: string): Change {
 }
 
 async function save(
-  c: CarryContext,
-  { path: [scope = ''], nowMs }: RecordPair,
+  c: Pick<CarryContext, 'storage' | 'mount'>,
+  { path: [scope = ''], nowMs }: Pick<RecordPair, 'path' | 'nowMs'>,
   object: ManagedObject,
 ) {
   await saveObject({ ...c, nowMs, random: new SystemRandom() }, scope, object, { isCarried: true });

@@ -26,11 +26,11 @@ import {
   requireIssuer,
 } from '../issuers.ts';
 import { issuerRef, mount, warnings } from '../messages.ts';
-import { deleteRecord, type ReadIn, writeRecord } from '../mount-records.ts';
+import { type ReadIn, writeRecord } from '../mount-records.ts';
 import { issuersConfig } from '../pki-setting.ts';
 import { chainOf } from '../plan-certificate.ts';
 import { type IssuerRecord, type IssuerUsage, issuerUsages, kinds } from '../records.ts';
-import { freeName, requireFreeName } from '../references.ts';
+import { deleteNamed, freeName, requireFreeName } from '../references.ts';
 import { formatSerial } from '../serial-number.ts';
 import { noUrls, requireUrls, urlFields } from '../urls.ts';
 
@@ -261,12 +261,7 @@ export const deleteIssuer: Operation = defineOperation({
     async handle(c, request) {
       const found = findIssuer(c, request.issuerRef);
       if (found === undefined) return {};
-      const { id, record } = found;
-      deleteRecord(c, 'issuer', [id]);
-      freeName(c, 'issuer', record.name);
-      const config = issuersConfig.current(c);
-      const isDefault = config.defaultId === id;
-      if (isDefault) issuersConfig.save(c, { ...config, defaultId: '' });
+      const isDefault = deleteNamed(c, 'issuer', found.id);
       await linkChains(c);
       return { warnings: isDefault ? [NO_DEFAULT] : [] };
     },

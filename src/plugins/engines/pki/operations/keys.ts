@@ -17,10 +17,10 @@ import { adoptKey, allIssuers } from '../issuers.ts';
 import { choiceOf } from '../key-choice.ts';
 import { putKey, readKey, requireKey } from '../keys.ts';
 import { formFields, mount, newKeyFields, privateKeyFields, sentPem } from '../messages.ts';
-import { deleteRecord, writeRecord } from '../mount-records.ts';
+import { writeRecord } from '../mount-records.ts';
 import { keysConfig } from '../pki-setting.ts';
 import { kinds } from '../records.ts';
-import { freeName, otherNamesOf, requireFreeName } from '../references.ts';
+import { deleteNamed, freeName, otherNamesOf, requireFreeName } from '../references.ts';
 
 const text = (about: string) => ({ type: 'string', max: 128, about }) as const;
 const keyRef = {
@@ -128,14 +128,11 @@ export const keyOperations = (prepare: PrepareUse): readonly Operation[] => [
     run: {
       kind: 'write',
       async handle(c, request) {
-        const { id, record } = requireKey(c, request.keyRef);
+        const { id } = requireKey(c, request.keyRef);
         const user = (await allIssuers(c)).find((issuer) => issuer.record.keyId === id);
         if (user !== undefined)
           throw refused(`cannot delete the key: the issuer ${user.id} uses it; delete that first`);
-        deleteRecord(c, 'key', [id]);
-        freeName(c, 'key', record.name);
-        const isDefault = keysConfig.read(c)?.defaultId === id;
-        if (isDefault) keysConfig.save(c, { defaultId: '' });
+        deleteNamed(c, 'key', id);
         return {};
       },
     },

@@ -15,7 +15,7 @@ import {
 } from '../mount-records.ts';
 import { issuersConfig } from '../pki-setting.ts';
 import type { CertificateRecord } from '../records.ts';
-import { freeName } from '../references.ts';
+import { deleteNamed } from '../references.ts';
 import { folderOfHour, pathOfSerial } from '../serial-number.ts';
 import {
   type AutoTidy,
@@ -184,10 +184,7 @@ const steps: Readonly<Record<TidyStatus['step'], Step>> = {
       const ended = (await allIssuers(at)).filter(
         ({ id, certificate }) => id !== defaultId && certificate.notAfterMs <= endedMs,
       );
-      for (const { id, record } of ended) {
-        deleteRecord(at, 'issuer', [id]);
-        freeName(at, 'issuer', record.name);
-      }
+      for (const { id } of ended) deleteNamed(at, 'issuer', id);
       if (ended.length > 0) await linkChains(at);
       return ended.length;
     });

@@ -27,6 +27,7 @@ import {
   opensExit,
   readVersion,
   type Twin,
+  VERSION,
   type VersionRecord,
   writeKey,
   writeVersion,
@@ -46,6 +47,7 @@ export const versionInRestore: InRestore = {
     describe: (_, path) => describedAs(LABEL, path),
     needs: (_, path) => [{ kind: KEY, path: path.slice(0, 1) }],
     compare: missingVersion,
+    remove: removeVersion,
   },
   mirror: {
     compare(pair) {
@@ -117,6 +119,27 @@ function missingVersion(pair: RecordPair): Change | undefined {
       writeKey(c, name, { ...source.record, latest: next, minAvailable: oldest(source, next) });
     },
   };
+}
+
+/** A key has no gaps, so only its oldest or its latest version can go. */
+function removeVersion(c: Pick<CarryContext, 'storage' | 'mount'>, path: readonly string[]): void {
+  const key = keyIn(c, path[0] ?? '');
+  if (key === undefined) return c.storage.delete(c.mount.area(VERSION), path);
+  const { name, record } = key;
+  const number = Number(path[1]);
+  const first = number === (record.minAvailable ?? 1) ? number + 1 : record.minAvailable;
+  const latest = number === record.latest ? number - 1 : record.latest;
+  if (first === record.minAvailable && latest === record.latest) return;
+  c.storage.delete(c.mount.area(VERSION), path);
+  if (latest < (first ?? 1)) return c.storage.delete(c.mount.area(KEY), [name]);
+  const within = (minimum: number) => Math.min(Math.max(minimum, first ?? 1), latest);
+  writeKey(c, name, {
+    ...record,
+    latest,
+    minAvailable: first,
+    minDecryption: within(record.minDecryption),
+    ...(record.minEncryption && { minEncryption: within(record.minEncryption) }),
+  });
 }
 
 /** Versions are added next to those that the target has, so that the key is whole after each transaction. */
