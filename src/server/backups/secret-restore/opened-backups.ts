@@ -76,9 +76,7 @@ export class OpenedBackups implements Disposable {
   ): Promise<Barrier> {
     const { seals, clusterId: own } = this.#options;
     const values = new Map(seal.map(({ name, value }) => [name, value]));
-    const blob = values.get(KEYRING_RECORD);
-    const layout = values.get(LAYOUT_RECORD);
-    if (blob === undefined || layout === undefined) throw invalid('it has no seal');
+    if (!values.has(KEYRING_RECORD) || !values.has(LAYOUT_RECORD)) throw invalid('it has no seal');
     if (clusterId !== own && !foreign) {
       throw invalid('it is from another cluster; if its seal can be opened here, add --foreign');
     }

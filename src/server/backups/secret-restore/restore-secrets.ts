@@ -1,27 +1,31 @@
-import { type Barrier, namespaceKeyRecord, systemKey, type Uuid } from '../../../barrier/index.ts';
-import { equalBytes, hasCode, latin1Text, StrongroomError } from '../../../lib/index.ts';
-import type { HandlerResponseOf } from '../../../lib/wire/index.ts';
 import {
-  isDeleted,
-  kvKinds,
-  planSecretRestore,
-  versionOf,
-} from '../../../plugins/engines/index.ts';
+  type Barrier,
+  type Location,
+  namespaceKeyRecord,
+  systemKey,
+  type Uuid,
+} from '../../../barrier/index.ts';
+import { equalBytes, fromHex, hasCode, latin1Text, StrongroomError } from '../../../lib/index.ts';
+import type { HandlerResponseOf } from '../../../lib/wire/index.ts';
+import { backedUp, kvKinds, planSecretRestore } from '../../../plugins/engines/index.ts';
 import {
   type BackupControls,
-  DAMAGED,
+  decodeRecord,
   FEATURES,
+  folderSegments,
   type MountRef,
   mountAt,
   type ProcedureContext,
+  pathSegments,
   type RestoreSecretsRequest,
   type RestoreSecretsResponse,
   ROOT_NAMESPACE,
   type SecretPlan,
+  SYSTEM_MOUNT,
+  systemKind,
   unlessDamaged,
 } from '../../../vault/index.ts';
 import type { OpenedBackups } from './opened-backups.ts';
-import { SecretLocator, type SecretMount, wantedSegments } from './secret-locator.ts';
 
 type RestoreSecrets = BackupControls['restoreSecrets'];
 type RestoredSecret = NonNullable<RestoreSecretsResponse['secrets']>[number];
@@ -58,35 +62,53 @@ export function secretsRestorer(deps: RestoringDeps): RestoreSecrets {
     if (request.step === 'ask') return { next: '' };
     const barrier = await deps.opened.barrierOf(request);
     const found = new Map(request.records.map(({ key, value }) => [latin1Text(key), value]));
-    const backup = new SecretLocator(barrier, (key) => found.get(latin1Text(key)));
-    const namespaceKey = backup.namespaceKey(request.namespace);
-    if (request.step === '' && namespaceKey !== undefined) {
-      return { next: 'namespace', wanted: [only(namespaceKey)] };
-    }
-    const namespace = backup.namespace(request.namespace);
+    const read = (location: Location) => {
+      const stored = found.get(latin1Text(barrier.sealLocation(location)));
+      return stored && barrier.openValue(location, stored);
+    };
+    const home = entryAt(
+      ROOT_NAMESPACE,
+      'namespace',
+      folderSegments(request.namespace, 'namespace'),
+    );
+    const isRoot = home.path.length === 0;
+    if (request.step === '' && !isRoot)
+      return { next: 'namespace', wanted: [only(barrier.sealLocation(home))] };
+    const namespace = isRoot ? ROOT_NAMESPACE : idIn(read(home), ({ deleting }) => !deleting);
     if (namespace === undefined) throw notThere('the namespace');
     if (!barrier.hasNamespace(namespace)) return requestKey(namespace, request);
-    if (['', 'namespace', 'key'].includes(request.step)) {
-      return { next: 'mount', wanted: [only(backup.mountKey(namespace, request.mount))] };
-    }
-    const mount = backup.mount(namespace, request.mount);
-    if (mount === undefined) throw notThere(`the mount "${request.mount}"; name it with --mount`);
-    if (request.step === 'mount') {
-      return { next: 'history', wanted: [rangeOf(backup, mount, request.path)] };
-    }
+    const entry = entryAt(namespace, 'mount', pathSegments(request.mount, 'mount'));
+    if (['', 'namespace', 'key'].includes(request.step))
+      return { next: 'mount', wanted: [only(barrier.sealLocation(entry))] };
+    const uuid = idIn(read(entry), ({ type }) => type === 'kv');
+    if (uuid === undefined) throw notThere(`the mount "${request.mount}"; name it with --mount`);
+    const mount = { namespace, mount: uuid };
+    if (request.step === 'mount')
+      return { next: 'history', wanted: [rangeOf(barrier, mount, request.path)] };
     const own = deps.barrier();
     if (own === undefined) {
       throw new StrongroomError('seal.sealed', 'Cannot restore secrets: this node is sealed');
     }
     const target = await presentMount(context, request);
     // If this cluster never had the secrets of the snapshot, none of them was destroyed here.
-    const ownName = new SecretLocator(own, () => undefined).mountKey(ROOT_NAMESPACE, request.mount);
+    const probe = { ...entry, namespace: ROOT_NAMESPACE };
     const isRecreated =
-      equalBytes(ownName, backup.mountKey(ROOT_NAMESPACE, request.mount)) &&
+      equalBytes(own.sealLocation(probe), barrier.sealLocation(probe)) &&
       !equalBytes(target.uuid, mount.mount);
-    const step = { context, request, backup, mount, target, isRecreated };
+    const step = { context, request, barrier, read, mount, target, isRecreated };
     return await (request.step === 'history' ? inspect(step) : take(step));
   };
+}
+
+function entryAt(namespace: Uuid, kind: 'namespace' | 'mount', path: readonly string[]): Location {
+  return { namespace, mount: SYSTEM_MOUNT, kind: systemKind[kind], path };
+}
+
+type Entry = { readonly uuid: string; readonly type?: string; readonly deleting?: true };
+
+function idIn(bytes: Uint8Array | undefined, fits: (entry: Entry) => boolean): Uuid | undefined {
+  const entry = bytes && decodeRecord<Entry>(bytes);
+  return entry && fits(entry) ? fromHex(entry.uuid) : undefined;
 }
 
 /** Asks for the record of a namespace's key. A client that can provide it has sent the record of that format. */
@@ -107,8 +129,10 @@ function requestKey(
 interface Step {
   readonly context: ProcedureContext;
   readonly request: RestoreSecretsRequest;
-  readonly backup: SecretLocator;
-  readonly mount: SecretMount;
+  /** The snapshot's keys, and those of its records that were sent. */
+  readonly barrier: Barrier;
+  readonly read: (location: Location) => Uint8Array | undefined;
+  readonly mount: Pick<Location, 'namespace' | 'mount'>;
   readonly target: MountRef;
   /** Whether the namespace or mount was deleted since the snapshot, and a new one has the same name. */
   readonly isRecreated: boolean;
@@ -131,24 +155,20 @@ async function presentMount(
 
 /** Finds the records with the data of the secrets whose histories were sent. */
 async function inspect(step: Step): Promise<RestoreSecretsResponse> {
-  const { backup, mount, request } = step;
+  const { barrier, mount, request } = step;
   const secrets: RestoredSecret[] = [];
   const wanted: { start: Uint8Array; end: Uint8Array }[] = [];
-  for (const segments of requestedPaths(step)) {
-    const path = segments.join('/');
-    const history = unlessDamaged(() => backup.history(mount, segments));
-    const stored =
-      history === DAMAGED || history === undefined
-        ? undefined
-        : versionOf(history, request.version || history.currentVersion);
-    if (stored === undefined || isDeleted(stored, request.takenAtMs)) {
-      secrets.push(resultOf(step, path, await planOf(step, path)));
-      wanted.push({ start: new Uint8Array(), end: new Uint8Array() });
-      continue;
-    }
-    secrets.push({ path: shownPath(step, path) });
-    wanted.push(
-      only(backup.barrier.sealLocationOnce(backup.dataPlace(mount, segments, stored.place))),
+  for (const path of requestedPaths(step)) {
+    let data: Uint8Array | undefined;
+    const read = (kind: number, at: readonly string[]) => {
+      const location = { ...mount, kind, path: at };
+      if (kind === kvKinds.data) data = barrier.sealLocationOnce(location);
+      return step.read(location);
+    };
+    unlessDamaged(() => backedUp({ ...request, path, read }));
+    wanted.push(data ? only(data) : { start: new Uint8Array(), end: new Uint8Array() });
+    secrets.push(
+      data ? { path: shownPath(step, path) } : resultOf(step, path, await planOf(step, path)),
     );
   }
   return { next: 'data', secrets, wanted };
@@ -157,8 +177,7 @@ async function inspect(step: Step): Promise<RestoreSecretsResponse> {
 async function take(step: Step): Promise<RestoreSecretsResponse> {
   const secrets: RestoredSecret[] = [];
   let hasStopped = false;
-  for (const segments of requestedPaths(step)) {
-    const path = segments.join('/');
+  for (const path of requestedPaths(step)) {
     const unwritten = (reason: string) => ({ path: shownPath(step, path), reason });
     try {
       secrets.push(
@@ -202,37 +221,29 @@ async function takeOne(step: Step, path: string): Promise<RestoredSecret> {
 }
 
 async function planOf(step: Step, path: string): Promise<SecretPlan> {
-  const { context, request, backup, target: mount } = step;
+  const { context, request, target: mount } = step;
   const { caller, wrapMs, nowMs, signal } = context;
-  const { version, takenAtMs, reviveDestroyed } = request;
   const read = (kind: number, at: readonly string[]) =>
-    backup.data({ ...step.mount, kind, path: at });
-  const source = {
-    mount,
-    path,
-    read,
-    present: mount,
-    isBeside: false,
-    version,
-    takenAtMs,
-    reviveDestroyed,
-  };
+    step.read({ ...step.mount, kind, path: at });
+  const { version, takenAtMs, reviveDestroyed } = request;
+  const choices = { version, takenAtMs, reviveDestroyed };
+  const source = { ...choices, mount, path, read, present: mount, isBeside: false };
   const c = { ...context.inNamespace(request.namespace), mount, caller, wrapMs, nowMs, signal };
   return (await context.transact((storage) => planSecretRestore({ ...c, storage }, source, path)))
     .result;
 }
 
 /** Each requested secret whose history is among the records in the request. */
-function* requestedPaths({ backup, mount, request }: Step): Generator<readonly string[]> {
+function* requestedPaths({ barrier, mount, request }: Step): Generator<string> {
   const { segments, isFolder } = wantedSegments(request.path);
   for (const { key } of request.records) {
-    const place = backup.barrier.openLocation(key);
+    const place = barrier.openLocation(key);
     const isHistory = place.kind === kvKinds.metadata && equalBytes(place.mount, mount.mount);
     if (!isHistory || !equalBytes(place.namespace, mount.namespace)) continue;
     const isWanted =
       segments.every((segment, at) => place.path[at] === segment) &&
       (isFolder ? place.path.length > segments.length : place.path.length === segments.length);
-    if (isWanted) yield place.path;
+    if (isWanted) yield place.path.join('/');
   }
 }
 
@@ -248,10 +259,15 @@ function shownPath({ context, request, target: mount }: Step, path: string): str
   return isKnown ? path : `${request.path}*`;
 }
 
-function rangeOf(backup: SecretLocator, mount: SecretMount, path: string) {
+function rangeOf(barrier: Barrier, mount: Step['mount'], path: string) {
   const { segments, isFolder } = wantedSegments(path);
   const place = { ...mount, kind: kvKinds.metadata, path: segments };
-  return isFolder ? backup.barrier.rangeBelow(place) : only(backup.barrier.sealLocation(place));
+  return isFolder ? barrier.rangeBelow(place) : only(barrier.sealLocation(place));
+}
+
+function wantedSegments(path: string) {
+  const isFolder = path === '' || path.endsWith('/');
+  return { isFolder, segments: (isFolder ? folderSegments : pathSegments)(path, 'path') };
 }
 
 /** The range that holds one key. */

@@ -35,7 +35,7 @@ export interface SearchedSnapshot extends AsyncDisposable {
   /** The record of a namespace's key, by its key in the store. */
   keyRecord(key: Uint8Array): NamedRecord | undefined;
   /** The records in a range, sorted by key. The ranges must be requested in that order, too. */
-  find(range: KeyRange): AsyncGenerator<FoundRecord>;
+  find(range: KeyRange | undefined): AsyncGenerator<FoundRecord>;
   /** Reads the rest, and checks that the header's MAC is for this content. @throws StrongroomError `store.snapshot-invalid` */
   finish(): Promise<void>;
   readonly warnings: readonly string[];
@@ -49,8 +49,8 @@ const NO_KEYS = ['seal/pin/', 'seal/manual'];
 export async function searchSnapshot(bytes: AsyncIterable<Uint8Array>): Promise<SearchedSnapshot> {
   const { header, chunks } = await openSnapshotFile(bytes);
   const reader = new SnapshotReader(chunks);
-  async function* find(range: KeyRange): AsyncGenerator<FoundRecord> {
-    for (;;) {
+  async function* find(range: KeyRange | undefined): AsyncGenerator<FoundRecord> {
+    while (range !== undefined) {
       const found = await reader.next(range).catch((error: unknown) => {
         throw failureOfFile(error);
       });

@@ -10,17 +10,9 @@ const SECRETS_MAX = 100_000;
 const BATCH_BYTES = 512 * 1024;
 const BATCH_RECORDS = 500;
 
-export type RequestedSecrets = Pick<
+type RequestedSecrets = Omit<
   RestoreSecretsRequest,
-  | 'foreign'
-  | 'shares'
-  | 'namespace'
-  | 'mount'
-  | 'path'
-  | 'version'
-  | 'write'
-  | 'show'
-  | 'reviveDestroyed'
+  'clusterId' | 'takenAtMs' | 'seal' | 'step' | 'records'
 >;
 
 type SendRequest = (
@@ -55,11 +47,11 @@ export async function* takeSecretsBack(
     if (response.next === 'key') {
       const record = range && snapshot.keyRecord(range.start);
       if (record !== undefined) seal.push(record);
-    } else parents.push(...(await allOf(snapshot, range)));
+    } else for await (const record of snapshot.find(range)) parents.push(record);
     response = await step(response.next);
   }
   const picked: Picked[] = [];
-  for await (const histories of batchesOf(found(snapshot, response.wanted[0]), sizeOf)) {
+  for await (const histories of batchesOf(snapshot.find(response.wanted[0]), sizeOf)) {
     const { secrets, wanted } = await step('history', histories);
     const gone: messages.ClusterRestoredSecret[] = [];
     for (const [at, history] of histories.entries()) {
@@ -72,41 +64,18 @@ export async function* takeSecretsBack(
     if (picked.length > SECRETS_MAX) throw tooMany();
   }
   picked.sort((a, b) => Buffer.compare(a.data.start, b.data.start));
-  const batches = batchesOf(
-    withData(snapshot, picked),
-    ([history, data]) => sizeOf(history) + (data === undefined ? 0 : sizeOf(data)),
-  );
+  const batches = batchesOf(withData(snapshot, picked), (records) => sizeOf(...records));
   for await (const batch of heldBack(batches, () => snapshot.finish())) {
-    const records = batch.flatMap(([history, data]) => (data ? [history, data] : [history]));
-    const { secrets } = await step('data', records);
-    yield secrets;
+    yield (await step('data', batch.flat())).secrets;
   }
 }
 
-async function* withData(
-  snapshot: SearchedSnapshot,
-  picked: readonly Picked[],
-): AsyncGenerator<readonly [FoundRecord, FoundRecord | undefined]> {
+async function* withData(snapshot: SearchedSnapshot, picked: readonly Picked[]) {
   for (const { history, data } of picked) {
-    const [record] = await allOf(snapshot, data);
-    yield [history, record];
+    const records = [history];
+    for await (const record of snapshot.find(data)) records.push(record);
+    yield records;
   }
-}
-
-async function* found(
-  snapshot: SearchedSnapshot,
-  range: KeyRange | undefined,
-): AsyncGenerator<FoundRecord> {
-  if (range !== undefined) yield* snapshot.find(range);
-}
-
-async function allOf(
-  snapshot: SearchedSnapshot,
-  range: KeyRange | undefined,
-): Promise<readonly FoundRecord[]> {
-  const records: FoundRecord[] = [];
-  for await (const record of found(snapshot, range)) records.push(record);
-  return records;
 }
 
 async function* batchesOf<T>(
@@ -128,8 +97,8 @@ async function* batchesOf<T>(
   if (batch.length > 0) yield batch;
 }
 
-function sizeOf({ key, value }: FoundRecord): number {
-  return key.length + value.length;
+function sizeOf(...records: readonly FoundRecord[]): number {
+  return records.reduce((bytes, { key, value }) => bytes + key.length + value.length, 0);
 }
 
 function tooMany(): StrongroomError {

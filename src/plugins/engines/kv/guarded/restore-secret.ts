@@ -108,7 +108,8 @@ export function planSecretRestore(
   };
 }
 
-function backedUp(source: BackedUpSecret) {
+/** Reads the wanted version of a secret from a backup. */
+export function backedUp(source: Pick<BackedUpSecret, 'path' | 'read' | 'version' | 'takenAtMs'>) {
   const segments = pathSegments(source.path, 'path');
   const bytes = source.read(kinds.metadata, segments);
   const history = bytes && decodeSecret(bytes);
