@@ -46,7 +46,7 @@ import { LoginReports } from './tokens/local/login-reports.ts';
 import { SignedCallers } from './tokens/oauth/signed-callers.ts';
 import { SignedTokens } from './tokens/oauth/signed-tokens.ts';
 import { RemovedTokens } from './tokens/removed-tokens.ts';
-import type { VaultFeatures } from './vault-features.ts';
+import type { VaultCore, VaultFeatures } from './vault-features.ts';
 import type { VaultOptions } from './vault-options.ts';
 
 /** Builds a vault from the ground up. Each part gets the ones before it. */
@@ -110,9 +110,15 @@ function createState(options: VaultOptions, late: LateParts) {
 
 function createCore(options: VaultOptions, state: State, late: LateParts) {
   const auditor = createAuditor(options, state);
+  const settingReads: VaultCore['settingReads'] = {
+    kinds: () => late.requests.get().deps.settings,
+    asReader: (c, { kind, target }) =>
+      readingContext(late.requests.get().deps, c, kind.get, target),
+  };
   return {
     ...state,
     auditor,
+    settingReads,
     recordDelivery: (delivery: Delivery) => recordDelivery({ ...state, auditor }, delivery),
     authenticator: createAuthenticator(options, state),
     consents: new Consents({ ...state, custodians: options.custodians }),
@@ -145,7 +151,6 @@ function createPlugins(
   const { engines, prepareUse: prepare, rehearse } = options;
   const leases = leaseDeps(core);
   const deletion = new NamespaceDeletion(core.backend, core.storage, core.runner);
-  const kinds = () => late.requests.get().deps.settings;
   const own: OwnParts = {
     ...options,
     ...core,
@@ -155,12 +160,7 @@ function createPlugins(
     approvals: approvalDeps(options, core, late),
     imports: { ...core, prepare, rehearse },
     damage: core,
-    history: {
-      ...core,
-      kinds,
-      asReader: (c, { kind, target }) =>
-        readingContext(late.requests.get().deps, c, kind.get, target),
-    },
+    history: { ...core, ...core.settingReads },
     consistency: core,
     factors: core,
     deletion,
@@ -168,7 +168,7 @@ function createPlugins(
       ...core,
       leases,
       deletion,
-      kinds,
+      kinds: core.settingReads.kinds,
       namespacesBelowMax: options.namespacesBelowMax,
       goingBack: () => late.goingBack.get(),
       recordsReturn: features.recordsReturn,

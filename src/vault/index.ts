@@ -59,9 +59,12 @@ export type { RecoveryControls } from './core-operations/recovery/recovery-opera
 export { COMPROMISE_RECORD, type Compromise } from './core-operations/seal/compromise-record.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
 export { isEmpty, withoutHookPath } from './core-operations/settings/recorded-values.ts';
+export { restoreRequest } from './core-operations/settings/restore-request.ts';
+export { settingAt } from './core-operations/settings/setting-ref.ts';
 export { createVault } from './create-vault.ts';
 export { savedView } from './deleted-items/saved-keys.ts';
 export { retainDeletedItems } from './deleted-items/waiting-time.ts';
+export { itemAt } from './going-back/declared-kinds.ts';
 export {
   type CarryTarget,
   type CompareOptions,
@@ -97,6 +100,7 @@ export { managedKeyPlugin } from './managed-keys/key-operations.ts';
 export { bindManagedKey, managedKeys, noHsms, notConfigured } from './managed-keys/managed-keys.ts';
 export { isGrowing } from './mounts/convert-mount.ts';
 export { mountAt, mountsOf, mountsWithDeleted } from './mounts/mount-at.ts';
+export { systemMount } from './mounts/record-kinds.ts';
 export { lifeTimes, lifeTimeWarnings } from './mounts/tuning.ts';
 export { movedAway } from './namespaces/moved-namespaces.ts';
 export { newPassword, warningsOfPolicy } from './password-policies/password-operations.ts';
@@ -354,6 +358,7 @@ export { permissionDenied, TOKEN_KEY_LOCATION } from './tokens/authenticator.ts'
 export { checkNetworks, isWithin } from './tokens/bound-addresses.ts';
 export { CallerRights } from './tokens/caller-rights.ts';
 export { knownName } from './tokens/known-name.ts';
+export { withoutApproval } from './tokens/policy-refusal.ts';
 export { scanBelow } from './tokens/scan-below.ts';
 export { IMPORTED_LOGIN, importedToken, type TokenName } from './tokens/token-importer.ts';
 export { takeUse } from './tokens/token-uses.ts';

@@ -7,6 +7,7 @@ import type { VaultBackend } from './contract/vault-backend.ts';
 import type { AuditNames } from './core-operations/audit-api/audit-names.ts';
 import type { ClusterControls } from './core-operations/cluster/cluster-controls.ts';
 import type { Refusals } from './core-operations/refusals.ts';
+import type { HistoryDeps } from './core-operations/settings/history-plugin.ts';
 import type { DeletedDeps } from './deleted-items/deleted-deps.ts';
 import type { IdentitySource } from './identity/identity-source.ts';
 import type { OperationPaths } from './mounts/operation-paths.ts';
@@ -39,6 +40,7 @@ export interface VaultCore extends RecordsDeliveries {
   readonly engines: readonly Plugin[];
   /** All plug-ins, including the vault's own. Call it only while serving. */
   readonly plugins: () => readonly Plugin[];
+  readonly settingReads: Pick<HistoryDeps, 'kinds' | 'asReader'>;
   readonly namespacesBelowMax: number;
   readonly cluster: ClusterControls;
   /** The keyed hash that replaces sensitive values in the audit log. */

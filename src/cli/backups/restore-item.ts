@@ -15,6 +15,8 @@ const CLOSE_MS = 5_000;
 const DOCUMENT_ITEMS_MAX = 10_000;
 /** After these errors, everything that was written is known. */
 const REFUSALS = /^(auth\.|mount\.|namespace\.|request\.invalid|restore\.(refused|not-found))/;
+const IN_PLACE =
+  '--revive-revoked affects only copies, so revocations in the original stay. "strongroom restore setting" brings a role or user back';
 
 /** A file, or the name of one of the cluster's own sources. */
 type Source = AsyncIterable<Uint8Array> | string;
@@ -46,6 +48,7 @@ export async function restoreItem(cli: Cli, item: Item, source: Source): Promise
   const opening = { foreign: options.flag('foreign'), shares };
   return await inSession(cli, source, opening, async (backup, begin) => {
     cli.warn(backup);
+    if (options.flag('revive-revoked') && !options.text('as')) cli.warn({ warnings: [IN_PLACE] });
     const steps = await begin({
       ...item,
       to: options.text('as') ?? '',

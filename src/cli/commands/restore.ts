@@ -12,7 +12,7 @@ const revoked = {
 };
 
 export const restoreCommands: CommandTable = {
-  restore: { about: 'restore one secret, key, policy, mount or namespace from a backup' },
+  restore: { about: 'restore one secret, key, setting, mount or namespace from a backup' },
   ...command('mount', 'a secrets engine', 'its path', { ...destroyed, ...revoked }),
   ...command('auth', 'an auth method', 'its path below auth/', revoked),
   ...command('namespace', 'a namespace and those inside it', 'its path', {
@@ -27,6 +27,7 @@ export const restoreCommands: CommandTable = {
     destroyed,
   ),
   ...command('policy', 'a policy', 'its name'),
+  ...command('setting', 'a role, user, group or other setting', 'the path at which it is read'),
   'restore sources': {
     about: 'list the replaced states and backups that the cluster can read itself',
     async run(cli: Cli) {
@@ -62,7 +63,9 @@ function command(kind: string, what: string, name: string, flags = {}): CommandT
         '--from <file>': flag.text(`cluster:NAME of "restore sources", ${SOURCE}`, {
           isRequired: true,
         }),
-        '--as <name>': 'restore it beside the original, under this name',
+        ...(kind !== 'setting' && {
+          '--as <name>': 'restore it beside the original, under this name',
+        }),
         '--yes': 'restore it; without this, only show what would change',
         ...flags,
         '--foreign': 'accept a snapshot of another cluster that the leader can decrypt',

@@ -63,6 +63,11 @@ export interface RecordKind {
   /** For data such as roles: a mount that a restore creates for its keys or passwords gets these records, too. */
   readonly comesWithMount?: true;
   /**
+   * For the restore of one mount in its place. `never`: this data is work in progress, which must not run again.
+   * `if-missing`: passwords need this mirror, so it returns with them.
+   */
+  readonly inMerge?: 'never' | 'if-missing';
+  /**
    * Where `strongroom export` writes these records, or those from which they follow. It reports every other kind as left
    * behind.
    */

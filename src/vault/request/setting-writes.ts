@@ -127,7 +127,7 @@ export class SettingWrite {
       this.#hasCas(setting.kind)
     )
       this.#requireVersion(c, setting, before?.values);
-    if (!this.#hasChanged) this.#request.request.undeleted?.settle(c.storage);
+    if (!this.#hasChanged) this.#request.request.undeleted?.settle?.(c.storage);
     c.afterCommit(() => {
       this.#hasChanged = true;
     });

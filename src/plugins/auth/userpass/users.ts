@@ -1,4 +1,4 @@
-import { type Cancellation, invalidRequest } from '../../../lib/index.ts';
+import { type Cancellation, invalidRequest, type Payload } from '../../../lib/index.ts';
 import {
   defineOperation,
   foldedLogin,
@@ -53,6 +53,10 @@ export const users = new NamedRecords<User>({
     rotated: { fields: ['password', 'passwordHash'] },
     credentials: { fields: ['password', 'passwordHash'], boundTo: {} },
     alsoChangedBy: ['userpass.putPolicies'],
+    undelete: {
+      save: (c, { user }): Payload => ({ storedHash: users.require(c, String(user)).password }),
+      adapt: () => ({ warnings: ['Its password of that time works again, so set a new one'] }),
+    },
   },
   path,
   request: named,
@@ -66,9 +70,11 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
     users.put({
       summary: 'Creates a user, or changes the given settings',
       requestFields: { password: { ...password, optional: true }, passwordHash, ...tokenSettings },
-      async changed({ signal }, request, before) {
-        const hashed = (await hashOf(passwords, request, signal)) ?? before?.password;
-        if (hashed === undefined) throw invalidRequest('Cannot create the user: missing password');
+      async changed({ signal, undeleted }, request, before) {
+        const stored = before?.password ?? undeleted?.['storedHash'];
+        const hashed = (await hashOf(passwords, request, signal)) ?? stored;
+        if (typeof hashed !== 'string')
+          throw invalidRequest('Cannot create the user: missing password');
         return { ...settingsFrom(request, before), password: hashed };
       },
     }),

@@ -49,6 +49,7 @@ export function acmeEngine({
       destination: 'data',
       renewal: {
         inRestore: 'data',
+        inMerge: 'never',
         atOnce,
         ended: async (...due) => await (await jobs()).advance(deps, ...due),
       },

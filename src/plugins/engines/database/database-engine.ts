@@ -62,9 +62,17 @@ export function databaseEngine({
       {
         root: root.job,
         ...jobs,
-        connection: { inRestore: { mirror: connectionRule }, items: [connectionItem] },
+        connection: {
+          inRestore: { mirror: connectionRule },
+          items: [connectionItem],
+          inMerge: 'if-missing',
+        },
         role: mountSetup,
-        staticRole: { inRestore: { mirror: staticRoleRule(databases) }, items: [staticRoleItem] },
+        staticRole: {
+          inRestore: { mirror: staticRoleRule(databases) },
+          items: [staticRoleItem],
+          inMerge: 'if-missing',
+        },
         accountOwner: { partOf: kinds.staticRole },
         order: { partOf: kinds.staticRole },
         login: forLeases,

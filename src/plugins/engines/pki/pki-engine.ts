@@ -211,6 +211,7 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
       },
       tidy: {
         number: kinds.tidy,
+        inMerge: 'never',
         inRestore: 'data',
         comesWithMount: true,
         exportedTo: 'all',

@@ -27,7 +27,7 @@ export function rabbitmqEngine({
       kinds,
       {
         root: root.job,
-        broker: { inRestore: { mirror: brokerRule }, items: [brokerItem] },
+        broker: { inRestore: { mirror: brokerRule }, items: [brokerItem], inMerge: 'if-missing' },
         role: mountSetup,
         times: mountSetup,
         login: forLeases,

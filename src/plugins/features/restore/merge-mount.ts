@@ -1,5 +1,7 @@
-import { equalBytes, hex } from '../../../lib/index.ts';
+import { equalBytes, hex, invariant, shellWord } from '../../../lib/index.ts';
 import {
+  describedAs,
+  itemAt,
   type RecordKind,
   rulesOf,
   type StorageTransaction,
@@ -18,6 +20,7 @@ import {
 } from './restore-job.ts';
 import { carryFromBackup, carryFromOriginal } from './restore-keys.ts';
 import { restoreFolder } from './restore-secrets.ts';
+import { settingIn } from './restore-setting.ts';
 import { requireFullRights, requireNoGain } from './rights.ts';
 
 /** Restores into a mount that is served. Data goes back and keys are added. Nothing is deleted. */
@@ -57,16 +60,23 @@ export async function* mergeMount(job: RestoreJob, source: SourceMount, target: 
   }
   yield* addLostPasswords(job, source, target, kinds);
   for (const [name, kind] of Object.entries(records)) {
-    // Data with a deadline is work in progress, which must not run again.
-    const isData = mainKind(kinds, kind).inRestore === 'data' && kind.ended === undefined;
-    const { key, mirror, revocation } = rulesOf(kind);
-    const isSetting = kind.inRestore !== 'data' && 'isBrought' in kind.inRestore;
-    if (isData || isSetting || (!key && (mirror || revocation)))
-      yield* mergeKind(job, source, target, { ...kind, name, isData });
+    const treatment = treatmentOf(kinds, kind);
+    if (treatment !== 'ignore') yield* mergeKind(job, source, target, { ...kind, name, treatment });
   }
 }
 
-/** Adds the passwords that the mount lacks, with their settings. Mirrors that no export has, such as leases, have ended. */
+type Treatment = 'set-back' | 'report' | 'ignore';
+
+function treatmentOf(kinds: readonly RecordKind[], kind: RecordKind): Treatment {
+  const { inRestore, inMerge } = kind;
+  const { key, mirror, revocation } = rulesOf(kind);
+  // Keys were added by their own rules.
+  if (inMerge === 'never' || key) return 'ignore';
+  if (inRestore === 'data' || mainKind(kinds, kind).inRestore === 'data') return 'set-back';
+  return mirror || revocation || 'isBrought' in inRestore ? 'report' : 'ignore';
+}
+
+/** Adds the passwords that the mount lacks, with their settings. Other mirrors, such as leases, have ended. */
 async function* addLostPasswords(
   job: RestoreJob,
   source: SourceMount,
@@ -76,9 +86,7 @@ async function* addLostPasswords(
   if (!kinds.some((kind) => rulesOf(kind).mirror?.password)) return;
   const lasting = kinds.filter((kind) => {
     const { mirror, revocation } = rulesOf(kind);
-    return (
-      revocation === undefined && (mirror?.password !== undefined || kind.exportedTo !== undefined)
-    );
+    return !revocation && (mirror?.password !== undefined || kind.inMerge === 'if-missing');
   });
   const only = (kind: number, path: readonly string[]) => {
     using view = job.deps.core.storage.view();
@@ -96,38 +104,64 @@ async function* addLostPasswords(
   if (count > 0) yield [{ result: 'warning', path: pathIn(target), detail }];
 }
 
-/** Sets data back. The differences of other kinds are only counted. */
+/** Sets data back. Of other kinds, the settings that differ are named, and the rest is counted. */
 async function* mergeKind(
   job: RestoreJob,
   source: MountIn,
   target: MountIn,
-  { number, name, isData }: RecordKind & { readonly name: string; readonly isData: boolean },
+  kind: RecordKind & { readonly name: string; readonly treatment: Treatment },
 ): Steps {
-  const area = target.mount.area(number);
+  invariant(equalBytes(source.mount.uuid, target.mount.uuid), 'Records return to their own mount');
+  const isData = kind.treatment === 'set-back';
+  const area = target.mount.area(kind.number);
   const path = pathIn(target);
-  const merge = (storage: StorageTransaction, record: BackupRecord): Outcome => {
+  const merge = (storage: StorageTransaction, record: BackupRecord): Outcome | undefined => {
     const present = unlessProvedDamaged(() => storage.get(area, record.path));
-    const detail = `${name} ${record.path.join('/')}`;
-    if (present instanceof Uint8Array && equalBytes(present, record.value))
+    const detail = `${kind.name} ${record.path.join('/')}`;
+    // A preview has already reported that such a record returns.
+    const isAdded = present === undefined && kind.inMerge === 'if-missing';
+    if (isAdded || (present instanceof Uint8Array && equalBytes(present, record.value)))
       return { result: 'same', path, detail };
-    if (isData) storage.put(area, record.path, record.value, record.deadline);
+    if (!isData) return leftSetting(job, target, kind, record, present ? 'changed' : 'deleted');
+    storage.put(area, record.path, record.value, record.deadline);
     return { result: job.done, path, detail };
   };
-  let differing = 0;
-  for await (const { records, damaged } of pagesOf(job, source.mount.area(number))) {
-    const outcomes = await transactIn(
+  let unnamed = 0;
+  for await (const { records, damaged } of pagesOf(job, source.mount.area(kind.number))) {
+    const all = await transactIn(
       job,
       target,
     )((storage) => records.map((one) => merge(storage, one)));
-    differing += outcomes.filter(({ result }) => result !== 'same').length;
-    yield isData ? [...outcomes, ...damageReport(path, damaged)] : [];
+    const named = all.filter((one) => one !== undefined);
+    unnamed += all.length - named.length;
+    yield isData
+      ? [...named, ...damageReport(path, damaged)]
+      : named.filter(({ result }) => result === 'left');
   }
-  if (!isData && differing > 0)
+  const why = rulesOf(kind).revocation?.isUnspent
+    ? 'were used or revoked, so create new ones'
+    : 'restrict access or follow another server';
+  if (unnamed > 0)
     yield [
-      {
-        result: 'left',
-        path,
-        detail: `changed ${name} records, which restrict access or follow another server: ${differing}`,
-      },
+      { result: 'left', path, detail: `changed ${kind.name} records, which ${why}: ${unnamed}` },
     ];
+}
+
+/** Names a record with its way back, if it is a setting. */
+function leftSetting(
+  job: RestoreJob,
+  target: MountIn,
+  { number }: RecordKind,
+  { path, value }: BackupRecord,
+  event: string,
+): Outcome | undefined {
+  const kind = job.goingBack.kindsOf(target.mount).find((one) => one.number === number);
+  const item = kind && itemAt(kind, path);
+  const name = item?.nameOf ? item.nameOf(path, value) : path;
+  if (item === undefined || item.sort !== undefined || name === undefined) return undefined;
+  const { policyPath } = describedAs(item.label, name);
+  if (settingIn(job, target, policyPath) === undefined) return undefined;
+  const flag = target.namespace.path && ` --namespace ${shellWord(target.namespace.path)}`;
+  const detail = `${event} since; use "strongroom restore setting ${shellWord(`${target.mount.path}/${policyPath}`)}${flag}"`;
+  return { result: 'left', path: pathIn(target, policyPath), detail };
 }

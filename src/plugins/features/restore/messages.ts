@@ -9,7 +9,11 @@ const name = { type: 'string', max: 4096, sensitive: true, approversRead: true }
 
 export const selection = {
   session: id,
-  kind: { type: 'string', max: 16, about: 'mount, auth, namespace, key, secret or policy' },
+  kind: {
+    type: 'string',
+    max: 16,
+    about: 'mount, auth, namespace, key, secret, policy or setting',
+  },
   namespace: { type: 'string', max: 1024, about: 'The namespace of the item; empty: the root' },
   from: { ...name, about: 'Its name in the backup; that of a key or secret begins with its mount' },
   to: { ...name, about: 'Its new name; empty: it is restored in its place' },

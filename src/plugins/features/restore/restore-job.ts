@@ -10,7 +10,6 @@ import {
   type Plugin,
   type ProcedureContext,
   pluginError,
-  type SecretContext,
   type SoundView,
   type StorageTransaction,
   type VaultCore,
@@ -136,7 +135,7 @@ export class RestoreJob {
     return new CallerRights(this.context);
   }
 
-  secretContext(storage: StorageTransaction, { namespace, mount }: MountIn): SecretContext {
+  secretContext<Storage>(storage: Storage, { namespace, mount }: MountIn) {
     const { caller, wrapMs, nowMs, signal } = this.context;
     const secrets = this.guardIn(namespace);
     return { storage, namespace, mount, secrets, caller, wrapMs, nowMs, signal };

@@ -112,7 +112,13 @@ async function* merge(job: RestoreJob, source: NamespaceRef, namespace: Namespac
       yield [{ result: 'skipped', path, detail }];
     }
   }
-  yield [{ result: 'left', path: namespace.path, detail: 'its present policies and identities' }];
+  yield [
+    {
+      result: 'left',
+      path: namespace.path,
+      detail: 'its present policies and identities; use "strongroom restore setting" for each',
+    },
+  ];
 }
 
 /** The new namespace has another id and key than the old one, so none of the old tokens is valid in it. */

@@ -25,6 +25,7 @@ import { restoreNamedMount } from './restore-mount.ts';
 import { restoreNamespace } from './restore-namespace.ts';
 import { restorePolicy } from './restore-policy.ts';
 import { restoreNamedSecrets } from './restore-secrets.ts';
+import { restoreSetting } from './restore-setting.ts';
 import { requireStoredSources } from './rights.ts';
 import { Sessions } from './sessions.ts';
 import { eraseAbandoned, useConsent } from './staging.ts';
@@ -36,6 +37,7 @@ const KINDS = new Map<string, (job: RestoreJob) => Steps>([
   ['key', restoreKey],
   ['secret', restoreNamedSecrets],
   ['policy', restorePolicy],
+  ['setting', restoreSetting],
 ]);
 
 /** Shorter than a client's attempt, so that a silent store does not hide the replaced states. */
@@ -48,7 +50,7 @@ export function restorePlugin(deps: RestoreDeps): Plugin & { forget(): void } {
   return {
     kind: 'system',
     type: 'restore',
-    about: 'Restores one mount, namespace, key, secret or policy from a backup.',
+    about: 'Restores one mount, namespace, key, secret or setting from a backup.',
     actions: ['listSources', 'open', 'upload', 'close', 'begin', 'step', 'release'],
     errors: {
       'restore.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
@@ -226,9 +228,9 @@ function begin(deps: RestoreDeps, sessions: Sessions): Operation {
   });
 }
 
-/** Secrets and policies need no consent, because they are written as plain requests would write them. */
+/** Secrets and settings need no consent here, because they are written as plain requests would write them. */
 function isGuarded({ kind, write }: Selection): boolean {
-  return write && kind !== 'secret' && kind !== 'policy';
+  return write && !['secret', 'policy', 'setting'].includes(kind);
 }
 
 function step(deps: RestoreDeps, sessions: Sessions): Operation {

@@ -4,6 +4,7 @@ import {
   type Clock,
   deferred,
   invalidRequest,
+  invariant,
   StrongroomError,
 } from '../../../lib/index.ts';
 import type { ProcedureContext } from '../../../vault/index.ts';
@@ -99,6 +100,7 @@ export class Session implements AsyncDisposable {
   }
 
   begin(job: RestoreJob, steps: Steps): void {
+    invariant(this.#isComplete && !this.#running, 'A session has one job, for a whole backup');
     this.#running = { job, steps };
   }
 
@@ -137,6 +139,9 @@ export class Session implements AsyncDisposable {
       this.#failure = { error };
       if (outcomes.length === 0) throw error;
     }
+    const isHonest = ({ result }: Outcome) =>
+      result !== (this.job?.selection.write ? 'planned' : 'restored');
+    invariant(outcomes.every(isHonest), 'A preview restores nothing, and a restore plans nothing');
     const items = outcomes.filter(({ result }) => result !== 'same');
     return { items, unchanged: outcomes.length - items.length, isDone };
   }

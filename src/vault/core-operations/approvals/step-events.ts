@@ -90,6 +90,7 @@ export class StepNotifier<Event extends StepEvent> {
     return {
       number: this.#kinds.step,
       inRestore: 'data',
+      inMerge: 'never',
       ended: async (c, path, value) => {
         const events = decodeRecord<StepEvent>(value);
         // Only the node that commits this counts the step. A node that loses its leadership meanwhile doesn't.
@@ -121,6 +122,7 @@ export class StepNotifier<Event extends StepEvent> {
     return {
       number: this.#kinds.notice,
       inRestore: 'data',
+      inMerge: 'never',
       ended: async (c, path, value) => {
         const [receiver = ''] = path;
         const events = decodeRecord<StepEvent>(value);

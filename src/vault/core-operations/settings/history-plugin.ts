@@ -31,7 +31,7 @@ import { versionOperations } from './version-operations.ts';
 export interface HistoryDeps {
   readonly storage: StorageAccess;
   readonly mounts: MountTable;
-  kinds(): readonly SettingKind[];
+  readonly kinds: () => readonly SettingKind[];
   /** Returns the context in which the caller would read a setting. @throws PolicyRefusal if they may not. */
   asReader(c: ReadContext, setting: SettingRef): ReadContext;
 }
@@ -270,7 +270,11 @@ async function readHistory(deps: HistoryDeps, c: ReadContext, setting: SettingRe
 }
 
 /** A name may have belonged to a group or entity that the caller is denied. */
-function mayRead(c: ReadContext, setting: SettingRef, { id }: SettingVersion): boolean {
+export function mayRead(
+  c: ReadContext,
+  setting: SettingRef,
+  { id }: Pick<SettingVersion, 'id'>,
+): boolean {
   if (id === undefined) return true;
   try {
     const others = setting.kind.declared.renamed?.pathsOf(c, id);

@@ -40,28 +40,41 @@ export function rollbackRequest({ setting, current, versions, cas }: History, nu
     throw invalidRequest(
       `Cannot roll back: the history does not hold ${[...new Set(lost)].map((name) => fieldName(kind, name)).join(', ')}. Write the setting again`,
     );
+  const { write, request } = settingWrite(setting, values, current, (why) =>
+    invalidRequest(`Cannot roll back: ${why}`),
+  );
+  return {
+    version: wanted.version,
+    operation: write.name,
+    request: JSON.stringify(messageJson({ ...request, cas })),
+    changes: fieldChanges(kind, latest, wanted.values),
+  };
+}
+
+/** The operation and the fields that write these values in place of the current ones. */
+export function settingWrite(
+  setting: SettingRef,
+  values: Payload,
+  current: Payload | undefined,
+  refused: (why: string) => Error,
+) {
+  const { kind } = setting;
   const write =
     (current && kind.writes.find(({ name }) => name === kind.declared.updatedBy)) ?? kind.put;
   const permanent = differingFields(current ?? values, values).filter(
     (name) => !(name in write.request),
   );
   if (permanent.length > 0)
-    throw invalidRequest(
-      `Cannot roll back: ${permanent.map((name) => fieldName(kind, name)).join(', ')} can only be set at creation`,
+    throw refused(
+      `${permanent.map((name) => fieldName(kind, name)).join(', ')} can only be set at creation`,
     );
   const sent = Object.entries(requestOf(kind, values, current));
   const request = {
     ...Object.fromEntries(sent.filter(([name]) => name in write.request)),
     ...(current && kind.declared.identifiedBy && setting.target),
     ...namingFields(setting),
-    cas,
   };
-  return {
-    version: wanted.version,
-    operation: write.name,
-    request: JSON.stringify(messageJson(request)),
-    changes: fieldChanges(kind, latest, wanted.values),
-  };
+  return { write, request };
 }
 
 /** The credentials that a setting has had. A history with gaps can rule out none. */

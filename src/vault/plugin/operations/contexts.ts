@@ -102,7 +102,7 @@ export interface DelegatedRequest {
   readonly asCallerIn?: NamespaceRef;
   /** For the write that brings back a deleted setting. `settle` runs in the transaction that creates it. */
   readonly undeleted?:
-    | { readonly saved: Payload; settle(storage: StorageTransaction): void }
+    | { readonly saved: Payload; settle?(storage: StorageTransaction): void }
     | undefined;
   /** The client's certificates as DER, its own first. The engine must have checked that the client has the key. */
   readonly clientCertificates?: readonly Uint8Array[];

@@ -72,6 +72,7 @@ export function acmeParts({
       },
       acmeOrder: {
         number: kinds.acmeOrder,
+        inMerge: 'never',
         inRestore: 'data',
         async ended(c, [accountId = '', id = ''], value) {
           const order = decodeRecord<OrderRecord>(value);
@@ -83,6 +84,7 @@ export function acmeParts({
       acmeAuthorization: { number: kinds.acmeAuthorization, inRestore: authorizationInRestore },
       acmeValidation: {
         number: kinds.acmeValidation,
+        inMerge: 'never',
         inRestore: 'data',
         atOnce: { all: 32, inFolder: 8 },
         ended: (c, path, value) => validate(c, path, value, reached),

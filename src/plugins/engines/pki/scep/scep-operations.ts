@@ -199,6 +199,7 @@ export const scepRecords: NonNullable<Plugin['records']> = {
   },
   scepAnswer: {
     number: kinds.scepAnswer,
+    inMerge: 'never',
     inRestore: 'data',
     async ended(c, path) {
       await c.settle((storage) => deleteRecord({ storage, mount: c.mount }, 'scepAnswer', path));
