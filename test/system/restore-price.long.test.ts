@@ -174,3 +174,46 @@ test('a thousand KMIP keys hide no person, looser rule or locked-out client, and
   using reader = await WireClient.open(site.addressOf(1), credential);
   for (const id of ids) expect((await reader.call('get', uid(id))).outcome).toBe('ok');
 });
+
+test.runIf(hasPostgres).each(['the flag', "doctor's command"])(
+  'narrowed and deleted roles stay so by %s, except the one that the operator names',
+  async (way) => {
+    await using server = await startPostgres();
+    await using cluster = await TestCluster.start({ voters: 1 });
+    const operator = await restoringOperator(cluster);
+    const { client, ok, run, save, doctor } = operator;
+    const { login, works, shop } = await connectDatabase(operator, server);
+    await ok('secrets enable pki');
+    await ok('write pki/root/generate/internal common_name=root key_type=ec');
+    await ok('write pki/roles/web allow_any_name=true key_type=ec ttl=1h');
+    const issues = async () => (await run('write pki/issue/web common_name=a.test')).status === 0;
+    expect(await issues()).toBe(true);
+    const restore = await save();
+
+    await ok('write pki/roles/web allowed_domains=shop.test key_type=ec ttl=1h');
+    await ok('delete database/static-roles/shop');
+    await ok('delete database/roles/app');
+    await ok('write database/config/main allowed_roles=app');
+    await client.call('database.rotateRoot', { mount, name: 'main' });
+    await client.kv.put('newer', { is: 'new' });
+
+    const preview = await ok(`${restore} --dry-run`);
+    for (const line of ['role web, changed', 'static role shop, deleted', 'secrets: 1 created'])
+      expect(preview).toContain(line);
+    const carry =
+      way === 'the flag'
+        ? `${restore} --yes --carry-forward`
+        : advised(await ok(`${restore} --yes`), 'operator snapshot carry-forward');
+    const output = await ok(`${carry} --except database/roles/app --except database/rolls`);
+    expect(output).toContain('because of --except:\n  role app, deleted');
+    expect(output).toContain('database/rolls');
+
+    expect(await issues()).toBe(false);
+    expect(await succeeds(shop())).toBe(false);
+    expect(await client.call('database.getConnection', { mount, name: 'main' })).toMatchObject({
+      allowedRoles: ['app'],
+    });
+    expect(await works(await login())).toBe(true);
+    expect(await doctor()).toEqual([]);
+  },
+);

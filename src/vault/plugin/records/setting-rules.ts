@@ -1,5 +1,6 @@
 /** The rule by which a whole restore leaves a setting deleted or narrowed. */
 import { isDeepStrictEqual } from 'node:util';
+import type { Payload } from '../../../lib/index.ts';
 import type { CarryContext, Item, Label, RecordAddress, RecordPair } from './in-restore.ts';
 import { copyChange, decodePair } from './restore-rules.ts';
 
@@ -68,7 +69,9 @@ async function isRewritten(pair: RecordPair, part: RecordAddress): Promise<boole
 }
 
 /** Whether each changed field allows more, as its name shows. An empty list or a zero may mean no limit. */
-function isWidened(later: Readonly<Record<string, unknown>>, earlier: typeof later): boolean {
+function isWidened(source: object, target: object): boolean {
+  const later: Payload = { ...source };
+  const earlier: Payload = { ...target };
   if (earlier['enabled'] === false) return true;
   return Object.keys({ ...later, ...earlier }).every((field) => {
     const after = later[field];

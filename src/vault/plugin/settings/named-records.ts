@@ -1,7 +1,7 @@
 import { invalidRequest, type Payload, StrongroomError } from '../../../lib/index.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
-import { ROOT_NAMESPACE, systemArea } from '../../records/record-areas.ts';
+import { ROOT_NAMESPACE } from '../../records/record-areas.ts';
 import { unlessDamaged } from '../../storage/damaged.ts';
 import { checkName, isName } from '../../storage/paths.ts';
 import type { ListedPage, StorageView } from '../../storage/storage.ts';
@@ -400,7 +400,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
 
   /** The number of the kind of its records, which is the same in every mount and namespace. */
   #kind(): number | undefined {
-    const mount = { area: (kind: number) => systemArea(ROOT_NAMESPACE, kind) };
+    const mount = { area: (kind: number) => ({ kind }) };
     const anywhere = this.#in({ mount, namespace: { uuid: ROOT_NAMESPACE } });
     const location = this.#options.store.locate?.(anywhere, '');
     return location?.path.length === 1 ? location.area.kind : undefined;
