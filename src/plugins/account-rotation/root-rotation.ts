@@ -41,8 +41,6 @@ export interface SharedLogin {
   readonly path: string | undefined;
   /** See `exposureOf`. */
   exposure(storage: StorageView): string | undefined;
-  /** Whether it has a server that the rotated one lacks. It then gets no password, also without the protection. */
-  hasFurtherHost?(storage: StorageView): boolean;
   follow(storage: StorageTransaction, account: RotatingAccount): void;
 }
 
@@ -155,7 +153,7 @@ function checkSharing(storage: StorageView, { sharing }: RootLogin): readonly st
     const exposure = other.exposure(storage);
     if (exposure === undefined || other.path === undefined) return [];
     const reason = `${other.path} has the same login, and sends its password ${exposure}`;
-    if (mayFollow(storage, other)) return `${UNPROTECTED}: ${reason}`;
+    if (!isProtected(storage)) return `${UNPROTECTED}: ${reason}`;
     throw new StrongroomError(
       'config.credential-needed',
       `Cannot rotate the password: ${reason}. Give both the same servers and TLS settings, or separate accounts`,
@@ -169,10 +167,7 @@ function share(
   { sharing }: RootLogin,
   account: RotatingAccount,
 ): void {
-  for (const other of sharing) if (mayFollow(storage, other)) other.follow(storage, account);
-}
-
-function mayFollow(storage: StorageView, other: SharedLogin): boolean {
-  if (other.exposure(storage) === undefined) return true;
-  return !isProtected(storage) && !other.hasFurtherHost?.(storage);
+  for (const other of sharing)
+    if (!isProtected(storage) || other.exposure(storage) === undefined)
+      other.follow(storage, account);
 }

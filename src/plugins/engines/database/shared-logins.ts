@@ -41,14 +41,11 @@ export async function sharingConnections(
       const isItself = candidate.id === connection.id && !isRestoredCopy(storage, mount);
       if (isItself || !databases.isSameServer(candidate, connection)) return;
       if (!isSameLogin(roots.read(at, candidate.id)?.login, login)) return;
-      const latestIn = (view: StorageView) =>
-        name === undefined ? candidate : connections.read({ storage: view, mount }, name);
       found.push({
         path: name === undefined || mount.isDeleted ? undefined : `${mount.path}/config/${name}`,
-        hasFurtherHost: (view) =>
-          !hasAllServers(databases, connection, latestIn(view) ?? candidate),
         exposure(view) {
-          const latest = latestIn(view);
+          const latest =
+            name === undefined ? candidate : connections.read({ storage: view, mount }, name);
           return exposureOf(
             credentials,
             source,

@@ -4,7 +4,7 @@ import { hasPostgres, startPostgres } from '../../../harness/servers/postgres.ts
 import { startVault } from '../../../harness/vault.ts';
 
 test.runIf(hasPostgres)(
-  'a password reaches another server neither by borrowing nor by a rotation',
+  'a password reaches another server neither by borrowing nor, if protected, by a rotation',
   async () => {
     await using known = await startPostgres();
     await using other = await startPostgres();
@@ -39,11 +39,8 @@ test.runIf(hasPostgres)(
     expect(await v.codeOf('database.rotateRoot', at('first'))).toBe('config.credential-needed');
     await v.call('config.putProtection', { enabled: false });
     await v.call('database.deleteConnection', at('reordered'));
-    await expect(v.call('database.rotateRoot', at('first'))).rejects.toThrow(
-      /config\/both .* to another host/,
-    );
-    await v.call('database.deleteConnection', at('fewer'));
-    await v.call('database.rotateRoot', at('both'));
+    const { warnings } = await v.call('database.rotateRoot', at('first'));
+    expect(warnings).toEqual([expect.stringMatching(/config\/both .* to another host/)]);
     await v.call('config.putProtection', { enabled: true });
     await v.call('database.deleteConnection', at('both'));
     await v.call('database.rotateRoot', at('first'));
