@@ -186,3 +186,14 @@ async function listen(): Promise<string> {
   assert(typeof address === 'object');
   return `127.0.0.1:${address?.port}`;
 }
+
+test('a zone retains its credential only for a write with cas to the same server', async () => {
+  succeeded(await http.ask('POST /v1/sys/mounts/zones', { type: 'acme' }));
+  const zone = { provider: 'rfc2136', server: first, tsig_name: 'key' };
+  const write = (change: Payload) =>
+    http.ask('POST /v1/zones/zones/a.test', { ...zone, ...change });
+  succeeded(await write({ tsig_secret: 'c2VjcmV0' }));
+  for (const change of [{}, { cas: 1, server: second }])
+    expect((await write(change)).text).toContain('tsig_secret is missing');
+  succeeded(await write({ cas: 1, propagation_delay: 5 }));
+});
