@@ -201,14 +201,13 @@ test.each([
         const ofTarget = await run(after);
         await v.carry({ allowedFormat });
         // If the target has no changes of its own, it must not matter that carrying has written its records.
-        if (after.length === 0)
-          expect(
-            await v.differences({
-              allowedFormat,
-              meanings: ['key', 'mirror'],
-              sourceKnows: () => true,
-            }),
-          ).toEqual([]);
+        expect(
+          await v.differences({
+            allowedFormat,
+            meanings: ['key', 'mirror'],
+            ...(after.length === 0 && { sourceKnows: () => true }),
+          }),
+        ).toEqual([]);
         const left = await v.differences({ allowedFormat });
         expect(left.filter((line) => !ONLY_NAMED.test(line))).toEqual([]);
         const material = await materialOf(v);

@@ -13,12 +13,12 @@ interface Key {
   /** Its path in policies. */
   readonly path: string;
   /** Whether a request with this very key succeeds. */
-  works(): Promise<boolean>;
+  readonly works: () => Promise<boolean>;
   /** Changes it, and removes no material. */
   change?(): Promise<unknown>;
   remove(): Promise<unknown>;
   /** Puts another key in its place. */
-  replace?(): Promise<unknown>;
+  readonly replace?: () => Promise<unknown>;
   /** Set if its removal puts another key in its place. */
   readonly isReplaced?: true;
   /** The step that it needs after an undelete. */
