@@ -2,12 +2,12 @@ import { hash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { TestCluster } from '../harness/cluster.ts';
-import { strongroom } from '../harness/command.ts';
-import { restoreItem } from '../harness/restore-item.ts';
-import { temporaryFolder } from '../harness/temporary-folder.ts';
-import type { VaultFixture } from '../harness/vault.ts';
-import { askedBy, foundGuarded } from '../server/keys/dual-control/guarded-cluster.ts';
+import { TestCluster } from '../../harness/cluster.ts';
+import { strongroom } from '../../harness/command.ts';
+import { restoreItem } from '../../harness/restore-item.ts';
+import { temporaryFolder } from '../../harness/temporary-folder.ts';
+import type { VaultFixture } from '../../harness/vault.ts';
+import { askedBy, foundGuarded } from '../keys/dual-control/guarded-cluster.ts';
 
 test('items come back from a configured backup and a replaced state, and from no unlisted file', async () => {
   const to = temporaryFolder();
