@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { hasCode } from '../../../../src/lib/index.ts';
 import { restoreItem } from '../../../harness/restore-item.ts';
 import { createEverySetting, sampleVaultOptions } from '../../../harness/settings/every-setting.ts';
 import { startSampleServers } from '../../../harness/settings/sample-servers.ts';
@@ -28,7 +27,7 @@ test('every kind of setting is found in a backup, and a deleted one returns whol
     const before = await valuesAt(v, sample);
     if ((await v.codeOf(kind.delete.name, target)) !== 'ok') continue;
     const result = await restore(kind.get.policyPath(target)).catch((error: unknown) => error);
-    if (kind.declared.credentials && hasCode(result, 'restore.refused')) continue;
+    if (kind.declared.credentials && String(result).includes('may hold a credential')) continue;
     expect.soft(await valuesAt(v, sample), `${kind.put.name}: ${String(result)}`).toEqual(before);
     restored++;
   }
