@@ -35,6 +35,7 @@ const about = {
   processes: 'one node with as many processes as there are cores',
   regions: 'a distant region: reads, logins, a slow link and an outage',
   'partial-restore': 'time and memory of restoring one secret or one mount',
+  'restore-namespaces': 'dry run, restore and carry-forward with many namespaces',
   restore: 'secrets back from a snapshot',
   search: 'searching names',
   soak: 'an hour of mixed requests, with flat memory, descriptors and disk use',

@@ -3,6 +3,7 @@ import { type Transact, transactAlone } from './background-jobs/transact.ts';
 import { retainDeletedItems } from './deleted-items/waiting-time.ts';
 import type { Holding } from './going-back/difference.ts';
 import type { GoingBack } from './going-back/going-back.ts';
+import { mayTakeBack } from './going-back/keep-token.ts';
 import type { RestoreReport, Sight } from './going-back/restore-report.ts';
 import { addDeletedItem, type DeletionKeeper, itemArea } from './records/deleted-item.ts';
 import { ROOT_NAMESPACE } from './records/record-areas.ts';
@@ -50,6 +51,14 @@ export class Restores {
       const path = namespace === '' ? below : `${namespace}/${below}`;
       return allows('read', path) || allows('list', path.slice(0, path.lastIndexOf('/') + 1));
     };
+  }
+
+  /** The hash of a token that a restore may keep although the snapshot lacks it. */
+  keepableHash(token: string | undefined): string | undefined {
+    const { authenticator, clock } = this.#deps;
+    const caller = authenticator.find(token ?? '', clock.wallMs());
+    if (caller?.record.usesLeft !== 0 || caller.record.type === 'batch') return undefined;
+    return mayTakeBack(caller.acl) ? caller.hash : undefined;
   }
 
   /** How long a replaced state is kept. */

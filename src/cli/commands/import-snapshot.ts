@@ -7,6 +7,7 @@ import { isUnknownField } from '../errors/unknown-field.ts';
 import { usageError } from '../errors/usage.ts';
 import { isLike020 } from '../input/compat.ts';
 import type { Remark, SnapshotOutcome } from '../migration/index.ts';
+import { Progress } from '../output/progress.ts';
 import { renderTable, safeForTerminal } from '../output/table.ts';
 import { httpAddresses, resolveTarget } from '../requests/target.ts';
 import { remarksOf } from './import-remarks.ts';
@@ -14,7 +15,6 @@ import { sealSource } from './import-seals.ts';
 
 /** Retries of a request to the cluster, which may pause while its leader changes. */
 const RETRIES = 5;
-const PROGRESS_MS = 5000;
 
 /** Runs `import snapshot`. Nothing is written before the whole file has been checked, and its seal has confirmed it. */
 export async function importFromSnapshot(cli: Cli, file: string): Promise<number> {
@@ -32,7 +32,7 @@ export async function importFromSnapshot(cli: Cli, file: string): Promise<number
   // The cluster and the token are tried first, so that nobody enters a share in vain.
   await client.call('import.status', {}, { signal });
   using remarks = remarkFile(options.text('report'));
-  using progress = new Progress(cli);
+  using progress = new Progress(cli, 'also into logs');
   let unpackedBytes = 0;
   progress.show(() => `Checking the snapshot: ${Math.round(unpackedBytes / 2 ** 20)} MiB so far`);
   using archive = await migration.openArchive(homePath(file), {
@@ -131,25 +131,4 @@ function remarkFile(path: string | undefined) {
     write: (remark: Remark) => attempt(() => writeFileSync(file, `${JSON.stringify(remark)}\n`)),
     [Symbol.dispose]: () => closeSync(file),
   };
-}
-
-/** Prints a line from time to time, also into a log, because a large import takes minutes. */
-class Progress implements Disposable {
-  #line = () => '';
-  readonly #timer: NodeJS.Timeout;
-
-  constructor({ io }: Cli) {
-    this.#timer = setInterval(() => {
-      const line = this.#line();
-      if (line !== '') io.err(`${safeForTerminal(line)}\n`);
-    }, PROGRESS_MS);
-  }
-
-  show(line: () => string): void {
-    this.#line = line;
-  }
-
-  [Symbol.dispose](): void {
-    clearInterval(this.#timer);
-  }
 }

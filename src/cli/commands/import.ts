@@ -6,7 +6,8 @@ import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 import { readRequiredLines, readSecretText } from '../input/secret-text.ts';
 import type { ImportOptions, ImportOutcome, Proof, Tally } from '../migration/index.ts';
-import { renderTable, safeForTerminal } from '../output/table.ts';
+import { Progress } from '../output/progress.ts';
+import { renderTable } from '../output/table.ts';
 import { httpAddresses, resolveTarget } from '../requests/target.ts';
 import { remarksOf } from './import-remarks.ts';
 import { cutOver, importFromSnapshot, missingOf } from './import-snapshot.ts';
@@ -16,7 +17,6 @@ const AT_ONCE = '32';
 const SOCKETS_MAX = 128;
 /** Retries of a request to the source vault, which may pause while its leader changes. */
 const RETRIES = 5;
-const PROGRESS_MS = 10_000;
 const NEEDS_ROOT = 'it needs a root token, because a snapshot can contain tokens with any policy';
 
 export const importCommands: CommandTable = {
@@ -125,7 +125,7 @@ async function importFromVault(cli: Cli): Promise<number> {
     socketsMax: Math.min(SOCKETS_MAX, 2 * atOnceMax),
   });
   using cluster = new VaultHttp({ ...to, retriesMax: RETRIES });
-  const progress = new Progress(cli);
+  using progress = new Progress(cli);
   const run = (step: ImportOptions['step']) =>
     importVault({
       step,
@@ -140,9 +140,8 @@ async function importFromVault(cli: Cli): Promise<number> {
       perSecondMax,
       atOnceMax,
       signal: io.signal,
-      onBegin: (tally) => progress.follow(tally),
+      onBegin: (tally) => progress.show(() => `${tally.what}: ${tally.found} so far`),
     });
-  using _ = progress;
   if (isProof) return printProof(cli, await run('verify'));
   if (isPlan) {
     printPlan(cli, await run('plan'));
@@ -248,26 +247,4 @@ function tableOf(outcome: ImportOutcome, brought: string): string {
 function broughtOf({ found, brought, same, left }: Tally): string {
   const most = found - same - left;
   return most > brought ? `${brought} to ${most}` : `${brought}`;
-}
-
-/** Prints the progress from time to time, only on a terminal. */
-class Progress implements Disposable {
-  #tally: Tally | undefined;
-  readonly #timer: NodeJS.Timeout | undefined;
-
-  constructor({ io, format }: Cli) {
-    if (!io.isTerminal || format !== 'table') return;
-    this.#timer = setInterval(() => {
-      if (this.#tally !== undefined)
-        io.err(`${safeForTerminal(this.#tally.what)}: ${this.#tally.found} so far\n`);
-    }, PROGRESS_MS);
-  }
-
-  follow(tally: Tally): void {
-    this.#tally = tally;
-  }
-
-  [Symbol.dispose](): void {
-    clearInterval(this.#timer);
-  }
 }

@@ -1,4 +1,5 @@
 import { hasCode } from '../../lib/index.ts';
+import { listInSteps } from '../backups/replaced-steps.ts';
 import { carryCommand, linesOf } from '../backups/restore-report.ts';
 import type { Check } from './check.ts';
 import type { Facts } from './facts.ts';
@@ -14,7 +15,7 @@ export const restoreChecks: readonly Check[] = [
     why: 'That state is purged after the waiting time, and data under its keys is then lost for good',
     applies: mayHaveStates,
     async look(facts) {
-      const { states } = await facts.query('cluster.replacedStates', {});
+      const { states } = await replacedStates(facts);
       return states.flatMap(({ id, groups }) =>
         groups.map((group) => ({
           found: `${group.title}: ${linesOf(group).join('; ')}`,
@@ -32,7 +33,7 @@ export const restoreChecks: readonly Check[] = [
     about: 'Background jobs run',
     problem: 'This cluster is a copy for a rehearsal or rescue',
     why: 'It revokes no lease, rotates nothing and syncs no secret',
-    applies: async (facts) => (await facts.query('cluster.replacedStates', {})).isRehearsal,
+    applies: async (facts) => (await replacedStates(facts)).isRehearsal,
     look: () =>
       Promise.resolve([
         {
@@ -43,9 +44,13 @@ export const restoreChecks: readonly Check[] = [
   },
 ];
 
+function replacedStates(facts: Facts) {
+  return listInSteps(facts.cli, (step) => facts.query('cluster.replacedStates', step));
+}
+
 /** False for nodes of an earlier release, and for tokens that were made for its doctor. */
 function mayHaveStates(facts: Facts): Promise<boolean> {
-  return facts.query('cluster.replacedStates', {}).then(
+  return replacedStates(facts).then(
     ({ states }) => states.length > 0,
     (error: unknown) =>
       facts.isReached && hasCode(error, 'request.deadline-exceeded', 'barrier.wrong-key'),

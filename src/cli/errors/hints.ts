@@ -87,9 +87,12 @@ export function hintFor(error: StrongroomError): string | undefined {
   const isSelfExplaining = [
     'auth.approval-needed',
     'cli.usage',
+    'client.unreachable',
     'config.invalid',
     'kv.changed-since-preview',
     'kv.promotion-blocked',
+    'node.stopping',
+    'raft.outcome-unknown',
     'sandbox.unavailable',
   ].includes(error.code);
   if (isSelfExplaining && typeof nextStep === 'string') return nextStep;

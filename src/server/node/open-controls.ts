@@ -56,7 +56,10 @@ export function openControls(core: Core, controlKey: ControlKey): ProcessDeps {
     recovery: openRecoveryControls(core, custody, controlKey),
     backups: {
       ...openBackups(core, core, closers),
-      replaced: replacedControls(core, () => late.vault.get()),
+      replaced: closers.own(
+        'comparisons',
+        replacedControls(core, () => late.vault.get()),
+      ),
     },
     sinks: core.sinks,
     firstRootToken: core.firstRootToken,

@@ -103,16 +103,20 @@ export class GoingBack {
   ): AsyncIterable<Difference> {
     const sources = await mountsById(source);
     const targets = await mountsById(target);
+    const { firstMount = 0, onMount } = options;
+    const total = sources.size + 1;
     // Removals come first, because they free names and paths.
     const freed = new Set<StateMount>();
-    if (options.meanings?.includes('revocation') !== false)
+    if (firstMount === 0 && options.meanings?.includes('revocation') !== false)
       for (const to of targets.values())
         yield* this.#removals({ source, target, sources, freed }, to, options);
     const missing = new MissingMounts(
       source,
       [...targets.values()].filter((one) => !freed.has(one)),
     );
-    for (const [id, from] of sources) {
+    for (const [at, [id, from]] of [...sources].entries()) {
+      if (at + 1 < firstMount) continue;
+      onMount?.(at + 1, total);
       const state = { storage: source, mount: from.mount };
       const to = targets.get(id);
       if (to !== undefined) {
@@ -138,6 +142,7 @@ export class GoingBack {
         if (!(isRevived && one.isAutomatic))
           yield isMoved ? { ...one, renamedTo: pathIn({ path: namespace }, one.path) } : one;
     }
+    onMount?.(total, total);
   }
 
   /** What the source has removed of one of the target's mounts: some keys, its path, or all of it. */

@@ -88,11 +88,12 @@ interface Tally {
 
 /** Collects the price of a restore, in bounded memory. */
 export class RestoreReport {
-  readonly #sight: Sight;
+  readonly #sight: Sight | undefined;
   readonly #isBrief: boolean;
   readonly #tallies = new Map<string, Tally>();
 
-  constructor(sight: Sight, length?: 'brief') {
+  /** @param sight undefined if no policy can be checked, so that nothing is named. */
+  constructor(sight: Sight | undefined, length?: 'brief') {
     this.#sight = sight;
     this.#isBrief = length === 'brief';
   }
@@ -103,7 +104,7 @@ export class RestoreReport {
     const tally: Tally = this.#tallies.get(id) ?? { total: 0, hidden: 0, named: new Map() };
     this.#tallies.set(id, tally);
     tally.total++;
-    if (path !== '' && !this.#sight(namespace, path)) {
+    if (path !== '' && this.#sight?.(namespace, path) !== true) {
       tally.hidden++;
       return;
     }
@@ -129,7 +130,8 @@ export class RestoreReport {
           {},
         );
         const title = isCarried ? `${carried} that are carried forward` : lost;
-        return [{ meaning, isCarried, title, total: tally.total, hidden: tally.hidden, items }];
+        const hidden = this.#sight === undefined ? 0 : tally.hidden;
+        return [{ meaning, isCarried, title, total: tally.total, hidden, items }];
       }),
     );
   }

@@ -144,9 +144,13 @@ export const runbooks: Events = {
     await life.cluster.pass(300_000);
   },
 
-  async 'the whole cluster is restored'(life) {
+  async 'the whole cluster goes back by a week'(life) {
     const file = { 'backup.snapshot': life.fresh('snapshot') };
     await life.manual(BACKUPS, 'snapshot save', file);
+    // The shop rests meanwhile, because it would rightly miss a password that it stored after the snapshot.
+    await life.cluster.pass(7 * DAY_MS);
+    await life.cluster.logIn();
+    await life.untilHealthy();
     await life.cluster.type(`strongroom write transit/keys/cards/rotate
       strongroom write --field ciphertext transit/encrypt/cards plaintext=bmV3ZXI= > ciphertext
       strongroom kv metadata delete secret/shop/db`);
@@ -155,6 +159,8 @@ export const runbooks: Events = {
     const decrypt =
       'strongroom write --field plaintext transit/decrypt/cards ciphertext=$(cat ciphertext)';
     assert.equal(await life.cluster.type(decrypt), 'bmV3ZXI=');
+    // The restore has ended the programs' newer tokens, which they notice by their expiry at the latest.
+    await life.wait(2);
   },
 
   async 'nobody can log in, so the custodians make a root token'(life) {

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { hasCode, StrongroomError } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
+import { carryInSteps, isOfOlderLeader, listInSteps } from '../../backups/replaced-steps.ts';
 import {
   carryCommand,
   renderAftermath,
@@ -13,11 +14,14 @@ import type { CommandTable } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
 import { flag } from '../../input/flag.ts';
 import { readShares } from '../../input/secret-text.ts';
+import { Progress } from '../../output/progress.ts';
 import { safeForTerminal } from '../../output/table.ts';
 import { timeText } from '../../output/times.ts';
 
 const NO_LEADER =
   'A restore needs a majority of the voters. If most are lost for good, run "strongroom operator recover" on a remaining node, which has newer data than a backup.';
+const INTERRUPTED =
+  'if the restore had begun, the cluster refuses all requests until it has finished. If "strongroom status" says so, repeat this command with the same token';
 const idArg = { '<id>': 'the replaced state, from "operator snapshot replaced"' };
 const exceptFlag = {
   '--except <path>': flag.list(
@@ -41,6 +45,7 @@ export const afterRestoreCommands: CommandTable = {
   'operator snapshot carry-forward': {
     about: 'bring back the keys, passwords, leases and revocations of a replaced state',
     args: idArg,
+    flags: exceptFlag,
     run: carryForward,
   },
   'operator snapshot take-back': {
@@ -91,10 +96,12 @@ export async function restore(
   };
   const onWait = ({ message }: Error) =>
     io.err(`Waiting for a leader: ${safeForTerminal(message)}\n${NO_LEADER}\n`);
+  using progress = new Progress(cli);
+  const read = () => withProgress(open(), progress, dryRun ? 'comparing' : 'restoring');
   const revision = await (name === '-'
-    ? client.restoreSnapshot(open(), io.signal, how)
-    : restoreSnapshot(client, open, io.signal, { ...how, onWait })
-  ).catch(explainOlderLeader);
+    ? client.restoreSnapshot(read(), io.signal, how)
+    : restoreSnapshot(client, read, io.signal, { ...how, onWait })
+  ).catch(dryRun ? explainOlderLeader : explainInterruption);
   const { report } = result;
   const document = { revision, ...result };
   if (report?.isDryRun === true) return cli.print({ document, table: () => renderDryRun(report) });
@@ -104,9 +111,33 @@ export async function restore(
   cli.printDone(`Restored from ${name}`, document);
 }
 
-/** An older leader has no code of its own for a field that it does not know. */
+/** The leader responds only once, so the time is all that is known after the upload. */
+function withProgress(chunks: AsyncIterable<Uint8Array>, progress: Progress, activity: string) {
+  const sinceMs = performance.now();
+  const waiting = () =>
+    `The leader is ${activity}: ${Math.round((performance.now() - sinceMs) / 1000)} s so far`;
+  progress.show(waiting);
+  async function* counted() {
+    let bytes = 0;
+    progress.show(() => `Sending the snapshot: ${Math.round(bytes / 2 ** 20)} MiB so far`);
+    for await (const chunk of chunks) {
+      bytes += chunk.length;
+      yield chunk;
+    }
+    progress.show(waiting);
+  }
+  return counted();
+}
+
+function explainInterruption(cause: unknown): never {
+  const isLost = hasCode(cause, 'client.unreachable', 'raft.outcome-unknown', 'node.stopping');
+  if (!isLost || cause.details['isSent'] === false) return explainOlderLeader(cause);
+  const details = { ...cause.details, next: INTERRUPTED };
+  throw new StrongroomError(cause.code, cause.message, { details, cause });
+}
+
 function explainOlderLeader(cause: unknown): never {
-  if (!hasCode(cause, 'request.invalid') || !cause.message.includes('unknown field')) throw cause;
+  if (!isOfOlderLeader(cause)) throw cause;
   throw new StrongroomError(
     cause.code,
     'Cannot restore with these flags: the leader runs an earlier release. Nothing was changed; let an upgraded node lead',
@@ -115,25 +146,30 @@ function explainOlderLeader(cause: unknown): never {
 }
 
 async function listReplaced(cli: Cli): Promise<void> {
-  const response = await cli.makeKeys('cluster.replacedStates', {});
-  const sections = response.states.map(({ id, replacedAtMs, groups }) => {
+  const response = await listInSteps(cli, (step) => cli.makeKeys('cluster.replacedStates', step));
+  const sections = response.states.map(({ id, replacedAtMs, groups, revived }) => {
+    const undone = revived.map(
+      (what) => `The restore undid this, which only you can repeat: ${safeForTerminal(what)}\n`,
+    );
     const found =
       groups.length === 0
-        ? 'The cluster lacks none of its keys, passwords, leases and revocations.'
+        ? `The cluster lacks none of its keys, passwords, leases and ${undone.length > 0 ? 'other ' : ''}revocations.`
         : `${renderGroups(groups)}To bring these back: ${carryCommand(id)}`;
-    return `State ${id}, replaced at ${timeText(replacedAtMs)}\n${found}\n`;
+    return `State ${id}, replaced at ${timeText(replacedAtMs)}\n${undone.join('')}${found}\n`;
   });
   cli.print({ document: response, table: () => sections.join('\n') || 'No replaced states\n' });
 }
 
 async function carryForward(cli: Cli, id: string): Promise<void> {
-  const response = await cli.makeKeys('cluster.carryForward', { id });
+  const except = [...cli.options.list('except')];
+  const response = await carryInSteps(cli, id, except).catch(explainOlderLeader);
+  cli.warn(response);
   const { groups } = response;
   cli.print({
     document: response,
     table: () => renderGroups(groups) || 'Nothing to carry forward\n',
   });
-  if (groups.some(({ isCarried }) => !isCarried))
+  if (groups.some(({ isCarried, meaning }) => !isCarried && meaning !== 'excepted'))
     throw new StrongroomError(
       'cluster.change-refused',
       "Cannot carry everything forward: repeat the remaining changes by hand. The leader's log may say why",

@@ -52,6 +52,8 @@ export interface ReplacedState {
   readonly carriesForward: boolean;
   /** The restore's exceptions, until it has finished. */
   readonly except?: readonly string[] | undefined;
+  /** The hash of the newer token that the restore keeps. */
+  readonly keptToken?: string | undefined;
   readonly replacedAtMs: number;
   /** 0: the copy lasts only for its restore. */
   readonly waitingMs: number;
@@ -63,7 +65,15 @@ export interface ReplacedState {
    * and with `revocations` only the revocations among them.
    */
   readonly losses: 'none' | 'marked' | 'revocations' | 'unknown';
+  /** The first revocations that the restore undid, and that cannot be carried. */
+  readonly revived?: readonly Pick<Difference, 'namespace' | 'path' | 'what'>[];
+  /** The number of mounts that an unfinished `carry-forward` is done with. */
+  readonly carried?:
+    | Readonly<{ task: string; scope: 'carriable' | 'revocations'; done: number }>
+    | undefined;
 }
+
+export type MountSpan = Pick<Parameters<GoingBack['differences']>[2], 'firstMount' | 'onMount'>;
 
 /** A state to compare with, and to carry from. */
 export interface SourceState extends Disposable {
@@ -177,7 +187,11 @@ export class ReplacedStates {
    */
   async *losses(
     state: ReplacedState,
-    { goingBack, nowMs }: { readonly goingBack: GoingBack; readonly nowMs: number },
+    {
+      goingBack,
+      nowMs,
+      ...span
+    }: MountSpan & { readonly goingBack: GoingBack; readonly nowMs: number },
     scope: 'all' | 'carriable' | 'revocations' = 'all',
   ): AsyncGenerator<Difference> {
     if (state.losses === 'none') return;
@@ -195,7 +209,13 @@ export class ReplacedStates {
       isShared(revision);
     const meanings = scope === 'revocations' ? (['revocation'] as const) : undefined;
     const copy = this.copyOf(state);
-    const options = { nowMs, allowedFormat: FEATURES.replacedStates.format, sourceKnows, meanings };
+    const options = {
+      ...span,
+      nowMs,
+      allowedFormat: FEATURES.replacedStates.format,
+      sourceKnows,
+      meanings,
+    };
     for await (const one of goingBack.differences(source.view, target.view, options)) {
       if (withRewritten && one.isAutomatic && one.meaning === 'revocation') continue;
       const isLost = isMarked

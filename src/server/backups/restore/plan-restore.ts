@@ -75,8 +75,16 @@ export async function planRestore(
     return await planCopy(deps, { waitingMs, carriesForward }, source.bytes);
   };
   const copy = await findCopy();
+  const revivesTokens = isForeign || request.reviveTokens;
+  const keepsToken =
+    !isRepeat &&
+    carriesForward &&
+    !revivesTokens &&
+    !outlasts(deps, source.store, request.token ?? '');
+  // A repeat cannot look a token up, so the hash is stored with the marker.
+  const keptToken = keepsToken ? request.keepableHash : begun?.keptToken;
   return {
-    revivesTokens: isForeign || request.reviveTokens,
+    revivesTokens,
     carriesForward,
     except,
     isIntact: !isRepeat || begun?.phase === 'copying',
@@ -85,7 +93,7 @@ export async function planRestore(
     ...(typeof copy === 'string'
       ? { copy: undefined, whyNoCopy: copy }
       : {
-          copy: { ...copy, carriesForward, except },
+          copy: { ...copy, carriesForward, except, keptToken },
           whyNoCopy: copy.waitingMs > 0 ? '' : noWaiting,
         }),
   };
@@ -95,15 +103,21 @@ export async function planRestore(
 export function refusalOf(
   deps: RestoreDeps,
   source: RestoreSource,
-  { token = '' }: RestoreRequest,
+  { token = '', keepableHash }: RestoreRequest,
   { revivesTokens, carriesForward, copy, whyNoCopy }: RestorePlan,
 ): string | undefined {
   const interrupted = interruptedRestore(deps.store);
   if (interrupted?.revivesTokens === true && !revivesTokens)
     return 'Cannot continue without --revive-tokens: the interrupted restore may already have erased which tokens were revoked';
   // Repeating an interrupted restore skips this check, because it needs the first attempt's token, which may have expired.
-  if (interrupted === undefined && !revivesTokens && !outlasts(deps, source.store, token))
-    return 'Cannot restore: your own token would be gone afterwards, because it is newer than the snapshot or has limited uses; use another, or restore with --revive-tokens, which brings back every token of the snapshot, including those revoked since';
+  const mayKeep = carriesForward && keepableHash !== undefined;
+  if (
+    interrupted === undefined &&
+    !revivesTokens &&
+    !mayKeep &&
+    !outlasts(deps, source.store, token)
+  )
+    return 'Cannot restore: your own token would be gone afterwards, because it is newer than the snapshot or has limited uses. Restore with --carry-forward, which keeps a service token with unlimited uses and sudo on sys/storage/raft/snapshot, or use an older token. --revive-tokens brings back every token of the snapshot, including those revoked since';
   if (carriesForward && copy === undefined)
     return `Cannot carry forward: that needs a copy of the replaced state, and ${whyNoCopy}. Nothing was changed. The restore works without --carry-forward, and then loses newer keys`;
   return undefined;

@@ -15,6 +15,7 @@ import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import {
   type Difference,
   Exceptions,
+  keepToken,
   REHEARSAL_RECORD,
   RestoreReport,
   reportRemainder,
@@ -39,6 +40,9 @@ import { RestoredState } from './restored-state.ts';
 import type { StateReplacement } from './state-replacement.ts';
 
 const WRITE_MS = 60_000;
+const REVIVED_MAX = 20;
+const TOKEN_STAYS =
+  'Your token stays valid, although it is newer than the snapshot. After the restore, check that you can log in before it expires';
 const UNLISTED =
   'Cannot list the people who were disabled and the certificates that were revoked since the snapshot: they are valid again, so look for them in the audit log. Newer keys and passwords are not listed either';
 
@@ -54,6 +58,8 @@ export class RestoreAttempt {
   #losses: ReplacedState['losses'] = 'none';
   readonly #exceptions: Exceptions;
   #mayLoseKeys = false;
+  #whyTokenEnds: string | undefined = 'the two states cannot be compared';
+  readonly #revived: Pick<Difference, 'namespace' | 'path' | 'what'>[] = [];
   /** The ids of earlier states whose revocations this restore undoes. */
   readonly #undone = new Set<string>();
 
@@ -68,7 +74,7 @@ export class RestoreAttempt {
     this.#request = request;
     this.#plan = plan;
     this.#exceptions = new Exceptions(plan.except);
-    this.#report = new RestoreReport(request.sight ?? (() => false));
+    this.#report = new RestoreReport(request.sight);
   }
 
   /** @returns the revision afterwards. */
@@ -199,7 +205,9 @@ export class RestoreAttempt {
     const ended = store.revision;
     const done = { phase: 'kept', losses: this.#losses, restoredRevision: ended } as const;
     const kept = states.map((state) =>
-      state.phase === 'kept' ? state : { ...state, ...done, except: undefined },
+      state.phase === 'kept'
+        ? state
+        : { ...state, ...done, except: undefined, revived: this.#revived },
     );
     const records = new Map<string, Uint8Array | undefined>(restored.last)
       .set(LINEAGE_RECORD, extendedLineage(lineageOf(staged), { ...origin, began, ended }))
@@ -235,8 +243,9 @@ export class RestoreAttempt {
         stores,
         this.#plan.carriesForward ? restored.last : undefined,
       );
-      await this.#reportTokens();
       yield* this.#earlierRevocations(restored);
+      await this.#keepToken(replaced, restored);
+      await this.#reportTokens();
       for (const path of this.#exceptions.unused())
         this.#warn(
           `--except ${path} has no effect, because nothing there would be carried forward`,
@@ -292,7 +301,9 @@ export class RestoreAttempt {
       if (isSpent) this.#report.add(revivesTokens ? one : { ...one, meaning: 'credential' });
       if (one.isAutomatic) continue;
       this.#report.add(one, isCarried);
-      const { meaning, awaitsHsm = false } = one;
+      const { meaning, namespace, path, what, awaitsHsm = false } = one;
+      if (meaning === 'revocation' && !isRecoverable(one) && this.#revived.length < REVIVED_MAX)
+        this.#revived.push({ namespace, path, what });
       if (isCarried || !isRecoverable(one)) continue;
       if (awaitsHsm) this.#losses = 'unknown';
       else if (this.#losses === 'none') this.#losses = 'marked';
@@ -331,6 +342,16 @@ export class RestoreAttempt {
     }
   }
 
+  async #keepToken({ view }: SourceState, { opened, transact }: RestoredState): Promise<void> {
+    const hash = this.#plan.copy?.keptToken;
+    if (hash === undefined) return;
+    const staged = { store: this.#source.store, barrier: opened.barrier, transact };
+    this.#whyTokenEnds = await keepToken(this.#deps, hash, view, staged);
+    if (this.#whyTokenEnds === undefined) this.#warn(TOKEN_STAYS);
+    else if (!this.#plan.isIntact)
+      this.#warn(`The token that began the restore is gone, because ${this.#whyTokenEnds}`);
+  }
+
   async #reportTokens(): Promise<void> {
     const { store: present, survival, clock } = this.#deps;
     const { store: staged, origin, isReturning } = this.#source;
@@ -344,7 +365,10 @@ export class RestoreAttempt {
 
   /** Why a restore that has begun cannot go on. The fence then opens again, unless something may be erased. */
   #lateRefusal(): string | undefined {
-    if (!this.#plan.lacksSpace) return this.#refusalForKeys();
+    const { isIntact, copy, lacksSpace } = this.#plan;
+    if (isIntact && copy?.keptToken !== undefined && this.#whyTokenEnds !== undefined)
+      return `Cannot restore: your token would not work afterwards, because ${this.#whyTokenEnds}. Nothing was changed. Let an administrator of that time restore, or use a token from "strongroom operator generate-root"`;
+    if (!lacksSpace) return this.#refusalForKeys();
     return 'A voter has no space left for the copy of the replaced state. That cancels the interrupted restore, which has changed nothing. Then restore again: without more space, no state is kept';
   }
 

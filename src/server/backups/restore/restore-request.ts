@@ -44,6 +44,8 @@ export interface RestoreRequest extends RestoreOptions {
   /** Set under dual control. @throws StrongroomError `seal.consent-needed`, `seal.dual-control` */
   readonly permit?: ((facts: RestoreFacts) => Promise<Permit>) | undefined;
   readonly token: string | undefined;
+  /** See `Restores.keepableHash`. */
+  readonly keepableHash?: string | undefined;
   /** The names that the report may show. Default: none. */
   readonly sight?: Sight | undefined;
   readonly signal: Cancellation;

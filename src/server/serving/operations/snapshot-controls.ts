@@ -1,13 +1,12 @@
 import type { SnapshotControls, StreamCaller } from '../../../api/index.ts';
 import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
 import { runTask } from '../../../lib/jobs/index.ts';
-import {
-  type MarkedFeature,
-  type RunningVault,
-  type Sight,
-  withEnd,
-} from '../../../vault/index.ts';
-import type { RestoreDeps, RestoreFacts } from '../../backups/restore/restore-request.ts';
+import { type MarkedFeature, type RunningVault, withEnd } from '../../../vault/index.ts';
+import type {
+  RestoreDeps,
+  RestoreFacts,
+  RestoreRequest,
+} from '../../backups/restore/restore-request.ts';
 import type { ForeignSeals } from '../../backups/snapshots/foreign-seal.ts';
 import { restorePermit } from '../../backups/snapshots/restore-permit.ts';
 import { archived } from '../../backups/snapshots/snapshot-archive.ts';
@@ -67,9 +66,9 @@ export function snapshotControls(
                 },
               )
           : undefined;
-        const restored = (sight: Sight | undefined) =>
+        const restored = (rights: Pick<RestoreRequest, 'sight' | 'keepableHash'>) =>
           keeper
-            .restore(chunks, { ...options, token, signal, permit, sight })
+            .restore(chunks, { ...options, token, signal, permit, ...rights })
             .catch((error: unknown) => {
               throw failureOfFile(error);
             });
@@ -86,7 +85,12 @@ export function snapshotControls(
           ? vault.auditRepeatedRestore(caller, request)
           : vault.authorise('cluster.restoreSnapshot', caller, request));
         try {
-          const revision = await restored(isRepeat ? undefined : vault.restores.sightOf(token));
+          const { restores } = vault;
+          const revision = await restored(
+            isRepeat
+              ? {}
+              : { sight: restores.sightOf(token), keepableHash: restores.keepableHash(token) },
+          );
           await ended(undefined, consent);
           return revision;
         } catch (error) {

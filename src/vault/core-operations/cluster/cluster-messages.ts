@@ -266,7 +266,7 @@ export const snapshotChunk = message('ClusterSnapshotChunk', {
   data: { type: 'bytes', sensitive: true, about: 'A piece of the snapshot' },
 });
 
-const except = {
+export const except = {
   type: { list: 'string' },
   max: 64,
   itemMax: 1024,

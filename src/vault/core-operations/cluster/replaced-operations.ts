@@ -2,26 +2,60 @@ import { StrongroomError } from '../../../lib/index.ts';
 import { quotedNames } from '../../consents/words.ts';
 import { reportGroups as groups } from '../../going-back/restore-report.ts';
 import { revision } from '../../plugin/messages/common-fields.ts';
-import { message, type ResponseFields } from '../../plugin/messages/message.ts';
+import { type MessageOf, message, type ResponseFields } from '../../plugin/messages/message.ts';
 import type { CallContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { MessageSpec } from '../../plugin/operations/operation.ts';
+import { except } from './cluster-messages.ts';
 
 const id = { type: 'string', max: 64, about: 'Id of the replaced state' } as const;
+const since = '0.4.0';
+const inSteps = {
+  type: 'bool',
+  since,
+  about: 'Respond after one step, with its findings',
+} as const;
+const progress = {
+  type: 'string',
+  since,
+  about: 'How far it is; empty after the last step',
+} as const;
+const cursor = { type: 'string', max: 64, since, about: 'Where the next step begins' } as const;
+
+const listRequest = { inSteps, cursor } as const satisfies MessageSpec;
+const carryRequest = { id, except, inSteps } as const satisfies MessageSpec;
 
 const state = message('ClusterReplacedState', {
   id,
   replacedAtMs: { type: 'uint64', about: 'When a restore replaced it' },
   groups,
+  revived: {
+    type: { list: 'string' },
+    sensitive: true,
+    since,
+    about: 'Up to 20 revocations that the restore undid, and that cannot be carried forward',
+  },
 });
 
 const listResponse = {
   revision,
   states: { type: { list: { message: state } }, about: 'The states, the oldest first' },
   isRehearsal: { type: 'bool', about: 'Whether this cluster is a copy whose background jobs rest' },
+  progress,
+  cursor,
 } as const satisfies MessageSpec;
 
-const carryResponse = { revision, groups } as const satisfies MessageSpec;
+const carryResponse = {
+  revision,
+  groups,
+  progress,
+  warnings: {
+    type: { list: 'string' },
+    sensitive: true,
+    since,
+    about: 'The exceptions that matched nothing',
+  },
+} as const satisfies MessageSpec;
 
 const checkResponse = {
   revision,
@@ -32,8 +66,14 @@ const checkResponse = {
 
 /** The functions behind the operations that follow a whole restore. */
 export interface ReplacedControls {
-  list(context: CallContext): Promise<ResponseFields<typeof listResponse>>;
-  carryForward(context: CallContext, id: string): Promise<ResponseFields<typeof carryResponse>>;
+  list(
+    context: CallContext,
+    request: MessageOf<typeof listRequest>,
+  ): Promise<ResponseFields<typeof listResponse>>;
+  carryForward(
+    context: CallContext,
+    request: MessageOf<typeof carryRequest>,
+  ): Promise<ResponseFields<typeof carryResponse>>;
   checkPasswords(context: CallContext, skip: number): Promise<ResponseFields<typeof checkResponse>>;
 }
 
@@ -55,9 +95,13 @@ export function replacedOperations(controls = noReplacedStates): readonly Operat
       pathTemplate: 'sys/cluster/replaced-states',
       capability: 'read',
       rootNamespaceOnly: true,
-      request: {},
+      request: listRequest,
       response: listResponse,
-      run: { kind: 'node', at: 'leader', handle: (context) => controls.list(context) },
+      run: {
+        kind: 'node',
+        at: 'leader',
+        handle: (context, request) => controls.list(context, request),
+      },
     }),
     defineOperation({
       name: 'cluster.carryForward',
@@ -65,9 +109,11 @@ export function replacedOperations(controls = noReplacedStates): readonly Operat
       pathTemplate: 'sys/storage/raft/snapshot',
       capability: 'update',
       rootNamespaceOnly: true,
-      request: { id },
+      request: carryRequest,
       consent: (_, request) => ({
         effects: ['restore'],
+        // Steps decide nothing, so one consent is valid with any release.
+        facts: { inSteps: undefined },
         terms: {
           grant: `Keys and credentials come back from the replaced state ${quotedNames(String(request.id))}.`,
           lifetime: 'They stay until somebody changes them.',
@@ -79,7 +125,7 @@ export function replacedOperations(controls = noReplacedStates): readonly Operat
       run: {
         kind: 'node',
         at: 'leader',
-        handle: (context, request) => controls.carryForward(context, request.id),
+        handle: (context, request) => controls.carryForward(context, request),
       },
     }),
     defineOperation({

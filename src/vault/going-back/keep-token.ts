@@ -1,0 +1,117 @@
+/**
+ * Adds the token of a restore's caller to a staged state that is older than their login. The token keeps its expiry, and
+ * no user, policy or membership comes with it. If the caller would need one of those, nobody may be left to manage the
+ * restored cluster, so the restore is refused.
+ */
+import type { Barrier } from '../../barrier/index.ts';
+import { type Clock, equalBytes } from '../../lib/index.ts';
+import type { Store } from '../../store/index.ts';
+import {
+  entityIdOfAlias,
+  entityIdOfName,
+  putAliasIndex,
+  putEntity,
+  readEntity,
+} from '../identity/entities.ts';
+import { IdentitySource } from '../identity/identity-source.ts';
+import { MountTable } from '../mounts/mount-table.ts';
+import { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
+import { rulesOf } from '../plugin/records/in-restore.ts';
+import { recordIn } from '../plugin/records/restore-rules.ts';
+import type { Acl } from '../policy/acl.ts';
+import { AclSource } from '../policy-store/acl-source.ts';
+import type { MountRef } from '../records/mount-record.ts';
+import { ROOT_NAMESPACE } from '../records/record-areas.ts';
+import type { TokenRecord } from '../records/token-record.ts';
+import { RecordCache } from '../storage/record-cache.ts';
+import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import { TOKEN_KEY_LOCATION, TOKEN_KEY_PATH } from '../tokens/authenticator.ts';
+import { TokenLife } from '../tokens/token-life.ts';
+import { addToken, readToken } from '../tokens/token-store.ts';
+import type { CarryTarget } from './difference.ts';
+import type { GoingBack } from './going-back.ts';
+
+type Grant = Partial<Record<'policies' | 'tokenPolicies', readonly string[]>>;
+
+/** Call it after all revocations are carried. @returns why the token cannot stay; undefined if it stays. */
+export async function keepToken(
+  { goingBack, clock }: { readonly goingBack: GoingBack; readonly clock: Clock },
+  hash: string,
+  source: StorageView,
+  staged: CarryTarget & { readonly store: Store; readonly barrier: Barrier },
+): Promise<string | undefined> {
+  const location = { namespace: ROOT_NAMESPACE, hash };
+  const token = readToken(source, location);
+  if (token === undefined) return 'it was revoked';
+  const { entityId, issuer } = token;
+  if (entityId !== undefined)
+    await staged.transact((target) => addEntity(source, target, entityId));
+  using records = new RecordCache(staged.store, () => staged.barrier);
+  const namespaces = new NamespaceRegistry(records);
+  const mounts = new MountTable(records);
+  const identities = new IdentitySource(records);
+  const root = namespaces.resolve('');
+  const life = new TokenLife(records, namespaces, mounts, identities, clock);
+  if (life.faultOf(token, clock.wallMs()) !== undefined)
+    return 'it has expired, or its auth method or parent token is newer than the snapshot';
+  const identity = entityId === undefined ? undefined : identities.find(root, entityId);
+  if (entityId !== undefined && identity === undefined)
+    return 'the snapshot has a disabled or different entity for you';
+  const mount = issuer && mounts.withId(root, issuer.path, issuer.mount);
+  return await staged.transact((target) => {
+    if (!equalBytes(tokenKeyOf(source), tokenKeyOf(target)))
+      return 'the snapshot has another key for tokens';
+    const policies = mount
+      ? policiesOfNextLogin(goingBack, token, mount, { source, target })
+      : token.policies;
+    if (policies === undefined) return 'its user or role is newer than the snapshot';
+    if (!mayTakeBack(new AclSource(records).aclOf(root, policies, identity, token)))
+      return 'the policy or group that lets you restore is newer than the snapshot';
+    addToken(target, location, token);
+    return undefined;
+  });
+}
+
+/** This right already allows restoring a snapshot with any rights, so its holder gains nothing from a kept token. */
+export function mayTakeBack(acl: Acl): boolean {
+  const path = 'sys/storage/raft/snapshot';
+  return acl.allows({ path, capability: 'update', sudo: true, parameters: () => ({}) });
+}
+
+/** A first login creates an entity. It comes without rights, and one with restrictions has been carried already. */
+function addEntity(source: StorageView, target: StorageTransaction, id: string): void {
+  const entity = readEntity(source, ROOT_NAMESPACE, id);
+  if (entity?.id !== id || readEntity(target, ROOT_NAMESPACE, id) !== undefined) return;
+  const { name, aliases } = entity;
+  const isTaken = aliases.some(
+    (one) => entityIdOfAlias(target, ROOT_NAMESPACE, one.mount, one.name) !== undefined,
+  );
+  if (isTaken || entityIdOfName(target, ROOT_NAMESPACE, name) !== undefined) return;
+  for (const alias of aliases) putAliasIndex(target, ROOT_NAMESPACE, alias, id);
+  putEntity(target, ROOT_NAMESPACE, { ...entity, policies: [], groups: [], mergedIds: [] });
+}
+
+/** Auth methods name the user or role in a token's metadata. @returns undefined if the target lacks that record. */
+function policiesOfNextLogin(
+  goingBack: GoingBack,
+  { meta, policies }: TokenRecord,
+  mount: MountRef,
+  { source, target }: Readonly<Record<'source' | 'target', StorageView>>,
+): readonly string[] | undefined {
+  const name = meta['role_name'] ?? meta['role'] ?? meta['cert_name'] ?? meta['username'];
+  if (name === undefined) return policies;
+  const granted = (one: Grant) => [...(one.policies ?? []), ...(one.tokenPolicies ?? [])];
+  const lost: string[] = [];
+  for (const kind of goingBack.kindsOf(mount).filter((one) => rulesOf(one).revocation)) {
+    const present = recordIn<Grant>({ storage: source, mount }, kind.number, [name]);
+    if (present === undefined) continue;
+    const restored = recordIn<Grant>({ storage: target, mount }, kind.number, [name]);
+    if (restored === undefined) return undefined;
+    lost.push(...granted(present).filter((policy) => !granted(restored).includes(policy)));
+  }
+  return policies.filter((policy) => !lost.includes(policy));
+}
+
+function tokenKeyOf(storage: StorageView): Uint8Array {
+  return storage.get(TOKEN_KEY_LOCATION, TOKEN_KEY_PATH) ?? new Uint8Array();
+}
