@@ -94,6 +94,27 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     },
   );
 
+  test('a connection is not deleted again if its password was rotated after the restore', async () => {
+    await using v = await databaseVault();
+    await v.save();
+    await v.ask('DELETE database/config/app');
+    await v.restore();
+    await v.write('database/rotate-root/app');
+    expect(await v.carry()).toContain('revocation: database connection app, deleted');
+    await v.login();
+  });
+
+  test('a wrong password that was written after the snapshot does not replace the working one', async () => {
+    await using v = await databaseVault();
+    await v.write('database/rotate-root/app');
+    await v.save();
+    await v.connect('app', { password: 'wrong', verify_connection: false });
+    await v.restore();
+    await v.carry();
+    await v.until(async () => (await v.refused()).length === 0);
+    expect(await exists(await v.login())).toBe(true);
+  });
+
   test.each(['app', 'other'])(
     'a connection and a role that were created again as "%s" lock nobody out',
     async (name) => {
@@ -103,6 +124,7 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
       await v.ask('DELETE database/config/app');
       await v.connect(name);
       await v.write('database/static-roles/renamed', { ...v.account, db_name: name });
+      await v.write('database/roles/app', { db_name: name });
       await v.write(`database/rotate-root/${name}`);
       await v.restore();
       await v.carry();

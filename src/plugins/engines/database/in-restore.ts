@@ -24,6 +24,12 @@ const STATIC_ROLE: Label = ['static role', 'static-roles/{name}'];
 export const connectionItem = settingItem<Connection>(CONNECTION, {
   // The password follows the address. A deleted connection keeps it for its leases.
   parts: ({ id }, _, source) => (id === source?.id ? [{ kind: kinds.root, path: [id] }] : []),
+  // A password that was rotated after the restore exists nowhere else.
+  async isNeeded(pair) {
+    const { source, target } = decodePair<Connection>(pair);
+    if (target === undefined || source?.id === target.id) return false;
+    return !(await pair.isSourceLaterAt({ kind: kinds.root, path: [target.id] }));
+  },
   replacing: (c, { source, target }, name) =>
     source?.id !== target.id && retireConnection(c, name, target),
 });

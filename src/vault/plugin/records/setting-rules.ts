@@ -76,7 +76,8 @@ function isWidened(source: object, target: object): boolean {
   return Object.keys({ ...later, ...earlier }).every((field) => {
     const after = later[field];
     const before = earlier[field];
-    if (isDeepStrictEqual(after, before)) return true;
+    // A connection gets a random version with every write.
+    if (field === 'version' || isDeepStrictEqual(after, before)) return true;
     if (field === 'maxTtlMs') return Number(before) > 0 && Number(after) > Number(before);
     if (!/^allow(?!.*(?:Template|Selector)$)/.test(field)) return false;
     const allowed = new Set(itemsOf(after));
