@@ -5,13 +5,13 @@ export interface ConnectFailure {
   readonly isLasting: boolean;
 }
 
+const UNTRUSTED =
+  'its certificate is not issued by a trusted CA: provide the certificate of its CA';
+
 /** Error texts and codes of Node, OpenSSL, gRPC and drivers, and what they mean to the caller. */
 const PERMANENT: readonly (readonly [RegExp, string])[] = [
   [/ERR_TLS_CERT_ALTNAME_INVALID/, 'its certificate is not valid for this address'],
-  [
-    /self.signed|unable.to.(?:get|verify)|certificate verify failed|cert\w*.signature.failure/i,
-    'its certificate is not issued by a trusted CA: provide the certificate of its CA',
-  ],
+  [/self.signed|unable.to.(?:get|verify)|certificate verify failed/i, UNTRUSTED],
   [/certificate required/, 'it requires a node certificate: that is the port for other nodes'],
   [
     /^EPERM$/,
@@ -20,6 +20,8 @@ const PERMANENT: readonly (readonly [RegExp, string])[] = [
   [/wrong.version.number|packet length|NO_SSL_SUPPORT/i, 'it does not speak TLS'],
 ];
 const PASSING: readonly (readonly [RegExp, string])[] = [
+  // A new CA has the name of the old one, and its file may be about to arrive.
+  [/cert\w*.signature.failure/i, UNTRUSTED],
   [/ECONNREFUSED/, 'the connection was refused'],
   [
     /ENOTFOUND|EAI_AGAIN|Name resolution failed|Cannot find the address/,

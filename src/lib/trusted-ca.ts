@@ -27,6 +27,7 @@ export class CaFile {
       // A pipe can be read only once.
       if (!stats.isFile() && !stats.isDirectory()) return this.#pems;
       const pems = stats.isFile() ? [readCaFile(this.path)] : readCaFolder(this.path);
+      if (pems.length === 0 && this.#pems.length > 0) throw new Error('it has no certificate');
       for (const pem of pems) if (!this.#pems.includes(pem)) requireCertificates(pem);
       this.#pems = pems;
       this.#fault = undefined;

@@ -48,7 +48,8 @@ export async function restoreItem(cli: Cli, item: Item, source: Source): Promise
   const opening = { foreign: options.flag('foreign'), shares };
   return await inSession(cli, source, opening, async (backup, begin) => {
     cli.warn(backup);
-    if (options.flag('revive-revoked') && !options.text('as')) cli.warn({ warnings: [IN_PLACE] });
+    if (options.flag('revive-revoked') && !options.text('as') && item.kind !== 'setting')
+      cli.warn({ warnings: [IN_PLACE] });
     const steps = await begin({
       ...item,
       to: options.text('as') ?? '',

@@ -27,7 +27,9 @@ export const restoreCommands: CommandTable = {
     destroyed,
   ),
   ...command('policy', 'a policy', 'its name'),
-  ...command('setting', 'a role, user, group or other setting', 'the path at which it is read'),
+  ...command('setting', 'a role, user, group or other setting', 'the path at which it is read', {
+    '--revive-revoked': 'let a deleted user return with their old password',
+  }),
   'restore sources': {
     about: 'list the replaced states and backups that the cluster can read itself',
     async run(cli: Cli) {

@@ -17,6 +17,9 @@ const RECIPIENT = [
   'region',
   'cloud',
   'tenantId',
+  'clientId',
+  'tsigName',
+  'tsigAlgorithm',
   'useNodeIdentity',
 ] as const;
 

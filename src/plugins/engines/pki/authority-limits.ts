@@ -135,7 +135,7 @@ function combinedNames(csr: Extensions, request: RequestedAuthority): Buffer | u
   const value = commonConstraints(constraints, own);
   if (value === undefined)
     throw refused(
-      'The permitted names and the name constraints of the signing request have no domain in common',
+      `${request.permittedDnsDomains.length > 0 ? 'permitted_dns_domains' : 'The permitted names'} and the name constraints of the signing request have no domain in common`,
     );
   return extensions.extension(extensionIds.nameConstraints, value, { isCritical: true });
 }

@@ -36,6 +36,10 @@ export async function* restoreSetting(job: RestoreJob): Steps {
   );
   if (request === undefined) throw notInBackup(`the setting "${from}"`);
   const { operation, payload, saved, exists, changed } = request;
+  if (saved && setting.kind.declared.credentials && !job.selection.reviveRevoked)
+    throw refused(
+      'its old password would work again; allow that with "restore setting --revive-revoked"',
+    );
   const path = pathIn(target, name);
   const warning = (detail: string) => ({ result: 'warning', path, detail }) as const;
   if (changed?.length === 0)

@@ -41,6 +41,8 @@ export async function restoreRequest(backup: ReadContext, c: ReadContext, named:
   const refused = (why: string) => pluginError('restore.refused', `Cannot restore: ${why}`);
   if (!current && (declared.isOfKeys || kind.put.name.startsWith('namespace.')))
     throw refused('this setting belongs to a key, mount or namespace, so restore that');
+  if (!current && old.id !== undefined && (await settingOf(c, kind, { id: old.id })))
+    throw refused(`it exists under another name, so name it by its id, ${old.id}`);
   // A read hides the password in an address. Without its credentials, a connection might log in as the node.
   const recorded = recordedValues(wanted);
   const lost = changed.filter((name) => !isRecordedWhole(recorded[name]));

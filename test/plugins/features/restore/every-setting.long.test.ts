@@ -11,7 +11,8 @@ test('every kind of setting is found in a backup, and a deleted one returns whol
   await using v = await startVault(sampleVaultOptions(servers));
   const samples = [...(await createEverySetting(v.call, servers)).values()].reverse();
   const backup = v.backups.take();
-  const restore = (from: string) => restoreItem(v, backup, { kind: 'setting', from });
+  const restore = (from: string) =>
+    restoreItem(v, backup, { kind: 'setting', from, reviveRevoked: true });
   const named = samples.filter(({ kind }) => !kind.declared.alsoNamedBy);
   for (const { kind, target } of named)
     await expect

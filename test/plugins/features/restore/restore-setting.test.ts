@@ -65,7 +65,10 @@ test('a deleted user returns with their password, and an existing one keeps the 
   await restore('auth/people/users/ana');
   expect(await v.codeOf('userpass.login', { ...ana, password: 'new' })).toBe('ok');
   await v.call('userpass.deleteUser', ana);
-  expect((await restore('auth/people/users/ana'))[1]?.detail).toContain('works again');
+  await expect(restore('auth/people/users/ana')).rejects.toThrow('--revive-revoked');
+  expect((await restore('auth/people/users/ana', { reviveRevoked: true }))[1]?.detail).toContain(
+    'works again',
+  );
   expect(await v.codeOf('userpass.login', { ...ana, password: 'old' })).toBe('ok');
 });
 
@@ -85,6 +88,13 @@ test('a group returns without members who joined after the backup or were disabl
     expect((await v.call('identity.getGroup', { name: 'ops' })).memberEntityIds).toEqual([ids[0]]);
     expect((await v.call('identity.getEntity', { name: 'cy' })).directGroupIds).toEqual([]);
   }
+});
+
+test('a renamed group does not return as a second one', async () => {
+  const { id } = await v.call('identity.putGroupByName', { name: 'ops' });
+  v.backups.take();
+  await v.call('identity.putGroup', { id, name: 'platform' });
+  await expect(restore('identity/group/name/ops')).rejects.toThrow('exists under another name');
 });
 
 test('a secret, another name and a deleted mount are refused as settings', async () => {
