@@ -58,8 +58,8 @@ export interface OperationRow<Name extends string> extends Usage {
   readonly pages?: ListIn<ResponseOf<Name>>;
   /** Explains what the command would destroy. Without `--yes`, the command only prints this. */
   refusal?(...args: string[]): string;
-  /** For a deletion that may wait: says afterwards how to undo it. */
-  undo?(cli: Cli, ...args: string[]): Promise<void>;
+  /** For a deletion: says afterwards how to undo it. */
+  undo?(cli: Cli, ...args: string[]): void;
   /** The sentence that is printed for people when the command succeeds. */
   done?(...args: string[]): string;
   /** Prints the response. Without this and `done`, all fields are printed. */

@@ -66,7 +66,7 @@ async function runOperation(
     cli.printResponse(response);
     cli.warn(response);
   }
-  await row.undo?.(cli, ...args);
+  row.undo?.(cli, ...args);
 }
 
 function byName({ args = {} }: StrongroomRow, values: readonly string[]): Payload {

@@ -58,6 +58,7 @@ export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts'
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export { COMPROMISE_RECORD, type Compromise } from './core-operations/seal/compromise-record.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
+export { noteDeletion } from './core-operations/settings/deletion-notes.ts';
 export { isEmpty, withoutHookPath } from './core-operations/settings/recorded-values.ts';
 export { restoreRequest } from './core-operations/settings/restore-request.ts';
 export { settingAt } from './core-operations/settings/setting-ref.ts';

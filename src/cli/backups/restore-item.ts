@@ -28,10 +28,10 @@ export function restoreSources(cli: Cli): Promise<ResponseOf<'restore.listSource
   return cli.at('').call('restore.listSources', {});
 }
 
-/** Restores or previews an item from one of `restoreSources`, and prints nothing. */
-export function restoreFromSource(cli: Cli, source: string, item: Item) {
+/** Restores or previews an item, and prints nothing. */
+export function restoreFromSource(cli: Cli, source: Source, item: Item) {
   return inSession(cli, source, {}, async ({ takenAtMs, warnings }, begin) => {
-    const items = warnings.map((detail) => ({ result: 'warning', path: source, detail }));
+    const items = warnings.map((detail) => ({ result: 'warning', path: 'backup', detail }));
     let unchanged = 0;
     for await (const step of await begin(item)) {
       items.push(...step.items);

@@ -1,5 +1,5 @@
 import { hasCode, type Payload } from '../../lib/index.ts';
-import type { messages } from '../../lib/wire/index.ts';
+import type { messages, RequestOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { diffText } from '../output/policy-preview.ts';
@@ -32,15 +32,22 @@ async function versionsAt(
       return await versionsAt(cli, `${path}/`, maxAgeMs);
     }
   }
+  const found = await listChanges(cli, { prefix: path, maxAgeMs });
+  cli.warn(found);
+  return found.versions.sort((a, b) => a.writtenAtMs - b.writtenAtMs);
+}
+
+export async function listChanges(cli: Cli, request: RequestOf<'config.listChanges'>) {
   const versions: messages.SettingVersion[] = [];
+  const warnings: string[] = [];
   let from = '';
   do {
-    const page = await cli.call('config.listChanges', { prefix: path, maxAgeMs, from });
+    const page = await cli.call('config.listChanges', { ...request, from });
     versions.push(...page.versions);
-    cli.warn(page);
+    warnings.push(...page.warnings);
     from = page.next;
   } while (from !== '');
-  return versions.sort((a, b) => a.writtenAtMs - b.writtenAtMs);
+  return { versions, warnings };
 }
 
 /** Rolls back with an ordinary write, so that limits on parameters apply, and approvers see the values. */
@@ -106,7 +113,7 @@ function versionText({
   return `${heading}\n${changesText(changes)}${credentials.map((name) => `  ${name}: set\n`).join('')}`;
 }
 
-function changesText(changes: readonly messages.SettingFieldChange[]): string {
+export function changesText(changes: readonly messages.SettingFieldChange[]): string {
   const lines = changes.map(({ field, before, after }) =>
     (before + after).includes('\n')
       ? `  ${field}:\n${diffText(before, after).replace(/^(?=.)/gm, '    ')}`

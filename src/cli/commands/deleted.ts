@@ -9,6 +9,19 @@ import { deletedItems } from '../requests/deleted-items.ts';
 const ITEM = 'an id from "deleted list", or the old path, such as transit or transit/keys/cards';
 
 export const deletedCommands: CommandTable = {
+  undo: {
+    about: 'show what happened to a path, or what somebody has changed, and undo it',
+    args: { '[path]': 'a secret, key, policy, setting, mount or namespace; a folder ends in "/"' },
+    flags: {
+      '--by <entity>': 'only the changes of this person or program, by name or id',
+      '--since <time>': 'all changes since a date, or a duration before now, such as 2h',
+      '--from <backup>': 'use this backup, as in "restore"',
+      '--revive-destroyed': 'also take KV versions that were destroyed from a backup',
+      '--yes': 'undo it; without this, only show the way back',
+    },
+    noPolicy: 'the rights depend on what has happened to the path',
+    run: async (cli, path) => (await import('../undo/undo.ts')).undo(cli, path),
+  },
   deleted: {
     about: 'bring back deleted engines, auth methods, namespaces, keys, roles and groups',
   },
@@ -65,6 +78,8 @@ async function list(cli: Cli): Promise<void> {
     },
     'None.\n',
   )(cli, response);
+  // The hint is always the same, because a count would reveal deletions to people who may not see them.
+  if (cli.io.isTerminal) cli.io.err('Items at paths for which you have no permission are hidden\n');
 }
 
 async function waitingTime(cli: Cli): Promise<void> {

@@ -6,6 +6,7 @@ import { usageError } from '../errors/usage.ts';
 import { flag } from '../input/flag.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { printItems } from '../output/print-items.ts';
+import { adviseUndo } from '../requests/deleted-items.ts';
 import { paging } from '../requests/list-all.ts';
 
 const ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
@@ -101,6 +102,7 @@ export const identityCommands: CommandTable = {
     about: 'delete an entity and revoke its tokens',
     ...one,
     operation: 'identity.deleteEntity',
+    undo: (cli, name) => adviseUndo(cli, `identity/entity/name/${name}`),
     done: (name) => `Entity "${name}" removed, if it existed`,
   },
   'entity tidy': {
@@ -157,6 +159,7 @@ export const identityCommands: CommandTable = {
     about: 'delete a group; its members lose its policies',
     ...one,
     operation: 'identity.deleteGroup',
+    undo: (cli, name) => adviseUndo(cli, `identity/group/name/${name}`),
     done: (name) => `Group "${name}" removed, if it existed`,
   },
 };

@@ -119,7 +119,7 @@ const sections: Readonly<Record<string, readonly CommandTable[]>> = {
     configCommands,
   ],
   'Find and stop leaks:': [inventoryCommand, scanCommand, leakedCommand, leaverCommand],
-  'Undo a mistake (one secret: "kv undelete", "kv rollback"; all data: "operator snapshot"):': [
+  'Undo a mistake (start with "undo"; all data: "operator snapshot"):': [
     deletedCommands,
     restoreCommands,
   ],

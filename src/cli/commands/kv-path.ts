@@ -6,6 +6,7 @@ import { usageError } from '../errors/usage.ts';
 import { type SecretPath, secretPath } from '../input/secret-path.ts';
 import type { PathRequest } from '../io.ts';
 import { safeForTerminal } from '../output/table.ts';
+import { adviseUndo } from '../requests/deleted-items.ts';
 
 /** The argument of all commands for one secret. */
 export const secretArg = { '<path>': 'MOUNT/PATH, such as secret/team/db' };
@@ -57,6 +58,7 @@ export function printDeletion(
   const deleted = found === 'secret' ? done : `${done}, if it existed`;
   cli.printDone(found === 'nothing' ? missing : deleted, response);
   cli.warn(response);
+  if (found === 'secret') adviseUndo(cli, `${mount}/${path}`);
 }
 
 /** Returns the HTTP request that reads a secret. Its path depends on whether the mount keeps versions. */

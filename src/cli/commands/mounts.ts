@@ -6,7 +6,7 @@ import { flag } from '../input/flag.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { printItems } from '../output/print-items.ts';
 import { timeText } from '../output/times.ts';
-import { adviseUndelete } from '../requests/deleted-items.ts';
+import { adviseUndo } from '../requests/deleted-items.ts';
 import { mountForms } from './mount-forms.ts';
 
 const listing = {
@@ -72,7 +72,7 @@ export const secretsCommands: CommandTable = {
       `Cannot unmount ${JSON.stringify(trimSlashes(path))} without --yes: everything in it is removed`,
     operation: 'namespace.unmount',
     done: (path) => `Unmounted ${trimSlashes(path)}/`,
-    undo: (cli, path) => adviseUndelete(cli, path),
+    undo: (cli, path) => adviseUndo(cli, path),
     vault: engines.disable,
   },
   'secrets move': { vault: engines.move },
@@ -102,7 +102,7 @@ export const authCommands: CommandTable = {
       `Cannot disable ${JSON.stringify(trimSlashes(path))} without --yes: every token that it issued is revoked`,
     operation: 'namespace.disableAuth',
     done: (path) => `Disabled ${trimSlashes(path)}/`,
-    undo: (cli, path) => adviseUndelete(cli, `auth/${trimSlashes(path)}`),
+    undo: (cli, path) => adviseUndo(cli, `auth/${trimSlashes(path)}`),
     vault: methods.disable,
   },
   'auth move': { vault: methods.move },

@@ -5,7 +5,7 @@ import { flag } from '../input/flag.ts';
 import { removalOf } from '../input/key-values.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { printItems } from '../output/print-items.ts';
-import { adviseUndelete } from '../requests/deleted-items.ts';
+import { adviseUndo } from '../requests/deleted-items.ts';
 import { paging } from '../requests/list-all.ts';
 import { CommandFailure } from '../vault-compat/failures.ts';
 import { detailed, printed } from '../vault-compat/flags.ts';
@@ -86,7 +86,7 @@ export const namespaceCommands: CommandTable = {
     undo(cli, path) {
       const parents = path.split('/').filter((segment) => segment !== '');
       const name = parents.pop() ?? '';
-      return adviseUndelete(cli, name, parents.length === 0 ? cli : cli.inside(parents.join('/')));
+      adviseUndo(cli, name, parents.length === 0 ? cli : cli.inside(parents.join('/')));
     },
     vault: vaultForm({
       about: 'delete a namespace and everything in it',

@@ -7,7 +7,7 @@ import { isAboutLogins, readKeyValues } from '../input/key-values.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { nameTable } from '../output/print-items.ts';
 import { textOf } from '../output/table.ts';
-import { adviseUndelete } from '../requests/deleted-items.ts';
+import { adviseUndo } from '../requests/deleted-items.ts';
 import { printEnvelope, sendPathRequest } from '../requests/path-request.ts';
 import { CommandFailure } from '../vault-compat/failures.ts';
 import { printed } from '../vault-compat/flags.ts';
@@ -100,7 +100,7 @@ export const pathCommands: CommandTable = {
     run: async (cli, path: string, ...parameters) => {
       const query = await queryOf(cli, parameters);
       printEnvelope(cli, await sendPathRequest(cli, { method: 'DELETE', path, query }), 'Deleted.');
-      await adviseUndelete(cli, path);
+      adviseUndo(cli, path);
     },
     vault: vaultForm({
       args: ['<path>', '[data...]'],

@@ -7,6 +7,7 @@ import { policyText } from '../input/policy-text.ts';
 import { diffText, type PolicyPreview, previewText } from '../output/policy-preview.ts';
 import { renderTable } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
+import { adviseUndo } from '../requests/deleted-items.ts';
 
 export async function writePolicy(cli: Cli, name: string, file: string): Promise<number> {
   const policy = await policyText(cli, file);
@@ -27,6 +28,7 @@ export function deletePolicy(cli: Cli, name: string): Promise<number> {
     const response = await cli.call('policy.delete', { name });
     cli.printDone(`Policy "${name}" removed, if it existed`, response);
     cli.warn(response);
+    adviseUndo(cli, `sys/policies/acl/${name}`);
   });
 }
 

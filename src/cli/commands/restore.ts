@@ -56,6 +56,12 @@ export const restoreCommands: CommandTable = {
   },
 };
 
+/** The name of one of the cluster's own sources, or else the content of a file. */
+export function sourceOf({ io }: Cli, typed: string): string | AsyncIterable<Uint8Array> {
+  const stored = existsSync(typed) ? undefined : /^cluster:(.+)/.exec(typed)?.[1];
+  return stored ?? snapshotAt(io, typed);
+}
+
 function command(kind: string, what: string, name: string, flags = {}): CommandTable {
   return {
     [`restore ${kind}`]: {
@@ -75,9 +81,7 @@ function command(kind: string, what: string, name: string, flags = {}): CommandT
       },
       async run(cli: Cli, from: string) {
         const { restoreItem } = await import('../backups/restore-item.ts');
-        const path = cli.options.text('from') ?? '';
-        const stored = existsSync(path) ? undefined : /^cluster:(.+)/.exec(path)?.[1];
-        return restoreItem(cli, { kind, from }, stored ?? snapshotAt(cli.io, path));
+        return restoreItem(cli, { kind, from }, sourceOf(cli, cli.options.text('from') ?? ''));
       },
     },
   };

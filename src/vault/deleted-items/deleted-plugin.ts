@@ -1,6 +1,8 @@
 import { invalidRequest } from '../../lib/index.ts';
 import { quotedNames } from '../consents/words.ts';
+import { noteDeletion } from '../core-operations/settings/deletion-notes.ts';
 import { kindOfPath } from '../mounts/mount-path.ts';
+import { systemMount } from '../mounts/record-kinds.ts';
 import { namespacesWithin } from '../namespaces/namespaces-within.ts';
 import { asDuty } from '../plugin/hooks/duty-context.ts';
 import { pageFields, pageOf, revision, warnings } from '../plugin/messages/common-fields.ts';
@@ -59,6 +61,8 @@ const deletedItem = message('DeletedItem', {
   deletedAtMs: { type: 'uint64', about: 'When it was deleted' },
   purgeAtMs: { type: 'uint64', about: 'When it is purged, at the earliest' },
   needsConsent: { type: 'bool', about: 'It stays until the custodians consent to its purge' },
+  deletedBy: { type: 'string', since: '0.4.0', about: 'As `writtenBy` in a history of settings' },
+  entityId: { type: 'string', since: '0.4.0', about: 'The id of that entity' },
 });
 const items = {
   type: { list: { message: deletedItem } },
@@ -166,7 +170,7 @@ function listOverdue(deps: DeletedDeps): Operation {
             );
             found.push({
               ...described(deps, namespace, item),
-              ...(!isShown && { path: '', description: item.type }),
+              ...(!isShown && { path: '', description: item.type, deletedBy: '', entityId: '' }),
             });
           }
         return { items: found, more: false };
@@ -257,11 +261,13 @@ function purge(deps: DeletedDeps): Operation {
       kind: 'procedure',
       async handle(c, request) {
         const found = await findAll(c, request.items);
+        const noted = { caller: c.caller, nowMs: c.nowMs, mount: systemMount(c.namespace.uuid) };
         await c.transact(
           (storage) => {
             for (const item of found) {
               requireWaiting(storage, c.namespace.uuid, item);
               beginPurge(storage, c.namespace.uuid, item, 'request');
+              if (item.type === 'key') noteDeletion({ ...noted, storage }, item.path, 'purged');
             }
           },
           { answer: () => ({}) },
@@ -363,6 +369,8 @@ function described({ deletedItems }: DeletedDeps, namespace: NamespaceRef, item:
     deletedAtMs,
     purgeAtMs,
     needsConsent: deletedItems.awaitsConsent(item),
+    deletedBy: item.author?.name ?? '',
+    entityId: item.author?.entityId ?? '',
   };
 }
 

@@ -2,6 +2,7 @@ import type { Uuid } from '../../barrier/index.ts';
 import type { ConsistencyRecord } from '../../replication/regions/index.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { Listing, StorageTransaction, StorageView } from '../storage/storage.ts';
+import type { Author } from './author.ts';
 import type { MountRecord } from './mount-record.ts';
 import type { NamespaceRecord } from './namespace-record.ts';
 import { type RemovedQuotas } from './quota-record.ts';
@@ -17,6 +18,8 @@ export type Deletion = {
   readonly path: string;
   /** Whether its purge needs consent under dual control. */
   readonly hasKeys: boolean;
+  /** Absent if a background job, a restore or an earlier release has deleted it. */
+  readonly author?: Author | undefined;
   /** Absent while the item waits. Otherwise it is hidden, and the leader finishes this work after an interruption. */
   readonly phase?: 'saving' | 'returning' | 'purging';
 } & (

@@ -1,4 +1,5 @@
 /** The one path of every request that changes a setting (docs/design/settings.md). */
+
 import { isDeepStrictEqual } from 'node:util';
 import {
   ANY_CODE,
@@ -25,6 +26,7 @@ import {
 } from '../core-operations/settings/setting-ref.ts';
 import { retainSetting } from '../deleted-items/deleted-settings.ts';
 import type { ReadContext, WriteContext } from '../plugin/operations/contexts.ts';
+import type { IdentityTies } from '../plugin/settings/setting.ts';
 import type { SettingKind } from '../plugin/settings/setting-kinds.ts';
 import type { RequestDeps } from './request-deps.ts';
 import type { AllowedRequest } from './resolved-request.ts';
@@ -36,6 +38,7 @@ interface State {
   /** Undefined if it doesn't exist. */
   readonly values: Payload | undefined;
   readonly stored: object | undefined;
+  readonly ties: IdentityTies | undefined;
 }
 
 /** The kinds of settings that each operation changes, by its name. */
@@ -131,7 +134,7 @@ export class SettingWrite {
     c.afterCommit(() => {
       this.#hasChanged = true;
     });
-    recordVersion(c, setting, before?.values, values, credentials);
+    recordVersion(c, setting, before?.values, values, credentials, before?.ties);
   }
 
   /** The deletion of a role or group is one transaction, so nothing is retained if the handler refuses it. */
@@ -193,7 +196,8 @@ async function stateIfReadable(
     const setting = await find();
     if (setting === undefined) return undefined;
     const values = await readValues(c, setting);
-    return { setting, values, stored: setting.kind.declared.stored?.(c, setting.target) };
+    const ties = setting.kind.declared.ties?.(c, setting.target);
+    return { setting, values, ties, stored: setting.kind.declared.stored?.(c, setting.target) };
   } catch (error) {
     rethrowUnless(error, ANY_CODE);
     return undefined;

@@ -17,6 +17,7 @@ import type {
 } from '../plugin/operations/contexts.ts';
 import type { BoundRun } from '../plugin/operations/operation-run.ts';
 import { countedRoleOf, type QuotaGate } from '../rate-limits/quota-gate.ts';
+import { authorOf } from '../records/author.ts';
 import type { Caller } from '../records/caller.ts';
 import { MountStorage } from '../storage/mount-storage.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
@@ -135,6 +136,7 @@ export class WriteRunner {
           const work = (storage: StorageTransaction) => {
             if (isAuthorised(resolved) && resolved.dependsOnStored)
               this.#reauthorise(resolved, storage);
+            if (isAuthorised(resolved)) storage.author = () => authorOf(resolved.caller);
             const known = new WritingContext(this.#deps, resolved, storage);
             known.growthBytesMax = limit?.bytesMax;
             context = known;
@@ -272,6 +274,7 @@ export class WriteRunner {
       const responseOf = options?.answer;
       let attempt: WritingContext | undefined;
       const watched: typeof work = (storage) => {
+        if (isAuthorised(resolved)) storage.author = () => authorOf(resolved.caller);
         if (setting === undefined) return work(storage);
         attempt = new WritingContext(this.#deps, resolved, storage);
         attempt.growthBytesMax = limit?.bytesMax;

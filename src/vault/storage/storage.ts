@@ -87,6 +87,8 @@ export interface StorageView extends Disposable {
  * it is refused and runs again. Reads include the transaction's own writes.
  */
 export interface StorageTransaction extends StorageView {
+  /** Names the caller whose request has opened the transaction, for the deleted items that it leaves. */
+  author?: () => { readonly name: string; readonly entityId?: string };
   /** The revision that last wrote a record, before this transaction; 0 if there is no such record. */
   revisionOf(area: RecordArea, path: readonly string[]): number;
   put(

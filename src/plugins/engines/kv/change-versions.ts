@@ -1,10 +1,10 @@
-import type { WriteContext } from '../../../vault/index.ts';
+import { noteDeletion, type WriteContext } from '../../../vault/index.ts';
 import { brokenWarnings, refreshLinking } from './links/refresh.ts';
 import { isDeleted, kinds, Secret, versionOf, writeRecord } from './secret.ts';
 import type { SecretRecord, StoredVersion } from './secret-record.ts';
 
 type Versions = SecretRecord['versions'];
-type SecretContext = Pick<WriteContext, 'storage' | 'mount' | 'nowMs'>;
+type SecretContext = Parameters<typeof noteDeletion>[0];
 
 export function softDelete(
   record: SecretRecord,
@@ -91,6 +91,8 @@ export function changeSecret(
     change: kind,
     changedVersions: changed.map((version) => version.version),
   });
+  if (kind === 'delete') noteDeletion(context, path, 'deleted');
+  if (kind === 'destroy') noteDeletion(context, path, 'destroyed');
   if (record.isSource !== true) return { versions };
   const current = versionOf({ ...record, versions }, record.currentVersion);
   // During a rotation, some readers get an older version.

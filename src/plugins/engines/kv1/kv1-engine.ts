@@ -5,6 +5,7 @@ import {
   lifeTimes,
   type MountRef,
   moreField,
+  noteDeletion,
   type Operation,
   type Plugin,
   pageOf,
@@ -240,9 +241,11 @@ function remove(): Operation {
     http: { responseForm: 'nothing' },
     run: {
       kind: 'write',
-      handle({ storage, mount: at }, request) {
-        requireOpen(storage, at);
-        storage.delete(at.area(SECRET), pathSegments(request.path, 'path'));
+      handle(c, request) {
+        requireOpen(c.storage, c.mount);
+        const segments = pathSegments(request.path, 'path');
+        if (c.storage.has(c.mount.area(SECRET), segments)) noteDeletion(c, request.path, 'erased');
+        c.storage.delete(c.mount.area(SECRET), segments);
         return {};
       },
     },

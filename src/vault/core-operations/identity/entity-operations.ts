@@ -42,6 +42,7 @@ export function entityOperations(): readonly Operation[] {
         // The id of a merged entity leads to the entity that remains, which must not be deleted with it.
         if (id === '' || id === found.id) dropEntity(storage, namespace.uuid, found);
       },
+      groupsOf: ({ groups }) => groups.filter(({ mount }) => !mount).map(({ group }) => group),
       aliasesOf: ({ aliases }) => aliases,
     }),
     defineOperation({

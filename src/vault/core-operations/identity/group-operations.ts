@@ -60,6 +60,7 @@ export function groupOperations(): readonly Operation[] {
     put: changeGroup,
     describe: describeGroup,
     drop: ({ storage, namespace }, found) => dropGroup(storage, namespace.uuid, found),
+    groupsOf: ({ parents }) => parents,
     aliasesOf: ({ alias }) => (alias === undefined ? [] : [alias]),
     listed: ({ parents }) => ({ parentGroups: parents.length }),
   });

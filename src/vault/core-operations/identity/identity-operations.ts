@@ -46,6 +46,7 @@ interface IdentityRecords<Stored extends IdentityRecord, Request extends Message
   drop(c: WriteContext, stored: Stored, request: IdentityRecord): void | Promise<void>;
   /** A record's aliases in auth methods. */
   aliasesOf(stored: Stored): readonly Pick<AliasRecord, 'id' | 'name' | 'mount'>[];
+  groupsOf(stored: Stored): readonly string[];
   /** Further fields for lists. */
   listed?(stored: Stored): object;
 }
@@ -85,6 +86,12 @@ export function identityOperations<
         const names = found ? namesInRules(found.name) : [];
         return [`${path}/id/${id}`, ...names.map((name) => `${path}/name/${name}`)];
       },
+    },
+    ties(c, { name }) {
+      const found = find(c, { id: '', name: text(name) });
+      if (found === undefined) return undefined;
+      const aliases = of.aliasesOf(found).map((one) => [one.mount.accessor, one.name] as const);
+      return { id: found.id, groupIds: of.groupsOf(found), aliases: Object.fromEntries(aliases) };
     },
     targetOf(c, request, response) {
       const id = text(response?.['id'] ?? request['id']);

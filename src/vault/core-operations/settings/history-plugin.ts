@@ -9,11 +9,13 @@ import { defineOperation, type Operation } from '../../plugin/operations/define-
 import type { Plugin } from '../../plugin/plugin.ts';
 import { mountField, type SettingKind } from '../../plugin/settings/setting-kinds.ts';
 import { mountedKind } from '../../records/lease-record.ts';
+import type { MountRef } from '../../records/mount-record.ts';
 import { decodeRecord, systemKind } from '../../records/record-areas.ts';
 import type { RecordArea } from '../../storage/storage.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import { CallerRights } from '../../tokens/caller-rights.ts';
 import { PolicyRefusal } from '../../tokens/policy-refusal.ts';
+import type { DeletionNote } from './deletion-notes.ts';
 import { protectionOperations } from './protection-operations.ts';
 import { fieldChanges, fieldName } from './recorded-values.ts';
 import { rollbackRequest } from './rollback-request.ts';
@@ -57,6 +59,11 @@ const changes = {
   unaudited: true,
   about: 'The fields that differ',
 } as const;
+const identityTies = message('IdentityTies', {
+  id: { type: 'string', about: 'Its id' },
+  groupIds: { type: { list: 'string' }, about: 'The groups to which people had added it' },
+  aliases: { type: 'map', sensitive: true, about: 'Their names, by the accessors of auth methods' },
+});
 const settingVersion = message('SettingVersion', {
   path,
   version: { type: 'uint32', about: 'Counts the changes of the setting, from 1' },
@@ -72,6 +79,7 @@ const settingVersion = message('SettingVersion', {
   entityId: { type: 'string', about: 'The id of that entity' },
   changes,
   credentials: { type: { list: 'string' }, about: 'The names of the credentials that were set' },
+  ties: { type: { message: identityTies }, about: 'What a deleted entity or group had' },
 });
 const versions = {
   type: { list: { message: settingVersion } },
@@ -166,6 +174,10 @@ function listChanges(deps: HistoryDeps): Operation {
         sensitive: true,
         about: 'The `next` of the previous response',
       },
+      deletions: {
+        type: 'bool',
+        about: 'Add secrets and keys as version 0: "deleted", "destroyed", "erased" or "purged"',
+      },
     },
     response: {
       revision,
@@ -175,26 +187,28 @@ function listChanges(deps: HistoryDeps): Operation {
     },
     run: {
       kind: 'read',
-      async handle(c, { prefix, maxAgeMs, from }) {
+      async handle(c, { prefix, maxAgeMs, from, deletions }) {
         const isWanted = (one: { readonly writtenAtMs: number }) =>
           maxAgeMs === 0 || one.writtenAtMs >= c.nowMs - maxAgeMs;
         const found = [];
         const gaps = new Set<string>();
         let count = 0;
         let characters = 0;
-        for await (const { setting, cursor } of recordedSettings(deps, c, { prefix, from }, gaps)) {
-          const own = await readHistory(deps, c, setting).catch((error: unknown) => {
+        const versionsOf = (setting: SettingRef) =>
+          readHistory(deps, c, setting).then(described, (error: unknown) => {
             if (error instanceof PolicyRefusal) return;
             rethrowUnless(error, ['barrier.tampered']);
             gaps.add(`${pathOf(setting)} is damaged, so its history is left out`);
           });
+        for await (const one of recordedSettings(deps, c, { prefix, from }, gaps)) {
+          const own = one.setting ? await versionsOf(one.setting) : deletions && noted(c, one);
           // A page ends only at a setting that the caller may read, because the cursor would reveal its name.
           if (!own) continue;
-          const shown = described(own).filter(isWanted);
+          const shown = own.filter(isWanted);
           found.push(...shown);
           characters += JSON.stringify(shown).length;
           if (++count === SETTINGS_MAX || characters > PAGE_CHARACTERS_MAX)
-            return { versions: found, next: cursor, warnings: [...gaps] };
+            return { versions: found, next: one.cursor, warnings: [...gaps] };
         }
         return { versions: found, next: '', warnings: [...gaps] };
       },
@@ -236,13 +250,28 @@ async function* recordedSettings(
       const record =
         id === 'policies'
           ? { kind: POLICY_KIND, target: { name } }
-          : decodeRecord<HistoryRecord>(stored.value);
+          : decodeRecord<HistoryRecord | DeletionNote>(stored.value);
+      const cursor = `${id}/${name}`;
+      if ('action' in record) {
+        const at = mount === system ? record.path : `${mount.path}/${record.path}`;
+        if (at.startsWith(prefix)) yield { note: record, mount, at, cursor };
+        continue;
+      }
       const kind = kinds.get(record.kind);
       const target: Payload = { ...record.target, ...(mount !== system && mountField(mount.path)) };
       if (kind && pathOf({ kind, target }).startsWith(prefix))
-        yield { setting: { kind, target }, cursor: `${id}/${name}` };
+        yield { setting: { kind, target }, cursor };
     }
   }
+}
+
+/** Shows a note as a version, if the caller may read the key, or the metadata of the secret. */
+function noted(c: ReadContext, found: { note: DeletionNote; mount: MountRef; at: string }) {
+  const { note, mount, at } = found;
+  const readAt = mount.type === 'kv' ? `${mount.path}/metadata/${note.path}` : at;
+  if (!new CallerRights(c).may(readAt, 'read')) return undefined;
+  const { action, writtenAtMs, author } = note;
+  return [{ path: at, action, writtenAtMs, writtenBy: author.name, entityId: author.entityId }];
 }
 
 async function historyAt(deps: HistoryDeps, c: ReadContext, at: string) {
@@ -293,7 +322,7 @@ function described({
   setting: SettingRef;
   versions: readonly SettingVersion[];
 }) {
-  return all.map(({ version, values, writtenAtMs, author, credentials = [] }, at) => {
+  return all.map(({ version, values, writtenAtMs, author, ties, credentials = [] }, at) => {
     const before = all[at - 1]?.values;
     const isOldest = at === 0 && (version > 1 || writtenAtMs === 0);
     const written = isOldest ? 'oldest' : before ? 'changed' : 'created';
@@ -305,6 +334,7 @@ function described({
       writtenBy: author?.name ?? '',
       entityId: author?.entityId ?? '',
       changes: values === undefined ? [] : fieldChanges(setting.kind, before, values),
+      ...(ties && { ties }),
       credentials: credentials.map((name) => fieldName(setting.kind, name)),
     };
   });

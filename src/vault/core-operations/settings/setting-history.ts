@@ -2,6 +2,7 @@
  * The versions of a setting. They are one record in the setting's own mount, so they move, wait, are seal-wrapped and are
  * purged with it. Earlier releases ignore the record, so the setting itself decides what is current.
  */
+
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Payload } from '../../../lib/index.ts';
@@ -9,6 +10,7 @@ import { systemMount } from '../../mounts/record-kinds.ts';
 import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
 import type { RecordKind } from '../../plugin/plugin.ts';
 import { MountRecords } from '../../plugin/records/mount-records.ts';
+import type { IdentityTies } from '../../plugin/settings/setting.ts';
 import type { SettingKind } from '../../plugin/settings/setting-kinds.ts';
 import {
   AFTER_DELETION_MS,
@@ -43,6 +45,7 @@ export interface SettingVersion {
   /** 0, and no author, if no request to this release made the change. */
   readonly writtenAtMs: number;
   readonly author?: Author | undefined;
+  readonly ties?: IdentityTies;
 }
 
 export interface HistoryRecord {
@@ -94,6 +97,7 @@ export function recordVersion(
   before: Payload | undefined,
   after: Payload | undefined,
   credentials: readonly string[],
+  ties: IdentityTies | undefined,
 ): void {
   const earlier = historyOf(c, setting, before);
   const added: SettingVersion = {
@@ -101,6 +105,7 @@ export function recordVersion(
     id: setting.id,
     values: after && recordedValues(after),
     ...(credentials.length > 0 && { credentials }),
+    ...(after === undefined && ties && { ties }),
     writtenAtMs: c.nowMs,
     author: authorOf(c.caller),
   };

@@ -49,6 +49,8 @@ export interface Setting {
       saved: Payload,
     ): { readonly values?: Payload; readonly warnings: readonly string[] };
   };
+  /** For an entity or group: what its read shows and its deletion ends, besides its values. The history records it. */
+  ties?(c: ReadContext, target: Payload): IdentityTies | undefined;
   /** Returns the fields that the read shows under other names or in other forms than the write takes them. */
   writtenAs?(response: Payload): Payload;
   /**
@@ -91,4 +93,12 @@ export interface Setting {
   readonly transient?: readonly string[];
   /** The fields that name other settings, each with the operation that writes those. */
   readonly refersTo?: Readonly<Record<string, string>>;
+}
+
+export interface IdentityTies {
+  readonly id: string;
+  /** The groups to which people had added it. */
+  readonly groupIds: readonly string[];
+  /** The names of its aliases, by the accessors of their auth methods. */
+  readonly aliases: Readonly<Record<string, string>>;
 }

@@ -1,5 +1,6 @@
 import {
   defineOperation,
+  noteDeletion,
   type Operation,
   type StorageTransaction,
 } from '../../../../vault/index.ts';
@@ -58,6 +59,7 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
           const record = secret.record();
           if (record === undefined) return {};
           for (const version of record.versions) dropData(storage, mount, secret, version);
+          noteDeletion({ storage, mount, nowMs, caller }, path, 'erased');
           const ofLinks = deleteRecord({ storage, mount, nowMs }, path);
           if (!storage.has(mount.area(kinds.rotation), secret.metadataPath))
             return ofLinks.length === 0 ? {} : { warnings: ofLinks };

@@ -15,12 +15,12 @@ export const destroy = defineOperation({
   run: {
     kind: 'procedure',
     async handle(context, { path, versions }) {
-      const { mount, nowMs } = context;
+      const c = { mount: context.mount, nowMs: context.nowMs, caller: context.caller };
       const destroy = (some: readonly number[]) => (storage: StorageTransaction) =>
-        changeVersions({ storage, mount, nowMs }, path, versions, 'destroy', (record, secret) =>
+        changeVersions({ ...c, storage }, path, versions, 'destroy', (record, secret) =>
           record.versions.map((version) => {
             if (!isNamed(record, version, some) || version.destroyed) return version;
-            dropData(storage, mount, secret, version);
+            dropData(storage, c.mount, secret, version);
             return { ...version, destroyed: true };
           }),
         );

@@ -1,0 +1,108 @@
+import { equalBytes, invalidRequest } from '../../lib/index.ts';
+import type { messages } from '../../lib/wire/index.ts';
+import type { Cli } from '../cli.ts';
+import type { SecretPath } from '../input/secret-path.ts';
+import { listAll } from '../requests/list-all.ts';
+import { failure, take, type Undoing, unless } from './report.ts';
+import {
+  ALREADY_BACK,
+  type Change,
+  CREATED,
+  changedLater,
+  MAY_BE_UNDO,
+  type Outcome,
+} from './selection.ts';
+
+/** The notes of deletions, by the path of the secret. */
+type Notes = ReadonlyMap<string, readonly Change[]>;
+
+export async function undoFolder(
+  c: Undoing,
+  { mount, path }: SecretPath,
+  notes: Notes,
+): Promise<void> {
+  const listing = unless(listAll(c.cli, 'kv.list', { mount, path }, 'names'), 'kv.not-found');
+  for (const name of (await c.report.look(c.cli, `${mount}/${path}`, listing))?.names ?? [])
+    await (name.endsWith('/') ? undoFolder : undoSecret)(c, { mount, path: path + name }, notes);
+}
+
+/** Undeletes and rolls back a secret with versions. */
+export async function undoSecret(c: Undoing, secret: SecretPath, notes: Notes): Promise<void> {
+  const { cli, report, selection } = c;
+  const path = `${secret.mount}/${secret.path}`;
+  const found = await report.look(
+    cli,
+    path,
+    unless(cli.call('kv.getMetadata', secret), 'kv.not-found'),
+  );
+  const current = found?.versions.at(-1);
+  if (found === undefined || current === undefined) return;
+  const note = notes.get(path)?.find(({ action }) => action === 'deleted');
+  const expires = found.inForce?.deleteVersionAfterMs !== 0;
+  const isDeleted = ({ deletedAtMs: atMs }: messages.KvVersion) =>
+    atMs !== 0 && atMs <= Math.max(found.updatedAtMs, cli.io.nowMs());
+  const changes = found.versions.map((one) => {
+    const action = one.version === 1 ? 'created' : 'changed';
+    return { ...one, action, writtenAtMs: one.createdAtMs };
+  });
+  // An expiry is no mistake, so it is undone only if the user has named the secret.
+  const isNoted =
+    note !== undefined && (!isDeleted(current) || note.writtenAtMs === current.deletedAtMs);
+  if (isDeleted(current) && !isNoted && expires && selection.sinceMs !== undefined) return;
+  const deletion = isNoted
+    ? note
+    : { action: 'deleted', writtenAtMs: current.deletedAtMs, writtenBy: '' };
+  if (current.destroyed)
+    changes.push({
+      ...current,
+      action: 'destroyed',
+      writtenAtMs: found.updatedAtMs,
+      writtenBy: '',
+    });
+  else if (isDeleted(current) || (isNoted && note.writtenAtMs > current.createdAtMs))
+    changes.push({ ...current, ...deletion });
+  const run = selection.split(changes);
+  if (run === undefined) return;
+  const { target, last, later, undone, remark } = run;
+
+  async function wayBack(cas: number): Promise<Outcome> {
+    if (target === undefined && changes[0]?.version === 1) return CREATED;
+    if (target === undefined || target.destroyed)
+      return later[0] ? changedLater(later[0]) : ['lost', 'that version is no longer stored'];
+    const { version } = target;
+    const isBack =
+      version === cas || (version + 1 < cas && (await isCurrent(cli, secret, version)));
+    if (isBack && !isDeleted(target)) return ALREADY_BACK;
+    if (later[0]) return changedLater(later[0]);
+    const isOwnDeletion = last.action === 'deleted' && target.deletedAtMs === last.writtenAtMs;
+    if (isDeleted(target) && !isOwnDeletion) return ['left', `version ${version} is deleted`];
+    const undelete = () => cli.call('kv.undelete', { ...secret, versions: [version] });
+    const way = `${version === cas ? 'undelete' : 'roll back to'} version ${version}${remark}`;
+    if (last.action === 'changed' && last.writtenBy === '' && selection.sinceMs !== undefined)
+      return [
+        'left',
+        'a rotation may have written it, so undo it by its own path, without --since',
+      ];
+    for (const earlier of last.action === 'changed' ? undone : [])
+      if (await isCurrent(cli, secret, earlier.version)) return MAY_BE_UNDO;
+    return await take(cli, way, async () => {
+      if (isDeleted(target) && (await undelete()).passedOver.length > 0)
+        throw invalidRequest(`Cannot undelete version ${version}: its data is gone`);
+      return version === cas ? {} : await cli.call('kv.rollback', { ...secret, version, cas });
+    });
+  }
+  report.add(cli, path, await wayBack(current.version).catch(failure), last);
+}
+
+async function isCurrent(cli: Cli, secret: SecretPath, version: number): Promise<boolean> {
+  const [earlier, current] = await Promise.all(
+    [version, 0].map((one) => readVersion(cli, secret, one)),
+  );
+  return earlier !== undefined && current !== undefined && equalBytes(earlier, current);
+}
+
+/** The data of a version; undefined if it is deleted or missing. */
+export async function readVersion(cli: Cli, secret: SecretPath, version: number) {
+  const found = await unless(cli.call('kv.get', { ...secret, version }), 'kv.not-found');
+  return found?.data?.length ? found.data : undefined;
+}

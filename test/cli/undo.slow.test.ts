@@ -1,0 +1,253 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { type Payload, StrongroomError, utf8Bytes, utf8Text } from '../../src/lib/index.ts';
+import { anyMethods } from '../../src/lib/wire/index.ts';
+import { startVault, type VaultFixture } from '../harness/vault.ts';
+import { afterJobs, allow, DAY_MS, pluginsOf } from '../vault/deleted-items/deleted-fixture.ts';
+import { type Answers, run } from './fake-io.ts';
+
+const password = 'a long password';
+let v: VaultFixture;
+let ana: { token: string };
+
+beforeEach(async () => {
+  v = await startVault({ plugins: pluginsOf('userpass', 'transit') });
+  await v.call('deleted.putConfig', { waitingTimeMs: DAY_MS });
+  await v.call('namespace.mount', { path: 'apps', type: 'kv' });
+  ana = await administrator('');
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await v[Symbol.asyncDispose]();
+});
+
+async function administrator(namespace: string) {
+  const policy = allow('*', 'create', 'read', 'update', 'delete', 'list', 'sudo');
+  await v.call('policy.put', { name: 'all', policy }, { namespace });
+  await v.call('namespace.enableAuth', { path: 'userpass', type: 'userpass' }, { namespace });
+  const account = { mount: 'userpass', user: 'ana', password };
+  await v.call(
+    'userpass.putUser',
+    { ...account, tokenPolicies: { items: ['all'] } },
+    { namespace },
+  );
+  return { token: (await v.call('userpass.login', account, { namespace })).token, namespace };
+}
+
+/** @returns a line for each item. */
+async function undo(
+  line: string,
+  caller: { token?: string; namespace?: string } = {},
+  answers: Answers = {},
+) {
+  v.clock.advance(1000);
+  const real = [...anyMethods.keys()].map((name): [string, Answers[string]] => [
+    name,
+    (payload, options) =>
+      v.call<string>(name, payload, {
+        ...caller,
+        namespace: options?.namespace ?? caller.namespace ?? '',
+      }),
+  ]);
+  const { out, err } = await run(
+    ['undo', ...line.split(' '), '--format=json'],
+    { ...Object.fromEntries(real), 'restore.listSources': {}, ...answers },
+    { env: { STRONGROOM_NAMESPACE: caller.namespace ?? '' } },
+  );
+  if (out === '') throw new Error(err);
+  const items: Payload[] = JSON.parse(out).items;
+  return items.map(({ result, path }) => `${result} ${path}`).sort();
+}
+
+/** The flags for what Ana does from now on. */
+function fromNow(): string {
+  v.clock.advance(1000);
+  return `--by ana --since ${new Date(v.clock.wallMs()).toISOString()} --yes`;
+}
+
+const at = (path: string) => ({ mount: 'apps', path });
+const put = (path: string, value: string, caller = {}) =>
+  v.call('kv.put', { ...at(path), data: utf8Bytes(JSON.stringify({ value })) }, caller);
+const get = async (path: string) =>
+  JSON.parse(utf8Text((await v.call('kv.get', at(path))).data ?? new Uint8Array())).value;
+const putPolicy = (name: string, path: string, caller = {}) =>
+  v.call('policy.put', { name, policy: allow(path, 'read') }, caller);
+const policyOf = async (name: string, caller = {}) =>
+  (await v.call('policy.get', { name }, caller)).policy;
+
+it('an overwritten secret goes back only with --yes, and only once', async () => {
+  for (const value of ['right', 'wrong']) await put('db', value);
+  expect(await undo('apps/data/db')).toEqual(['planned apps/db']);
+  expect(await get('db')).toBe('wrong');
+  const token = await v.tokenWith(allow('apps/*', 'read', 'update'));
+  expect(await undo('apps/db --yes', { token })).toEqual(['undone apps/db']);
+  expect(await undo('apps/db --yes')).toEqual(['left apps/db']);
+  expect(await get('db')).toBe('right');
+});
+
+it('a folder without a time gets its deleted secrets back, and keeps its changes', async () => {
+  for (const path of ['a/b/gone', 'a/changed'])
+    for (const value of ['old', 'new']) await put(path, value);
+  v.clock.advance(1000);
+  await v.call('kv.delete', at('a/b/gone'));
+  expect(await undo('apps/a/ --yes')).toEqual(['undone apps/a/b/gone']);
+  expect(await undo('apps/a/b/gone --yes')).toEqual(['unchanged apps/a/b/gone']);
+  expect([await get('a/b/gone'), await get('a/changed')]).toEqual(['new', 'new']);
+});
+
+it('a secret in a deleted mount returns with its mount and its last value', async () => {
+  for (const value of ['old', 'new']) await put('db', value);
+  await v.call('namespace.unmount', { path: 'apps' });
+  expect(await undo('apps/db --yes')).toEqual(['undone apps']);
+  expect(await get('db')).toBe('new');
+});
+
+it('short names find mounts, namespaces and policies, unless they are ambiguous', async () => {
+  await v.call('namespace.create', { path: 'team' });
+  await v.call('namespace.delete', { path: 'team' });
+  await v.call('namespace.disableAuth', { path: 'userpass' });
+  await putPolicy('team', 'a');
+  await v.call('policy.delete', { name: 'team' });
+  await expect(undo('team --yes')).rejects.toThrow('Name one of these');
+  expect(await undo('sys/namespaces/team --yes')).toEqual(['undone team']);
+  expect(await undo('team --yes')).toEqual(['undone sys/policies/acl/team']);
+  expect(await undo('auth/userpass --yes')).toEqual(['undone auth/userpass']);
+});
+
+it("an author's changes are undone once, and later changes of others stay", async () => {
+  const write = async (name: string, value: string, caller = {}) => {
+    await put(name, value, caller);
+    await putPolicy(name, value, caller);
+  };
+  for (const name of ['own', 'shared']) await write(name, 'right');
+  const mistake = fromNow();
+  for (const name of ['own', 'own', 'shared', 'new']) await write(name, 'wrong', ana);
+  await write('shared', 'later');
+  const lines = (result: string) =>
+    ['apps', 'sys/policies/acl']
+      .flatMap((one) => [`left ${one}/new`, `left ${one}/shared`, `${result} ${one}/own`])
+      .sort();
+  expect(await undo(mistake, ana)).toEqual(lines('undone'));
+  // Only the undo itself is in this time.
+  vi.spyOn(Date, 'now').mockReturnValue(v.clock.wallMs());
+  expect(await undo('--by ana --since 500ms --yes', ana)).toEqual([
+    'left apps/own',
+    'left sys/policies/acl/own',
+  ]);
+  expect(await undo(mistake, ana)).toEqual(lines('unchanged'));
+  expect([await get('own'), await get('shared')]).toEqual(['right', 'later']);
+  expect(await policyOf('own')).toContain('right');
+  expect(await policyOf('shared')).toContain('later');
+});
+
+it('a change during the undo is not overwritten', async () => {
+  for (const path of ['right', 'wrong']) await putPolicy('app', path);
+  const plan = async (request: Payload) => {
+    await putPolicy('app', 'later');
+    return await v.call<string>('config.planRollback', request);
+  };
+  expect(await undo('app --yes', {}, { 'config.planRollback': plan })).toEqual([
+    'failed sys/policies/acl/app',
+  ]);
+  expect(await policyOf('app')).toContain('later');
+});
+
+it('a deleted entity and its group return with alias and parent, but without tokens or disabled members', async () => {
+  const account = { mount: 'userpass', user: 'ben', password };
+  await v.call('userpass.putUser', account);
+  const { token, entityId } = await v.call('userpass.login', account);
+  const leaver = await v.call('identity.putEntityByName', { name: 'leaver' });
+  const group = await v.call('identity.putGroupByName', {
+    name: 'ops',
+    memberEntityIds: { items: [entityId, leaver.id] },
+  });
+  await v.call('identity.putGroupByName', {
+    name: 'staff',
+    policies: { items: ['all'] },
+    memberGroupIds: { items: [group.id] },
+  });
+  const mistake = fromNow();
+  await v.call('identity.deleteEntity', { id: entityId }, ana);
+  await v.call('identity.deleteGroup', { name: 'ops' }, ana);
+  await v.call('identity.putEntityByName', { name: 'leaver', disabled: true });
+  expect(await undo(mistake)).toContain('left identity/group/name/ops');
+  const again = await v.call('userpass.login', account);
+  expect(await v.codeOf('policy.list', {}, { token: again.token })).toBe('ok');
+  expect(await v.codeOf('token.lookupSelf', {}, { token })).not.toBe('ok');
+  expect((await v.call('identity.getGroup', { name: 'ops' })).memberEntityIds).toEqual([
+    again.entityId,
+  ]);
+});
+
+it('keys return, and what was destroyed for good is named and never created again', async () => {
+  for (const path of ['payments', 'spare'])
+    await v.call('namespace.mount', { path, type: 'transit' });
+  const keys = ['cards', 'purged'].map((name) => ({ mount: 'payments', name }));
+  for (const key of keys) await v.call('transit.createKey', key);
+  for (const path of ['erased', 'destroyed']) await put(path, 'a');
+  const mistake = fromNow();
+  for (const key of keys) {
+    await v.call('transit.configureKey', { ...key, deletionAllowed: true }, ana);
+    await v.call('transit.deleteKey', key, ana);
+  }
+  await v.call('namespace.unmount', { path: 'spare' }, ana);
+  await v.call('deleted.purge', { items: ['spare', 'payments/keys/purged'] }, ana);
+  await v.call('kv.deleteMetadata', at('erased'), ana);
+  await v.call('kv.destroy', { ...at('destroyed'), versions: [1] }, ana);
+  expect((await undo(mistake)).filter((line) => line.startsWith('lost'))).toEqual(
+    ['apps/destroyed', 'apps/erased', 'payments/keys/purged', 'sys/mounts/spare'].map(
+      (path) => `lost ${path}`,
+    ),
+  );
+  expect((await v.call('transit.getKey', keys[0])).deletionAllowed).toBe(false);
+});
+
+it("a tenant's author is not confused with one of the same name above", async () => {
+  await v.call('namespace.create', { path: 'team' });
+  const tenant = await administrator('team');
+  for (const caller of [ana, tenant]) await putPolicy('app', 'right', caller);
+  const mistake = fromNow();
+  for (const caller of [ana, tenant]) await putPolicy('app', 'wrong', caller);
+  for (const caller of [ana, tenant])
+    expect(await undo(mistake, caller)).toEqual(['undone sys/policies/acl/app']);
+  expect(await policyOf('app', tenant)).toContain('right');
+});
+
+it('what the caller may not read is reported as unchecked', async () => {
+  const token = await v.tokenWith(allow('apps/data/*', 'read'));
+  expect(await undo(fromNow(), { token })).toEqual(
+    ['apps/', 'deleted items', 'history', 'inner namespaces'].map((one) => `unchecked ${one}`),
+  );
+});
+
+it('a refused write stops no other, and a repeat finishes it', async () => {
+  await put('db', 'a');
+  await putPolicy('app', 'a');
+  const mistake = fromNow();
+  await v.call('kv.delete', at('db'), ana);
+  await v.call('policy.delete', { name: 'app' }, ana);
+  const refusal = { 'policy.put': new StrongroomError('auth.permission-denied', 'Denied') };
+  expect(await undo(mistake, {}, refusal)).toEqual([
+    'failed sys/policies/acl/app',
+    'undone apps/db',
+  ]);
+  expect(await undo(mistake)).toEqual(['unchanged apps/db', 'undone sys/policies/acl/app']);
+});
+
+it('the note of an erased secret is shown only to its readers, and expires', async () => {
+  await put('db', 'a');
+  await v.call('kv.deleteMetadata', at('db'), ana);
+  const notes = async (caller = {}) =>
+    (await v.call('config.listChanges', { prefix: 'apps/', deletions: true }, caller)).versions;
+  expect(await notes()).toMatchObject([{ path: 'apps/db', action: 'erased', writtenBy: 'ana' }]);
+  expect(await notes({ token: await v.tokenWith(allow('sys/*', 'read')) })).toEqual([]);
+  v.clock.advance(DAY_MS);
+  await afterJobs(v, async () => expect(await notes()).toEqual([]));
+});
+
+it('a deletion mentions undo only at a terminal', async () => {
+  const remove = async (isTerminal: boolean) =>
+    (await run(['kv', 'delete', 'apps/db'], { 'kv.delete': { found: 'secret' } }, { isTerminal }))
+      .err;
+  expect(await remove(true)).toContain('strongroom undo apps/db');
+  expect(await remove(false)).toBe('');
+});
