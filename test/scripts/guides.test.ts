@@ -7,11 +7,10 @@ const OPENING_WORDS_MAX = 50;
 /** Split a longer guide by job, or move its rare cases into `docs/reference/`. */
 const GUIDE_WORDS_MAX = 1500;
 
-const WITH_LONG_OPENING = ['backups.md', 'performance.md', 'production.md'];
-const OVER_LIMIT = ['backups.md'];
+const WITH_LONG_OPENING = ['performance.md', 'production.md'];
 
-/** The start of a fenced or indented block, other than a diagram. */
-const SAMPLE = /\n\n(?:```(?!mermaid)| {4}\S)/;
+/** The start of a fenced or indented block, other than a diagram, or a table of commands. */
+const SAMPLE = /\n\n(?:```(?!mermaid)| {4}\S|\|.*what to type)/;
 
 const guides = globSync('docs/guides/**/*.md');
 const guidesExcept = (names: readonly string[]): readonly string[] =>
@@ -27,6 +26,6 @@ test.each(guidesExcept(WITH_LONG_OPENING))('%s opens with a command or a file to
   expect(countWords(opening), `The opening: ${opening}`).toBeLessThanOrEqual(OPENING_WORDS_MAX);
 });
 
-test.each(guidesExcept(OVER_LIMIT))(`%s has at most ${GUIDE_WORDS_MAX} words`, (path) => {
+test.each(guides)(`%s has at most ${GUIDE_WORDS_MAX} words`, (path) => {
   expect(countWords(visibleText(path))).toBeLessThanOrEqual(GUIDE_WORDS_MAX);
 });

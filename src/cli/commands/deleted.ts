@@ -34,7 +34,7 @@ export const deletedCommands: CommandTable = {
     about: 'bring back a deleted item; its tokens and leases stay revoked',
     args: { '<item>': ITEM },
     flags: { '--as <name>': 'another path for a mount, or another name for a namespace or key' },
-    noPolicy: 'the rights depend on the item: see docs/guides/operations/undelete.md',
+    noPolicy: 'the rights depend on the item: see docs/reference/permissions.md#deleted-items',
     async run(cli, item: string) {
       const response = await cli.call('deleted.undelete', {
         item,
@@ -47,7 +47,7 @@ export const deletedCommands: CommandTable = {
   'deleted purge': {
     about: 'destroy deleted items now',
     args: { '<item...>': ITEM },
-    noPolicy: 'the rights depend on the item: see docs/guides/operations/undelete.md',
+    noPolicy: 'the rights depend on the item: see docs/reference/permissions.md#deleted-items',
     refusal: () =>
       'Cannot purge without --yes: afterwards, only a backup has the items and their keys',
     operation: 'deleted.purge',

@@ -52,7 +52,7 @@ export class Gate implements Disposable {
     if (barrier !== undefined && this.#isRestoring && !this.#isRestoreReading) {
       throw new StrongroomError(
         'cluster.restoring',
-        'Cannot serve: a snapshot is being restored, or a restore was interrupted and must be run again (docs/guides/operations/backups.md)',
+        'Cannot serve: a snapshot is being restored, or a restore was interrupted and must be run again (docs/guides/problems/gone-or-wrong.md)',
       );
     }
     return barrier;

@@ -148,7 +148,7 @@ export class Life {
   }
 
   async purge(item: string): Promise<void> {
-    await this.manual('operations/undelete.md', 'deleted purge', { 'ITEM...': item });
+    await this.manual('../reference/restores.md', 'deleted purge', { 'ITEM...': item });
   }
 
   async certify(): Promise<void> {

@@ -7,6 +7,7 @@ import { ALL, DAY_MS, type Events, type Life, VOTERS } from './life.ts';
 
 const MEMBERS = 'operations/members.md';
 const BACKUPS = 'operations/backups.md';
+const GONE = 'problems/gone-or-wrong.md';
 const UNSEAL = 'operations/unseal.md';
 
 /** The manual's procedures for a running cluster, each after the trouble that calls for it. */
@@ -129,14 +130,14 @@ export const runbooks: Events = {
   },
 
   async 'an engine is removed by mistake'(life) {
-    await life.manual('operations/undelete.md', 'secrets disable', { payments: 'transit' });
-    await life.manual('operations/undelete.md', 'deleted undelete', { payments: 'transit' });
+    await life.manual(GONE, 'secrets disable', { payments: 'transit' });
+    await life.manual(GONE, 'deleted undelete', { payments: 'transit' });
   },
 
   async 'a policy is deleted, and restored from a backup'(life) {
     await life.manual(BACKUPS, 'operator backup');
     await life.cluster.type('strongroom policy delete shop');
-    await life.manual(BACKUPS, 'restore secret', {
+    await life.manual(GONE, 'restore secret', {
       'secret secret/app/db': 'policy shop',
       'backup.snapshot': life.latestBackup(),
     });
@@ -154,8 +155,8 @@ export const runbooks: Events = {
     await life.cluster.type(`strongroom write transit/keys/cards/rotate
       strongroom write --field ciphertext transit/encrypt/cards plaintext=bmV3ZXI= > ciphertext
       strongroom kv metadata delete secret/shop/db`);
-    await life.manual(BACKUPS, '--dry-run', file);
-    await life.manual(BACKUPS, 'backup.snapshot --carry-forward', file);
+    await life.manual(GONE, 'backup.snapshot --dry-run', file);
+    await life.manual(GONE, 'backup.snapshot --carry-forward', file);
     const decrypt =
       'strongroom write --field plaintext transit/decrypt/cards ciphertext=$(cat ciphertext)';
     assert.equal(await life.cluster.type(decrypt), 'bmV3ZXI=');

@@ -85,7 +85,7 @@ export async function sealStatus(c: RouteCall): Promise<SealStatus> {
   if (status.refusal !== RESTORING_REFUSAL) return status;
   throw new StrongroomError(
     'cluster.restoring',
-    `Cannot serve: ${RESTORING_REFUSAL} and must be run again (docs/guides/operations/backups.md)`,
+    `Cannot serve: ${RESTORING_REFUSAL} and must be run again (docs/guides/problems/gone-or-wrong.md)`,
   );
 }
 
