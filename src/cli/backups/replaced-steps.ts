@@ -2,6 +2,7 @@ import { hasCode, type StrongroomError } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { Progress } from '../output/progress.ts';
+import { renderGroups } from './restore-report.ts';
 
 /** The most names in a group, from all steps together. */
 const NAMED_MAX = { listed: 20, carried: 1_000 };
@@ -26,11 +27,19 @@ export async function listInSteps(cli: Cli, send: Send<ResponseOf<'cluster.repla
 }
 
 export async function carryInSteps(cli: Cli, id: string, except: string[]) {
-  const { last, all } = await allSteps(cli, ({ inSteps = false }) =>
-    cli.makeKeys('cluster.carryForward', { id, except, inSteps }),
-  );
-  const groups = all.toReversed().flatMap((step) => step.groups);
-  return { ...last, groups: merged(groups, NAMED_MAX.carried) };
+  const groups: Group[] = [];
+  try {
+    const { last } = await allSteps(cli, async ({ inSteps = false }) => {
+      const step = await cli.makeKeys('cluster.carryForward', { id, except, inSteps });
+      groups.unshift(...step.groups);
+      return step;
+    });
+    return { ...last, groups: merged(groups, NAMED_MAX.carried) };
+  } catch (error) {
+    // A repeat no longer finds these, and they have the new names of keys.
+    cli.io.err(renderGroups(merged(groups, NAMED_MAX.carried)));
+    throw error;
+  }
 }
 
 async function allSteps<Response extends { readonly progress: string; readonly cursor?: string }>(

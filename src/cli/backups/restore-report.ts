@@ -22,11 +22,15 @@ export function renderGroups(groups: readonly Group[]): string {
     .join('');
 }
 
+/** Whether a restore only does what every restore does. */
+export function isOnlyData({ groups }: messages.ClusterRestoreReport): boolean {
+  return groups.every(({ meaning }) => OF_DATA.includes(meaning));
+}
+
 export function renderDryRun(report: messages.ClusterRestoreReport): string {
-  const isOnlyData = report.groups.every(({ meaning }) => OF_DATA.includes(meaning));
   const found =
     renderGroups(report.groups) +
-    (isOnlyData ? 'Found no newer key, password, lease or revocation.\n' : '');
+    (isOnlyData(report) ? 'Found no newer key, password, lease or revocation.\n' : '');
   const kept =
     report.keptForMs > 0
       ? `be kept for ${durationText(report.keptForMs)}`

@@ -3,6 +3,7 @@
  * no user, policy or membership comes with it. If the caller would need one of those, nobody may be left to manage the
  * restored cluster, so the restore is refused.
  */
+
 import type { Barrier } from '../../barrier/index.ts';
 import { type Clock, equalBytes } from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
@@ -15,9 +16,10 @@ import {
 } from '../identity/entities.ts';
 import { IdentitySource } from '../identity/identity-source.ts';
 import { MountTable } from '../mounts/mount-table.ts';
+import { systemMount } from '../mounts/record-kinds.ts';
 import { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import { rulesOf } from '../plugin/records/in-restore.ts';
-import { recordIn } from '../plugin/records/restore-rules.ts';
+import { isDenying, recordIn } from '../plugin/records/restore-rules.ts';
 import type { Acl } from '../policy/acl.ts';
 import { AclSource } from '../policy-store/acl-source.ts';
 import type { MountRef } from '../records/mount-record.ts';
@@ -67,12 +69,14 @@ export async function keepToken(
     if (policies === undefined) return 'its user or role is newer than the snapshot';
     if (!mayTakeBack(new AclSource(records).aclOf(root, policies, identity, token)))
       return 'the policy or group that lets you restore is newer than the snapshot';
-    addToken(target, location, token);
+    const own = { storage: target, mount: systemMount(ROOT_NAMESPACE) };
+    const left = token.policies.filter((one) => policies.includes(one) || isDenying(own, one));
+    addToken(target, location, { ...token, policies: left });
     return undefined;
   });
 }
 
-/** This right already allows restoring a snapshot with any rights, so its holder gains nothing from a kept token. */
+/** This right already allows restoring a snapshot with any rights, so a kept token is no gain. Custodians are told of it. */
 export function mayTakeBack(acl: Acl): boolean {
   const path = 'sys/storage/raft/snapshot';
   return acl.allows({ path, capability: 'update', sudo: true, parameters: () => ({}) });

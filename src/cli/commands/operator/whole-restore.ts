@@ -4,6 +4,7 @@ import type { messages } from '../../../lib/wire/index.ts';
 import { carryInSteps, isOfOlderLeader, listInSteps } from '../../backups/replaced-steps.ts';
 import {
   carryCommand,
+  isOnlyData,
   renderAftermath,
   renderDryRun,
   renderGroups,
@@ -106,7 +107,7 @@ export async function restore(
   const document = { revision, ...result };
   if (report?.isDryRun === true) return cli.print({ document, table: () => renderDryRun(report) });
   // Scripts may take any text on stderr for a problem, so a restore that has found nothing stays silent for them.
-  if (report && (io.isTerminal || report.groups.length + report.statesToCarry.length > 0))
+  if (report && (io.isTerminal || !isOnlyData(report) || report.statesToCarry.length > 0))
     io.err(renderAftermath(report));
   cli.printDone(`Restored from ${name}`, document);
 }

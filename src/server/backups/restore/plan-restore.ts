@@ -184,6 +184,7 @@ function factsOf(
     ...(plan.carriesForward && { carryForward: true }),
     ...(plan.except.length > 0 && { except: plan.except }),
     ...(rehearsal && { rehearsal }),
+    ...(plan.copy?.keptToken !== undefined && { keepsToken: true }),
     ...(plan.whyNoCopy !== '' &&
       allows(deps.allowedFormat(), 'replacedStates') && { keepsNoState: true }),
   };

@@ -38,6 +38,8 @@ export interface RestoreFacts
   readonly takenAt: string;
   /** Whether the restore cannot be taken back. Absent before data format 6, where none can. */
   readonly keepsNoState?: boolean;
+  /** Whether the caller's token stays, although it is newer than the snapshot. */
+  readonly keepsToken?: boolean;
 }
 
 export interface RestoreRequest extends RestoreOptions {

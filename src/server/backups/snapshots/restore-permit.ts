@@ -32,7 +32,7 @@ export async function restorePermit(
   if (key === undefined)
     throw new StrongroomError('seal.sealed', 'Cannot restore: this node is sealed');
   // A repeat has no choice about the copy, so only the file and the flags must match.
-  const { keepsNoState = false, ...chosen } = facts;
+  const { keepsNoState = false, keepsToken = false, ...chosen } = facts;
   const value = createHmac('sha256', key.reveal()).update(encodeRecord(chosen)).digest();
   const effects = ['restore'] as const;
   if (records.get(RESTORING_RECORD) === undefined) {
@@ -43,7 +43,7 @@ export async function restorePermit(
     return await ask({
       effects,
       terms: {
-        grant: `The whole cluster goes back to the state of ${quotedNames(facts.takenAt)}${facts.foreign === true ? ', which may be of another cluster' : ''}.`,
+        grant: `The whole cluster goes back to the state of ${quotedNames(facts.takenAt)}${facts.foreign === true ? ', which may be of another cluster' : ''}.${keepsToken ? " The requester's newer token stays valid." : ''}`,
         lifetime: 'This lasts until another restore.',
       },
       consequence: keepsNoState
