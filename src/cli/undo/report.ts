@@ -28,9 +28,10 @@ export class Report {
 
   /** Waits for a read, and reports its subject as unchecked if it fails. */
   async look<T>(cli: Cli, subject: string, read: Promise<T>): Promise<T | undefined> {
-    return await read.catch(
-      (error) => void this.add(cli, subject, ['unchecked', failure(error)[1]]),
-    );
+    return await read.catch((error: unknown) => {
+      this.add(cli, subject, ['unchecked', failure(error)[1]]);
+      return undefined;
+    });
   }
 
   /** @returns the exit status. */
