@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { refusalOf } from '../../src/api/http/failure.ts';
 import { type Payload, StrongroomError, utf8Bytes, utf8Text } from '../../src/lib/index.ts';
 import { anyMethods } from '../../src/lib/wire/index.ts';
 import { startVault, type VaultFixture } from '../harness/vault.ts';
@@ -242,6 +243,81 @@ it('the note of an erased secret is shown only to its readers, and expires', asy
   expect(await notes({ token: await v.tokenWith(allow('sys/*', 'read')) })).toEqual([]);
   v.clock.advance(DAY_MS);
   await afterJobs(v, async () => expect(await notes()).toEqual([]));
+});
+
+const denied = new StrongroomError('auth.permission-denied', 'Denied');
+
+it('an entity gets no alias without its groups, and a repeat says so', async () => {
+  const account = { mount: 'userpass', user: 'ben', password };
+  await v.call('userpass.putUser', account);
+  const { entityId: id } = await v.call('userpass.login', account);
+  const { name } = await v.call('identity.getEntity', { id });
+  await v.call('identity.putGroupByName', { name: 'barred', memberEntityIds: { items: [id] } });
+  const mistake = fromNow();
+  await v.call('identity.deleteEntity', { id }, ana);
+  await undo(mistake, {}, { 'identity.putGroupByName': denied });
+  expect(await undo(mistake)).toEqual([`left identity/entity/name/${name}`]);
+  expect((await v.call('identity.getEntity', { name })).aliases).toEqual([]);
+});
+
+it('a changed password is not reported as back', async () => {
+  await v.call('userpass.putUser', {
+    mount: 'userpass',
+    user: 'ana',
+    password: 'another password',
+  });
+  expect(await undo('auth/userpass/users/ana --yes')).toEqual(['left auth/userpass/users/ana']);
+});
+
+it('the secret of a namesake in an inner namespace stays', async () => {
+  await v.call('namespace.create', { path: 'team' });
+  const tenant = await administrator('team');
+  await v.call('namespace.mount', { path: 'apps', type: 'kv' }, tenant);
+  const write = (value: string) => Promise.all([put('own', value, ana), put('db', value, tenant)]);
+  await write('old');
+  const mistake = fromNow();
+  await write('new');
+  expect(await undo(mistake)).toEqual(['left apps/db', 'undone apps/own']);
+});
+
+it('the deletion of an older version is named, and hides no other', async () => {
+  for (const value of ['a', 'b', 'c']) await put('db', value);
+  const mistake = fromNow();
+  await v.call('kv.delete', at('db'), ana);
+  v.clock.advance(1000);
+  await v.call('kv.deleteVersions', { ...at('db'), versions: [1] });
+  expect(await undo(mistake)).toEqual(['undone apps/db']);
+  expect(await undo('apps/db --yes')).toEqual(['left apps/db']);
+  expect(await get('db')).toBe('c');
+});
+
+it('a full disk gets no notes, and a repeated undo without one rolls nothing back', async () => {
+  for (const value of ['old', 'new']) await put('db', value);
+  await put('erased', 'a');
+  v.set.hasRoom = false;
+  await v.call('kv.delete', at('db'));
+  await v.call('kv.deleteMetadata', at('erased'));
+  v.set.hasRoom = true;
+  const notes = await v.call('config.listChanges', { prefix: 'apps/', deletions: true });
+  expect(notes.versions).toEqual([]);
+  expect(await undo('apps/db --yes')).toEqual(['undone apps/db']);
+  expect(await undo('apps/db --yes')).toEqual(['left apps/db']);
+  expect(await get('db')).toBe('new');
+});
+
+it('an erased secret is not lost if it is unreadable or was written again', async () => {
+  await put('db', 'a');
+  const mistake = fromNow();
+  await v.call('kv.deleteMetadata', at('db'), ana);
+  expect(await undo(mistake, {}, { 'kv.getMetadata': denied })).toEqual(['unchecked apps/db']);
+  await put('db', 'later');
+  await v.call('kv.delete', at('db'));
+  expect(await undo(mistake)).toEqual(['left apps/db']);
+});
+
+it("an undelete at a taken path is refused in Vault's words", () => {
+  const { body } = refusalOf(new StrongroomError('mount.in-use', 'Taken'), 'sys/deleted/undelete');
+  expect(JSON.stringify(body)).toContain('path is already in use at');
 });
 
 it('a deletion mentions undo only at a terminal', async () => {

@@ -111,7 +111,7 @@ function describeRefusal(
   if (traits.http === 404 && code.endsWith('not-found') && !codesWithMessage.has(code))
     return { status: 404, body: { errors: needsWords(code, path, method) ? [message] : [] } };
   if (code === 'mount.not-found') return noRoute(path);
-  if (code === 'mount.in-use' && !path.endsWith('sys/deleted/undelete')) {
+  if (code === 'mount.in-use') {
     const at = path.replace(/^sys\/(?:mounts|auth)\//, '');
     return {
       status: traits.http,

@@ -1,7 +1,9 @@
 /** An entity returns with a new id, so that its tokens stay invalid. So do external groups and MFA methods. */
-import type { messages } from '../../lib/wire/index.ts';
+import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
+import { listAll } from '../requests/list-all.ts';
 import { failure, take, type Undoing, unless } from './report.ts';
+import { ALREADY_BACK, type Outcome } from './selection.ts';
 
 export const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/g;
 
@@ -9,33 +11,81 @@ export const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/g;
 export function identityAt(cli: Cli, path: string, id = '') {
   const [, type, , ...name] = path.split('/');
   const operation = type === 'group' ? 'identity.getGroup' : 'identity.getEntity';
-  return unless<{ readonly id: string }>(
+  return unless<ResponseOf<typeof operation>>(
     cli.call(operation, id ? { id } : { name: name.join('/') }),
     'identity.not-found',
   );
 }
 
-/** Gives a returned entity or group the aliases and memberships that its deletion has ended. */
+/** Gives returned entities and groups the aliases and memberships that their deletions have ended. */
 export async function retie(
   { cli, report }: Undoing,
-  path: string,
-  ties: messages.IdentityTies,
+  deletions: readonly messages.SettingVersion[],
   renewed: (id: string) => string,
 ): Promise<void> {
-  const isGroup = path.startsWith('identity/group/');
-  const id = renewed(ties.id);
-  const step = async (way: string, write: () => Promise<object>) =>
-    report.add(cli, path, await take(cli, way, write).catch((error) => failure(error, way)));
-  for (const groupId of ties.groupIds.map(renewed))
-    await step(`add it to the group ${groupId}`, () =>
-      join(cli, groupId, isGroup ? 'memberGroupIds' : 'memberEntityIds', id),
-    );
-  // Groups can deny access, so the aliases return last.
-  const put = isGroup ? 'identity.putGroupAlias' : 'identity.putEntityAlias';
-  for (const [mountAccessor, name] of Object.entries(ties.aliases))
-    await step(`create its alias at ${mountAccessor}, without custom metadata`, () =>
-      cli.call(put, { mountAccessor, name, canonicalId: id, cas: 0 }),
-    );
+  const returned = deletions.flatMap(({ path, ties }) =>
+    ties
+      ? { ...ties, path, id: renewed(ties.id), isGroup: path.startsWith('identity/group/') }
+      : [],
+  );
+  const step = (way: string, write: () => Promise<object>) =>
+    take(cli, way, write).catch((error) => failure(error, way));
+  for (const { path, id, isGroup, groupIds } of returned)
+    for (const groupId of groupIds.map(renewed)) {
+      const write = () => join(cli, groupId, isGroup ? 'memberGroupIds' : 'memberEntityIds', id);
+      report.add(cli, path, await step(`add it to the group ${groupId}`, write));
+    }
+  // A group or its parent can deny access, so nobody may log in before all of them are back.
+  const isIncomplete = report.items.some(
+    ({ namespace, path, result }) =>
+      namespace === cli.namespace &&
+      /^identity\/(?:entity|group)\//.test(path) &&
+      ['failed', 'waiting'].includes(result),
+  );
+  for (const { path, id, isGroup, aliases } of returned)
+    for (const [mountAccessor, name] of Object.entries(aliases)) {
+      const put = isGroup ? 'identity.putGroupAlias' : 'identity.putEntityAlias';
+      const write = () => cli.call(put, { mountAccessor, name, canonicalId: id, cas: 0 });
+      const way = `create its alias at ${mountAccessor}`;
+      if (isIncomplete)
+        report.add(cli, path, ['left', `${way} yourself, once its groups are back`]);
+      else report.add(cli, path, await step(`${way}, without custom metadata`, write));
+    }
+}
+
+/** Names the ties that a returned entity or group lacks. They are not added, because somebody may have removed them since. */
+export async function checkTies(
+  cli: Cli,
+  { path, ties }: messages.SettingVersion,
+  renewed: (id: string) => string,
+): Promise<Outcome> {
+  const now = await identityAt(cli, path);
+  if (now === undefined || ties === undefined) return ['left', 'it was deleted again'];
+  const aliases = 'aliases' in now ? now.aliases : [now.alias];
+  const groupIds = 'aliases' in now ? now.directGroupIds : now.parentGroupIds;
+  const missing = [
+    ...ties.groupIds.map(renewed).filter((id) => !groupIds.includes(id)),
+    ...Object.keys(ties.aliases).filter((at) => !aliases.some((one) => one?.mountAccessor === at)),
+  ];
+  if (missing.length === 0) return ALREADY_BACK;
+  return ['left', `it is back, but lacks these groups and aliases: ${missing.join(', ')}`];
+}
+
+/** The ids of the namespace's entities that may write under a name; undefined if the caller may not list them. */
+export async function entitiesNamed(cli: Cli, name: string) {
+  const listed = await unless(
+    listAll(cli, 'identity.listEntities', {}, 'items'),
+    'auth.permission-denied',
+  );
+  const ids: string[] = [];
+  for (const { key: id, ...entity } of listed?.items ?? []) {
+    const [alias] = entity.name.startsWith('entity_') ? entity.aliases : [];
+    if (alias?.mountType === 'approle') {
+      const found = await unless(cli.call('identity.getEntity', { id }), 'auth.permission-denied');
+      if (found === undefined || found.aliases[0]?.metadata['role_name'] === name) ids.push(id);
+    } else if ((alias ?? entity).name === name) ids.push(id);
+  }
+  return listed && ids;
 }
 
 async function join(

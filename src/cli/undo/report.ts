@@ -11,6 +11,8 @@ export interface Undoing {
   readonly cli: Cli;
   readonly selection: Selection;
   readonly report: Report;
+  /** Whether somebody else may write here under the author's name. */
+  readonly hasNamesake?: boolean;
 }
 
 type Line = Record<'namespace' | 'path' | 'action' | 'by' | 'detail', string> & {

@@ -1,7 +1,7 @@
 import { equalBytes, invalidRequest } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
-import type { SecretPath } from '../input/secret-path.ts';
+import { type SecretPath, trimSlashes } from '../input/secret-path.ts';
 import { listAll } from '../requests/list-all.ts';
 import { failure, take, type Undoing, unless } from './report.ts';
 import {
@@ -37,7 +37,11 @@ export async function undoSecret(c: Undoing, secret: SecretPath, notes: Notes): 
   );
   const current = found?.versions.at(-1);
   if (found === undefined || current === undefined) return;
-  const note = notes.get(path)?.find(({ action }) => action === 'deleted');
+  const deletions = notes.get(path)?.filter(({ action }) => action === 'deleted') ?? [];
+  const noteOf = ({ deletedAtMs }: messages.KvVersion) =>
+    deletions.find(({ writtenAtMs }) => writtenAtMs === deletedAtMs);
+  const deletionOf = (one: messages.KvVersion): Change =>
+    noteOf(one) ?? { action: 'deleted', writtenAtMs: one.deletedAtMs, writtenBy: '' };
   const expires = found.inForce?.deleteVersionAfterMs !== 0;
   const isDeleted = ({ deletedAtMs: atMs }: messages.KvVersion) =>
     atMs !== 0 && atMs <= Math.max(found.updatedAtMs, cli.io.nowMs());
@@ -45,13 +49,27 @@ export async function undoSecret(c: Undoing, secret: SecretPath, notes: Notes): 
     const action = one.version === 1 ? 'created' : 'changed';
     return { ...one, action, writtenAtMs: one.createdAtMs };
   });
+  const isLastOnly = selection.sinceMs === undefined;
+  const older = found.versions.slice(0, -1).filter((one) => isDeleted(one) && !one.destroyed);
+  const selected = older
+    .filter((one) => (noteOf(one) || !expires) && one.deletedAtMs >= current.createdAtMs)
+    .filter((one) => selection.has(deletionOf(one)));
+  for (const one of selected) {
+    const advice = `the older version ${one.version} is deleted: see "kv undelete"`;
+    report.add(cli, path, ['left', advice], deletionOf(one));
+  }
+  if (isLastOnly && selected.length > 0 && !isDeleted(current) && !current.destroyed) return;
   // An expiry is no mistake, so it is undone only if the user has named the secret.
-  const isNoted =
-    note !== undefined && (!isDeleted(current) || note.writtenAtMs === current.deletedAtMs);
-  if (isDeleted(current) && !isNoted && expires && selection.sinceMs !== undefined) return;
-  const deletion = isNoted
-    ? note
-    : { action: 'deleted', writtenAtMs: current.deletedAtMs, writtenBy: '' };
+  if (isDeleted(current) && !noteOf(current) && expires && !isLastOnly) return;
+  // If no version has the time of a note, that deletion was undone.
+  const undeleted = deletions.find(
+    (note) =>
+      note.writtenAtMs > current.createdAtMs &&
+      !found.versions.some((one) => one.deletedAtMs === note.writtenAtMs) &&
+      selection.has(note),
+  );
+  const deletion = isDeleted(current) ? deletionOf(current) : undeleted;
+  const mayBeUndeleted = isLastOnly && found.updatedAtMs > current.createdAtMs;
   if (current.destroyed)
     changes.push({
       ...current,
@@ -59,13 +77,15 @@ export async function undoSecret(c: Undoing, secret: SecretPath, notes: Notes): 
       writtenAtMs: found.updatedAtMs,
       writtenBy: '',
     });
-  else if (isDeleted(current) || (isNoted && note.writtenAtMs > current.createdAtMs))
-    changes.push({ ...current, ...deletion });
+  else if (deletion) changes.push({ ...current, ...deletion, version: current.version });
   const run = selection.split(changes);
   if (run === undefined) return;
   const { target, last, later, undone, remark } = run;
 
   async function wayBack(cas: number): Promise<Outcome> {
+    const isByName = changes.some((one) => !('entityId' in one) && selection.has(one));
+    if (c.hasNamesake && isByName)
+      return ['left', 'another author may have the same name, so undo it without --by'];
     if (target === undefined && changes[0]?.version === 1) return CREATED;
     if (target === undefined || target.destroyed)
       return later[0] ? changedLater(later[0]) : ['lost', 'that version is no longer stored'];
@@ -82,6 +102,11 @@ export async function undoSecret(c: Undoing, secret: SecretPath, notes: Notes): 
       return [
         'left',
         'a rotation may have written it, so undo it by its own path, without --since',
+      ];
+    if (last.action === 'changed' && mayBeUndeleted)
+      return [
+        'left',
+        'an undelete or another change followed this write. To revert it, add --since',
       ];
     for (const earlier of last.action === 'changed' ? undone : [])
       if (await isCurrent(cli, secret, earlier.version)) return MAY_BE_UNDO;
@@ -101,8 +126,20 @@ async function isCurrent(cli: Cli, secret: SecretPath, version: number): Promise
   return earlier !== undefined && current !== undefined && equalBytes(earlier, current);
 }
 
+/** Whether a secret has a version that outlived a destruction or came after it, even a deleted one. */
+export async function isInUse(cli: Cli, { path, writtenAtMs }: messages.SettingVersion) {
+  const found = await cli.call('namespace.findMount', { path });
+  const mount = trimSlashes(found.path);
+  const secret = { mount, path: path.slice(mount.length + 1) };
+  if (found.type === 'kv1') return (await readVersion(cli, secret, 0)) !== undefined;
+  const current = (await unless(cli.call('kv.getMetadata', secret), 'kv.not-found'))?.versions.at(
+    -1,
+  );
+  return current !== undefined && (!current.destroyed || current.createdAtMs > writtenAtMs);
+}
+
 /** The data of a version; undefined if it is deleted or missing. */
-export async function readVersion(cli: Cli, secret: SecretPath, version: number) {
+async function readVersion(cli: Cli, secret: SecretPath, version: number) {
   const found = await unless(cli.call('kv.get', { ...secret, version }), 'kv.not-found');
   return found?.data?.length ? found.data : undefined;
 }

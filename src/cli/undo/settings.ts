@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { invariant, type Payload, rethrowUnless } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import { changesText } from '../commands/config-history.ts';
-import { departedMembers, identityAt, retie, UUID } from './identities.ts';
+import { checkTies, departedMembers, identityAt, retie, UUID } from './identities.ts';
 import { itemOf, type WaitingItem } from './paths.ts';
 import { failure, take, type Undoing, unless } from './report.ts';
 import { ALREADY_BACK, CREATED, changedLater, MAY_BE_UNDO, type Outcome } from './selection.ts';
@@ -37,8 +37,7 @@ export class SettingsUndo {
   async run(): Promise<void> {
     await this.#runAll([...this.#histories.values()].flatMap((one) => this.#stepOf(one) ?? []));
     await this.#runAll(this.#rollbacks);
-    for (const { path, ties } of this.#returned)
-      if (ties) await retie(this.#c, path, ties, this.#renewed);
+    await retie(this.#c, this.#returned, this.#renewed);
   }
 
   /** Runs the latest change first. A step may need a later one, so failures are retried while others succeed. */
@@ -60,6 +59,14 @@ export class SettingsUndo {
     const found = this.#c.selection.split(versions);
     if (found === undefined) return undefined;
     const { target, last, later, undone, remark } = found;
+    const { cli, report } = this.#c;
+    const since =
+      target && target.action !== 'deleted' ? versions.slice(versions.indexOf(target) + 1) : [];
+    const credentials = new Set(
+      since.flatMap((one) => (later.includes(one) ? [] : one.credentials)),
+    );
+    const advice = `a history holds no credentials, so set these again: ${[...credentials].join(', ')}`;
+    if (credentials.size > 0) report.add(cli, last.path, ['left', advice], last);
     const rollBack = (to: Version, cas: number) =>
       void this.#rollbacks.push({ change: last, run: () => this.#rollBack(to, cas, remark) });
     const run = async (): Promise<Outcome | undefined> => {
@@ -73,8 +80,14 @@ export class SettingsUndo {
           ? changedLater(current)
           : await this.#bringBack(target, last, () => rollBack(target, last.version + 1));
       if (await this.#isCurrent(target)) {
-        await this.#learnId(versions.find((one) => one.ties && one.version > target.version));
-        return this.#hasWaited(last) ? undefined : ALREADY_BACK;
+        const deletion = since.find((one) => one.ties);
+        await this.#learnId(deletion);
+        if (deletion)
+          this.#rollbacks.push({
+            change: last,
+            run: () => checkTies(cli, deletion, this.#renewed),
+          });
+        return deletion || credentials.size > 0 || this.#hasWaited(last) ? undefined : ALREADY_BACK;
       }
       // An undelete is no change by others, because it only brings back what was deleted.
       const isUndelete =

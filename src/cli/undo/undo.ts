@@ -12,10 +12,10 @@ import { trimSlashes } from '../input/secret-path.ts';
 import { deletedItems } from '../requests/deleted-items.ts';
 import { listAll } from '../requests/list-all.ts';
 import { fromBackups } from './backups.ts';
-import { UUID } from './identities.ts';
+import { entitiesNamed, UUID } from './identities.ts';
 import { itemOf, mountAt, spellings, type WaitingItem, waitingItem } from './paths.ts';
 import { failure, Report, take, type Undoing, unless } from './report.ts';
-import { readVersion, undoFolder, undoSecret } from './secrets.ts';
+import { isInUse, undoFolder, undoSecret } from './secrets.ts';
 import { Selection } from './selection.ts';
 import { SettingsUndo } from './settings.ts';
 
@@ -69,10 +69,11 @@ export async function undo(cli: Cli, typed = ''): Promise<number> {
 }
 
 /** Undoes the changes in a folder; "" is the namespace with all inside it. Mounts come first, because they hold the rest. */
-async function undoBelow(c: Undoing, folder: string): Promise<void> {
-  const { cli, report, selection } = c;
-  const items = await waiting(c);
-  await identify(c, items);
+async function undoBelow(outer: Undoing, folder: string): Promise<void> {
+  const { cli, report } = outer;
+  const items = await waiting(outer);
+  await identify(outer, items);
+  const c = { ...outer, hasNamesake: outer.hasNamesake || (await hasNamesake(outer)) };
   const isMounted = folder !== '' && (await mountAt(cli, folder)) !== undefined;
   const isWanted = (one: WaitingItem) =>
     one.path.startsWith(folder) || (!isMounted && contains(one, folder));
@@ -100,18 +101,16 @@ async function undoBelow(c: Undoing, folder: string): Promise<void> {
     listAll(cli, 'namespace.list', {}, 'namespaces'),
   );
   for (const { path } of inner?.namespaces ?? [])
-    await undoBelow(
-      { selection, report, cli: cli.inside(trimSlashes(path).replace(/.*\//, '')) },
-      '',
-    );
+    await undoBelow({ ...c, cli: cli.inside(trimSlashes(path).replace(/.*\//, '')) }, '');
 }
 
 /** Undoes the changes of one thing. What could not be checked counts only if nothing was found. */
-async function undoPath(c: Undoing, typed: string): Promise<void> {
-  const { cli, report, selection } = c;
+async function undoPath(outer: Undoing, typed: string): Promise<void> {
+  const { cli, report, selection } = outer;
   const found = () => report.items.filter(({ result }) => result !== 'unchecked');
-  const items = await waiting(c);
-  await identify(c, items);
+  const items = await waiting(outer);
+  await identify(outer, items);
+  const c = { ...outer, hasNamesake: outer.hasNamesake || (await hasNamesake(outer)) };
   if ((await mountAt(cli, typed)) === undefined) {
     await undelete(c, items?.filter((one) => contains(one, typed)).slice(0, 1));
     if (found().some(({ result }) => result !== 'undone')) return;
@@ -141,10 +140,10 @@ async function undoKv(
   const listed = await c.report.look(cli, 'history', listChanges(cli, { prefix, deletions: true }));
   const notes = listed?.versions.filter((one) => one.path === prefix && !one.version) ?? [];
   if (type === 'kv') await undoSecret(c, { mount, path }, byPath(notes));
-  const isReported = c.report.items.some((one) => one.path === prefix);
-  if (type === 'kv' && (isReported || (await read(path)))) return [];
+  const isReported = () => c.report.items.some((one) => one.path === prefix);
+  if (type === 'kv' && (isReported() || (await read(path)))) return [];
   await nameDestroyed(c, notes);
-  return [prefix];
+  return isReported() ? [] : [prefix];
 }
 
 /** Undoes a setting, key, mount or namespace. @returns the paths at which nothing exists. */
@@ -209,6 +208,15 @@ async function identify({ cli, selection }: Undoing, items: readonly WaitingItem
   selection.identify(entity?.id ?? author.name, changes);
 }
 
+/** The versions of secrets record only a name, which each namespace can give to somebody else. */
+async function hasNamesake({ cli, selection: { author } }: Undoing): Promise<boolean> {
+  if (author === undefined) return false;
+  const ids = await entitiesNamed(cli, author.name);
+  const [first] = ids ?? [];
+  if (first !== undefined) author.entityId ??= first;
+  return ids?.some((id) => id !== author.entityId) ?? true;
+}
+
 /** Undeletes the selected mounts and namespaces, of which the oldest gets its path back, and then the keys. */
 async function undelete({ cli, report, selection }: Undoing, items: readonly WaitingItem[] = []) {
   const containers = items.filter(({ isContainer }) => isContainer).reverse();
@@ -236,17 +244,14 @@ async function nameDestroyed(
       )
     )
       continue;
-    const mount = await mountAt(cli, note.path);
-    const secret = mount?.isKv && {
-      mount: mount.path,
-      path: note.path.slice(mount.path.length + 1),
-    };
-    const isInUse = secret && (await report.look(cli, note.path, readVersion(cli, secret, 0)));
+    const isUsed =
+      note.action !== 'purged' && (await report.look(cli, note.path, isInUse(cli, note)));
+    if (isUsed === undefined) continue;
     report.add(
       cli,
       note.path,
-      isInUse
-        ? ['left', 'that is gone for good, but the secret has a value now']
+      isUsed
+        ? ['left', 'that is gone for good, but the secret has another version']
         : ['lost', 'it was destroyed for good'],
       note,
     );

@@ -7,7 +7,7 @@
  * writes, such as logins and renewals, would use up any budget in time, so they count only once space is critical.
  */
 
-import { hasCode } from '../../lib/index.ts';
+import { hasCode, rethrowUnless } from '../../lib/index.ts';
 import type { Store, Transaction } from '../../store/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { Caller } from '../records/caller.ts';
@@ -66,6 +66,16 @@ export class GrowthGuard {
     if (this.#usage.size > 0) this.#usage.clear();
     return undefined;
   }
+
+  readonly isDiskFull = (): boolean => {
+    try {
+      this.#backend.requireDiskSpace?.();
+      return false;
+    } catch (error) {
+      rethrowUnless(error, ['store.disk-full']);
+      return true;
+    }
+  };
 
   #limit(write: Write, refusal: Error): GrowthLimit {
     const isLogin = write.operation.run.kind === 'login';

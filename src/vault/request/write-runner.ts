@@ -137,6 +137,7 @@ export class WriteRunner {
             if (isAuthorised(resolved) && resolved.dependsOnStored)
               this.#reauthorise(resolved, storage);
             if (isAuthorised(resolved)) storage.author = () => authorOf(resolved.caller);
+            storage.isDiskFull = this.#growth.isDiskFull;
             const known = new WritingContext(this.#deps, resolved, storage);
             known.growthBytesMax = limit?.bytesMax;
             context = known;
@@ -275,6 +276,7 @@ export class WriteRunner {
       let attempt: WritingContext | undefined;
       const watched: typeof work = (storage) => {
         if (isAuthorised(resolved)) storage.author = () => authorOf(resolved.caller);
+        storage.isDiskFull = this.#growth.isDiskFull;
         if (setting === undefined) return work(storage);
         attempt = new WritingContext(this.#deps, resolved, storage);
         attempt.growthBytesMax = limit?.bytesMax;

@@ -91,7 +91,7 @@ export function changeSecret(
     change: kind,
     changedVersions: changed.map((version) => version.version),
   });
-  if (kind === 'delete') noteDeletion(context, path, 'deleted');
+  if (kind === 'delete') noteDeletion(context, path, 'deleted', changed.at(-1)?.version);
   if (kind === 'destroy') noteDeletion(context, path, 'destroyed');
   if (record.isSource !== true) return { versions };
   const current = versionOf({ ...record, versions }, record.currentVersion);

@@ -20,13 +20,16 @@ export interface DeletionNote {
 
 const notes = new MountRecords<DeletionNote>(mountedKind.settingHistory);
 
+/** @param version the newest of the deleted versions, so that the deletion of another doesn't replace this note. */
 export function noteDeletion(
   c: Pick<WriteContext, 'storage' | 'mount' | 'nowMs'> & Partial<Pick<WriteContext, 'caller'>>,
   path: string,
   action: DeletionNote['action'],
+  version = 0,
 ): void {
   const waitingMs = waitingTimeMs(c.storage, false);
-  if (waitingMs === 0 || c.caller === undefined) return;
+  if (waitingMs === 0 || c.caller === undefined || c.storage.isDiskFull?.()) return;
   const note = { action, path, writtenAtMs: c.nowMs, author: authorOf(c.caller) };
-  notes.write(c, [`${action}.${hash('sha256', path, 'base64url')}`], note, c.nowMs + waitingMs);
+  const name = `${action}.${version}.${hash('sha256', path, 'base64url')}`;
+  notes.write(c, [name], note, c.nowMs + waitingMs);
 }
