@@ -15,6 +15,7 @@ import {
   type InRestore,
   isSameSecret,
   type Label,
+  type MirrorRule,
   type MountState,
   type PasswordRule,
   type RecordAddress,
@@ -34,7 +35,7 @@ const CANDIDATES_MAX = 2;
 type MountTransaction = MountAccess & { readonly storage: StorageTransaction };
 
 /** Where an engine uses the account that is stored under a key. */
-export interface AccountUse extends Pick<PasswordRule, 'repair'> {
+export interface AccountUse extends Pick<PasswordRule, 'repair'>, Pick<MirrorRule, 'isNeededBy'> {
   describe(c: MountState, key: string): Described | Promise<Described>;
   /** The account's server and owner, if the key does not imply them. A password is never sent to another address. */
   address?(c: MountState, key: string): string;
@@ -56,6 +57,7 @@ interface AccountOptions extends AccountUse {
 export function accountInRestore(options: AccountOptions): InRestore {
   return {
     mirror: {
+      isNeededBy: (pair, newer) => !pair.target.value && options.isNeededBy?.(pair, newer) === true,
       async compare(pair) {
         const isDeleted = pair.source.value === undefined;
         const carry = isDeleted ? await inherited(pair, options) : carryOf(pair, options);
@@ -169,6 +171,9 @@ export function cloudKeyInRestore(options: KeyOptions): InRestore {
   const { label, settings = [], repair } = options;
   return {
     mirror: {
+      // The vault's own key returns with a deleted configuration, but never replaces a later one.
+      isNeededBy: ({ target: { storage, mount } }) =>
+        settings.some(({ kind, path }) => !storage.has(mount.area(kind), path)),
       compare(pair) {
         const { source, target } = decodePair<RotatingKey>(pair);
         if (source === undefined) return undefined;

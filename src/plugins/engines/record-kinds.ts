@@ -24,7 +24,7 @@ export function recordKinds<Name extends string>(
 type Traits = InRestore | Omit<RecordKind, 'number'>;
 
 /** For the settings and notes that an engine needs to revoke its leases. */
-export const forLeases: InRestore = { partOf: mountedKind.lease, isBrought: true };
+export const forLeases = { partOf: mountedKind.lease, isBrought: true } as const;
 
 /** For a mount's only connection. Its credential has a record of its own, which must never get another address. */
 export function connectionAt(path: string, credentialKind: number): Traits {

@@ -9,6 +9,7 @@ import {
   type LeaseKind,
   latestRule,
   leaseImporter,
+  mountedKind,
   type Operation,
   type Plugin,
 } from '../../vault/index.ts';
@@ -159,7 +160,8 @@ const ENTRY: Label = ['record of the plug-in', ''];
  * deleted comes back. In an auth method, it may be a user, so it stays deleted.
  */
 const entryInRestore: InRestore = {
-  mirror: latestRule(ENTRY),
+  // Only the plug-in knows which entries a lease needs.
+  mirror: { ...latestRule(ENTRY), isNeededBy: (_, { kind }) => kind === mountedKind.lease },
   revocation: {
     compare: (pair) =>
       pair.source.mount.type === AUTH && pair.source.value === undefined

@@ -54,7 +54,7 @@ export interface CompareOptions {
   readonly sourceKnows?: ((targetRevision: number, meaning: Meaning) => boolean) | undefined;
   /** Whether the source once had a key that it lacks; undefined if `sourceKnows` has to decide. */
   readonly sourceHadKey?: ((fingerprints: readonly string[]) => boolean | undefined) | undefined;
-  /** In a take-back: whether the source has a record only because of the restore. It is then no difference. */
+  /** In a take-back: whether the source has a record only because of the restore. A key then waits, and others go unless needed. */
   readonly isRevived?:
     | ((sourceRevision: number, fingerprints: readonly string[]) => boolean)
     | undefined;

@@ -129,7 +129,8 @@ export class GoingBack {
         );
         continue;
       }
-      const { namespace, path, create } = missing.plan(from);
+      const waiting = await this.#asWaiting(source, from, options);
+      const { namespace, path, create } = missing.plan(waiting ?? from);
       const absent = { storage: emptyLike(target), mount: { ...from.mount, path } };
       const isRevived = options.isRevived?.(await entryRevision(source, from), []);
       const isMoved = namespace !== from.namespace.path || path !== from.mount.path;
@@ -138,11 +139,39 @@ export class GoingBack {
         ...options,
         namespace,
         createMount: create,
+        ...(waiting && {
+          isRevived: undefined,
+          only: (kind: number) => kind !== mountedKind.lease,
+        }),
       }))
-        if (!(isRevived && one.isAutomatic))
+        if (waiting) yield { ...one, what: `${one.what}, in a disabled engine ${WAITS}` };
+        else if (!(isRevived && one.isAutomatic))
           yield isMoved ? { ...one, renamedTo: pathIn({ path: namespace }, one.path) } : one;
     }
     onMount?.(total, total);
+  }
+
+  /** In a take-back: a purged engine as a deleted item, if it has revived keys and nothing newer. */
+  async #asWaiting(
+    storage: SoundView,
+    from: StateMount,
+    options: CompareOptions,
+  ): Promise<StateMount | undefined> {
+    const { namespace, mount, record } = from;
+    if (!options.isRevived || !record || !(await this.#firstKey(storage, mount))) return undefined;
+    const absent = { storage: emptyLike(storage), mount };
+    const records = new MountComparison({ storage, mount }, absent, this.kindsOf(mount), options);
+    if ((await records.hasNewer('key')) || (await records.hasNewer('mirror'))) return undefined;
+    if (from.isDeleted) return from;
+    const wait = returnedWait(storage, options.nowMs);
+    const item = {
+      ...wait,
+      type: 'mount',
+      id: record.uuid,
+      path: mount.path,
+      mount: record,
+    } as const;
+    return { ...from, isDeleted: true, entries: [{ namespace, item }] };
   }
 
   /** What the source has removed of one of the target's mounts: some keys, its path, or all of it. */

@@ -5,13 +5,15 @@ import {
   type CarryContext,
   type Change,
   type Item,
+  type KeyRule,
   type Meaning,
   type MountState,
   type RecordAddress,
   type RecordPair,
   rulesOf,
 } from '../plugin/records/in-restore.ts';
-import { fingerprintsOf } from '../plugin/records/restore-rules.ts';
+import { copyChange, fingerprintsOf } from '../plugin/records/restore-rules.ts';
+import { mountedKind } from '../records/lease-record.ts';
 import { encodeRecord } from '../records/record-areas.ts';
 import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';
 import { comparePage } from '../storage/sealed-differences.ts';
@@ -19,6 +21,7 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
 import { itemAt } from './declared-kinds.ts';
 import { type CarryTarget, type CompareOptions, type Difference, pathIn } from './difference.ts';
+import { revivedKeys } from './removed-keys.ts';
 import { intactRecords } from './state-mounts.ts';
 
 export type DeclaredKind = Pick<RecordKind, 'number' | 'inRestore' | 'comesWithMount' | 'items'>;
@@ -56,6 +59,7 @@ export class MountComparison {
   readonly #target: MountState<SoundView>;
   readonly #kinds: readonly DeclaredKind[];
   readonly #options: MountCompareOptions;
+  readonly #revivedKeys: RecordAddress[] = [];
   #isCreated = false;
   #hasBrought = false;
   #unreadable: string | undefined;
@@ -89,6 +93,7 @@ export class MountComparison {
           exists = true;
           yield found;
         }
+      if (meaning === 'key' && this.#revivedKeys.length > 0) yield* this.#waitingKeys();
     }
     if (this.#unreadable === undefined) return;
     const policyPath = this.#source.mount.path === '' ? 'sys/damaged-records' : '';
@@ -99,22 +104,69 @@ export class MountComparison {
     yield { ...found, awaitsHsm: this.#awaitsHsm };
   }
 
+  /** In a take-back: whether a wanted record was written after the restore, and is carried. If unreadable, it may be. */
+  async hasNewer(meaning: Meaning, isWanted = (_: RecordAddress) => true): Promise<boolean> {
+    try {
+      for (const kind of this.#kinds.filter((one) => meaning in rulesOf(one)))
+        for await (const subject of this.#subjects(meaning, kind)) {
+          if (!subject.value || (await this.#isRevived(subject))) continue;
+          if (!isWanted({ kind: kind.number, path: subject.path })) continue;
+          const change = await this.#compare(subject, this.#target.storage);
+          if (change && !change.isAutomatic) return true;
+        }
+    } catch (error) {
+      this.#skip(error);
+    }
+    return this.#unreadable !== undefined;
+  }
+
+  async #isRevived({ meaning, kind, path, value }: Subject): Promise<boolean> {
+    const { isRevived } = this.#options;
+    if (!value || !isRevived) return false;
+    const stamp = await this.#source.storage.stampOf(this.#source.mount.area(kind.number), path);
+    const key = meaning === 'key' ? rulesOf(kind).key : undefined;
+    return !!stamp && isRevived(stamp.revision, key ? fingerprintsOf(key, path, value) : []);
+  }
+
+  async #isNeeded(subject: Subject): Promise<boolean> {
+    const brought = broughtOf(subject.kind);
+    const { isNeededBy = brought && (() => true) } = brought ?? rulesOf(subject.kind).mirror ?? {};
+    if (subject.meaning !== 'mirror' || isNeededBy === undefined) return false;
+    const pair = await this.#pairOf(subject, this.#target.storage);
+    return !!pair && (await this.hasNewer('mirror', (newer) => isNeededBy(pair, newer)));
+  }
+
+  async *#waitingKeys(): AsyncIterable<Difference> {
+    const rules = new Map<number, KeyRule>();
+    for (const kind of this.#kinds) {
+      const { key } = rulesOf(kind);
+      if (key) rules.set(kind.number, key);
+    }
+    const c = { namespace: '', ...this.#options, source: this.#source, target: this.#target };
+    try {
+      yield* revivedKeys({ ...c, rules }, this.#revivedKeys, (into) => this.#create(into));
+    } catch (error) {
+      this.#skip(error);
+    }
+  }
+
   /** Whether `differences` yields something for a record. @param value the record in the source. */
   async hasChange(
     kind: DeclaredKind,
     path: readonly string[],
     value: Uint8Array | undefined,
   ): Promise<boolean> {
-    for (const meaning of CARRYING_ORDER.filter((one) => this.#hasRule(kind, one)))
-      if (
-        (value || meaning !== 'key') &&
-        (await this.#compare({ meaning, kind, path, value }, this.#target.storage))
-      )
-        return true;
+    for (const meaning of CARRYING_ORDER.filter((one) => this.#hasRule(kind, one))) {
+      const subject = { meaning, kind, path, value };
+      if (!value && meaning === 'key') continue;
+      if (!(await this.#compare(subject, this.#target.storage))) continue;
+      if (!(await this.#isRevived(subject)) || (await this.#isNeeded(subject))) return true;
+    }
     return false;
   }
 
   #hasRule(kind: DeclaredKind, meaning: Meaning): boolean {
+    if (meaning === 'mirror' && this.#options.isRevived && broughtOf(kind)) return true;
     return (
       meaning in rulesOf(kind) || (kind.items ?? []).some((item) => this.#ruleOf(item, meaning))
     );
@@ -177,8 +229,12 @@ export class MountComparison {
       return undefined;
     const change = await this.#compare(subject, this.#target.storage);
     if (change === undefined) return undefined;
+    const isRevived = kind.number !== mountedKind.deletedKey && (await this.#isRevived(subject));
+    if (isRevived && meaning === 'key') this.#revivedKeys.push({ kind: kind.number, path });
+    if (isRevived && !(await this.#isNeeded(subject))) return undefined;
     const found: Difference = {
       ...this.#described(meaning, change),
+      ...(isRevived && { what: `${change.what} (newer leases or passwords need it)` }),
       ...(meaning === 'key' &&
         key &&
         value && {
@@ -207,30 +263,36 @@ export class MountComparison {
     };
   }
 
-  async #compare(
+  async #compare(subject: Subject, storage: StorageView): Promise<Change | undefined> {
+    const { meaning, kind, path } = subject;
+    const pair = await this.#pairOf(subject, storage);
+    if (pair === undefined) return undefined;
+    const item = itemAt(kind, path);
+    // A deleted setting must not be brought along unnamed.
+    if (meaning === 'mirror' && broughtOf(kind) && item && !pair.target.value)
+      return (await this.#isRevived(subject)) ? copyChange(pair, item.label) : undefined;
+    return await (this.#ruleOf(item, meaning) ?? rulesOf(kind)[meaning])?.compare(pair);
+  }
+
+  /** Undefined if the record is the same in both states. */
+  async #pairOf(
     { meaning, kind, path, value }: Subject,
     storage: StorageView,
-  ): Promise<Change | undefined> {
-    const { sourceKnows, isRevived, newName, allowedFormat, nowMs } = this.#options;
+  ): Promise<RecordPair | undefined> {
+    const { sourceKnows, newName, allowedFormat, nowMs } = this.#options;
     const { mount } = this.#target;
     const area = mount.area(kind.number);
     const stored = unlessProvedDamaged(() => storage.get(area, path));
     const present = stored === DAMAGED ? undefined : stored;
     const isSame = value && present ? equalBytes(value, present) : value === present;
     if (isSame && newName === undefined) return undefined;
-    if (value && isRevived) {
-      const stamp = await this.#source.storage.stampOf(this.#source.mount.area(kind.number), path);
-      const key = meaning === 'key' ? rulesOf(kind).key : undefined;
-      if (stamp && isRevived(stamp.revision, key ? fingerprintsOf(key, path, value) : []))
-        return undefined;
-    }
     // The revision is that of the compared view, because carrying other differences may have written the record.
     const isSourceLaterAt = async (record: RecordAddress) => {
       if (sourceKnows === undefined) return true;
       const stamp = await this.#target.storage.stampOf(mount.area(record.kind), record.path);
       return sourceKnows(stamp?.revision ?? 0, meaning);
     };
-    const pair: RecordPair = {
+    return {
       kind: kind.number,
       path,
       source: { ...this.#source, value },
@@ -243,19 +305,21 @@ export class MountComparison {
       allowedFormat,
       nowMs,
     };
-    const rule = this.#ruleOf(itemAt(kind, path), meaning) ?? rulesOf(kind)[meaning];
-    return await rule?.compare(pair);
   }
 
-  /** Compares again in each transaction, so that a repeat changes nothing, and a concurrent write is seen. */
-  async #carry(subject: Subject, into: CarryTarget, found: Difference): Promise<void> {
+  async #create(into: CarryTarget): Promise<void> {
     if (!this.#isCreated)
       await this.#options.createMount?.(into, () =>
         this.#bring(into, (kind) => kind.comesWithMount === true),
       );
     this.#isCreated = true;
+  }
+
+  /** Compares again in each transaction, so that a repeat changes nothing, and a concurrent write is seen. */
+  async #carry(subject: Subject, into: CarryTarget, found: Difference): Promise<void> {
+    await this.#create(into);
     if (subject.meaning === 'mirror' && !this.#hasBrought) {
-      await this.#bring(into, ({ inRestore }) => inRestore !== 'data' && 'isBrought' in inRestore);
+      await this.#bring(into, (kind) => broughtOf(kind) !== undefined);
       this.#hasBrought = true;
     }
     const step = async (storage: StorageTransaction) => {
@@ -277,10 +341,13 @@ export class MountComparison {
 
   async #bring(into: CarryTarget, isWanted: (kind: DeclaredKind) => boolean): Promise<void> {
     const { storage, mount } = this.#source;
-    for (const { number } of this.#kinds.filter(isWanted)) {
-      for await (const { path } of intactRecords(storage, mount.area(number)))
-        await into.transact((tx) => this.#context(tx).copyIfAbsent(number, path));
-    }
+    for (const kind of this.#kinds.filter(isWanted))
+      for await (const record of intactRecords(storage, mount.area(kind.number))) {
+        const subject = { ...record, kind, meaning: 'mirror' } as const;
+        const mayGo = broughtOf(kind)?.isNeededBy && (await this.#isRevived(subject));
+        if (mayGo && !(await this.#isNeeded(subject))) continue;
+        await into.transact((tx) => this.#context(tx).copyIfAbsent(kind.number, record.path));
+      }
   }
 
   #context(storage: StorageTransaction): CarryContext {
@@ -310,4 +377,8 @@ export class MountComparison {
       write: (kind, path, record) => put(kind, path, encodeRecord(record), this.#target),
     };
   }
+}
+
+function broughtOf({ inRestore }: DeclaredKind) {
+  return inRestore !== 'data' && 'isBrought' in inRestore ? inRestore : undefined;
 }

@@ -37,7 +37,7 @@ interface Comparison extends CompareOptions {
   readonly rules: ReadonlyMap<number, KeyRule>;
   readonly namespace: string;
   /** Set if the keys come back with something else, and are only reported. */
-  readonly deletedWith: string | undefined;
+  readonly deletedWith?: string | undefined;
 }
 
 /** A record of the target with material that the source's record lacks. */
@@ -62,13 +62,8 @@ export async function* removedKeys(c: Comparison): AsyncIterable<Difference> {
     const waiting = await waitingKeys(c);
     for (const group of groups) {
       const event = whyUsable(c, group, inUse);
-      const [{ noun, name, policyPath }] = group;
-      const others = countOf(group) > 1 ? ` and ${countOf(group) - 1} more` : '';
-      const what = `${noun} ${name}${others}, ${event ?? `deleted or replaced ${WAITS}`}`;
       yield {
-        ...revocation(c.namespace, pathIn(c.target.mount, policyPath), what),
-        mount: c.target.mount.path,
-        fingerprints: group.flatMap(({ fingerprints }) => fingerprints),
+        ...described(c, group, event ?? `deleted or replaced ${WAITS}`),
         carry: event === undefined ? (into) => carry(c, group, waiting, into) : undefined,
       };
     }
@@ -85,6 +80,50 @@ export async function* removedKeys(c: Comparison): AsyncIterable<Difference> {
       awaitsHsm: error.code === 'seal.wrap-unavailable',
     };
   }
+}
+
+/** In a take-back: the source's keys that the target had purged. They may have been used since, so they wait again. */
+export async function* revivedKeys(
+  c: Comparison,
+  lacked: readonly RecordAddress[],
+  createMount: (into: CarryTarget) => Promise<void>,
+): AsyncIterable<Difference> {
+  const { source, target } = c;
+  const addresses = new Set(lacked.map(addressOf));
+  const holder = { ...c, target: { ...target, storage: source.storage } };
+  const waiting = await waitingKeys(holder, [target]);
+  const records: Removed[] = [];
+  for await (const { value, ...record } of keyRecords(c, source)) {
+    const { kind, path, rule, ids } = record;
+    if (!addresses.has(addressOf(record))) continue;
+    if (ids.length > 0 && ids.every((id) => waiting.has(id))) continue;
+    if (rule.dropsOldMaterial && target.storage.has(target.mount.area(kind), path)) continue;
+    const fingerprints = fingerprintsOf(rule, path, value);
+    const needs = (await rule.needs?.(source, path, value)) ?? [];
+    records.push({ ...record, ...rule.describe(source, path, value), fingerprints, needs });
+  }
+  for (const group of grouped(records)) {
+    const ids = group.flatMap((one) => one.ids);
+    if (ids.length === 0) continue;
+    yield {
+      ...described(c, group, `revived by the restore ${WAITS}`),
+      meaning: 'key',
+      async carry(into) {
+        await createMount(into);
+        if (ids.some((id) => !waiting.has(id))) await addPurged(holder, group, waiting, into);
+      },
+    };
+  }
+}
+
+function described({ namespace, target: { mount } }: Comparison, group: Group, event: string) {
+  const [{ noun, name, policyPath }] = group;
+  const others = countOf(group) > 1 ? ` and ${countOf(group) - 1} more` : '';
+  return {
+    ...revocation(namespace, pathIn(mount, policyPath), `${noun} ${name}${others}, ${event}`),
+    mount: mount.path,
+    fingerprints: group.flatMap(({ fingerprints }) => fingerprints),
+  };
 }
 
 function whyUsable(c: Comparison, group: Group, inUse: ReadonlySet<string>): string | undefined {
@@ -145,9 +184,12 @@ function grouped(records: readonly Removed[]): readonly Group[] {
   return [...groups.values()];
 }
 
-async function waitingKeys({ source, target, rules }: Comparison): Promise<Waiting> {
+async function waitingKeys(
+  { source, target, rules }: Comparison,
+  states = [target, source],
+): Promise<Waiting> {
   const waiting: Waiting = new Map();
-  for (const { storage, mount } of [target, source])
+  for (const { storage, mount } of states)
     for await (const saved of intactRecords(storage, mount.area(mountedKind.deletedKey))) {
       const [folder, kind, ...path] = saved.path;
       const rule = rules.get(Number(kind));

@@ -78,6 +78,29 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     await v.write('database/rotate-role/reports');
   });
 
+  test.each(['lease', 'password'])(
+    'a take-back keeps the revived connection of a newer %s',
+    async (newer) => {
+      await using v = await databaseVault();
+      await v.connect('unused', { username: 'nobody', verify_connection: false });
+      await v.save();
+      for (const path of ['static-roles/reports', 'config/app', 'config/unused'])
+        await v.ask(`DELETE database/${path}`);
+      await v.restore();
+      const issued = newer === 'lease' ? await v.login() : undefined;
+      if (!issued) await v.write('database/rotate-root/app');
+      await v.takeBack();
+      expect(await v.carry()).toContainEqual(
+        expect.stringMatching(/database connection app.*need it/),
+      );
+      expect((await v.ask('LIST database/config')).keys).toEqual(['app']);
+      expect((await v.send('GET database/static-roles/reports')).status).toBe(404);
+      const login = issued ?? (await v.login());
+      await v.write('sys/leases/revoke', { lease_id: login.lease_id });
+      expect(await exists(login)).toBe(false);
+    },
+  );
+
   test.each(['repaired', 'outdated'])(
     'the server decides if a password was written after the restore: %s',
     async (password) => {
@@ -166,6 +189,17 @@ test.runIf(hasDirectory)("a directory's passwords and check-outs are carried for
   expect((await v.ask('GET ldap/library/team/status')).shared.available).toBe(false);
   await v.write('ldap/library/team/check-in');
   await v.write('ldap/rotate-role/reports');
+
+  await v.save();
+  for (const path of ['static-role/reports', 'library/team', 'config'])
+    await v.ask(`DELETE ldap/${path}`);
+  await v.restore();
+  await v.write('ldap/library/team/check-out');
+  await v.takeBack();
+  expect(await v.carry()).toContainEqual(expect.stringMatching(/setting config.*need it/));
+  await v.write('ldap/library/team/check-in');
+  expect((await v.send('GET ldap/static-role/reports')).status).toBe(404);
+  await v.write('ldap/static-role/other', { username: 'reports', rotation_period: '24h' });
 });
 
 test('the rotated field of a secret is carried forward, and the others go back', async () => {

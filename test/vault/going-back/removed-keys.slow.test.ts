@@ -77,6 +77,7 @@ test.each([0, 1, 2, 3])(
     expect(await usable(v)).toEqual(saved);
     await v.takeBack();
     await v.carry();
+    expect(await itemsOf(v)).toHaveLength(keys.length);
     expect(await usable(v)).toEqual(present);
 
     await v.restore();
@@ -111,6 +112,24 @@ test.each(['transit', 'trimmed', 'root', 'engine', 'kmip'])(
     await key.remove();
     await v.restore();
     await v.compare({}, ({ path, carry }) => path !== key.path && carry?.(v));
+    expect(await key.works()).toBe(true);
+  },
+);
+
+test.each(['transit', 'trimmed', 'root', 'engine', 'kmip'])(
+  'a take-back names a revived key that was purged, and lets it wait: %s',
+  async (name) => {
+    await using v = await rewindableVault();
+    const key = await create(v, name);
+    await v.save();
+    await key.remove();
+    await v.fixture.call('deleted.purge', { items: (await itemsOf(v)).map(({ id }) => id) });
+    await v.restore();
+    await v.takeBack();
+    expect(await v.carry()).toContainEqual(expect.stringMatching(/^key: .*waits/));
+    expect([await key.works(), await v.differences({ meanings: ['key'] })]).toEqual([false, []]);
+    for (const { id: item } of await itemsOf(v)) await v.fixture.call('deleted.undelete', { item });
+    await key.enable?.();
     expect(await key.works()).toBe(true);
   },
 );

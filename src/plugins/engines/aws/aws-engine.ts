@@ -1,6 +1,6 @@
 import { Networks, SystemRandom, systemClock } from '../../../lib/index.ts';
 import { outsideReach } from '../../../outbound/egress/index.ts';
-import { type Plugin, settingItem } from '../../../vault/index.ts';
+import { decodePair, type Plugin, settingItem } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { connectionAt, forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
@@ -38,7 +38,13 @@ export function awsEngine({
         times: mountSetup,
         role: mountSetup,
         staticRole: {
-          inRestore: { partOf: kinds.staticKey, isBrought: true },
+          inRestore: {
+            partOf: kinds.staticKey,
+            isBrought: true,
+            isNeededBy: (pair, { kind, path }) =>
+              kind === kinds.staticKey &&
+              path[0] === decodePair<{ readonly username: string }>(pair).source?.username,
+          },
           items: [
             settingItem<{ readonly username: string }>(['static role', 'static-roles/{name}'], {
               isOnlyDeletion: true,

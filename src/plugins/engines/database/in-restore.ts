@@ -4,7 +4,9 @@ import {
   describeChange,
   describedAs,
   type Label,
+  type MirrorRule,
   type MountState,
+  mountedKind,
   mountsOf,
   namespaceOf,
   type RecordAddress,
@@ -15,6 +17,7 @@ import {
 import type { AccountUse } from '../../account-rotation/index.ts';
 import { type Connection, connections, retireConnection } from './connections.ts';
 import { type Databases } from './databases.ts';
+import type { LoginLease } from './login-lease.ts';
 import { kinds, roots } from './records.ts';
 import { owners, type StaticRole, staticRoles } from './static-role-records.ts';
 
@@ -37,7 +40,9 @@ export const connectionItem = settingItem<Connection>(CONNECTION, {
 export const staticRoleItem = settingItem(STATIC_ROLE, { isOnlyDeletion: true, parts: partsOf });
 
 /** A connection with another id has its own password and leases, which need it. */
-export const connectionRule: RestoreRule = {
+export const connectionRule: MirrorRule = {
+  isNeededBy: (pair, newer) =>
+    connectionIdOf(pair.source, newer) === decodePair<Connection>(pair).source?.id,
   compare(pair) {
     const { source, target } = decodePair<Connection>(pair);
     const [name = ''] = pair.path;
@@ -73,6 +78,7 @@ export const staticRoleRule = (databases: Databases): RestoreRule => ({
 });
 
 export const rootUse = (databases: Databases): AccountUse => ({
+  isNeededBy: ({ source, path: [id] }, newer) => connectionIdOf(source, newer) === id,
   async successor({ source, target, path: [id] }, username) {
     for await (const [, deleted] of connections.all(target)) {
       if (deleted.id !== id) continue;
@@ -108,6 +114,16 @@ export const staticUse: AccountUse = {
     return role === undefined ? [] : [...own, ...ownerRecords(role)];
   },
 };
+
+/** The id of the connection that a record belongs to. */
+function connectionIdOf(c: MountState, { kind, path }: RecordAddress): string | undefined {
+  const [key = ''] = path;
+  if (kind === kinds.root) return key;
+  if (kind === mountedKind.lease)
+    return recordIn<{ readonly data?: LoginLease }>(c, kind, path)?.data?.connectionId;
+  const name = kind === kinds.connection ? key : staticRoles.read(c, key)?.dbName;
+  return name && connections.read(c, name)?.id;
+}
 
 /** The connections of a namespace that lead to the same server as another one. */
 async function* toSameServer(databases: Databases, c: MountState, other: Connection | undefined) {

@@ -11,7 +11,7 @@ import { Directories } from './directories.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
 import { accountImporter, accountLease, makeAccount } from './dynamic/make-account.ts';
 import { roleOperations } from './dynamic/roles.ts';
-import { libraryItem, staticRoleItem } from './in-restore.ts';
+import { isOwnerNeededBy, libraryItem, staticRoleItem } from './in-restore.ts';
 import { checkOutLease } from './library/check-out.ts';
 import { libraryImporters } from './library/importers.ts';
 import { libraryOperations } from './library/library.ts';
@@ -63,7 +63,7 @@ export function directoryEngine({
         order: { partOf: kinds.account },
         checkOut: { mirror: latestRule(['check-out of an account', 'library']) },
         config: connectionAt('config', kinds.root),
-        owner: forLeases,
+        owner: { ...forLeases, isNeededBy: isOwnerNeededBy },
         made: forLeases,
         deletion: forLeases,
       },

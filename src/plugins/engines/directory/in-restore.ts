@@ -1,14 +1,21 @@
-import { describedAs, type RecordAddress, settingItem } from '../../../vault/index.ts';
+import {
+  decodePair,
+  describedAs,
+  type RecordAddress,
+  type RecordPair,
+  settingItem,
+} from '../../../vault/index.ts';
 import type { AccountUse } from '../../account-rotation/index.ts';
 import { CONFIG_KEY, directoryConfig } from './config/config.ts';
 import type { AccountSet } from './library/set-records.ts';
 import { accountKey } from './names.ts';
-import { type OwnedAccount, ownerOf, ownerPaths } from './owners.ts';
+import { type OwnedAccount, type Owner, ownerOf, ownerPaths } from './owners.ts';
 import { kinds } from './records.ts';
 import type { StaticRole } from './static/static-role-records.ts';
 import { entryOf } from './static/static-roles.ts';
 
 export const rootUse: AccountUse = {
+  isNeededBy: ({ target }) => directoryConfig.read(target) === undefined,
   describe: (c) => ({
     noun: 'root password of the directory',
     name: c.mount.path,
@@ -21,6 +28,8 @@ export const rootUse: AccountUse = {
 
 /** For the accounts of static roles and of libraries. */
 export const accountUse: AccountUse = {
+  isNeededBy: ({ source, path: [key = ''] }, newer) =>
+    isOwnedBy(source, newer, ownerOf(source, key)),
   describe(c, key) {
     const { kind = 'static role', name = key } = ownerOf(c, key) ?? {};
     return kind === 'library'
@@ -54,6 +63,16 @@ export const libraryItem = settingItem<AccountSet>(['library', 'library/{name}']
       partsOf({ username, dn: foundAt[accountKey(username)] ?? '' }),
     ),
 });
+
+export const isOwnerNeededBy = (pair: RecordPair, newer: RecordAddress) =>
+  isOwnedBy(pair.source, newer, decodePair<Owner>(pair).source);
+
+/** Whether a record is a password or a check-out of this static role or library. */
+function isOwnedBy(c: RecordPair['source'], { kind, path }: RecordAddress, owner?: Owner): boolean {
+  if (kind !== kinds.account && kind !== kinds.checkOut) return false;
+  const found = ownerOf(c, path[0] ?? '');
+  return found?.kind === owner?.kind && found?.name === owner?.name;
+}
 
 function partsOf(account: OwnedAccount): RecordAddress[] {
   const path = [accountKey(account.username)];

@@ -3,7 +3,11 @@ import {
   decodePair,
   describeChange,
   type Label,
-  type RestoreRule,
+  type MirrorRule,
+  type MountState,
+  mountedKind,
+  type RecordAddress,
+  recordIn,
   settingItem,
 } from '../../../vault/index.ts';
 import type { AccountUse } from '../../account-rotation/index.ts';
@@ -19,7 +23,9 @@ export const brokerItem = settingItem<Broker>(BROKER, {
 });
 
 /** A broker with another id has its own password and leases, so both stay. */
-export const brokerRule: RestoreRule = {
+export const brokerRule: MirrorRule = {
+  isNeededBy: (pair, newer) =>
+    brokerIdOf(pair.source, newer) === decodePair<Broker>(pair).source?.id,
   compare(pair) {
     const { source, target } = decodePair<Broker>(pair);
     if (source === undefined || source.id === target?.id) return undefined;
@@ -37,6 +43,7 @@ export const brokerRule: RestoreRule = {
 };
 
 export const rootUse: AccountUse = {
+  isNeededBy: ({ source, path: [id] }, newer) => brokerIdOf(source, newer) === id,
   describe: (c) => ({
     noun: 'root password of the broker',
     name: c.mount.path,
@@ -45,3 +52,11 @@ export const rootUse: AccountUse = {
   repair: (mount) =>
     `strongroom write ${mount}/config/connection connection_uri=URI username=NAME password=-`,
 };
+
+/** The id of the broker that a record belongs to. */
+function brokerIdOf(c: MountState, { kind, path }: RecordAddress): string | undefined {
+  if (kind === mountedKind.lease)
+    return recordIn<{ readonly data?: { readonly brokerId: string } }>(c, kind, path)?.data
+      ?.brokerId;
+  return kind === kinds.root ? path[0] : brokers.read(c, ...path)?.id;
+}

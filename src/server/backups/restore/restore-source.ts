@@ -72,7 +72,10 @@ export async function stageFile(
       bytes: arrived.bytes,
       origin: { from: store.revision, ofCluster },
       isShared: sharedHistory({ lineage: presentLineage(deps) }, target),
-      hints: ofCluster === undefined ? { sourceHadKey: keyHistory(deps, store.revision) } : {},
+      hints:
+        ofCluster === undefined
+          ? { sourceHadKey: keyHistory(deps, store.revision, target.lineage) }
+          : {},
       isReturning: () => false,
       takeOver() {
         const isOfPresentRoot = clusterId === own && rootIdOf(store) === rootIdOf(deps.store);
@@ -109,7 +112,10 @@ export async function stageReplaced(deps: RestoreDeps, id: string): Promise<Rest
     bytes: state.bytes,
     origin: { from: state.revision },
     isShared: (revision) => revision <= sharedUpTo,
-    hints: { sourceHadKey: keyHistory(deps, state.revision), isRevived: revivedBy(deps, state) },
+    hints: {
+      sourceHadKey: keyHistory(deps, state.revision, lineageOf(copy)),
+      isRevived: revivedBy(deps, state),
+    },
     isReturning: (key) => copy.wasEnded(key),
     takeOver() {
       // A purge may have begun while the copy was read.
@@ -122,12 +128,17 @@ export async function stageReplaced(deps: RestoreDeps, id: string): Promise<Rest
 /**
  * Revisions cannot tell whether a restore has carried a key or lost it, but the marks of its replaced state can.
  * @param revision that of the staged state.
+ * @param staged its restores. Their marks are outdated, because a key that it has was recovered since.
  */
-function keyHistory(deps: RestoreDeps, revision: number): CompareOptions['sourceHadKey'] {
+function keyHistory(
+  deps: RestoreDeps,
+  revision: number,
+  staged: Lineage,
+): CompareOptions['sourceHadKey'] {
   const kept = deps.replaced.list();
-  const states = presentLineage(deps).map(({ ended }) =>
-    kept.find((one) => one.restoredRevision === ended),
-  );
+  const states = presentLineage(deps)
+    .filter(({ ended }) => !staged.some((one) => one.ended === ended))
+    .map(({ ended }) => kept.find((one) => one.restoredRevision === ended));
   const latest = states.at(-1);
   const hadAll = latest && latest.losses !== 'unknown' && descends(deps, latest, revision);
   return (fingerprints) => {

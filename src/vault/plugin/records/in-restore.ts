@@ -13,7 +13,7 @@ export type InRestore =
   /** An index or another dependent record. The rules of the kind with this number move it. */
   | { readonly partOf: number }
   /** A setting or note that mirrors need. Those that the target lacks are copied before the mount's first mirror. */
-  | { readonly partOf: number; readonly isBrought: true }
+  | { readonly partOf: number; readonly isBrought: true; readonly isNeededBy?: IsNeededBy }
   | (RestoreRules & { [One in Meaning]: Required<Pick<RestoreRules, One>> }[Meaning]);
 
 export type Meaning = 'key' | 'mirror' | 'revocation';
@@ -74,7 +74,12 @@ export interface KeyRule extends RestoreRule {
   ): void | Promise<void>;
 }
 
+/** In a take-back: whether a record that the restore revived has to stay for a newer lease or password of its mount. */
+type IsNeededBy = (revived: RecordPair, newer: RecordAddress) => boolean;
+
 export interface MirrorRule extends RestoreRule {
+  /** By default nothing needs it. */
+  readonly isNeededBy?: IsNeededBy | undefined;
   /** For a record with a password or another credential of an outside server. */
   readonly password?: PasswordRule;
   /**

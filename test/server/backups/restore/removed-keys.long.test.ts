@@ -63,3 +63,33 @@ test('a key that a restore has lost does not count as deleted, but one that was 
   await ok('deleted undelete transit/keys/files');
   expect(await decrypts()).toBe(true);
 });
+
+test('a lost key that was recovered and deleted stays deleted, and a take-back never loses it unnamed', async () => {
+  await using cluster = await TestCluster.start({ voters: 1 });
+  const { ok, save, encrypt, states } = await restoringOperator(cluster);
+  await ok('secrets enable transit');
+  const first = await save();
+  const decrypts = await encrypt('cards');
+  await ok(
+    'write transit/keys/cards/config deletion_allowed=true exportable=true allow_plaintext_backup=true',
+  );
+  const backup = await ok('read transit/backup/cards --field backup');
+  await ok(`${first} --yes`);
+  await ok(`write transit/restore/cards backup=${backup.trim()}`);
+  const second = await save();
+  await ok('delete transit/keys/cards');
+  await ok(`${second} --carry-forward --yes`);
+  expect(await decrypts()).toBe(false);
+
+  await ok('deleted purge transit/keys/cards --yes');
+  const before = await states();
+  await ok(`${second} --yes`);
+  const id = (await states()).find((one) => !before.includes(one));
+  const output = await ok(`operator snapshot take-back ${id} --yes`);
+  expect(output).toContain('transit key cards, revived');
+  expect(await decrypts()).toBe(false);
+  await ok(
+    `operator snapshot carry-forward ${(await states()).find((one) => !before.includes(one))}`,
+  );
+  expect(await decrypts()).toBe(true);
+});
