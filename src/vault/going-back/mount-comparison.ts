@@ -105,7 +105,10 @@ export class MountComparison {
   }
 
   /** In a take-back: whether a wanted record was written after the restore, and is carried. If unreadable, it may be. */
-  async hasNewer(meaning: Meaning, isWanted = (_: RecordAddress) => true): Promise<boolean> {
+  async hasNewer(
+    meaning: Meaning,
+    isWanted: (record: RecordAddress) => boolean = () => true,
+  ): Promise<boolean> {
     try {
       for (const kind of this.#kinds.filter((one) => meaning in rulesOf(one)))
         for await (const subject of this.#subjects(meaning, kind)) {
