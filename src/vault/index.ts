@@ -58,13 +58,11 @@ export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts'
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export { COMPROMISE_RECORD, type Compromise } from './core-operations/seal/compromise-record.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
-export { noteDeletion } from './core-operations/settings/deletion-notes.ts';
 export { isEmpty, withoutHookPath } from './core-operations/settings/recorded-values.ts';
 export { restoreRequest } from './core-operations/settings/restore-request.ts';
 export { settingAt } from './core-operations/settings/setting-ref.ts';
 export { createVault } from './create-vault.ts';
-export { savedView } from './deleted-items/saved-keys.ts';
-export { retainDeletedItems } from './deleted-items/waiting-time.ts';
+export { noteDeletion } from './deleted-items/deletion-notes.ts';
 export { itemAt } from './going-back/declared-kinds.ts';
 export {
   type CarryTarget,
@@ -79,8 +77,10 @@ export { keepToken } from './going-back/keep-token.ts';
 export type { MountCompareOptions } from './going-back/mount-comparison.ts';
 export { reportRemainder } from './going-back/remainder.ts';
 export { RestoreReport, type Sight } from './going-back/restore-report.ts';
+export { savedView } from './going-back/saved-keys.ts';
 export type { StateMount } from './going-back/state-mounts.ts';
 export type { SpendableRange, Survival } from './going-back/survival.ts';
+export { retainDeletedItems } from './going-back/waiting-time.ts';
 export { activePerson } from './identity/active-person.ts';
 export { isSameRedirect } from './identity/redirect-address.ts';
 export { isSameSecret } from './identity/same-secret.ts';

@@ -1,10 +1,10 @@
 import { type Cancellation, rethrowUnless, StrongroomError, withTimeout } from '../lib/index.ts';
 import { type Transact, transactAlone } from './background-jobs/transact.ts';
-import { retainDeletedItems } from './deleted-items/waiting-time.ts';
 import type { Holding } from './going-back/difference.ts';
 import type { GoingBack } from './going-back/going-back.ts';
 import { mayTakeBack } from './going-back/keep-token.ts';
 import type { RestoreReport, Sight } from './going-back/restore-report.ts';
+import { retainDeletedItems } from './going-back/waiting-time.ts';
 import { addDeletedItem, type DeletionKeeper, itemArea } from './records/deleted-item.ts';
 import { ROOT_NAMESPACE } from './records/record-areas.ts';
 import type { StorageTransaction, StorageView } from './storage/storage.ts';

@@ -55,7 +55,7 @@ async function undo(
     { env: { STRONGROOM_NAMESPACE: caller.namespace ?? '' } },
   );
   if (out === '') throw new Error(err);
-  const items: Payload[] = JSON.parse(out).items;
+  const items: { result: string; path: string }[] = JSON.parse(out).items;
   return items.map(({ result, path }) => `${result} ${path}`).sort();
 }
 

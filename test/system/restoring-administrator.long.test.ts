@@ -88,7 +88,7 @@ test('a restore that would lock its caller out is refused, and changes nothing',
     [await logIn('cyd'), 'user or role'],
     [await logIn('weak'), 'sudo'],
   ] as const) {
-    await expect(restore(token), why).rejects.toThrow(why);
+    await expect(restore(token)).rejects.toThrow(why);
     expect(await work(token)).toEqual([true]);
   }
   const { token } = await client.call('token.create', { policies: ['root'] });

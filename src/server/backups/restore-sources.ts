@@ -38,7 +38,9 @@ export function restoreSources(parts: Parts): RestoreSources {
         warnings.push(`Backups are left out: ${errorMessage(error)}`);
         return [];
       });
-      const sources = [...backups, ...keptStates(parts)].map(({ open: _, ...source }) => source);
+      const sources = [...backups, ...keptStates(parts)].map(
+        ({ name, kind, takenAtMs, isVerified }) => ({ name, kind, takenAtMs, isVerified }),
+      );
       return { sources: sources.reverse().sort((a, b) => b.takenAtMs - a.takenAtMs), warnings };
     },
     async open(source, opening, signal) {

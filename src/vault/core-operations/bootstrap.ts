@@ -5,7 +5,7 @@ import {
   StrongroomError,
   VAULT_CURRENT,
 } from '../../lib/index.ts';
-import { WAITING_MS_DEFAULT, waitingSetting } from '../deleted-items/waiting-time.ts';
+import { WAITING_MS_DEFAULT, waitingSetting } from '../going-back/waiting-time.ts';
 import { addMount } from '../mounts/add-mount.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';

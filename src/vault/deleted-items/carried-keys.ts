@@ -2,13 +2,13 @@
 
 import { hex } from '../../lib/index.ts';
 import type { GoingBack } from '../going-back/going-back.ts';
+import { BATCH, type Head } from '../going-back/saved-keys.ts';
 import type { KeyRule, RecordPair } from '../plugin/records/in-restore.ts';
 import { fingerprintsOf, firstName } from '../plugin/records/restore-rules.ts';
 import { addDeletedItem, readItem, waitingItem } from '../records/deleted-item.ts';
 import { decodeRecord } from '../records/record-areas.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import { allows } from '../storage/data-formats.ts';
-import { BATCH, type Head } from './saved-keys.ts';
 
 /** A larger item is carried without looking further, because a transaction can read only so much. */
 const COMPARED_MAX = 8192;

@@ -9,6 +9,7 @@ import type { Uuid } from '../../barrier/index.ts';
 import type { Clock, Random } from '../../lib/index.ts';
 import type { Custodians } from '../consents/consents.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
+import { waitingTimeMs } from '../going-back/waiting-time.ts';
 import {
   addDeletedItem,
   type DeletedItem,
@@ -20,7 +21,6 @@ import { allows } from '../storage/data-formats.ts';
 import { EarlierReleases } from '../storage/earlier-releases.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { RunningTime } from './running-time.ts';
-import { waitingTimeMs } from './waiting-time.ts';
 
 interface DeletedItemsDeps {
   readonly backend: Pick<VaultBackend, 'store'>;

@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../lib/index.ts';
 import { quotedNames } from '../consents/words.ts';
-import { noteDeletion } from '../core-operations/settings/deletion-notes.ts';
+import { WAITING_MS_DEFAULT, WAITING_MS_MAX, waitingSetting } from '../going-back/waiting-time.ts';
 import { kindOfPath } from '../mounts/mount-path.ts';
 import { systemMount } from '../mounts/record-kinds.ts';
 import { namespacesWithin } from '../namespaces/namespaces-within.ts';
@@ -24,6 +24,7 @@ import { CallerRights } from '../tokens/caller-rights.ts';
 import { deletedKeyRule } from './carried-keys.ts';
 import type { DeletedDeps } from './deleted-deps.ts';
 import { undeleteSetting } from './deleted-settings.ts';
+import { noteDeletion } from './deletion-notes.ts';
 import {
   allItems,
   bare,
@@ -36,7 +37,6 @@ import {
 import { beginPurge, finishPurge, itemDue, purgeEffect } from './purge.ts';
 import { undeleteMount, undeleteNamespace } from './undelete.ts';
 import { undeleteKeys } from './undelete-keys.ts';
-import { WAITING_MS_DEFAULT, WAITING_MS_MAX, waitingSetting } from './waiting-time.ts';
 
 const PURGED_AT_ONCE_MAX = 200;
 const WRITE_MS = 30_000;

@@ -8,6 +8,14 @@
  */
 import { equalBytes, hex, type Random } from '../../lib/index.ts';
 import type { GoingBack } from '../going-back/going-back.ts';
+import {
+  BATCH,
+  markSaved,
+  newKeyItemId,
+  SAVING_MS,
+  type SavedRecord,
+  saveRecord,
+} from '../going-back/saved-keys.ts';
 import { mountAt, mountOfId } from '../mounts/mount-at.ts';
 import { systemMount } from '../mounts/record-kinds.ts';
 import type { Plugin } from '../plugin/plugin.ts';
@@ -21,14 +29,6 @@ import type { RecordArea, StorageTransaction } from '../storage/storage.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { DeletedItems } from './deleted-items.ts';
 import { KeyChanges } from './key-changes.ts';
-import {
-  BATCH,
-  markSaved,
-  newKeyItemId,
-  SAVING_MS,
-  type SavedRecord,
-  saveRecord,
-} from './saved-keys.ts';
 
 type KeyRules = ReadonlyMap<number, KeyRule>;
 

@@ -1,6 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { fromHex } from '../../lib/index.ts';
 import { AT_ONCE_MS } from '../background-jobs/due-records.ts';
+import { eraseSaved } from '../going-back/saved-keys.ts';
 import { mountOfId } from '../mounts/mount-at.ts';
 import { eraseMount } from '../mounts/unmount.ts';
 import type { EndedContext } from '../plugin/hooks/duty-context.ts';
@@ -11,7 +12,6 @@ import type { Effect, StorageTransaction } from '../storage/storage.ts';
 import type { DeletedDeps, WorkContext } from './deleted-deps.ts';
 import { isTimedPurgeGuarded } from './deleted-items.ts';
 import { eraseSetting } from './deleted-settings.ts';
-import { eraseSaved } from './saved-keys.ts';
 
 /** An overdue item is checked this often, because dual control may have been turned off. */
 const OVERDUE_RECHECK_MS = 86_400_000;

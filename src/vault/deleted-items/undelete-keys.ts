@@ -1,5 +1,6 @@
 import { equalBytes, invalidRequest } from '../../lib/index.ts';
 import type { Difference } from '../going-back/difference.ts';
+import { eraseSaved, savedAt, savedView } from '../going-back/saved-keys.ts';
 import { intactRecords } from '../going-back/state-mounts.ts';
 import { mountOfId } from '../mounts/mount-at.ts';
 import { systemMount } from '../mounts/record-kinds.ts';
@@ -15,7 +16,6 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { CallerRights } from '../tokens/caller-rights.ts';
 import type { DeletedDeps } from './deleted-deps.ts';
 import { requireWaiting } from './find-items.ts';
-import { eraseSaved, savedAt, savedView } from './saved-keys.ts';
 import { requireRightToRename } from './undelete.ts';
 
 const KEYS_AT_ONCE = 8;

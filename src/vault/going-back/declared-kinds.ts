@@ -1,7 +1,8 @@
-import type { Plugin } from '../plugin/plugin.ts';
+import type { Plugin, RecordKind } from '../plugin/plugin.ts';
 import { type Item, rulesOf } from '../plugin/records/in-restore.ts';
 import { settingItem } from '../plugin/records/setting-rules.ts';
-import type { DeclaredKind } from './mount-comparison.ts';
+
+export type DeclaredKind = Pick<RecordKind, 'number' | 'inRestore' | 'comesWithMount' | 'items'>;
 
 /** Adds the items that follow from the declarations of settings, so that no plug-in can forget them. */
 export function withSettings(

@@ -6,7 +6,6 @@
  */
 
 import { hex, rethrowUnless } from '../../lib/index.ts';
-import { returnedWait } from '../deleted-items/waiting-time.ts';
 import { leaveLeases, leaveTokens } from '../mounts/unmount.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { type KeyRule, type MountState, rulesOf } from '../plugin/records/in-restore.ts';
@@ -19,7 +18,7 @@ import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import { allows } from '../storage/data-formats.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
-import { withSettings } from './declared-kinds.ts';
+import { type DeclaredKind, withSettings } from './declared-kinds.ts';
 import {
   type CompareOptions,
   type Difference,
@@ -28,14 +27,11 @@ import {
   revocation,
 } from './difference.ts';
 import { MissingMounts } from './missing-mounts.ts';
-import {
-  type DeclaredKind,
-  type MountCompareOptions,
-  MountComparison,
-} from './mount-comparison.ts';
+import { type MountCompareOptions, MountComparison } from './mount-comparison.ts';
 import { ownKinds } from './own-kinds.ts';
 import { removedKeys, WAITS } from './removed-keys.ts';
 import { intactRecords, type StateMount, stateMounts } from './state-mounts.ts';
+import { returnedWait } from './waiting-time.ts';
 
 interface States {
   readonly source: SoundView;

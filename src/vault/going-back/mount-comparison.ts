@@ -1,6 +1,5 @@
 import { sealedRange } from '../../barrier/index.ts';
 import { equalBytes, hasCode, StrongroomError } from '../../lib/index.ts';
-import type { RecordKind } from '../plugin/plugin.ts';
 import {
   type CarryContext,
   type Change,
@@ -19,12 +18,10 @@ import { DAMAGED, unlessProvedDamaged } from '../storage/damaged.ts';
 import { comparePage } from '../storage/sealed-differences.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
-import { itemAt } from './declared-kinds.ts';
+import { type DeclaredKind, itemAt } from './declared-kinds.ts';
 import { type CarryTarget, type CompareOptions, type Difference, pathIn } from './difference.ts';
 import { revivedKeys } from './removed-keys.ts';
 import { intactRecords } from './state-mounts.ts';
-
-export type DeclaredKind = Pick<RecordKind, 'number' | 'inRestore' | 'comesWithMount' | 'items'>;
 
 export interface MountCompareOptions extends CompareOptions {
   /** Set if whole states are compared, and both have this mount. */

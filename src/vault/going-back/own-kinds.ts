@@ -8,6 +8,7 @@ import { mountedKind } from '../records/lease-record.ts';
 import type { OAuthProfile } from '../records/oauth-profile.ts';
 import { decodeRecord, systemKind } from '../records/record-areas.ts';
 import { holdRule, mountRule, namespaceRule, policyRule, singleItems } from './access-rules.ts';
+import type { DeclaredKind } from './declared-kinds.ts';
 import {
   aliasEpochRule,
   ENTITY,
@@ -19,7 +20,6 @@ import {
 } from './identity-rules.ts';
 import { tuningRule } from './limit-rules.ts';
 import { managedKeyById, managedKeyByName } from './managed-key-rules.ts';
-import type { DeclaredKind } from './mount-comparison.ts';
 
 /** The kind is among the `records` of one of the vault's own plug-ins, where it has its declaration. */
 const BY_PLUGIN = 'by plug-in';

@@ -3,8 +3,6 @@
  * target. Each item is complete before the first record is removed, so an interruption loses nothing, and a repeat finds it.
  */
 import { hex, invariant, rethrowUnless, StrongroomError, SystemRandom } from '../../lib/index.ts';
-import { addKeyItem, markSaved, newKeyItemId, savedRecords } from '../deleted-items/saved-keys.ts';
-import { returnedWait } from '../deleted-items/waiting-time.ts';
 import type {
   Described,
   KeyRule,
@@ -25,7 +23,9 @@ import {
   pathIn,
   revocation,
 } from './difference.ts';
+import { addKeyItem, markSaved, newKeyItemId, savedRecords } from './saved-keys.ts';
 import { intactRecords } from './state-mounts.ts';
+import { returnedWait } from './waiting-time.ts';
 
 export const WAITS = '(carried forward, it waits as a deleted item)';
 const REMOVED_AT_ONCE = 32;

@@ -37,7 +37,9 @@ interface ComparedPage {
 export async function comparePage(source: View, target: View, range: Range): Promise<ComparedPage> {
   const read = (view: View) => view.range({ ...range, limit: PAGE_ENTRIES });
   const pages = await Promise.all([read(source), read(target)]);
-  const [last] = pages.flatMap((page) => page[PAGE_ENTRIES - 1]?.key ?? []).sort(Buffer.compare);
+  const [last] = pages
+    .flatMap((page) => page[PAGE_ENTRIES - 1]?.key ?? [])
+    .sort((a, b) => Buffer.compare(a, b));
   const isCompared = ({ key }: StoredEntry) => last === undefined || Buffer.compare(key, last) <= 0;
   const sources = pages[0].filter(isCompared);
   const targets = pages[1].filter(isCompared);

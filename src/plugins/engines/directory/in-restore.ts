@@ -11,8 +11,7 @@ import type { AccountSet } from './library/set-records.ts';
 import { accountKey } from './names.ts';
 import { type OwnedAccount, type Owner, ownerOf, ownerPaths } from './owners.ts';
 import { kinds } from './records.ts';
-import type { StaticRole } from './static/static-role-records.ts';
-import { entryOf } from './static/static-roles.ts';
+import { entryOf, type StaticRole } from './static/static-role-records.ts';
 
 export const rootUse: AccountUse = {
   isNeededBy: ({ target }) => directoryConfig.read(target) === undefined,

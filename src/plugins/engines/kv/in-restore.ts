@@ -1,14 +1,13 @@
 import { decodePair, describeChange, type Item } from '../../../vault/index.ts';
-import { firstConfig, type MountConfig } from './secret.ts';
 
 const label = ['setting config', 'config'] as const;
 
 /** Limits on versions go back, because they would remove the secrets that the restore is meant to return. */
-export const configItem: Item = {
+export const configItem = (firstConfig: { readonly casRequired: boolean }): Item => ({
   label,
   stays: {
     compare(pair) {
-      const { source, target = firstConfig } = decodePair<MountConfig>(pair);
+      const { source, target = firstConfig } = decodePair<typeof firstConfig>(pair);
       if (!pair.isSourceLater || !source?.casRequired || target.casRequired) return undefined;
       return {
         ...describeChange(label, [], 'requires check-and-set'),
@@ -16,4 +15,4 @@ export const configItem: Item = {
       };
     },
   },
-};
+});

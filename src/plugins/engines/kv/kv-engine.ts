@@ -46,7 +46,7 @@ import { rotationStateRecords } from './rotation/rotate-secret.ts';
 import type { RotationDeps } from './rotation/rotation-context.ts';
 import { rotationOperations } from './rotation/rotation-operations.ts';
 import { searchedFields } from './searched-fields.ts';
-import { kinds, MAX_VERSIONS } from './secret.ts';
+import { firstConfig, kinds, MAX_VERSIONS } from './secret.ts';
 import { decodeSecret } from './secret-record.ts';
 import { syncedSecrets } from './synced-secrets.ts';
 
@@ -155,7 +155,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       config: {
         number: kinds.config,
         inRestore: 'data',
-        items: [configItem],
+        items: [configItem(firstConfig)],
         comesWithMount: true,
         exportedTo: 'all',
       },

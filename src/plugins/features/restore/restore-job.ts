@@ -1,10 +1,10 @@
 import type { Barrier, Uuid } from '../../../barrier/index.ts';
 import type { Cancellation, StrongroomError } from '../../../lib/index.ts';
-import type { HandlerResponseOf } from '../../../lib/wire/index.ts';
 import {
   CallerRights,
   type Exported,
   GoingBack,
+  type MessageOf,
   type MountRef,
   type NamespaceRef,
   type Plugin,
@@ -16,7 +16,7 @@ import {
 } from '../../../vault/index.ts';
 import { openStorageView } from '../../../vault/storage/index.ts';
 import type { DueNamespaces } from '../indexing/due-namespaces.ts';
-import type { Selection } from './messages.ts';
+import type { Selection, storedSource } from './messages.ts';
 
 /** An authenticated and unsealed state. Disposal deletes what was staged on the leader's disk. */
 export interface OpenedBackup extends AsyncDisposable {
@@ -38,7 +38,12 @@ export interface Opening {
 }
 
 export interface RestoreSources {
-  list(signal: Cancellation): Promise<HandlerResponseOf<'restore.listSources'>>;
+  list(
+    signal: Cancellation,
+  ): Promise<{
+    readonly sources: readonly MessageOf<typeof storedSource>[];
+    readonly warnings: readonly string[];
+  }>;
   /**
    * @param source a file, or a name from `list`.
    * @throws StrongroomError `store.snapshot-invalid`, `store.disk-full`, `seal.foreign-closed`, `restore.not-found`

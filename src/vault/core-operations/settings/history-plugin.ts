@@ -1,4 +1,5 @@
 import { hex, type Payload, rethrowUnless, StrongroomError } from '../../../lib/index.ts';
+import type { DeletionNote } from '../../deleted-items/deletion-notes.ts';
 import { mountsOf } from '../../mounts/mount-at.ts';
 import type { MountTable } from '../../mounts/mount-table.ts';
 import { systemMount } from '../../mounts/record-kinds.ts';
@@ -15,7 +16,6 @@ import type { RecordArea } from '../../storage/storage.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
 import { CallerRights } from '../../tokens/caller-rights.ts';
 import { PolicyRefusal } from '../../tokens/policy-refusal.ts';
-import type { DeletionNote } from './deletion-notes.ts';
 import { protectionOperations } from './protection-operations.ts';
 import { fieldChanges, fieldName } from './recorded-values.ts';
 import { rollbackRequest } from './rollback-request.ts';

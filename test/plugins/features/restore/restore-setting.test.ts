@@ -121,7 +121,9 @@ test('stored sources need read and sudo on snapshots', async () => {
 });
 
 test('data with a background job declares that the restore of its mount leaves it out', () => {
-  for (const { type, records = {} } of plugins().filter((one) => !one.restoredSecrets))
-    for (const [name, { inRestore, inMerge, ...kind }] of Object.entries(records))
-      if (inRestore === 'data' && 'ended' in kind) expect(inMerge, `${type} ${name}`).toBe('never');
+  const withJobs = plugins()
+    .filter((one) => !one.restoredSecrets)
+    .flatMap(({ records = {} }) => Object.entries(records))
+    .filter(([, kind]) => kind.inRestore === 'data' && 'ended' in kind);
+  expect(withJobs.filter(([, { inMerge }]) => inMerge !== 'never')).toEqual([]);
 });

@@ -2,6 +2,7 @@ import { type MessageOf, type MessageSpec } from '../../../../vault/index.ts';
 import { canaryFields, planFields, StaticRoles } from '../../../account-rotation/index.ts';
 import { mountField, recordNames } from '../../common-fields.ts';
 import { accountKey, roleField } from '../names.ts';
+import type { OwnedAccount } from '../owners.ts';
 import { kinds } from '../records.ts';
 
 const staticFields = {
@@ -27,3 +28,7 @@ export const staticRoles = new StaticRoles<StaticRole>({
   fields: staticFields,
   accountKey: (_, { username }) => accountKey(username),
 });
+
+export function entryOf({ username, dn, foundAt }: StaticRole): OwnedAccount {
+  return { username, dn: dn || foundAt };
+}

@@ -5,9 +5,14 @@ import { requireAccess } from '../config/config.ts';
 import type { Parts } from '../deps.ts';
 import { accountUse } from '../in-restore.ts';
 import { accountKey } from '../names.ts';
-import { claimAccount, type OwnedAccount, releaseAccount } from '../owners.ts';
+import { claimAccount, releaseAccount } from '../owners.ts';
 import { requireOnlyOne } from '../same-account.ts';
-import { type StaticRole, type StaticSettings, staticRoles } from './static-role-records.ts';
+import {
+  entryOf,
+  type StaticRole,
+  type StaticSettings,
+  staticRoles,
+} from './static-role-records.ts';
 
 const LOOKUP_TIMEOUT_MS = 10_000;
 
@@ -85,10 +90,6 @@ export function directoryStaticRoles(parts: Parts) {
     },
     release: (at, role) => releaseAccount(at, entryOf(role)),
   });
-}
-
-export function entryOf({ username, dn, foundAt }: StaticRole): OwnedAccount {
-  return { username, dn: dn || foundAt };
 }
 
 /** @throws StrongroomError `request.invalid` */

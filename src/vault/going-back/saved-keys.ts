@@ -1,7 +1,6 @@
 /** The records of deleted keys stay in their own mount, so those of a seal-wrapped mount stay seal-wrapped. */
 import type { Uuid } from '../../barrier/index.ts';
 import { fromHex, hex, type Random } from '../../lib/index.ts';
-import type { CarryTarget } from '../going-back/difference.ts';
 import type { RecordAddress } from '../plugin/records/in-restore.ts';
 import { addDeletedItem, waitingItem } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
@@ -9,6 +8,7 @@ import type { MountRef } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
 import type { RecordArea, StorageTransaction } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
+import type { CarryTarget } from './difference.ts';
 
 /** A deadline is saved as a record of its own, so that it doesn't fall due. */
 const DEADLINES = 'due';

@@ -3,11 +3,11 @@
  * time. It is stored like a history, so it moves and is purged with its mount, and earlier releases ignore it.
  */
 import { hash } from 'node:crypto';
-import { waitingTimeMs } from '../../deleted-items/waiting-time.ts';
-import type { WriteContext } from '../../plugin/operations/contexts.ts';
-import { MountRecords } from '../../plugin/records/mount-records.ts';
-import { type Author, authorOf } from '../../records/author.ts';
-import { mountedKind } from '../../records/lease-record.ts';
+import { waitingTimeMs } from '../going-back/waiting-time.ts';
+import type { WriteContext } from '../plugin/operations/contexts.ts';
+import { MountRecords } from '../plugin/records/mount-records.ts';
+import { type Author, authorOf } from '../records/author.ts';
+import { mountedKind } from '../records/lease-record.ts';
 
 export interface DeletionNote {
   /** Versions are `deleted` or `destroyed`, a whole secret is `erased`, and a key is `purged`. */
