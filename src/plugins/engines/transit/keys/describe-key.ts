@@ -122,7 +122,7 @@ async function describeFrom(
   return { ...describeSettings(name, key), versions };
 }
 
-function describeSettings(name: string, key: KeyRecord): KeyDescription {
+export function describeSettings(name: string, key: KeyRecord): KeyDescription {
   const { type, isDerived = false, isImported = false } = key;
   return {
     name,

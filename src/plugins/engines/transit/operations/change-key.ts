@@ -8,7 +8,7 @@ import {
   type ReadContext,
   type WriteContext,
 } from '../../../../vault/index.ts';
-import { describeChangedKey, keyResponse } from '../keys/describe-key.ts';
+import { describeChangedKey, describeSettings, keyResponse } from '../keys/describe-key.ts';
 import { invalid, refused, unknownKey } from '../keys/faults.ts';
 import {
   exportEffect,
@@ -50,6 +50,7 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
       readBy: 'transit.getKey',
       listedBy: 'transit.listKeys',
       isOfKeys: true,
+      read: (c, { name }) => describeSettings(String(name), keys.require(c, String(name))),
       defaults: { minDecryptionVersion: 1 },
     },
     run: {
