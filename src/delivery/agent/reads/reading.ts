@@ -103,7 +103,7 @@ export class Reading {
       dueAtMs = confirmedAtMs + (watchedAtMs === 0 ? everyMs : 0);
     }
     if (dueAtMs === undefined || clock.wallMs() - dueAtMs <= STALE_AFTER_MS) return undefined;
-    const reason = this.#failure?.message ?? 'no node has confirmed it';
+    const reason = this.#failure?.message ?? 'the vault is unreachable or unavailable';
     return { name: this.name, confirmedAtMs, reason };
   }
 
