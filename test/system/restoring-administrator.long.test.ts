@@ -96,17 +96,6 @@ test('a restore that would lock its caller out is refused, and changes nothing',
   expect(await work(token)).toEqual([true]);
 });
 
-test('a token that stays loses the policy that the restore takes from its user', async () => {
-  await using cluster = await TestCluster.start({ voters: 1 });
-  const { client, ok, save } = await restoringOperator(cluster);
-  const { logIn } = await administrators(client);
-  const restore = await save();
-  await ok('write auth/userpass/users/ana token_policies=administrator,more');
-  const token = await logIn('ana');
-  await ok(`${restore} --carry-forward --yes`, token);
-  expect(await ok('token lookup', token)).not.toContain('more');
-});
-
 test('the repeat of an interrupted restore keeps the token and the exceptions of the first attempt', async () => {
   await using cluster = await TestCluster.start({ voters: 1, config: { log: { level: 'info' } } });
   const { client, run, ok, save } = await restoringOperator(cluster);

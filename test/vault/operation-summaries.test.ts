@@ -15,6 +15,7 @@ const CHANGE_NOTHING = [
   'jwt.authUrl',
   'leak.recognise',
   'oidc.authUrl',
+  'restore.listSources',
   'plugin.help',
   'pluginauth.help',
   'wrapping.lookup',

@@ -118,7 +118,9 @@ export class VaultHttp implements Disposable {
     const sessions = options.ca instanceof CaFile ? { maxCachedSessions: 0 } : {};
     this.#secure = new SecureAgent({ ...sockets, ...sessions, ...tlsOptions(options) });
     const connect = this.#secure.createConnection.bind(this.#secure);
-    this.#secure.createConnection = (to, done) => connect({ ...to, ...caOption(options.ca) }, done);
+    const withPresentCa: typeof connect = (to, done) =>
+      connect({ ...to, ...caOption(options.ca) }, done);
+    this.#secure.createConnection = withPresentCa;
     this.#clock = options.clock ?? waitingClock;
     this.#random = options.random ?? new SystemRandom();
   }

@@ -16,10 +16,9 @@ import {
 } from '../identity/entities.ts';
 import { IdentitySource } from '../identity/identity-source.ts';
 import { MountTable } from '../mounts/mount-table.ts';
-import { systemMount } from '../mounts/record-kinds.ts';
 import { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import { rulesOf } from '../plugin/records/in-restore.ts';
-import { isDenying, recordIn } from '../plugin/records/restore-rules.ts';
+import { recordIn } from '../plugin/records/restore-rules.ts';
 import type { Acl } from '../policy/acl.ts';
 import { AclSource } from '../policy-store/acl-source.ts';
 import type { MountRef } from '../records/mount-record.ts';
@@ -69,9 +68,7 @@ export async function keepToken(
     if (policies === undefined) return 'its user or role is newer than the snapshot';
     if (!mayTakeBack(new AclSource(records).aclOf(root, policies, identity, token)))
       return 'the policy or group that lets you restore is newer than the snapshot';
-    const own = { storage: target, mount: systemMount(ROOT_NAMESPACE) };
-    const left = token.policies.filter((one) => policies.includes(one) || isDenying(own, one));
-    addToken(target, location, { ...token, policies: left });
+    addToken(target, location, token);
     return undefined;
   });
 }

@@ -154,5 +154,7 @@ it('every setting that is stored and read back is also used by some code', () =>
       ),
   );
   // The names of these flags are computed, and test/plugins/engines/kmip/ tries each.
-  expect(unused.filter((one) => !one.startsWith('kmip.putRole operation'))).toEqual([]);
+  // So are those of a CA's name constraints, in `listedConstraints`.
+  const computed = /^kmip\.putRole operation|^pki\.\w+ (?:permitted|excluded)[A-Z]/;
+  expect(unused.filter((one) => !computed.test(one))).toEqual([]);
 });

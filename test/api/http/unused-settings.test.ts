@@ -16,6 +16,7 @@ const EXEMPT = [
   /^audit\.enable local$/,
   // These are read under computed names.
   /^gcp\.putRole bound(?:Zone|Region|InstanceGroup)$| auditNonHmac/,
+  /^pki\.\w+ (?:permitted|excluded)(?:DnsDomains|IpRanges|EmailAddresses|UriDomains)$/,
 ];
 
 it('every setting that is declared as unused, or that no code reads, is listed', () => {

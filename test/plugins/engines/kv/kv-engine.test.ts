@@ -62,6 +62,8 @@ describe('versions', () => {
   });
 
   it('hold what was written, and leave nothing behind, however many are kept at a time', async () => {
+    // While deletions wait, each leaves a note of its author.
+    await v.call('deleted.putConfig', { waitingTimeMs: 0 });
     const records = async () => (await v.store.verify(new AbortController().signal)).records;
     const before = await records();
     const stored = fc.tuple(fc.constant('keep' as const), fc.integer({ min: 1, max: 6 }));

@@ -53,6 +53,8 @@ it('a thousand versions under the longest path can be destroyed, dropped and rem
     mount: 'secret',
     path: Array.from({ length: 8 }, (_, at) => `${at}`.padEnd(500, 'x')).join('/'),
   };
+  // While deletions wait, each leaves a note of its author.
+  await v.call('deleted.putConfig', { waitingTimeMs: 0 });
   const records = async () => (await v.store.verify(new AbortController().signal)).records;
   const before = await records();
 
