@@ -77,6 +77,7 @@ function keptStates(parts: Parts) {
   return kept.map(({ id, replacedAtMs }) => ({
     name: STATE + id,
     kind: 'state',
+    isVerified: false,
     takenAtMs: replacedAtMs,
     open: () => openState(parts, id),
   }));

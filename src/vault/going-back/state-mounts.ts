@@ -1,6 +1,6 @@
 import { fromHex, hasCode } from '../../lib/index.ts';
 import { systemMount } from '../mounts/record-kinds.ts';
-import { type DeletedItem, itemArea } from '../records/deleted-item.ts';
+import { type DeletedItem, type Deletion, itemArea } from '../records/deleted-item.ts';
 import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
 import type { NamespaceRecord, NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
@@ -16,7 +16,10 @@ export interface StateMount {
   /** No request reaches the mount, but it still has records. */
   readonly isDeleted: boolean;
   /** The deleted items in which the mount waits, the outermost first, each with the namespace of its entry. */
-  readonly entries: readonly { readonly namespace: NamespaceRef; readonly item: DeletedItem }[];
+  readonly entries: readonly {
+    readonly namespace: NamespaceRef;
+    readonly item: Deletion & Pick<DeletedItem, 'deletedAtMs' | 'waitingMs'>;
+  }[];
 }
 
 /** All mounts of a state whose entries can be read. Each namespace begins with the vault's own records. */

@@ -38,11 +38,9 @@ export interface Opening {
 }
 
 export interface RestoreSources {
-  list(
-    signal: Cancellation,
-  ): Promise<{
+  list(signal: Cancellation): Promise<{
     readonly sources: readonly MessageOf<typeof storedSource>[];
-    readonly warnings: readonly string[];
+    readonly warnings?: readonly string[];
   }>;
   /**
    * @param source a file, or a name from `list`.
