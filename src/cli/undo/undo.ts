@@ -104,7 +104,7 @@ async function undoBelow(outer: Undoing, folder: string): Promise<void> {
     await undoBelow({ ...c, cli: cli.inside(trimSlashes(path).replace(/.*\//, '')) }, '');
 }
 
-/** Undoes the changes of one thing. What could not be checked counts only if nothing was found. */
+/** Undoes the changes at one path. Failed lookups are reported only if no change was found. */
 async function undoPath(outer: Undoing, typed: string): Promise<void> {
   const { cli, report, selection } = outer;
   const found = () => report.items.filter(({ result }) => result !== 'unchecked');

@@ -58,7 +58,7 @@ export interface RecordKind {
   readonly number: number;
   /** What an undelete or a restore means for these records. */
   readonly inRestore: InRestore;
-  /** What a whole restore names. The settings of `NamedRecords` are included, unless an item here matches them. */
+  /** The records that a whole restore names. The settings of `NamedRecords` are included, unless an item here matches them. */
   readonly items?: readonly Item[];
   /** For data such as roles: a mount that a restore creates for its keys or passwords gets these records, too. */
   readonly comesWithMount?: true;
