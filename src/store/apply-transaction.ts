@@ -3,6 +3,7 @@ import { dataKey, dataText, expiryKey, tombstoneKey } from './disk/key-spaces.ts
 import { keyText } from './disk/layer.ts';
 import type { Tables } from './disk/tables.ts';
 import type { FolderCounts } from './folder-counts.ts';
+import type { GroupSizes } from './group-sizes.ts';
 import { ABSENT, type Head, type HeadCache, headOf } from './head-cache.ts';
 import type { History } from './history.ts';
 import type { KnownKeys } from './known-keys.ts';
@@ -19,6 +20,7 @@ export interface ApplyState {
   readonly rangeDeletes: RangeDeletes;
   readonly heads: HeadCache;
   readonly counts: FolderCounts;
+  readonly sizes: GroupSizes;
   readonly knownKeys: KnownKeys;
   readonly reference: StateReference;
 }
@@ -156,6 +158,7 @@ function replace(
     tables.put(text, revision, bytes);
     heads.set(key, head);
     reference.records.add(key, head.checksum - previous.checksum);
+    state.sizes.replace(key, previous.size, head.size);
     if (!present) {
       state.knownKeys.add(key);
       state.counts.add(key, 1);
@@ -167,6 +170,7 @@ function replace(
     tables.put(text, revision, undefined);
     heads.delete(key);
     reference.records.add(key, -previous.checksum);
+    state.sizes.replace(key, previous.size, 0);
     state.counts.add(key, -1);
   }
   return { present, revision: visibleRevision(state, previous, key) };
@@ -181,6 +185,7 @@ function rewrap(state: ApplyState, text: string, write: Rewrap, revision: number
   const rewrapped = encodeDataOf(write.key, { ...previous, value: write.value });
   const head = headOf(previous, rewrapped);
   state.reference.records.add(write.key, head.checksum - checksumOf(bytes));
+  state.sizes.replace(write.key, bytes.length, head.size);
   state.tables.put(text, revision, rewrapped);
   state.heads.set(write.key, head);
   return previous.revision;

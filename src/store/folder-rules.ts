@@ -11,4 +11,10 @@ export interface FolderRules {
   readonly groupOf: (folder: Uint8Array) => string;
   /** The end of a range that begins at this key and contains nothing that `counted` selects; undefined if unknown. */
   readonly uncountedUntil: (key: Uint8Array) => Uint8Array | undefined;
+  /** The group in whose size a record counts; undefined for none. */
+  readonly sizeGroupOf: (key: Uint8Array) => string | undefined;
+  /** No smaller key has a group, so their values need not be read. By default, any key may have one. */
+  readonly sizedFrom: Uint8Array;
+  /** A small number. A group counts the records of each class separately. */
+  readonly sizeClassOf: (key: Uint8Array) => number;
 }

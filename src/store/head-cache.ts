@@ -8,13 +8,18 @@ export interface Head {
   readonly revision: number;
   readonly expiresAtMs: number | undefined;
   readonly checksum: number;
+  /** The length of the record as it is stored. */
+  readonly size: number;
 }
 
-export const ABSENT: Head = { revision: 0, expiresAtMs: undefined, checksum: 0 };
+export const ABSENT: Head = { revision: 0, expiresAtMs: undefined, checksum: 0, size: 0 };
 
 /** @param bytes the record as it is stored. */
-export function headOf({ revision, expiresAtMs }: Omit<Head, 'checksum'>, bytes: Uint8Array): Head {
-  return { revision, expiresAtMs, checksum: checksumOf(bytes) };
+export function headOf(
+  { revision, expiresAtMs }: Omit<Head, 'checksum' | 'size'>,
+  bytes: Uint8Array,
+): Head {
+  return { revision, expiresAtMs, checksum: checksumOf(bytes), size: bytes.length };
 }
 
 /** The cache stops filling from a view once more keys than this have changed since the view was opened. */
@@ -24,12 +29,12 @@ const CHANGED_MAX = 1_000_000;
  * The heads of data keys. Checking a transaction and replacing records need nothing else, so they rarely read the disk.
  * For each key, the cache holds the same as the tables, or nothing, so a hit and a miss have the same result.
  *
- * An entry takes 32 bytes, whatever the length of its key. Many entries are needed, because puts go through the ten
+ * An entry takes 36 bytes, whatever the length of its key. Many entries are needed, because puts go through the ten
  * versions that a secret retains in turn, and a cache that holds most of them but not all would miss nearly always.
  */
 export class HeadCache {
   readonly #hash: KeyHash;
-  /** For each key its revision, its deadline or NaN, and its checksum. */
+  /** For each key its revision, its deadline or NaN, its checksum and its size. */
   readonly #table: KeyTable;
   /** Short hashes of the keys that changed since learning began. */
   #changed: Set<number> | undefined;
@@ -53,15 +58,21 @@ export class HeadCache {
     if (this.#table.isNone) return undefined;
     this.#hash.take(key);
     if (!this.#table.find(this.#hash)) return undefined;
-    const { first: revision, second: deadline, word: checksum } = this.#table;
+    const { first: revision, second: deadline, word: checksum, size } = this.#table;
     if (revision === 0) return ABSENT;
-    return { revision, expiresAtMs: Number.isNaN(deadline) ? undefined : deadline, checksum };
+    return { revision, expiresAtMs: Number.isNaN(deadline) ? undefined : deadline, checksum, size };
   }
 
   set(key: Uint8Array, head: Head): void {
     if (this.#table.isNone) return;
     this.#hash.take(key);
-    this.#table.set(this.#hash, head.revision, head.expiresAtMs ?? Number.NaN, head.checksum);
+    this.#table.set(
+      this.#hash,
+      head.revision,
+      head.expiresAtMs ?? Number.NaN,
+      head.checksum,
+      head.size,
+    );
     this.#noteChange();
   }
 
@@ -89,7 +100,13 @@ export class HeadCache {
     if (this.#changed === undefined) return;
     this.#hash.take(key);
     if (this.#changed.has(shortName(this.#hash))) return;
-    this.#table.add(this.#hash, head.revision, head.expiresAtMs ?? Number.NaN, head.checksum);
+    this.#table.add(
+      this.#hash,
+      head.revision,
+      head.expiresAtMs ?? Number.NaN,
+      head.checksum,
+      head.size,
+    );
   }
 
   #noteChange(): void {

@@ -6,15 +6,17 @@ export interface HashWords {
   readonly d: number;
 }
 
-/** The size of one entry: three words of its key's hash, two numbers and a word. The fourth word selects the shard. */
-const ENTRY_BYTES = 32;
+/** The size of one entry: three words of its key's hash, two numbers and two words. The hash's fourth word selects the shard. */
+export const ENTRY_BYTES = 36;
+/** The words of an entry. */
+const MARKS = 5;
 /** The number of adjacent slots in which a key can be. */
 const WAYS = 8;
 /** The number of shards. Each grows in a millisecond or two, while one table would stop the node for 100 ms. */
 const SHARDS = 512;
 
 /**
- * A hash table with two numbers and a 32-bit word for each key, without objects for the garbage collector. When it is
+ * A hash table with two numbers and two 32-bit words for each key, without objects for the garbage collector. When it is
  * full, a new entry evicts an arbitrary one.
  */
 export class KeyTable {
@@ -24,18 +26,22 @@ export class KeyTable {
   first = 0;
   second = 0;
   word = 0;
-  readonly #size = { bytes: 0 };
+  size = 0;
+  readonly #grown = { bytes: 0 };
 
   constructor(bytesMax: number) {
     const bucketsMax = Math.floor(bytesMax / (WAYS * ENTRY_BYTES));
     this.entriesMax = bucketsMax * WAYS;
     const shards = bucketsMax < SHARDS ? Math.min(1, bucketsMax) : SHARDS;
-    this.#shards = Array.from({ length: shards }, () => new Shard(bucketsMax / shards, this.#size));
+    this.#shards = Array.from(
+      { length: shards },
+      () => new Shard(bucketsMax / shards, this.#grown),
+    );
   }
 
   /** The memory by which the table has grown. */
   get bytes(): number {
-    return this.#size.bytes;
+    return this.#grown.bytes;
   }
 
   /** Whether the table has no capacity at all. */
@@ -43,7 +49,7 @@ export class KeyTable {
     return this.#shards.length === 0;
   }
 
-  /** Looks a key up; if found, its numbers are in `first`, `second` and `word`. */
+  /** Looks a key up; if found, its numbers are in `first`, `second`, `word` and `size`. */
   find(key: HashWords): boolean {
     const shard = this.#shardOf(key);
     const at = shard?.find(key) ?? -1;
@@ -51,17 +57,18 @@ export class KeyTable {
     this.first = shard.firstAt(at);
     this.second = shard.secondAt(at);
     this.word = shard.wordAt(at);
+    this.size = shard.sizeAt(at);
     return true;
   }
 
   /** Stores the numbers for a key. @param first must not be negative */
-  set(key: HashWords, first: number, second: number, word = 0): void {
-    this.#shardOf(key)?.set(key, first, second, word);
+  set(key: HashWords, first: number, second: number, word = 0, size = 0): void {
+    this.#shardOf(key)?.set(key, first, second, word, size);
   }
 
   /** Adds a missing entry if a slot is free. */
-  add(key: HashWords, first: number, second: number, word = 0): void {
-    this.#shardOf(key)?.add(key, first, second, word);
+  add(key: HashWords, first: number, second: number, word = 0, size = 0): void {
+    this.#shardOf(key)?.add(key, first, second, word, size);
   }
 
   delete(key: HashWords): void {
@@ -76,17 +83,17 @@ export class KeyTable {
 /** A hash table with a fixed number of slots per bucket. */
 class Shard {
   readonly #bucketsMax: number;
-  readonly #size: { bytes: number };
+  readonly #grown: { bytes: number };
   #buckets = 1;
   #count = 0;
-  /** For each entry three words of its hash, and its own word. */
-  #marks = new Int32Array(WAYS * 4);
+  /** For each entry three words of its hash, and its own two. */
+  #marks = new Int32Array(WAYS * MARKS);
   /** For each entry its first number plus one, 0 for an empty slot; then its second number. */
   #numbers = new Float64Array(WAYS * 2);
 
-  /** @param size counts the growth of all shards */
-  constructor(bucketsMax: number, size: { bytes: number }) {
-    this.#size = size;
+  /** @param grown counts the growth of all shards */
+  constructor(bucketsMax: number, grown: { bytes: number }) {
+    this.#grown = grown;
     this.#bucketsMax = bucketsMax;
   }
 
@@ -95,7 +102,7 @@ class Shard {
     const marks = this.#marks;
     const first = (a & (this.#buckets - 1)) * WAYS;
     for (let at = first; at < first + WAYS; at++) {
-      const mark = at * 4;
+      const mark = at * MARKS;
       if (marks[mark] !== a || marks[mark + 1] !== b || marks[mark + 2] !== c) continue;
       if (this.#numbers[at * 2] !== 0) return at;
     }
@@ -107,23 +114,27 @@ class Shard {
   }
 
   wordAt(at: number): number {
-    return (this.#marks[at * 4 + 3] ?? 0) >>> 0;
+    return (this.#marks[at * MARKS + 3] ?? 0) >>> 0;
+  }
+
+  sizeAt(at: number): number {
+    return this.#marks[at * MARKS + 4] ?? 0;
   }
 
   secondAt(at: number): number {
     return this.#numbers[at * 2 + 1] ?? 0;
   }
 
-  set(key: HashWords, first: number, second: number, word: number): void {
+  set(key: HashWords, first: number, second: number, word: number, size: number): void {
     const found = this.find(key);
-    this.#write(found < 0 ? this.#slotFor(key.a, key.c) : found, key, first, second, word);
+    this.#write(found < 0 ? this.#slotFor(key.a, key.c) : found, key, first, second, word, size);
   }
 
-  add(key: HashWords, first: number, second: number, word: number): void {
+  add(key: HashWords, first: number, second: number, word: number, size: number): void {
     if (this.find(key) >= 0) return;
     this.#growWhenFull();
     const at = this.#freeSlot(key.a);
-    if (at >= 0) this.#write(at, key, first, second, word);
+    if (at >= 0) this.#write(at, key, first, second, word, size);
   }
 
   delete(key: HashWords): void {
@@ -133,11 +144,19 @@ class Shard {
     this.#count -= 1;
   }
 
-  #write(at: number, { a, b, c }: HashWords, first: number, second: number, word: number): void {
-    this.#marks[at * 4] = a;
-    this.#marks[at * 4 + 1] = b;
-    this.#marks[at * 4 + 2] = c;
-    this.#marks[at * 4 + 3] = word;
+  #write(
+    at: number,
+    { a, b, c }: HashWords,
+    first: number,
+    second: number,
+    word: number,
+    size: number,
+  ): void {
+    this.#marks[at * MARKS] = a;
+    this.#marks[at * MARKS + 1] = b;
+    this.#marks[at * MARKS + 2] = c;
+    this.#marks[at * MARKS + 3] = word;
+    this.#marks[at * MARKS + 4] = size;
     this.#numbers[at * 2] = first + 1;
     this.#numbers[at * 2 + 1] = second;
   }
@@ -167,16 +186,17 @@ class Shard {
 
   #grow(): void {
     const [marks, numbers] = [this.#marks, this.#numbers];
-    this.#size.bytes += this.#buckets * WAYS * ENTRY_BYTES;
+    this.#grown.bytes += this.#buckets * WAYS * ENTRY_BYTES;
     this.#buckets *= 2;
     this.#count = 0;
-    this.#marks = new Int32Array(this.#buckets * WAYS * 4);
+    this.#marks = new Int32Array(this.#buckets * WAYS * MARKS);
     this.#numbers = new Float64Array(this.#buckets * WAYS * 2);
     for (let at = 0; at * 2 < numbers.length; at++) {
       if (numbers[at * 2] === 0) continue;
-      const slot = this.#slotFor(marks[at * 4] ?? 0, marks[at * 4 + 2] ?? 0);
+      const slot = this.#slotFor(marks[at * MARKS] ?? 0, marks[at * MARKS + 2] ?? 0);
       // Copies number by number, because `subarray` would allocate an object for each entry.
-      for (let word = 0; word < 4; word++) this.#marks[slot * 4 + word] = marks[at * 4 + word] ?? 0;
+      for (let word = 0; word < MARKS; word++)
+        this.#marks[slot * MARKS + word] = marks[at * MARKS + word] ?? 0;
       this.#numbers[slot * 2] = numbers[at * 2] ?? 0;
       this.#numbers[slot * 2 + 1] = numbers[at * 2 + 1] ?? 0;
     }

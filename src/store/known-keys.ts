@@ -1,7 +1,8 @@
 import { decodeData, type KeyRange } from './codec/records.ts';
-import { keySpaces, wholeKeySpace } from './disk/key-spaces.ts';
+import { dataKey, keySpaces, wholeKeySpace } from './disk/key-spaces.ts';
 import type { PhysicalEntry, PhysicalView } from './disk/physical-view.ts';
 import type { FolderOf } from './folder-rules.ts';
+import type { GroupSizes } from './group-sizes.ts';
 import { type HeadCache, headOf } from './head-cache.ts';
 import { KeyFilter } from './key-filter.ts';
 import type { KeyHash } from './key-hash.ts';
@@ -17,6 +18,8 @@ interface KnownKeysOptions {
   readonly hash: KeyHash;
   /** The cache of heads, which is filled in the same pass as the filter. */
   readonly heads: HeadCache;
+  /** The first pass also adds up the sizes. */
+  readonly sizes: GroupSizes;
   readonly folderOf: FolderOf | undefined;
 }
 
@@ -28,7 +31,7 @@ interface KnownKeysOptions {
  * The filter is filled in the background after opening, and again when so many keys were added that it would often be
  * wrong. Deleted keys remain in it until then. The first time, the cache of heads learns all records, because
  * otherwise, after a restart, each put would read one from the disk on every node. If they don't fit, most puts read the
- * disk anyway, so only the keys are read.
+ * disk anyway, so only the keys are read, and the values whose sizes count.
  */
 export class KnownKeys {
   readonly #options: KnownKeysOptions;
@@ -91,24 +94,27 @@ export class KnownKeys {
   }
 
   async #fill(view: PhysicalView): Promise<void> {
-    const { scan, records, keysMin, bytesMax, hash, heads } = this.#options;
+    const { scan, records, keysMin, bytesMax, hash, heads, sizes } = this.#options;
     // Reading one key costs some 5 us, so this adds at most half of that to the put of a new key.
     const added = Math.max(keysMin, 2 * records());
     const filter = new KeyFilter(records() + added, bytesMax, hash);
     this.#capacity = added;
     this.#filling = filter;
     // Only the first pass fills the cache of heads, because later records are cached as they are written.
-    const learns = this.#whole === undefined && heads.canHold(records());
+    const isFirst = this.#whole === undefined;
+    const learns = isFirst && heads.canHold(records());
+    if (isFirst) sizes.clear();
     if (learns) heads.beginLearning();
     try {
-      const range = { ...wholeKeySpace(keySpaces.data), keysOnly: !learns };
-      for await (const page of scan.pages(view, range)) {
-        for (const entry of page) {
-          const key = entry.key.subarray(1);
-          this.#addTo(filter, key);
-          if (learns) this.#learn(key, entry);
-        }
-      }
+      for (const range of rangesOf(isFirst ? sizes.firstKey : undefined, learns))
+        for await (const page of scan.pages(view, range))
+          for (const entry of page) {
+            const key = entry.key.subarray(1);
+            this.#addTo(filter, key);
+            if (isFirst) sizes.replace(key, 0, entry.bytes.length);
+            if (learns) this.#learn(key, entry);
+          }
+      sizes.isComplete = true;
       this.#whole = filter;
       this.#wholeSince = view.revision;
     } finally {
@@ -124,4 +130,15 @@ export class KnownKeys {
       // The error is ignored here, because the next reader of the damaged record reports it.
     }
   }
+}
+
+/** The ranges of a pass. Values are read only if heads are learned, or sizes added up. */
+function rangesOf(sizedFrom: Uint8Array | undefined, learns: boolean) {
+  const all = { ...wholeKeySpace(keySpaces.data), keysOnly: !learns };
+  if (learns || sizedFrom === undefined) return [all];
+  const middle = dataKey(sizedFrom);
+  return [
+    { ...all, end: middle },
+    { ...all, start: middle, keysOnly: false },
+  ];
 }

@@ -25,6 +25,7 @@ import type { StateDirectory } from './disk/state-directory.ts';
 import { EntryEvents } from './entry-events.ts';
 import { expiredKeys } from './expired-keys.ts';
 import type { CountedFolders } from './folder-counts.ts';
+import type { Sizes } from './group-sizes.ts';
 import { openBlock } from './history-blocks.ts';
 import { transactionLimits as limits } from './limits.ts';
 import { type LiveState, type LiveStateOptions, loadState } from './live-state.ts';
@@ -266,6 +267,10 @@ export class LevelStore implements Store {
 
   countedFolders(): CountedFolders | undefined {
     return this.#state.counts.counted();
+  }
+
+  get sizes(): Sizes {
+    return this.#state.sizes;
   }
 
   async prepareRestart(): Promise<void> {

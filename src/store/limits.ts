@@ -1,4 +1,5 @@
 import { memoryBudget } from '../lib/index.ts';
+import { ENTRY_BYTES } from './key-table.ts';
 
 /**
  * The limits of one transaction. They are checked when it is encoded and again when it is decoded, so they are a part
@@ -33,7 +34,7 @@ export const historyLimits: HistoryLimits = {
 
 /** The sizes of caches that avoid disk reads; they change no result. */
 export interface CacheLimits {
-  /** The cache of revisions of data keys: 32 bytes each, and spare capacity. */
+  /** The cache of revisions of data keys: 36 bytes each, and spare capacity. */
   readonly headBytes: number;
   /** The cache of the data records that were written or read most recently. */
   readonly valueBytes: number;
@@ -47,10 +48,11 @@ export interface CacheLimits {
  * secrets with one version, or of one and a half million with ten, are looked up without the disk.
  */
 export function cacheLimits(budgetBytes = memoryBudget.cacheBytesMax): CacheLimits {
+  // The number of entries is a power of two, because the table grows by doubling.
+  const headBytes = ENTRY_BYTES * 2 ** Math.floor(Math.log2(budgetBytes / 64));
   return {
-    // A power of two, because the table grows by doubling.
-    headBytes: 2 ** Math.floor(Math.log2(budgetBytes / 2)),
-    valueBytes: Math.floor(budgetBytes / 2),
+    headBytes,
+    valueBytes: Math.floor(Math.min(budgetBytes / 2, budgetBytes - headBytes)),
     filterKeysMin: 200_000,
     filterBytesMax: memoryBudget.scaled(64 * 1024 * 1024),
   };

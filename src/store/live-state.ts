@@ -10,6 +10,7 @@ import type { PhysicalView } from './disk/physical-view.ts';
 import { type FlushLimits, Tables } from './disk/tables.ts';
 import { FolderCounts } from './folder-counts.ts';
 import type { FolderRules } from './folder-rules.ts';
+import { GroupSizes } from './group-sizes.ts';
 import { HeadCache } from './head-cache.ts';
 import { History } from './history.ts';
 import { KeyHash } from './key-hash.ts';
@@ -33,6 +34,7 @@ export interface LiveState {
   readonly rangeDeletes: RangeDeletes;
   readonly heads: HeadCache;
   readonly counts: FolderCounts;
+  readonly sizes: GroupSizes;
   readonly knownKeys: KnownKeys;
   readonly digests: DigestRing;
   readonly reference: StateReference;
@@ -127,6 +129,7 @@ export async function loadState(
     options.folders,
     new KeyScan({ ...scanning, restMs: urgentRestMs }),
   );
+  const sizes = new GroupSizes(options.folders);
   knownKeys = new KnownKeys({
     scan: new KeyScan({ ...scanning, restMs: (ms) => options.scans.sharedRestMs(ms) }),
     records,
@@ -134,6 +137,7 @@ export async function loadState(
     bytesMax: options.cache.filterBytesMax,
     hash,
     heads,
+    sizes,
     folderOf: options.folders.mostlyEmpty,
   });
   const rangeDeletes = new RangeDeletes({
@@ -143,13 +147,14 @@ export async function loadState(
     revision: () => progress.index,
     onRemoved: (key, bytes) => {
       progress.records--;
+      sizes.replace(key, bytes.length, 0);
       reference.records.add(key, -checksumOf(bytes));
     },
     onFailed,
   });
   for (const tombstone of tombstones)
     rangeDeletes.add(tombstone, tables.view(progress.index), undefined);
-  const caches = { heads, counts, knownKeys };
+  const caches = { heads, counts, sizes, knownKeys };
   return { name, disk, tables, history, rangeDeletes, ...caches, digests, reference, progress };
 }
 

@@ -3,6 +3,7 @@ import type { Entry, LogIndex, Membership, SnapshotSource, StateMachine } from '
 import type { HistoryRecord } from './codec/history-block.ts';
 import type { KeyRange } from './codec/records.ts';
 import type { CountedFolders } from './folder-counts.ts';
+import type { Sizes } from './group-sizes.ts';
 import type { ScanPace } from './scan-pace.ts';
 import type { Revision } from './transaction.ts';
 import type { Pause, StateContent } from './verify-state.ts';
@@ -82,6 +83,8 @@ export interface Store extends StateMachine, AsyncDisposable {
   expired(nowMs: number, limit: number, search?: ExpiredSearch): Promise<readonly ExpiredKey[]>;
   /** The number of records in the counted folders; undefined until all records have been counted. */
   countedFolders(): CountedFolders | undefined;
+  /** The bytes and records of each group that the folder rules name. */
+  readonly sizes: Sizes;
   /** Prepares the files on disk so that the next start needs hardly any free space. */
   prepareRestart(): Promise<void>;
   /** Empties the receipts up to a revision. Their request ids stay, so no retry is applied again. */

@@ -21,7 +21,7 @@ import {
 const KEYS = ['a', 'b', 'ba', 'c', 'd', 'da', 'e'];
 const NO_CACHE = { headBytes: 0, valueBytes: 0, filterKeysMin: 0 };
 /** Only holds some of the keys, so they are evicted all the time. */
-const TINY_CACHE = { headBytes: 256, valueBytes: 4096, filterKeysMin: 1 };
+const TINY_CACHE = { headBytes: 288, valueBytes: 4096, filterKeysMin: 1 };
 const LARGE_CACHE = { headBytes: 1 << 20, valueBytes: 1 << 20 };
 
 const key = fc.constantFrom(...KEYS);

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { utf8Bytes } from '../../src/lib/index.ts';
 import { ABSENT, type Head, HeadCache } from '../../src/store/head-cache.ts';
 import { KeyHash } from '../../src/store/key-hash.ts';
+import { ENTRY_BYTES } from '../../src/store/key-table.ts';
 
 const MIB = 1024 * 1024;
 
@@ -14,6 +15,7 @@ const headAt = (revision: number): Head => ({
   revision,
   expiresAtMs: undefined,
   checksum: revision,
+  size: revision % 1_000,
 });
 
 describe('the cache of heads', () => {
@@ -25,10 +27,11 @@ describe('the cache of heads', () => {
         revision: fc.integer({ min: 1 }),
         expiresAtMs: fc.nat(),
         checksum: fc.nat(2 ** 32 - 1),
+        size: fc.nat(4 * MIB),
       }),
     );
     const step = fc.tuple(fc.nat(40), fc.option(head, { nil: undefined }));
-    const bytesMax = fc.constantFrom(0, 256, 1024, MIB);
+    const bytesMax = fc.constantFrom(0, 8 * ENTRY_BYTES, 32 * ENTRY_BYTES, MIB);
     fc.assert(
       fc.property(bytesMax, fc.array(step, { maxLength: 200 }), (size, steps) => {
         const cache = new HeadCache(size, new KeyHash());
@@ -93,8 +96,8 @@ describe('the cache of heads', () => {
   });
 
   test('keeps nearly all keys if they fill half its capacity, however often they alternate', () => {
-    const keys = MIB / 32 / 2;
-    const cache = new HeadCache(MIB, new KeyHash());
+    const keys = 2 ** 14;
+    const cache = new HeadCache(2 * keys * ENTRY_BYTES, new KeyHash());
     for (let number = 0; number < keys; number++) cache.set(key(number), headAt(number + 1));
     const found = () =>
       Array.from(

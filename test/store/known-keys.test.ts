@@ -1,9 +1,11 @@
 import { expect, it, vi } from 'vitest';
 import type { Clock } from '../../src/lib/index.ts';
 import type { PhysicalRange, PhysicalView } from '../../src/store/disk/physical-view.ts';
+import { GroupSizes } from '../../src/store/group-sizes.ts';
 import { HeadCache } from '../../src/store/head-cache.ts';
 import { KeyHash } from '../../src/store/key-hash.ts';
 import { KeyScan } from '../../src/store/key-scan.ts';
+import { ENTRY_BYTES } from '../../src/store/key-table.ts';
 import { KnownKeys } from '../../src/store/known-keys.ts';
 
 /** A state that was opened with this many records, with its timers in order of creation. */
@@ -37,7 +39,8 @@ function opened(records: number) {
     keysMin: 1,
     bytesMax: 1024,
     hash,
-    heads: new HeadCache(1024, hash),
+    heads: new HeadCache(32 * ENTRY_BYTES, hash),
+    sizes: new GroupSizes({}),
     folderOf: undefined,
   });
   keys.fill();
