@@ -411,6 +411,7 @@ const vaultFloors = [
   'tokens',
   'leases',
   'rate-limits',
+  'tenants',
   'managed-keys',
   'background-jobs',
   'going-back',

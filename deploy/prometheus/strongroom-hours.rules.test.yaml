@@ -88,6 +88,22 @@ tests:
               summary: Expired leases are not revoked, and their credentials still work
               description: A database or another server is unreachable, or refuses. strongroom lease list --stuck says which, and why.
               runbook: /user/docs/guides/access/tokens.md#when-the-other-system-is-down
+  - name: a tenant that stays near a limit warns, and a short peak does not
+    interval: 1m
+    input_series:
+      - series: strongroom_tenant_usage_ratio{cluster="east",instance="a",tenant="shop",limit="max_bytes"}
+        values: 0.95x20
+      - series: strongroom_tenant_usage_ratio{cluster="east",instance="a",tenant="bank",limit="max_tokens"}
+        values: 0.6x15 1x5
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: StrongroomTenantNearLimit
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: east, tenant: shop, limit: max_bytes }
+            exp_annotations:
+              summary: A tenant is near a limit of its profile
+              description: shop uses over 90 % of its max_bytes. strongroom namespace usage shows the numbers.
+              runbook: /user/docs/guides/operations/tenants.md#see-who-uses-what
   - name: a program that has not read a changed secret for a quarter of an hour warns, and one that has does not
     interval: 1m
     input_series:

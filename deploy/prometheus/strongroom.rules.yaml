@@ -267,6 +267,14 @@ groups:
           summary: Expired leases are not revoked, and their credentials still work
           description: A database or another server is unreachable, or refuses. strongroom lease list --stuck says which, and why.
           runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/access/tokens.md#when-the-other-system-is-down'
+      - alert: StrongroomTenantNearLimit
+        expr: max by (cluster, tenant, limit) (strongroom_tenant_usage_ratio) > 0.9
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A tenant is near a limit of its profile
+          description: "{{ $labels.tenant }} uses over 90 % of its {{ $labels.limit }}. strongroom namespace usage shows the numbers."
+          runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/guides/operations/tenants.md#see-who-uses-what'
       # Counts only named programs. One with an old password fails once the server rejects it.
       - alert: StrongroomProgramLags
         expr: max by (cluster) (strongroom_drift_oldest_lag_seconds) > 900

@@ -64,6 +64,7 @@ import {
   syncPlugin,
   toolsPlugin,
   trafficPlugin,
+  usagePlugin,
   whyPlugin,
 } from '../plugins/features/index.ts';
 import {
@@ -210,6 +211,7 @@ function featurePlugins(deps: FeatureDeps): readonly Plugin[] {
     pageHeaderPlugin(),
     counterPlugin(),
     trafficPlugin(() => core.cluster.otherNodes),
+    usagePlugin(core),
     mountDiscoveryPlugin(core),
     searchPlugin({ pace, engines }),
     inventoryPlugin({ pace, engines, noted }, core),

@@ -40,6 +40,7 @@ import { damagedNames } from './storage/damaged-names.ts';
 import { RecordCache } from './storage/record-cache.ts';
 import { storageAccess } from './storage/storage-access.ts';
 import { TransactionRunner } from './storage/transaction-runner.ts';
+import { createTenants } from './tenants/tenants.ts';
 import { Authenticator } from './tokens/authenticator.ts';
 import { LocalTokens } from './tokens/local/local-tokens.ts';
 import { LoginReports } from './tokens/local/login-reports.ts';
@@ -110,6 +111,7 @@ function createState(options: VaultOptions, late: LateParts) {
 
 function createCore(options: VaultOptions, state: State, late: LateParts) {
   const auditor = createAuditor(options, state);
+  const authenticator = createAuthenticator(options, state);
   const settingReads: VaultCore['settingReads'] = {
     kinds: () => late.requests.get().deps.settings,
     asReader: (c, { kind, target }) =>
@@ -120,7 +122,8 @@ function createCore(options: VaultOptions, state: State, late: LateParts) {
     auditor,
     settingReads,
     recordDelivery: (delivery: Delivery) => recordDelivery({ ...state, auditor }, delivery),
-    authenticator: createAuthenticator(options, state),
+    authenticator,
+    tenants: createTenants({ ...state, authenticator, engines: options.engines }),
     consents: new Consents({ ...state, custodians: options.custodians }),
     paths: new OperationPaths(() => late.operations.get().values()),
     engines: options.engines,

@@ -88,8 +88,10 @@ export interface RunningVault extends Vault {
   outageLeftMs(): number;
   /** The greatest limits of the consistency setting; 0 without a rule, and while sealed. */
   ageLimits(): AgeLimits;
-  /** Whether quotas limit the rate of requests, so that one process has to count all of them. */
+  /** Whether quotas or profiles limit the rate of requests, so that one process has to count all of them. */
   hasRateQuotas(): boolean;
+  /** The same for tenants' watches. */
+  hasWatchLimits(): boolean;
   /** Whether responses say what is left of a rate quota, which only the process that counts knows. */
   reportsAllowances(): boolean;
   readonly loginReports: Pick<LoginReports, 'link' | 'addCut' | 'flush' | 'store' | 'storeCut'>;
@@ -154,7 +156,10 @@ export function runningVault<Features extends VaultFeatures>(
       unlessUnreadable(() => records.read(reportedVersion.kind, ''))?.version ??
       unlessUnreadable(() => copiedVersion(core.backend.store)),
     allowanceOf: (signal) => quotas.allowanceOf(signal),
-    hasRateQuotas: () => unlessUnreadable(() => quotas.hasRates) === true,
+    hasRateQuotas: () =>
+      core.tenants.requests.inUse?.rates === true ||
+      unlessUnreadable(() => quotas.hasRates) === true,
+    hasWatchLimits: () => core.tenants.requests.inUse?.watches === true,
     reportsAllowances: () => unlessUnreadable(() => quotas.reportsAllowances) === true,
     serves: () => (unlessUnreadable(() => records.barrier()) ? freshness.serves() : 'nothing'),
     outageLeftMs: () => freshness.outageLeftMs(),
@@ -180,6 +185,7 @@ export function runningVault<Features extends VaultFeatures>(
       await worker.stop();
       await deps.auditor.close();
       records[Symbol.dispose]();
+      core.tenants.sizes[Symbol.dispose]();
     },
   };
 }

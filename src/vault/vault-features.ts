@@ -20,6 +20,7 @@ import type { AclSource } from './policy-store/acl-source.ts';
 import type { RecordCache } from './storage/record-cache.ts';
 import type { StorageAccess } from './storage/storage-access.ts';
 import type { TransactionRunner } from './storage/transaction-runner.ts';
+import type { Tenants } from './tenants/tenants.ts';
 import type { Authenticator } from './tokens/authenticator.ts';
 
 /** The parts of a running vault on which features are built. */
@@ -30,6 +31,7 @@ export interface VaultCore extends RecordsDeliveries {
   readonly runner: TransactionRunner;
   readonly namespaces: NamespaceRegistry;
   readonly authenticator: Authenticator;
+  readonly tenants: Tenants;
   readonly deletedItems: DeletedDeps['deletedItems'];
   readonly consents: Consents;
   readonly freshness: RegionRules;

@@ -10,6 +10,7 @@ import { paging } from '../requests/list-all.ts';
 import { CommandFailure } from '../vault-compat/failures.ts';
 import { detailed, printed } from '../vault-compat/flags.ts';
 import { type VaultCall, vaultForm, vaultOnly } from '../vault-compat/form.ts';
+import { usageCommand } from './namespace-usage.ts';
 
 const byPath = {
   args: { '<path>': 'relative to your namespace, such as team-a' },
@@ -94,6 +95,7 @@ export const namespaceCommands: CommandTable = {
       done: (path) => `Success! Namespace deleted at: ${path}/`,
     }),
   },
+  ...usageCommand,
   'namespace scan': vaultOnly({
     about: 'list namespaces recursively',
     flags: { format: printed.format, ...detailed },

@@ -168,7 +168,7 @@ export class PlanWriter {
 
   /** The configuration of a new mount may exist with its defaults. It then has a version without an author. */
   async #unwrittenVersion({ kind, naming }: Change): Promise<number> {
-    if (nameField(kind) !== undefined) return 0;
+    if (nameField(kind) !== undefined && !kind.declared.isImplied) return 0;
     const { version, versions } = await this.#plan.live.history({ kind, naming, target: naming });
     return versions.at(-1)?.writtenAtMs === 0 ? version : 0;
   }

@@ -150,6 +150,7 @@ export const errorTable = {
   'namespace.exists': { grpc: 'ALREADY_EXISTS', http: 400, retry: 'never' },
   'namespace.not-empty': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
   'namespace.too-many': { grpc: 'RESOURCE_EXHAUSTED', http: 400, retry: 'never' },
+  'namespace.over-limit': { grpc: 'RESOURCE_EXHAUSTED', http: 400, retry: 'never' },
   'namespace.moving': { grpc: 'UNAVAILABLE', http: 503, retry: 'never' },
   'namespace.moved': { grpc: 'FAILED_PRECONDITION', http: 421, retry: 'never' },
   'namespace.locked': { grpc: 'UNAVAILABLE', http: 503, retry: 'never' },

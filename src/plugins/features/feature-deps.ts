@@ -14,6 +14,7 @@ import { SearchPace } from './search/search-pace.ts';
 import { handOverSyncs } from './secret-sync/hand-over.ts';
 import { syncJob } from './secret-sync/sync-records.ts';
 import { Syncer } from './secret-sync/syncer.ts';
+import { reportUsage } from './tenant-usage/usage-metrics.ts';
 
 /** The state that features of a vault hold in memory. Some share it: the inventory uses the index of the search. */
 export interface FeatureDeps extends Omit<VaultFeatures, 'plugins'> {
@@ -39,6 +40,7 @@ export function openFeatureParts(core: VaultCore, allowAddresses: Networks): Fea
   const leakRegistry = new LeakRegistry({ ...core, due });
   const copier = new Syncer(core, outsideReach(allowAddresses), due);
   const noted = new Set(backend.deliveries?.delivering.map(({ engine }) => engine));
+  let stopReporting: (() => void) | undefined;
   return {
     core,
     due,
@@ -65,6 +67,7 @@ export function openFeatureParts(core: VaultCore, allowAddresses: Networks): Fea
       values.start();
       leakRegistry.start();
       copier.start();
+      stopReporting = reportUsage(core);
     },
     forget() {
       pace.names.forget();
@@ -77,6 +80,7 @@ export function openFeatureParts(core: VaultCore, allowAddresses: Networks): Fea
       values[Symbol.dispose]();
       leakRegistry[Symbol.dispose]();
       copier[Symbol.dispose]();
+      stopReporting?.();
     },
   };
 }

@@ -29,5 +29,6 @@ export { restorePlugin } from './restore/restore-plugin.ts';
 export { searchPlugin } from './search/search-plugin.ts';
 export { syncPlugin } from './secret-sync/sync-plugin.ts';
 export { moveSyncs } from './secret-sync/sync-records.ts';
+export { usagePlugin } from './tenant-usage/usage-plugin.ts';
 export { toolsPlugin } from './tools/tools-operations.ts';
 export { trafficPlugin } from './traffic/traffic-operations.ts';

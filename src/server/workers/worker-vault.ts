@@ -110,6 +110,7 @@ export function workerVault(
       return await forward(request);
     },
     async *watch(request: Parameters<RunningVault['watch']>[0]) {
+      if (own.hasWatchLimits()) return yield* watchAtMain(link, request);
       let isOpen = false;
       try {
         for await (const part of own.watch(request)) {

@@ -17,6 +17,7 @@ import type { Operation } from '../plugin/operations/define-operation.ts';
 import { operationTable } from '../plugin/operations/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { policyPlugin } from '../policy-store/policy-operations.ts';
+import { tenantPlugin } from '../tenants/tenant-plugin.ts';
 import { knownName } from '../tokens/known-name.ts';
 import { type TokenDeps, tokenPlugin } from '../tokens/token-plugin.ts';
 import { aiAgentPlugin } from './ai-agents/agent-plugin.ts';
@@ -132,6 +133,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     deletedPlugin(parts.deleted),
     historyPlugin(parts.history),
     consistencyPlugin(parts.consistency),
+    tenantPlugin,
   ];
 }
 

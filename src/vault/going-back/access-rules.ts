@@ -79,10 +79,13 @@ export const namespaceRule: RestoreRule = {
       return describeChange(label, pair.path, 'deleted with its logins');
     const { unlockHash = target.unlockHash, incarnation = target.incarnation } = source;
     const isLocked = unlockHash !== target.unlockHash;
-    if (!isLocked && incarnation === target.incarnation) return undefined;
+    const { profile = target.profile } = source;
+    const isUndeleted = incarnation !== target.incarnation;
+    if (!isLocked && !isUndeleted && profile === target.profile) return undefined;
+    const change = isUndeleted ? UNDELETED : 'its profile changed';
     return {
-      ...describeChange(label, pair.path, isLocked ? 'locked' : UNDELETED),
-      carry: (c) => c.write(pair.kind, pair.path, { ...target, unlockHash, incarnation }),
+      ...describeChange(label, pair.path, isLocked ? 'locked' : change),
+      carry: (c) => c.write(pair.kind, pair.path, { ...target, unlockHash, incarnation, profile }),
     };
   },
 };
@@ -134,6 +137,7 @@ export const singleItems: readonly Item[] = [
   later('cors', ['CORS setting', 'sys/config/cors']),
   later('plugins', ['catalogue of plug-ins', 'sys/plugins/catalog']),
   later('protection', ['protection of settings', 'sys/config/protection']),
+  later('tenant-profiles', ['list of tenant profiles', 'sys/tenants/profiles']),
   later('copies', ['setting for syncs', 'sys/sync/config']),
   single('consistency', ['consistency rule', 'sys/config/consistency'], stricterConsistency),
   single('quotas', ['list of quotas', 'sys/quotas/config'], stricterQuotas),

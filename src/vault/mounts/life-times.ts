@@ -1,6 +1,7 @@
-import type { MountRecord, MountTuning } from '../records/mount-record.ts';
+import type { MountRecord, MountTuning, TuningInForce } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { Setting } from '../records/setting.ts';
+import type { TenantProfile } from '../records/tenant-profile.ts';
 import type { StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { TransactionRunner } from '../storage/transaction-runner.ts';
@@ -26,12 +27,21 @@ export function withLifeTimes(tuning: MountTuning, all: LifeTimes | undefined): 
   return { ...tuning, defaultTtlMs, maxTtlMs };
 }
 
+/** Adds the limit of a tenant's profile to the settings of a mount. */
+export function withCeiling(
+  tuning: MountTuning,
+  profile: TenantProfile | undefined,
+): TuningInForce {
+  return profile?.maxTtlMs ? { ...tuning, ceilingMs: profile.maxTtlMs } : tuning;
+}
+
 /** The effective lifetimes for a mount. */
 export function lifeTimesOf(
   storage: Pick<StorageView, 'get'>,
   { tuning = {} }: Pick<MountRecord, 'tuning'>,
+  profile?: TenantProfile,
 ): LifeTimes {
-  return lifeTimes(withLifeTimes(tuning, setting.read(storage)));
+  return lifeTimes(withCeiling(withLifeTimes(tuning, setting.read(storage)), profile));
 }
 
 /** The effective lifetimes for tokens that are created by other tokens. */

@@ -13,7 +13,7 @@ import { decodeRecord, systemKind } from '../records/record-areas.ts';
 import { pathSegments, SEGMENTS_MAX } from '../storage/paths.ts';
 import type { RecordCache, RecordKind } from '../storage/record-cache.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
-import { lifeTimesKind, withLifeTimes } from './life-times.ts';
+import { lifeTimesKind, withCeiling, withLifeTimes } from './life-times.ts';
 
 /** Finds the mount that a request names. */
 export class MountTable {
@@ -88,20 +88,20 @@ export class MountTable {
   #kindOf(namespace: NamespaceRef): RecordKind<MountRef> {
     let kind = this.#kinds.get(namespace);
     if (kind === undefined) {
-      kind = this.#decoding(kindOf(namespace));
+      kind = this.#decoding(namespace);
       this.#kinds.set(namespace, kind);
     }
     return kind;
   }
 
   /** Adds the effective lifetimes to each decoded mount. */
-  #decoding(kind: RecordKind<MountRef>): RecordKind<MountRef> {
+  #decoding(namespace: NamespaceRef): RecordKind<MountRef> {
+    const kind = kindOf(namespace);
     const decode = (bytes: Uint8Array, path: string): MountRef => {
       const found = withManagedKeys(kind.decode(bytes, path), this.#engines);
       const all = this.#records.read(lifeTimesKind, '');
-      return all === undefined
-        ? found
-        : { ...found, tuning: withLifeTimes(found.tuning ?? {}, all) };
+      const tuning = withCeiling(withLifeTimes(found.tuning ?? {}, all), namespace.profile);
+      return tuning === found.tuning ? found : { ...found, tuning };
     };
     return { ...kind, decode };
   }
@@ -109,7 +109,8 @@ export class MountTable {
 
 function kindOf(namespace: NamespaceRef): RecordKind<MountRef> {
   return {
-    prefix: `mount:${namespace.path}:`,
+    // A request that began before the profile changed must not cache its lifetime for later ones.
+    prefix: `mount:${namespace.profile?.maxTtlMs ?? 0}:${namespace.path}:`,
     location: (path) => ({
       namespace: namespace.uuid,
       mount: SYSTEM_MOUNT,

@@ -87,7 +87,7 @@ function readOperation(
         const at = mountPath(kind, path);
         const own = ownMountOf(storage, namespace.uuid, at);
         const record = own ?? readMount(storage, namespace.uuid, kind, path);
-        const { defaultMs, maxMs } = lifeTimesOf(storage, record);
+        const { defaultMs, maxMs } = lifeTimesOf(storage, record, namespace.profile);
         const described = withChecksum(plugins, storage, kind, describedMount(kind, path, record));
         return { ...described, defaultInForceMs: defaultMs, maxInForceMs: maxMs };
       },

@@ -1,6 +1,6 @@
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
 import type { Plugin } from '../plugin/plugin.ts';
-import type { MountTuning } from '../records/mount-record.ts';
+import type { MountTuning, TuningInForce } from '../records/mount-record.ts';
 import { TOKEN_TTL_DEFAULT_MS, TOKEN_TTL_MAX_MS } from '../records/token-record.ts';
 import { listNames } from './mount-messages.ts';
 import type { Mountable } from './mount-path.ts';
@@ -110,12 +110,17 @@ export function hasLockoutRule({
 }
 
 /** The default and maximum lifetime of a mount's tokens and leases. */
-export function lifeTimes({ defaultTtlMs = 0, maxTtlMs = 0 }: MountTuning): {
+export function lifeTimes({
+  defaultTtlMs = 0,
+  maxTtlMs = 0,
+  ceilingMs = Infinity,
+}: TuningInForce): {
   readonly defaultMs: number;
   readonly maxMs: number;
 } {
-  const maxMs = maxTtlMs || TOKEN_TTL_MAX_MS;
-  return { defaultMs: defaultTtlMs || Math.min(TOKEN_TTL_DEFAULT_MS, maxMs), maxMs };
+  const maxMs = Math.min(maxTtlMs || TOKEN_TTL_MAX_MS, ceilingMs);
+  const defaultMs = defaultTtlMs || Math.min(TOKEN_TTL_DEFAULT_MS, maxMs);
+  return { defaultMs: Math.min(defaultMs, ceilingMs), maxMs };
 }
 
 /** Warns if a role's lifetimes will be shortened, by its own maximum or by the mount's. */

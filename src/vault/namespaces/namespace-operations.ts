@@ -25,6 +25,7 @@ import type { Caller } from '../records/caller.ts';
 import type { DeletionKeeper } from '../records/deleted-item.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import { encodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
+import { withDefaultProfile } from '../records/tenant-profile.ts';
 import { isNameOfRoot, isReserved, namespaceSegments } from '../storage/paths.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { changeOperations } from './change-operations.ts';
@@ -248,7 +249,7 @@ export async function requireAddable(
   await requireCapacity(storage, full, namespacesBelowMax);
 }
 
-/** Gives a namespace its path. @throws StrongroomError like `requireFreeName`, and `namespace.too-many` */
+/** Gives a namespace its path. An undeleted one, which has an incarnation, retains its profile. @throws StrongroomError like `requireFreeName`, and `namespace.too-many` */
 export async function addNamespace(
   storage: StorageTransaction,
   full: readonly string[],
@@ -258,7 +259,12 @@ export async function addNamespace(
   await requireAddable(storage, full, namespacesBelowMax);
   if (storage.has(ids, [record.uuid]))
     throw invalidRequest('Cannot add the namespace: a restore has already brought it back');
-  storage.put(records, full, encodeRecord(record));
+  const isNew = record.incarnation === undefined;
+  storage.put(
+    records,
+    full,
+    encodeRecord(isNew ? withDefaultProfile(storage, full, record) : record),
+  );
   storage.put(ids, [record.uuid], encodeRecord({ path: full.join('/') }));
   storage.delete(forwardings, full);
 }

@@ -1,30 +1,30 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { equalBytes, fromHex, hex, StrongroomError } from '../../lib/index.ts';
-import type { NamespaceRecord, NamespaceRef } from '../records/namespace-record.ts';
-
+import { type NamespaceRecord, type NamespaceRef, tenantOf } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemKind } from '../records/record-areas.ts';
+import {
+  noProfiles,
+  profileNamed,
+  type TenantProfile,
+  tenantProfilesKind,
+} from '../records/tenant-profile.ts';
 import { isNameOfRoot, namespaceSegments } from '../storage/paths.ts';
 import type { RecordCache, RecordKind } from '../storage/record-cache.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 
 export { relativePath } from '../records/namespace-record.ts';
 
-const byPath: RecordKind<{ readonly ref: NamespaceRef; readonly record: NamespaceRecord }> = {
-  prefix: 'namespace:',
-  dropsAll: true,
-  location: (path) => ({
-    namespace: ROOT_NAMESPACE,
-    mount: SYSTEM_MOUNT,
-    kind: systemKind.namespace,
-    path: path.split('/'),
-  }),
-  decode(bytes, path) {
-    const record = decodeRecord<NamespaceRecord>(bytes);
-    const { incarnation } = record;
-    const ref = { uuid: fromHex(record.uuid), path, ...(incarnation && { incarnation }) };
-    return { record, ref: record.leaving === undefined ? ref : { ...ref, isLeaving: true } };
-  },
-};
+interface KnownNamespace {
+  readonly ref: NamespaceRef;
+  readonly record: NamespaceRecord;
+}
+
+const locationOf = (path: string) => ({
+  namespace: ROOT_NAMESPACE,
+  mount: SYSTEM_MOUNT,
+  kind: systemKind.namespace,
+  path: path.split('/'),
+});
 
 const byId: RecordKind<string> = {
   prefix: 'namespace-id:',
@@ -39,7 +39,7 @@ const byId: RecordKind<string> = {
 
 const forwarded: RecordKind<string> = {
   prefix: 'namespace-moved:',
-  location: (path) => ({ ...byPath.location(path), kind: systemKind.movedNamespace }),
+  location: (path) => ({ ...locationOf(path), kind: systemKind.movedNamespace }),
   decode: (bytes) => decodeRecord<{ readonly address: string }>(bytes).address,
 };
 
@@ -48,6 +48,24 @@ export const rootNamespace: NamespaceRef = { uuid: ROOT_NAMESPACE, path: '' };
 /** Finds namespaces by path and by id. */
 export class NamespaceRegistry {
   readonly #records: RecordCache;
+  readonly #byPath: RecordKind<KnownNamespace> = {
+    prefix: 'namespace:',
+    dropsAll: true,
+    location: locationOf,
+    decode: (bytes, path) => {
+      const record = decodeRecord<NamespaceRecord>(bytes);
+      const { incarnation } = record;
+      const profile = this.#profileAt(path, record);
+      const ref: NamespaceRef = {
+        uuid: fromHex(record.uuid),
+        path,
+        ...(incarnation && { incarnation }),
+        ...(profile && { profile }),
+        ...(record.leaving && { isLeaving: true }),
+      };
+      return { record, ref };
+    },
+  };
 
   constructor(records: RecordCache) {
     this.#records = records;
@@ -68,7 +86,7 @@ export class NamespaceRegistry {
     if (path === '') return rootNamespace;
     const bare = namespaceSegments(path).join('/');
     if (bare === '') return rootNamespace;
-    const found = this.#records.read(byPath, bare);
+    const found = this.#records.read(this.#byPath, bare);
     // The name "root" is checked last, because earlier versions allowed a namespace with this name.
     if (found === undefined && isNameOfRoot(bare)) return rootNamespace;
     if (found === undefined || found.record.deleting === true) {
@@ -92,7 +110,7 @@ export class NamespaceRegistry {
   leavingState(uuid: Uuid): 'leaving' | 'left' | undefined {
     if (equalBytes(uuid, ROOT_NAMESPACE)) return undefined;
     const path = this.#records.read(byId, hex(uuid));
-    const record = path === undefined ? undefined : this.#records.read(byPath, path)?.record;
+    const record = path === undefined ? undefined : this.#records.read(this.#byPath, path)?.record;
     if (record?.leaving === undefined) return undefined;
     return record.deleting === true ? 'left' : 'leaving';
   }
@@ -101,9 +119,21 @@ export class NamespaceRegistry {
   #lockOf(path: string): string | undefined {
     for (let end = path.length; end > 0; end = path.lastIndexOf('/', end - 1)) {
       const at = path.slice(0, end);
-      if (this.#records.read(byPath, at)?.record.unlockHash !== undefined) return at;
+      if (this.#records.read(this.#byPath, at)?.record.unlockHash !== undefined) return at;
     }
     return undefined;
+  }
+
+  /** The profile that binds a namespace; undefined if it has none, or is gone. */
+  profileOf(uuid: Uuid): TenantProfile | undefined {
+    return this.byUuid(uuid)?.profile;
+  }
+
+  #profileAt(path: string, { profile: name }: NamespaceRecord): TenantProfile | undefined {
+    const tenant = tenantOf({ path });
+    if (tenant !== path) return this.#records.read(this.#byPath, tenant)?.ref.profile;
+    if (name === undefined) return undefined;
+    return profileNamed(this.#records.read(tenantProfilesKind, '') ?? noProfiles, name);
   }
 
   /** Finds a namespace by id; undefined if it is gone or being deleted. */
@@ -113,7 +143,7 @@ export class NamespaceRegistry {
     if (id === ROOT_ID) return rootNamespace;
     const path = this.#records.read(byId, id);
     if (path === undefined) return undefined;
-    const found = this.#records.read(byPath, path);
+    const found = this.#records.read(this.#byPath, path);
     // Another namespace may have taken the path of one whose damaged record was deleted.
     return found?.record.uuid !== id || found.record.deleting === true ? undefined : found.ref;
   }

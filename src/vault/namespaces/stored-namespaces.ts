@@ -66,7 +66,10 @@ export function fullPath(namespace: NamespaceRef, path: string): readonly string
   return namespaceSegments([namespace.path, ...relative].filter((part) => part !== '').join('/'));
 }
 
-export function read(storage: StorageView, full: readonly string[]): NamespaceRecord | undefined {
+export function read(
+  storage: Pick<StorageView, 'get'>,
+  full: readonly string[],
+): NamespaceRecord | undefined {
   const bytes = storage.get(records, full);
   return bytes === undefined ? undefined : decodeRecord<NamespaceRecord>(bytes);
 }

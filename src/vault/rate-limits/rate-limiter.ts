@@ -33,7 +33,7 @@ export class RateLimiter {
   }
 
   /** Counts one request against a quota. @param who the group of clients; "" for all of them together. */
-  take(quota: RateQuota, who: string): Allowance {
+  take(quota: Pick<RateQuota, 'name' | 'rate' | 'intervalMs' | 'blockMs'>, who: string): Allowance {
     const nowMs = this.#clock.monotonicMs();
     const limit = Math.ceil(quota.rate);
     // A changed quota starts to count again.

@@ -25,6 +25,11 @@ export interface MountTuning {
   readonly lists?: Readonly<Record<string, readonly string[]>>;
 }
 
+export interface TuningInForce extends MountTuning {
+  /** The longest lifetime in the tenant's profile, which no setting of the mount or its roles lifts. */
+  readonly ceilingMs?: number;
+}
+
 /** The external plug-in that serves a mount. */
 export interface ExternalRef {
   readonly name: string;
@@ -79,7 +84,7 @@ export interface MountRef {
   /** Identifies the mount in identities, even after a move. Absent for the vault's own records. */
   readonly accessor?: string;
   readonly options: Readonly<Record<string, string>>;
-  readonly tuning?: MountTuning;
+  readonly tuning?: TuningInForce;
   readonly plugin?: ExternalRef | undefined;
   readonly incarnation?: string | undefined;
   /** Finds an HSM key that the mount may use, by name or id. Only for engines that declare managed keys. */

@@ -1,4 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
+import type { TenantProfile } from './tenant-profile.ts';
 
 /** A namespace that a request was resolved to. */
 export interface NamespaceRef {
@@ -14,6 +15,8 @@ export interface NamespaceRef {
   /** For an absent namespace: the address of the cluster that it has moved to. */
   readonly movedTo?: string;
   readonly incarnation?: string;
+  /** The limits of the tenant that it belongs to. */
+  readonly profile?: TenantProfile;
 }
 
 /** A namespace as it is stored, under its path. */
@@ -25,6 +28,8 @@ export interface NamespaceRecord {
   readonly deleting?: true;
   /** Changes with each undelete. Batch tokens of another incarnation are refused. */
   readonly incarnation?: string;
+  /** For a top-level namespace: the name of its `TenantProfile`. */
+  readonly profile?: string | undefined;
   readonly customMetadata?: Readonly<Record<string, string>>;
   /** Set while the namespace is locked: SHA-256 of its unlock key, in hex. */
   readonly unlockHash?: string;
@@ -46,4 +51,10 @@ export function relativePath(outer: NamespaceRef, inner: NamespaceRef): string |
   return inner.path.startsWith(`${outer.path}/`)
     ? inner.path.slice(outer.path.length + 1)
     : undefined;
+}
+
+/** The name of the tenant that a namespace belongs to; "" for the root. */
+export function tenantOf({ path }: Pick<NamespaceRef, 'path'>): string {
+  const end = path.indexOf('/');
+  return end < 0 ? path : path.slice(0, end);
 }

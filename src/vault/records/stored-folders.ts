@@ -4,6 +4,8 @@ import {
   folderOfKey,
   isInMount,
   kindOfKey,
+  SEALED_SPACE,
+  sealedRange,
   type Uuid,
 } from '../../barrier/index.ts';
 import { latin1Text } from '../../lib/index.ts';
@@ -14,6 +16,8 @@ import { ROOT_NAMESPACE, systemKind } from './record-areas.ts';
 
 /** The group of the folders of overdue leases. Other folders are grouped by their namespace. */
 const OVERDUE = 'overdue';
+/** The end of the namespace's id in a store key. */
+const GROUP_END = 1 + ROOT_NAMESPACE.length;
 
 /** Folders that the store tracks in memory, so that some questions need no disk access. */
 export const storedFolders: FolderRules = {
@@ -25,11 +29,30 @@ export const storedFolders: FolderRules = {
   },
   counted: (key) => (isCounted(key) ? folderOfKey(key) : undefined),
   groupOf: (folder) =>
-    isOverdueKind(kindOfKey(folder))
-      ? OVERDUE
-      : latin1Text(folder.subarray(1, 1 + ROOT_NAMESPACE.length)),
+    isOverdueKind(kindOfKey(folder)) ? OVERDUE : latin1Text(folder.subarray(1, GROUP_END)),
   uncountedUntil: (key) => (isCounted(key) ? undefined : endOfArea(key)),
+  // The root namespace is no tenant's, so its writes pay nothing for this.
+  sizeGroupOf: (key) => (isOfTenant(key) ? latin1Text(key.subarray(1, GROUP_END)) : undefined),
+  sizedFrom: sealedRange(ROOT_NAMESPACE).end,
+  sizeClassOf(key) {
+    const kind = kindOfKey(key);
+    if (kind === mountedKind.lease) return sizeClass.leases;
+    if (!isInMount(key, SYSTEM_MOUNT)) return sizeClass.other;
+    if (kind === systemKind.mount) return sizeClass.mounts;
+    const isToken = kind === systemKind.token || kind === systemKind.wrapped;
+    return isToken ? sizeClass.tokens : sizeClass.other;
+  },
 };
+
+/** The classes of records that the store counts in each namespace. */
+export const sizeClass = { other: 0, mounts: 1, tokens: 2, leases: 3 } as const;
+
+/** Whether a store key, or the start of a range, belongs to a namespace other than the root. */
+export function isOfTenant(key: Uint8Array): boolean {
+  if (key[0] !== SEALED_SPACE || key.length < GROUP_END) return false;
+  for (let at = 1; at < GROUP_END; at++) if (key[at] !== 0) return true;
+  return false;
+}
 
 /** The number of leases or tokens in each folder of one namespace, by the folder's key as text. */
 export function countedIn(counted: CountedFolders, namespace: Uuid): ReadonlyMap<string, number> {

@@ -12,6 +12,7 @@ import type { Store, Transaction } from '../../store/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { Caller } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
+import { tenantOf } from '../records/namespace-record.ts';
 import type { ResolvedRequest } from './resolved-request.ts';
 
 const WRITE_BYTES_MAX = 16 * 1024;
@@ -121,7 +122,7 @@ export class GrowthGuard {
 
   /** Each top-level namespace has one budget of each kind. Root tokens have their own. */
   #usageOf(write: Write, kind: string): Usage {
-    const [tenant] = (write.caller?.namespace ?? write.namespace).path.split('/');
+    const tenant = tenantOf(write.caller?.namespace ?? write.namespace);
     const budget = isByRoot(write) ? 'root' : `${kind}:${tenant}`;
     const usage = this.#usage.get(budget) ?? { addedBytes: 0, writtenBytes: 0 };
     this.#usage.set(budget, usage);

@@ -14,6 +14,7 @@ import type { DeletionKeeper } from '../records/deleted-item.ts';
 import { isProtected } from '../records/protection.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
+import type { Tenants } from '../tenants/tenants.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
 import type { Auditor } from './audit-records/auditor.ts';
 import type { FreshnessRules } from './freshness-rules.ts';
@@ -28,6 +29,7 @@ export interface RequestDeps extends RecordsDeliveries {
   readonly namespaces: NamespaceRegistry;
   readonly mounts: MountTable;
   readonly authenticator: Authenticator;
+  readonly tenants: Tenants;
   readonly acls: AclSource;
   readonly freshness: FreshnessRules;
   readonly auditor: Auditor;

@@ -83,7 +83,10 @@ export class Requests {
     try {
       throwIfAborted(request.signal);
       const payload = checkedPayload(operation, request);
-      const overQuota = this.quotas.enter(operation, request, payload);
+      // The tenant's own limit comes first, so that its refused requests use up no quota that others share.
+      const overQuota =
+        this.deps.tenants.requests.enter(operation, request) ??
+        this.quotas.enter(operation, request, payload);
       if (overQuota !== undefined) {
         // It is audited only if this is configured, so that a flood stays cheap.
         if (this.quotas.audits) await this.refused(request, overQuota);

@@ -90,6 +90,7 @@ async function* changesOf(
   request: WatchRequest,
 ): ReturnType<typeof watchSecrets> {
   const { backend, records } = deps;
+  using _counted = deps.tenants.requests.watch(authorise().namespace);
   const area = mount.area(watching.kind);
   const names =
     watching.recordPath && new WatchedNames(deps.storage, mount, watching, named ?? [folder]);

@@ -22,6 +22,7 @@ import type { Caller } from '../records/caller.ts';
 import { MountStorage } from '../storage/mount-storage.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { RunOptions, RunOutcome, TransactionRunner } from '../storage/transaction-runner.ts';
+import type { Reserve } from '../tenants/write-limits.ts';
 import { issueToken, type LoginIssuer } from '../tokens/issue-token.ts';
 import { authorise, storedPaths } from './authorise.ts';
 import { GrowthGuard, type GrowthLimit } from './growth-guard.ts';
@@ -49,7 +50,7 @@ export type Issuing = (
   issuer: LoginIssuer,
 ) => Pick<LoginContext, 'storage' | 'issueToken'>;
 
-type Login = LoginRequest & { readonly issuing?: Issuing };
+type Login = LoginRequest & { readonly issuing?: Issuing; readonly reserve?: Reserve | undefined };
 
 const issuingAtLeader: Issuing = (storage, issuer) => ({
   storage,
@@ -126,7 +127,11 @@ export class WriteRunner {
         throw forgotten(resolved.operation.name);
       const { run, name } = resolved.operation;
       const limit = this.#growth.limitOf(resolved);
-      if ('beforeCommit' in resolved) return await this.#login(resolved, requestId);
+      // Only the leader's runner commits, and so counts what is stored.
+      const finding =
+        this.#quotas && this.#deps.tenants.writes.of(resolved.operation, resolved.namespace);
+      const reserve = finding instanceof Promise ? await finding : finding;
+      if ('beforeCommit' in resolved) return await this.#login({ ...resolved, reserve }, requestId);
       const kinds = this.#settings.get(name);
       const setting = kinds && new SettingWrite(this.#deps, kinds, resolved);
       switch (run.kind) {
@@ -156,6 +161,7 @@ export class WriteRunner {
             requestId,
             receipt,
             admit: limit?.admit,
+            reserve,
             confirm: this.#confirm,
           };
           const outcome = await this.#runner.run<Payload>(work, options);
@@ -167,7 +173,7 @@ export class WriteRunner {
           return this.#responseOf(outcome, resolved, requestId);
         }
         case 'procedure':
-          return await this.#runProcedure(resolved, run, requestId, limit, setting);
+          return await this.#runProcedure(resolved, run, requestId, { limit, reserve }, setting);
         case 'read':
         case 'login':
         case 'node':
@@ -193,7 +199,7 @@ export class WriteRunner {
   }
 
   /** Runs a login, after querying other servers if necessary. The retry of a successful one never gets here. */
-  async #login(resolved: LoginRequest, requestId: Uint8Array | undefined): Promise<Payload> {
+  async #login(resolved: Login, requestId: Uint8Array | undefined): Promise<Payload> {
     const { operation, payload } = resolved;
     const { run } = operation;
     invariant(run.kind === 'login', 'Only a login has no caller', { operation: operation.name });
@@ -254,6 +260,7 @@ export class WriteRunner {
       requestId,
       receipt: this.#receiptMaker(resolved, requestId),
       admit: resolved.issuing === undefined ? this.#growth.limitOf(resolved)?.admit : undefined,
+      reserve: resolved.reserve,
     });
     // A batch token needs no commit, so a replaced leader would issue it for a role that its successor has deleted.
     if ('isUncommitted' in outcome && resolved.issuing === undefined)
@@ -265,7 +272,7 @@ export class WriteRunner {
     resolved: AllowedRequest,
     run: Extract<BoundRun, { readonly kind: 'procedure' }>,
     requestId: Uint8Array | undefined,
-    limit: GrowthLimit | undefined,
+    { limit, reserve }: { limit: GrowthLimit | undefined; reserve: Reserve | undefined },
     setting: SettingWrite | undefined,
   ): Promise<Payload> {
     const { request, operation } = resolved;
@@ -285,6 +292,7 @@ export class WriteRunner {
       const outcome = await this.#runner.run(watched, {
         signal: request.signal,
         admit: limit?.admit,
+        reserve,
         confirm: this.#confirm,
         ...(responseOf === undefined || makeReceipt === undefined
           ? {}

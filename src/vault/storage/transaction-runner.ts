@@ -15,6 +15,8 @@ export interface RunOptions<T> {
   readonly receipt?: ((result: T) => Uint8Array) | undefined;
   /** Checks the finished transaction before it is proposed, and throws to refuse it. Its result runs after a conflict. */
   readonly admit?: ((transaction: Transaction) => (() => void) | undefined) | undefined;
+  /** Like `admit`, but its result runs as soon as the commit has any outcome. */
+  readonly reserve?: ((transaction: Transaction) => () => void) | undefined;
   /** Runs instead of the commit if there is nothing to write, because a missing record may be the reason. */
   readonly confirm?:
     | ((transaction: Transaction, signal: Cancellation) => Promise<void> | undefined)
@@ -112,8 +114,15 @@ export class TransactionRunner {
       await options.confirm?.(transaction, options.signal);
       return { kind: 'done', result, revision: readAt, isUncommitted: true };
     }
-    const refund = options.admit?.(transaction);
-    const outcome = await this.#commit(transaction, options.signal);
+    const release = options.reserve?.(transaction);
+    let refund: (() => void) | undefined;
+    let outcome: TransactionResult;
+    try {
+      refund = options.admit?.(transaction);
+      outcome = await this.#commit(transaction, options.signal);
+    } finally {
+      release?.();
+    }
     switch (outcome.kind) {
       case 'committed':
         return outcome.replayed

@@ -18,7 +18,7 @@ import type { Authenticator } from './authenticator.ts';
 import { isWithin } from './bound-addresses.ts';
 import { countClient } from './client-records.ts';
 import { describedToken } from './describe-token.ts';
-import { checkMeta, ttlOf } from './new-token.ts';
+import { checkMeta, ttlOf, withinProfile } from './new-token.ts';
 import { newAccessor } from './token-name.ts';
 import { typeBy } from './token-role.ts';
 import { addToken } from './token-store.ts';
@@ -130,7 +130,7 @@ export function loginRecord(
   const isBatch = typeOfGrant(grant, mount) === 'batch';
   const bounds = lifeTimes(mount.tuning ?? {});
   const maxMs = Math.min(grant.maxTtlMs || bounds.maxMs, bounds.maxMs);
-  const life = { ttlMs, explicitMaxTtlMs, periodMs };
+  const life = withinProfile({ ttlMs, explicitMaxTtlMs, periodMs }, namespace);
   const grantedMs = ttlOf(life, false, warnings, { defaultMs: bounds.defaultMs, maxMs });
   const record: TokenRecord = {
     ...(isBatch ? { type: 'batch' } : {}),
@@ -144,7 +144,7 @@ export function loginRecord(
     createdAtMs: nowMs,
     expiresAtMs: nowMs + grantedMs,
     creationTtlMs: grantedMs,
-    explicitMaxTtlMs,
+    explicitMaxTtlMs: life.explicitMaxTtlMs,
     periodMs,
     maxTtlMs: maxMs,
     renewable: !isBatch,

@@ -65,7 +65,7 @@ export function decideToken(options: TokenDecision): NewToken {
   const warnings: string[] = [];
   const usesLeft = lesser(request.numUses, role?.tokenNumUses ?? 0);
   const isBatch = isBatchRequested(request, role, isRoot, usesLeft, warnings);
-  const bounds = bothBounds(request, role);
+  const bounds = withinProfile(bothBounds(request, role), options.namespace);
   // Batch tokens can't be renewed, so they live for one period.
   const life = isBatch
     ? { ...bounds, periodMs: 0, ttlMs: bounds.periodMs || request.ttlMs }
@@ -151,6 +151,12 @@ export function bothBounds(request: Bounds, role: TokenRole | undefined): Bounds
     explicitMaxTtlMs: lesser(request.explicitMaxTtlMs, role?.tokenExplicitMaxTtlMs ?? 0),
     periodMs: lesser(request.periodMs, role?.tokenPeriodMs ?? 0),
   };
+}
+
+/** Applies the lifetime of a tenant's profile as an explicit maximum, because only that ends a periodic token. */
+export function withinProfile<Life extends Bounds>(life: Life, { profile }: NamespaceRef): Life {
+  if (!profile?.maxTtlMs) return life;
+  return { ...life, explicitMaxTtlMs: lesser(life.explicitMaxTtlMs, profile.maxTtlMs) };
 }
 
 /** The lower of two limits; 0 means no limit. */

@@ -70,6 +70,13 @@ function systemSamples(name: SampleName, servers: SampleServers): Samples {
       { path: `lease-${name}`, type: 'kv' },
       { path: `lease-${name}/`, max: 1000 },
     ),
+    'tenant.putProfile': { maxTokens: 1000 },
+    'tenant.putAssignment': async (call) => {
+      await call('namespace.create', { path: `tenant-${name}` });
+      await call('tenant.putProfile', { name: `of-tenant-${name}` });
+      return { name: `tenant-${name}`, profile: `of-tenant-${name}` };
+    },
+    'tenant.putConfig': { defaultProfile: '' },
     'cluster.putQuotaSettings': { audits: true },
     'cluster.setPageHeader': { name: `X-${name}`, values: ['a'] },
     'consistency.putClusterRule': { outageMs: HOUR_MS },

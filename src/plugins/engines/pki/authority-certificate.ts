@@ -56,6 +56,8 @@ function requireAddress(address: string): void {
 
 export function authorityLife(request: RequestedAuthority, at: Parameters<typeof lifeOf>[2]): Life {
   const life: RequestedLife = request;
+  // A tenant's profile limits the certificates that a CA issues, and not the CA, which has to outlive them.
+  const { ceilingMs: _, ...tuning } = at.mount.tuning ?? {};
   return lifeOf(
     {
       ttlMs: 0,
@@ -67,7 +69,7 @@ export function authorityLife(request: RequestedAuthority, at: Parameters<typeof
       notAfterBound: 'permit',
     },
     life,
-    at,
+    { ...at, mount: { tuning } },
   );
 }
 

@@ -84,14 +84,15 @@ function endOf(
   if (request.ttlMs > 0 && notAfter !== '') throw refused('Set either ttl or not_after, not both');
   const { defaultMs, maxMs: mountMaxMs } = lifeTimes(mount.tuning ?? {});
   const wantedMs = request.ttlMs || role.ttlMs || defaultMs;
-  const maxMs = role.maxTtlMs || mountMaxMs;
+  const { ceilingMs = Infinity } = mount.tuning ?? {};
+  const maxMs = Math.min(role.maxTtlMs || mountMaxMs, ceilingMs);
   const ttlEndMs = nowMs + Math.min(wantedMs, maxMs);
   const wantedEndMs = notAfter === '' ? nowMs + wantedMs : moment(notAfter, 'notAfter');
   // As in Vault, the mount's limit applies to durations but not to dates, because roots are created with later dates.
   // The date of a role is its administrator's decision, but a request must not exceed max_ttl by naming a date.
   const isLate = notAfter !== '' && role.notAfter === '' && role.maxTtlMs > 0;
   const isLimited = notAfter === '' || (isLate && request.mayExceedMaxTtl !== true);
-  const lastMs = isLimited ? nowMs + maxMs : Infinity;
+  const lastMs = nowMs + (isLimited ? maxMs : ceilingMs);
   const endMs = Math.min(wantedEndMs, lastMs);
   requireWithinBound(role.notAfterBound, notAfter === '' ? endMs : wantedEndMs, ttlEndMs);
   return {
@@ -100,7 +101,7 @@ function endOf(
     warnings: [
       ...(wantedEndMs > endMs
         ? [
-            `The certificate's TTL is capped at ${hours(maxMs)}, instead of the requested ${hours(wantedEndMs - nowMs)}`,
+            `The certificate's TTL is capped at ${hours(lastMs - nowMs)}, instead of the requested ${hours(wantedEndMs - nowMs)}`,
           ]
         : []),
       ...(isLate && endMs > nowMs + maxMs ? [EXCEEDS] : []),

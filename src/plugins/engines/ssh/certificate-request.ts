@@ -70,7 +70,7 @@ function ttlFor({ mount }: ReadContext, role: Role, requested: number): number {
   const most = role.maxTtlMs || maxMs;
   if (requested > most)
     throw invalidRequest(`The role allows a ttl of ${most / 1000} seconds at most`);
-  return Math.min(requested || role.ttlMs || defaultMs, most);
+  return Math.min(requested || role.ttlMs || defaultMs, most, mount.tuning?.ceilingMs ?? most);
 }
 
 function keyIdFor(

@@ -31,7 +31,7 @@ import {
   scheduleErasure,
 } from '../../../vault/namespaces/index.ts';
 import { renewDefaultPoliciesAgain } from '../../../vault/policy-store/index.ts';
-import { systemArea } from '../../../vault/records/index.ts';
+import { systemArea, withDefaultProfile } from '../../../vault/records/index.ts';
 import type { ExportDeps } from './export-deps.ts';
 import { innermost } from './export-scope.ts';
 import { meetNeeds } from './move-needs.ts';
@@ -333,7 +333,7 @@ async function activate(
   } else renewDefaultPoliciesAgain(storage);
   for (const { below, record } of namespaces) {
     const full = pathOf(arrival, below);
-    storage.put(namespaceRecords, full, encodeRecord(record));
+    storage.put(namespaceRecords, full, encodeRecord(withDefaultProfile(storage, full, record)));
     storage.put(ids, [record.uuid], encodeRecord({ path: full.join('/') }));
     storage.delete(forwardings, full);
     due.arrives(storage, fromHex(record.uuid));

@@ -53,7 +53,7 @@ async function renew(
     return {
       at: found.at,
       engine: kind,
-      record: withCurrentLimits(storage, kind, found),
+      record: withCurrentLimits(storage, kind, found, c.namespace.profile?.maxTtlMs),
       tokenEndsAtMs,
     };
   });
@@ -115,11 +115,12 @@ function requireRenewable(record: LeaseRecord, nowMs: number): void {
   if (!record.renewable) throw notRenewable('it was issued as non-renewable');
 }
 
-/** Applies the limits that a lease's role and mount have now. They can only shorten it. */
+/** Applies the limits that a lease's role, mount and tenant have now. They can only shorten it. */
 function withCurrentLimits(
   storage: StorageTransaction,
   kind: LeaseKind,
   { at: { mount, path }, record }: { readonly at: MountedLease; readonly record: LeaseRecord },
+  ceilingMs: number | undefined,
 ): LeaseRecord {
   if (kind.currentLimits === undefined) throw notRenewable('its engine does not renew such leases');
   const limits = kind.currentLimits({ storage, mount }, path.slice(0, -1));
@@ -135,7 +136,12 @@ function withCurrentLimits(
   return {
     ...record,
     ttlMs: Math.min(record.ttlMs, limits.ttlMs || record.ttlMs),
-    maxTtlMs: Math.min(record.maxTtlMs, limits.maxTtlMs || mountMaxMs, mountMaxMs),
+    maxTtlMs: Math.min(
+      record.maxTtlMs,
+      limits.maxTtlMs || mountMaxMs,
+      mountMaxMs,
+      ceilingMs || Infinity,
+    ),
   };
 }
 

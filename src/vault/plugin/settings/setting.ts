@@ -84,6 +84,8 @@ export interface Setting {
   readonly rotated?: { readonly fields: readonly string[]; readonly account?: string };
   /** The names of those that exist without a write. */
   readonly builtIn?: readonly string[];
+  /** The creation of what it names may create it, too, with a default. */
+  readonly isImplied?: true;
   /** A field that the values lack differs from an empty one, so a rollback doesn't send it. */
   readonly omitsUnset?: true;
   readonly credentials?: Credentials;

@@ -10,7 +10,7 @@ import { countClient } from '../client-records.ts';
 import { withCurrentLimits } from '../current-limits.ts';
 import { describedToken, endOfParent } from '../describe-token.ts';
 import { byTokenOrAccessor, findToken, locationOf, type TokenDeps } from '../find-token.ts';
-import { cutWarning, lesser, renewedUntil } from '../new-token.ts';
+import { cutWarning, lesser, renewedUntil, withinProfile } from '../new-token.ts';
 import * as messages from '../token-messages.ts';
 import { badToken, readToken } from '../token-store.ts';
 import { putToken } from '../token-uses.ts';
@@ -26,7 +26,8 @@ export function renewOperations(deps: TokenDeps): readonly Operation[] {
     const { storage, nowMs } = context;
     const stored = caller.record.type === 'batch' ? caller.record : readToken(storage, location);
     if (stored === undefined || stored.revoked !== undefined) throw badToken();
-    const record = withCurrentLimits(storage, location, stored, grant);
+    const limited = withCurrentLimits(storage, location, stored, grant);
+    const record = withinProfile(limited, caller.namespace);
     const wantedMs = incrementMs || lesser(record.creationTtlMs, grant?.ttlMs ?? 0);
     const renewed = {
       ...record,

@@ -64,6 +64,8 @@ export const WITHOUT_VARIATIONS = [
 
 /** Changes that cannot be generated from the type of a field. */
 export const MORE_VARIATIONS: Readonly<Record<string, readonly Payload[]>> = {
+  'tenant.putAssignment': [{ profile: 'sample' }],
+  'tenant.putConfig': [{ defaultProfile: 'sample' }],
   'mfa.putRule': [{ types: ['jwt', 'cert'] }],
   'cluster.putRateQuota': [{ rate: '2000.5' }],
   'broker.putService': [{ rules: [{ methods: ['GET'], paths: ['/a'], effect: 'allow' }] }],

@@ -1,0 +1,129 @@
+import { type Cancellation, type Clock, StrongroomError } from '../../lib/index.ts';
+import type { VaultRequest } from '../contract/vault.ts';
+import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
+import { RateLimiter } from '../rate-limits/rate-limiter.ts';
+import { type NamespaceRef, tenantOf } from '../records/namespace-record.ts';
+import { overLimit, type TenantProfiles, tenantProfilesKind } from '../records/tenant-profile.ts';
+import type { RecordCache } from '../storage/record-cache.ts';
+import { unlessUnreadable } from '../storage/unreadable.ts';
+import type { Authenticator } from '../tokens/authenticator.ts';
+import { isRemoval } from './is-removal.ts';
+import type { LimitEvents } from './limit-events.ts';
+
+const SECOND_MS = 1_000;
+
+interface LimitDeps {
+  readonly records: RecordCache;
+  readonly namespaces: NamespaceRegistry;
+  readonly authenticator: Pick<Authenticator, 'namespaceOf'>;
+  readonly clock: Clock;
+  readonly events: LimitEvents;
+}
+
+/**
+ * Limits the requests and watches of each tenant on this node. They count for the tenant whose token they have, so
+ * neither the operator nor another tenant is limited by a profile, or can use it up.
+ */
+export class RequestLimits {
+  readonly #deps: LimitDeps;
+  readonly #limiter: RateLimiter;
+  readonly #watches = new Map<string, number>();
+  /** An HTTP request counts once, however often it calls the vault. */
+  readonly #counted = new WeakSet<Cancellation>();
+  #latest: { readonly of: TenantProfiles; rates: boolean; watches: boolean } | undefined;
+
+  constructor(deps: LimitDeps) {
+    this.#deps = deps;
+    this.#limiter = new RateLimiter(deps.clock);
+  }
+
+  /** Which limits any profile has. One process of the node must then count for all. */
+  get inUse(): { readonly rates: boolean; readonly watches: boolean } | undefined {
+    const of = unlessUnreadable(() => this.#deps.records.read(tenantProfilesKind, ''));
+    if (of === undefined) return undefined;
+    if (this.#latest?.of !== of) {
+      const all = Object.values(of.profiles);
+      const rates = all.some((one) => one.maxRequestsPerSecond > 0);
+      this.#latest = { of, rates, watches: all.some((one) => one.maxWatches > 0) };
+    }
+    return this.#latest;
+  }
+
+  /** Counts a request. @returns `request.rate-limited` if it is one too many. */
+  enter(operation: Operation, request: VaultRequest): StrongroomError | undefined {
+    if (this.inUse?.rates !== true || request.isCounted === true) return undefined;
+    if (this.#counted.has(request.signal)) return undefined;
+    const namespace = this.#senderOf(operation, request);
+    const profile = namespace?.profile;
+    if (namespace === undefined || !profile?.maxRequestsPerSecond) return undefined;
+    const { name, maxRequestsPerSecond: rate } = profile;
+    const { isAllowed, resetMs } = this.#limiter.take(
+      { name, rate, intervalMs: SECOND_MS, blockMs: 0 },
+      `${purposeOf(operation)} ${tenantOf(namespace)}`,
+    );
+    if (isAllowed) return void this.#counted.add(request.signal);
+    const retryAfterMs = Math.max(1, Math.ceil(resetMs));
+    const { message, details } = this.#deps.events.refused(
+      overLimit(
+        profile,
+        'maxRequestsPerSecond',
+        'take the request',
+        `Retry after ${retryAfterMs} ms`,
+      ),
+    );
+    return new StrongroomError('request.rate-limited', message, {
+      details: { ...details, retryAfterMs },
+    });
+  }
+
+  /** Counts a watch until its result is disposed. @throws StrongroomError `namespace.over-limit` */
+  watch(caller: NamespaceRef): Disposable {
+    const tenant = tenantOf(caller);
+    const { profile } = caller;
+    if (profile?.maxWatches && this.watchesOf(tenant) >= profile.maxWatches)
+      throw this.#deps.events.refused(overLimit(profile, 'maxWatches', 'open another watch'));
+    const add = (change: number) => {
+      const count = this.watchesOf(tenant) + change;
+      if (count === 0) this.#watches.delete(tenant);
+      else this.#watches.set(tenant, count);
+    };
+    add(1);
+    this.#deps.events.used(tenant, this.watchesOf(tenant), profile?.maxWatches ?? 0);
+    return { [Symbol.dispose]: () => add(-1) };
+  }
+
+  /** The tenants that have open watches. */
+  get watching(): Iterable<string> {
+    return this.#watches.keys();
+  }
+
+  watchesOf(tenant: string): number {
+    return this.#watches.get(tenant) ?? 0;
+  }
+
+  /** The namespace of the caller, or that of a request which needs no token. Undefined if it will be refused anyway. */
+  #senderOf(
+    { access, run, portClient }: Operation,
+    request: VaultRequest,
+  ): NamespaceRef | undefined {
+    const { namespaces, authenticator, clock } = this.#deps;
+    // Health checks must work whatever the tenant does.
+    if (access === 'anonymous' && run.kind === 'node') return undefined;
+    try {
+      if (access === 'anonymous' || run.kind === 'login' || portClient !== undefined)
+        return namespaces.find(request.namespace);
+      return authenticator.namespaceOf(request.token ?? '', clock.wallMs());
+    } catch {
+      return undefined;
+    }
+  }
+}
+
+/** Each purpose has an allowance of its own, so that a flood of reads stops no login and no revocation. */
+function purposeOf(operation: Operation): string {
+  if (operation.run.kind === 'login') return 'login';
+  if (operation.access === 'anonymous') return 'open';
+  if (operation.name === 'cluster.discover') return 'discovery';
+  return isRemoval(operation) ? 'removal' : 'token';
+}

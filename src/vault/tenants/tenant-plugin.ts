@@ -1,0 +1,11 @@
+import type { Plugin } from '../plugin/plugin.ts';
+import { assignmentOperations } from './assignment-operations.ts';
+import { profileOperations } from './profile-operations.ts';
+
+export const tenantPlugin: Plugin = {
+  kind: 'system',
+  type: 'tenant',
+  about: 'Profiles, with which the operator limits tenants.',
+  errors: { 'tenant.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
+  operations: [...profileOperations, ...assignmentOperations],
+};

@@ -1,0 +1,400 @@
+import { X509Certificate } from 'node:crypto';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Payload } from '../../../src/lib/index.ts';
+import { approle, userpass } from '../../../src/plugins/auth/index.ts';
+import { kv1Engine, pkiEngine, transitEngine } from '../../../src/plugins/engines/index.ts';
+import { allOperations } from '../../../src/server/plugins.ts';
+import { isRemoval } from '../../../src/vault/tenants/is-removal.ts';
+import { AccountFolder, accounts } from '../../harness/accounts.ts';
+import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
+
+const OVER = 'namespace.over-limit';
+const HOUR_MS = 3_600_000;
+const ALL = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
+
+let v: VaultFixture;
+let folder: string;
+let tenants = 0;
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'strongroom-accounts-'));
+  const engines = [accounts(new AccountFolder(folder)), kv1Engine(), pkiEngine(), transitEngine()];
+  v = await startVault({ plugins: [...engines, approle(), userpass()] });
+  while (!v.store.sizes.isComplete) {
+    v.clock.advance(10);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+});
+afterAll(async () => {
+  await v[Symbol.asyncDispose]();
+  await rm(folder, { recursive: true, force: true });
+});
+
+/** A new tenant with a KV mount, and the calls of its administrator. */
+async function tenantWith(limits: Payload) {
+  const name = `team-${++tenants}`;
+  const inside = { namespace: name };
+  await v.call('namespace.create', { path: name });
+  await v.call('namespace.mount', { path: 'kv', type: 'kv' }, inside);
+  await v.call('policy.put', { name: 'all', policy: ALL }, inside);
+  const { token } = await v.call('token.create', { policies: ['all'] }, inside);
+  await v.call<string>('tenant.putProfile', { name, ...limits });
+  await v.call('tenant.putAssignment', { name, profile: name });
+  const options = (below?: string) => ({ token, namespace: below ? `${name}/${below}` : name });
+  return {
+    name,
+    token,
+    call: ((operation, payload, below?: string) => v.call(operation, payload, options(below))) as <
+      Name extends string,
+    >(
+      operation: Name,
+      payload?: Parameters<typeof v.call<Name>>[1],
+      below?: string,
+    ) => ReturnType<typeof v.call<Name>>,
+    codeOf: (operation: string, payload?: Payload, below?: string) =>
+      v.codeOf<string>(operation, payload, options(below)),
+    usage: async () => (await v.call('tenant.usage', {}, options())).tenants[0],
+  };
+}
+
+const secret = (path: string, bytes: number) => ({
+  mount: 'kv',
+  path,
+  data: json({ value: 'x'.repeat(bytes) }),
+});
+
+describe('stored bytes', () => {
+  it('are refused at the limit by its name, while reading, logging in, revoking and deleting work', async () => {
+    const t = await tenantWith({ maxBytes: 100_000 });
+    await t.call('namespace.enableAuth', { path: 'userpass', type: 'userpass' });
+    const user = { mount: 'userpass', user: 'ana', password: 'a long password' };
+    await t.call('userpass.putUser', user);
+    await t.call('kv.put', secret('a', 60_000));
+    await expect(t.call('kv.put', secret('b', 60_000))).rejects.toMatchObject({
+      code: OVER,
+      message: expect.stringContaining('max_bytes=100000'),
+    });
+    await v.call('tenant.putProfile', { name: t.name, maxBytes: 1 });
+    expect(await t.codeOf('kv.get', { mount: 'kv', path: 'a' })).toBe('ok');
+    const { token } = await v.call('userpass.login', user, { namespace: t.name, token: undefined });
+    expect(await t.codeOf('token.revoke', { token })).toBe('ok');
+    expect(await t.codeOf('namespace.unmount', { path: 'kv' })).toBe('ok');
+    expect(await v.codeOf('kv.put', { ...secret('b', 60_000), mount: 'secret' })).toBe('ok');
+  });
+
+  it('include child namespaces, and deleted mounts and namespaces until they are purged', async () => {
+    const t = await tenantWith({ maxBytes: 100_000 });
+    await t.call('namespace.create', { path: 'child' });
+    await t.call('namespace.mount', { path: 'kv', type: 'kv' }, 'child');
+    await t.call('kv.put', secret('a', 60_000), 'child');
+    expect(await t.codeOf('kv.put', secret('b', 60_000))).toBe(OVER);
+    await t.call('namespace.unmount', { path: 'kv' }, 'child');
+    expect(await t.codeOf('kv.put', secret('b', 60_000))).toBe(OVER);
+    await t.call('namespace.delete', { path: 'child' });
+    expect(await t.codeOf('kv.put', secret('b', 60_000))).toBe(OVER);
+    await t.call('deleted.purge', { items: ['child'] });
+    await expect.poll(() => t.codeOf('kv.put', secret('b', 60_000))).toBe('ok');
+  });
+
+  it('are not exceeded by writes that run at the same time', async () => {
+    const t = await tenantWith({ maxBytes: 100_000 });
+    // The first commit waits, so the others are checked while it is not applied yet.
+    const { promise, resolve } = Promise.withResolvers<void>();
+    v.set.beforeCommit = () => promise;
+    const first = t.codeOf('kv.put', secret('a', 60_000));
+    await expect.poll(() => v.set.beforeCommit, { interval: 1 }).toBeUndefined();
+    expect(await t.codeOf('kv.put', secret('b', 60_000))).toBe(OVER);
+    resolve();
+    expect(await first).toBe('ok');
+    expect(await t.codeOf('kv.put', secret('c', 20_000))).toBe('ok');
+  });
+
+  it('let policies use only a small reserve', async () => {
+    const t = await tenantWith({ maxBytes: 1 });
+    const policy = `${ALL}\n# ${'x'.repeat(200_000)}`;
+    const codes: string[] = [];
+    for (let at = 0; at < 8; at++)
+      codes.push(await t.codeOf('policy.put', { name: `p${at}`, policy }));
+    expect([codes[0], codes.at(-1)]).toEqual(['ok', OVER]);
+    expect((await t.usage())?.bytes).toBeLessThan(1_100_000);
+    expect(await t.codeOf('policy.delete', { name: 'p0' })).toBe('ok');
+  });
+
+  it('are counted without a conflict between the writes of one tenant', async () => {
+    const t = await tenantWith({ maxBytes: 10_000_000 });
+    const before = v.proposals.length;
+    await Promise.all(
+      Array.from({ length: 20 }, (_, at) => t.call('kv.put', secret(`s${at}`, 10))),
+    );
+    expect(v.proposals.length - before).toBe(20);
+  });
+});
+
+describe('counts', () => {
+  it('of mounts cover every depth, namespace and undelete', async () => {
+    const t = await tenantWith({ maxMounts: 3 });
+    await t.call('namespace.create', { path: 'child' });
+    await t.call('namespace.mount', { path: 'g/a', type: 'kv' });
+    await t.call('namespace.enableAuth', { path: 'approle', type: 'approle' }, 'child');
+    expect(await t.codeOf('namespace.mount', { path: 'g/b', type: 'kv' })).toBe(OVER);
+    expect(await t.codeOf('namespace.remount', { from: 'g/a', to: 'g/c' })).toBe('ok');
+    await t.call('namespace.unmount', { path: 'g/c' });
+    await t.call('namespace.mount', { path: 'g/b', type: 'kv' });
+    expect(await t.codeOf('deleted.undelete', { item: 'g/c' })).toBe(OVER);
+  });
+
+  it("of tokens include wrapping tokens, and leave the operator's and other tenants' alone", async () => {
+    const t = await tenantWith({ maxTokens: 2 });
+    const neighbour = await tenantWith({ maxTokens: 2 });
+    const { token } = await t.call('token.create', {});
+    expect(await t.codeOf('token.create', {})).toBe(OVER);
+    expect(
+      await t.codeOf('wrapping.wrap', {
+        ttlMs: HOUR_MS,
+        body: '{}',
+        path: 'sys/wrapping/wrap',
+      }),
+    ).toBe(OVER);
+    expect(await t.codeOf('token.renewSelf', {})).toBe('ok');
+    expect(await neighbour.codeOf('token.create', {})).toBe('ok');
+    expect(await v.codeOf('token.create', { policies: ['default'] })).toBe('ok');
+    await t.call('token.revoke', { token });
+    // A background job removes the record of a revoked token.
+    v.vault.start();
+    const later = () => {
+      v.clock.advance(1_000);
+      return t.codeOf('token.create', {});
+    };
+    await expect.poll(later).toBe('ok');
+  });
+
+  it('of leases refuse one before its account is created', async () => {
+    const t = await tenantWith({ maxLeases: 1 });
+    await t.call('namespace.mount', { path: 'db', type: 'accounts' });
+    const give = { mount: 'db', role: 'app' };
+    const first = await t.call('accounts.give', give);
+    expect(await t.codeOf('accounts.give', give)).toBe(OVER);
+    expect(await new AccountFolder(folder).names()).toEqual([first['username']]);
+    await t.call('lease.revoke', { leaseId: String(first['leaseId']) });
+    expect(await t.codeOf('accounts.give', give)).toBe('ok');
+  });
+
+  it("of watches end with the watch, and don't include the operator's", async () => {
+    const t = await tenantWith({ maxWatches: 1 });
+    const watch = (token: string) =>
+      v.vault
+        .watch({
+          namespace: t.name,
+          token,
+          consistency: undefined,
+          correlationId: 'w',
+          remoteAddress: '',
+          signal: new AbortController().signal,
+          mount: 'kv',
+          path: '',
+          afterRevision: 0,
+        })
+        [Symbol.asyncIterator]();
+    const [first, second, ofOperator] = [watch(t.token), watch(t.token), watch(v.rootToken)];
+    await first.next();
+    await expect(watch(t.token).next()).rejects.toMatchObject({ code: OVER });
+    await ofOperator.next();
+    expect((await t.usage())?.watches).toBe(1);
+    await first.return?.();
+    await second.next();
+    await Promise.all([second.return?.(), ofOperator.return?.()]);
+    expect((await t.usage())?.watches).toBe(0);
+  });
+});
+
+describe('the rate of requests', () => {
+  const read = { mount: 'kv', path: 'absent' };
+
+  it("counts only the tenant's own tokens, and leaves revocations an allowance of their own", async () => {
+    const t = await tenantWith({ maxRequestsPerSecond: 2 });
+    const other = await tenantWith({});
+    for (const token of [other.token, v.rootToken, 'invalid', 'invalid', 'invalid'])
+      expect(await v.codeOf('kv.get', read, { namespace: t.name, token })).not.toMatch(/rate/);
+    expect(await t.codeOf('kv.get', read)).toBe('kv.not-found');
+    expect(await t.codeOf('kv.get', read)).toBe('kv.not-found');
+    await expect(t.call('kv.get', read)).rejects.toMatchObject({
+      code: 'request.rate-limited',
+      message: expect.stringContaining('max_requests_per_second=2'),
+    });
+    expect(await t.codeOf('policy.delete', { name: 'absent' })).toBe('ok');
+    v.clock.advance(1_000);
+    expect(await t.codeOf('kv.get', read)).toBe('kv.not-found');
+  });
+
+  it('takes these operations for revocations and deletions, besides those with the capability delete', () => {
+    const removals = [...allOperations().values()].filter(
+      (one) => isRemoval(one) && one.capability !== 'delete',
+    );
+    expect(removals.map(({ name }) => name).sort()).toMatchInlineSnapshot(`
+      [
+        "acme.revoke",
+        "approle.destroySecretId",
+        "approle.destroySecretIdAccessor",
+        "approle.tidySecretIds",
+        "cluster.remove",
+        "cluster.removePeer",
+        "compromise.revokeTokens",
+        "deleted.purge",
+        "directory.checkIn",
+        "directory.forceCheckIn",
+        "identity.deleteEntities",
+        "identity.tidyEntities",
+        "kmip.deleteAttribute",
+        "kmip.revoke",
+        "kmip.revokeCredential",
+        "kv.deleteVersions",
+        "kv.destroy",
+        "lease.revoke",
+        "lease.revokeForce",
+        "lease.revokePrefix",
+        "lease.tidy",
+        "leaver.end",
+        "mfa.adminDestroy",
+        "mfa.removeOwn",
+        "namespace.lock",
+        "pki.acmeRevoke",
+        "pki.cancelTidy",
+        "pki.revoke",
+        "pki.revokeDevice",
+        "pki.revokeIssuer",
+        "pki.revokeWithKey",
+        "pki.tidy",
+        "sync.removeAssociation",
+        "token.revoke",
+        "token.revokeOrphan",
+        "token.revokeSelf",
+        "token.tidy",
+        "transit.trimKey",
+      ]
+    `);
+  });
+});
+
+describe('the longest lifetime', () => {
+  it('holds for tokens and leases, whatever their mounts and roles say', async () => {
+    const t = await tenantWith({ maxTtlMs: HOUR_MS / 2 });
+    const long = 100 * HOUR_MS;
+    await t.call('namespace.tuneAuth', { path: 'token', maxTtlMs: long });
+    await t.call('namespace.enableAuth', { path: 'up', type: 'userpass', maxTtlMs: long });
+    await t.call('namespace.mount', { path: 'db', type: 'accounts', maxTtlMs: long });
+    const user = { mount: 'up', user: 'ana', password: 'a long password' };
+    await t.call('userpass.putUser', { ...user, tokenPeriodMs: long });
+    const tokens = [
+      await t.call('token.create', { ttlMs: long }),
+      await t.call('token.create', { periodMs: long }),
+      await t.call('token.create', { ttlMs: long, type: 'batch' }),
+      await v.call('userpass.login', user, { namespace: t.name, token: undefined }),
+      await t.call('token.renewSelf', { incrementMs: long }),
+    ];
+    expect(tokens.map(({ ttlMs }) => ttlMs)).toEqual(tokens.map(() => HOUR_MS / 2));
+    const lease = await t.call('accounts.give', { mount: 'db', role: 'app' });
+    expect(lease['leaseTtlMs']).toBe(HOUR_MS / 2);
+    await v.call('tenant.putProfile', { name: t.name, maxTtlMs: HOUR_MS / 4 });
+    const renewal = { leaseId: String(lease['leaseId']), incrementMs: long };
+    expect((await t.call('lease.renew', renewal)).leaseTtlMs).toBe(HOUR_MS / 4);
+  });
+
+  it('holds for certificates that name a date, but not for their CA', async () => {
+    const t = await tenantWith({ maxTtlMs: HOUR_MS });
+    const mount = 'pki';
+    await t.call('namespace.mount', { path: mount, type: 'pki' });
+    const ca = {
+      mount,
+      exported: 'internal',
+      commonName: 'CA',
+      keyType: 'ec',
+      ttlMs: 500 * HOUR_MS,
+    };
+    const root = await t.call<string>('pki.generateRoot', ca);
+    const role = { mount, name: 'web', allowAnyName: true, keyType: 'ec', maxTtlMs: 400 * HOUR_MS };
+    await t.call<string>('pki.putRole', role);
+    const notAfter = new Date(v.clock.wallMs() + 300 * HOUR_MS).toISOString();
+    const leaf = await t.call<string>('pki.issue', {
+      mount,
+      role: 'web',
+      commonName: 'a.example',
+      notAfter,
+    });
+    const hoursOf = ({ certificate }: Payload) =>
+      Math.round(
+        (Date.parse(new X509Certificate(String(certificate)).validTo) - v.clock.wallMs()) / HOUR_MS,
+      );
+    expect([hoursOf(root), hoursOf(leaf)]).toEqual([500, 1]);
+  });
+});
+
+it('types that the profile lacks cannot be mounted or undeleted, and existing mounts keep working', async () => {
+  const t = await tenantWith({});
+  await t.call('namespace.mount', { path: 'old', type: 'transit' });
+  await t.call('namespace.mount', { path: 'gone', type: 'transit' });
+  await t.call('namespace.unmount', { path: 'gone' });
+  const types = { engineTypes: { items: ['kv'] }, authTypes: { items: [] } };
+  await v.call('tenant.putProfile', { name: t.name, ...types });
+  expect(await t.codeOf('namespace.mount', { path: 'new', type: 'transit' })).toBe(OVER);
+  expect(await t.codeOf('namespace.enableAuth', { path: 'up', type: 'userpass' })).toBe(OVER);
+  expect(await t.codeOf('deleted.undelete', { item: 'gone' })).toBe(OVER);
+  expect(await t.codeOf('namespace.mount', { path: 'v1', type: 'kv1' })).toBe('ok');
+  expect(await t.codeOf('namespace.tuneMount', { path: 'old', description: 'Old' })).toBe('ok');
+});
+
+describe('a profile', () => {
+  it('can be read by its tenant at any depth, but not changed', async () => {
+    const t = await tenantWith({ maxMounts: 5 });
+    await t.call('namespace.create', { path: 'child' });
+    expect(await t.call('tenant.ownProfile', {}, 'child')).toMatchObject({ maxMounts: 5 });
+    expect(await t.codeOf('tenant.putProfile', { name: t.name, maxMounts: 0 })).toBe(
+      'request.invalid',
+    );
+    expect(await t.codeOf('tenant.deleteAssignment', { name: t.name })).toBe('request.invalid');
+    await t.call('namespace.lock', { path: 'child' });
+    expect(await v.call('tenant.getAssignment', { name: t.name })).toMatchObject({
+      profile: t.name,
+    });
+  });
+
+  it('stays with a deleted tenant, and cannot be deleted while any tenant has it', async () => {
+    const t = await tenantWith({ maxMounts: 1 });
+    expect(await v.codeOf('tenant.deleteProfile', { name: t.name })).toBe('request.invalid');
+    await v.call('namespace.delete', { path: t.name });
+    expect(await v.codeOf('tenant.deleteProfile', { name: t.name })).toBe('request.invalid');
+    await v.call('deleted.undelete', { item: t.name, as: 'renamed' });
+    const mount = () =>
+      v.codeOf('namespace.mount', { path: 'more', type: 'kv' }, { namespace: 'renamed' });
+    expect(await mount()).toBe(OVER);
+    await v.call('tenant.deleteAssignment', { name: 'renamed' });
+    expect(await mount()).toBe('ok');
+    expect(await v.codeOf('tenant.deleteProfile', { name: t.name })).toBe('ok');
+  });
+
+  it('that is the default binds new tenants only', async () => {
+    await v.call('namespace.create', { path: 'before' });
+    await v.call('tenant.putProfile', { name: 'usual', maxMounts: 1 });
+    await v.call('tenant.putConfig', { defaultProfile: 'usual' });
+    await v.call('namespace.create', { path: 'after' });
+    await v.call('tenant.deleteConfig', {});
+    const own = (namespace: string) => v.codeOf('tenant.ownProfile', {}, { namespace });
+    expect([await own('before'), await own('after')]).toEqual(['tenant.not-found', 'ok']);
+  });
+});
+
+it('usage shows the operator all tenants, the fullest first, and a tenant only itself', async () => {
+  const t = await tenantWith({ maxBytes: 200_000, maxMounts: 4 });
+  await t.call('kv.put', secret('a', 150_000));
+  const { tenants: own, isCounting } = await t.call('tenant.usage', {});
+  expect(own).toMatchObject([{ tenant: t.name, mounts: 1, maxMounts: 4, tokens: 1, leases: 0 }]);
+  expect(own[0]?.bytes).toBeGreaterThan(150_000);
+  expect(own[0]?.bytes).toBeLessThan(160_000);
+  expect(isCounting).toBe(false);
+  const unlimited = await tenantWith({});
+  const all = (await v.call('tenant.usage', {})).tenants.map(({ tenant }) => tenant);
+  expect(all.indexOf(t.name)).toBeLessThan(all.indexOf(unlimited.name));
+  expect(all).toContain(t.name);
+});
