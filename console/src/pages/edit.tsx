@@ -92,7 +92,7 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
           location,
           jsonOf(members),
           isVersioned ? version : undefined,
-          linksToWrite(work, renamed),
+          linksToWrite(work, members, renamed),
         );
       } catch (failure) {
         const isLate = failure instanceof CallError && failure.code === 'kv.check-and-set-mismatch';
@@ -154,16 +154,20 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
   );
 }
 
-/** The links that would end unless the write names them: broken ones, and those of renamed fields. */
+/** The links that the write must name: broken ones stay, those of renamed fields move, and those of removed fields end. */
 function linksToWrite(
-  { declarations, brokenLinks }: Work,
+  { base, declarations, brokenLinks }: Work,
+  members: readonly Member[],
   renamed: Renamed,
 ): Record<string, string> {
   const moved = renamed.flatMap(({ from, to }) => {
     const declaration = declarations?.get(from);
     return declaration === undefined ? [] : [[to, declaration] as const];
   });
-  return { ...brokenLinks, ...Object.fromEntries(moved) };
+  const ended = base
+    .filter(({ name }) => declarations?.has(name) && !members.some((one) => one.name === name))
+    .map(({ name }) => [name, ''] as const);
+  return { ...brokenLinks, ...Object.fromEntries([...ended, ...moved]) };
 }
 
 /** Rebases the user's changes on a version that somebody else has saved in the meantime. */

@@ -268,9 +268,11 @@ async function readAndWrite(cli: Cli, secret: SecretPath, changes: JsonObject): 
   const stored = Object.entries({ ...present, ...changes }).filter(
     ([key]) => !Object.hasOwn(changes, key) || changes[key] !== null,
   );
+  const ended = Object.keys(response.links ?? {}).filter((key) => changes[key] === null);
   return cli.call('kv.put', {
     ...secret,
     data: utf8Bytes(stringifyExactly(Object.fromEntries(stored))),
+    ...(ended.length > 0 && { links: Object.fromEntries(ended.map((key) => [key, ''])) }),
     cas: cli.options.number('cas') ?? response.version?.version,
   });
 }

@@ -2,6 +2,7 @@
 // so no row depends on a value that the caller may not read.
 import { inTurns, parseExactly, utf8Text } from '../../../lib/index.ts';
 import {
+  isProtected,
   type MessageOf,
   mountAt,
   type PendingChange,
@@ -23,6 +24,7 @@ type Write = MessageOf<typeof putRequest> & Partial<MessageOf<typeof linkedPutRe
 /** The secrets as the caller sees them. Paths begin with their mount. */
 interface View {
   readonly isParticipant: boolean;
+  readonly isProtected: boolean;
   mayRead(path: string): boolean;
   read(path: string, version?: number | 'previous'): VisibleFields | undefined;
 }
@@ -44,6 +46,7 @@ function viewOf(c: ReadContext, { namespace, withValues, isParticipant }: Pendin
   };
   return {
     isParticipant,
+    isProtected: isProtected(c.storage),
     mayRead(path) {
       const secret = find(path);
       return secret !== undefined && c.secrets.may(secret);
@@ -111,8 +114,11 @@ function* written(
   const isReader = view.mayRead(path);
   const sent = fieldsOf(utf8Text(request.data));
   const links = new Map(Object.entries(request.links ?? {}));
+  const endsLinks = how === 'put' && (request.replaceLinks === true || !view.isProtected);
+  const isReplaced = (field: string) =>
+    endsLinks || (how === 'put' && !present?.links.has(field) && !present?.inherited?.has(field));
   const before = new Map(
-    [...(present?.fields ?? [])].filter(([field]) => how === 'put' || sent.has(field)),
+    [...(present?.fields ?? [])].filter(([field]) => isReplaced(field) || sent.has(field)),
   );
   const after = new Map<string, string | undefined>();
   for (const [field, value] of sent) {
@@ -128,7 +134,7 @@ function* written(
     field === WHOLE
       ? [...sent.keys()].some((name) => present?.inherited?.has(name))
       : sent.has(field);
-  for (const field of how === 'put' ? (present?.links.keys() ?? []) : [])
+  for (const field of endsLinks ? (present?.links.keys() ?? []) : [])
     if (!stays(field) && !links.has(field)) links.set(field, '');
   for (const [field, link] of links) yield linked(path, field, link, isReader);
 }

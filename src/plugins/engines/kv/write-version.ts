@@ -59,7 +59,8 @@ export function writeVersion(
   const before = secret.record();
   checkAndSet(before, config, cas);
   const linked = secret.linked(before, nowMs);
-  const requested = typeof data === 'function' ? data(linked) : withLinksOf(linked, data);
+  const requested: WrittenContent =
+    typeof data === 'function' ? data(linked) : withLinksOf(linked, data);
   const retired =
     before && context.caller && !isWrittenByCallers(before)
       ? withoutRetired(context, path, requested.data, () => mayCompare(context, path))
@@ -83,7 +84,8 @@ export function writeVersion(
     mayEndLinks && context.secrets !== undefined
       ? copyWarnings({ storage, mount, nowMs, secrets: context.secrets }, path, base, content)
       : [];
-  if (retired !== undefined) warnings = [...warnings, retired.warning];
+  for (const warning of [requested.warning, retired?.warning])
+    if (warning !== undefined) warnings = [...warnings, warning];
   const overMax = Math.max(0, base.versions.length + 1 - settings.maxVersions);
   const dropsMax = context.retainsAll === true ? 0 : PUT_DROPS_MAX;
   const dropped = base.versions.slice(0, Math.min(overMax, dropsMax));

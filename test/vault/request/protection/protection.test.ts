@@ -111,3 +111,31 @@ test('a write that mixes a retired value with a new one is refused', async () =>
   await http.ask('POST /v1/secret/rotate/pair');
   expect((await http.ask(`POST ${path}`, { data: { id: 'a', key: 'new' } })).status).toBe(400);
 });
+
+test.each([
+  ['field', { password: 'source#password' }],
+  ['whole', { '*': 'source' }],
+])('a link of the kind "%s" stays until a write names it', async (name, links) => {
+  const path = `/v1/secret/data/${name}`;
+  const put = (body: object, headers = {}) => http.ask(`POST ${path}`, body, headers);
+  const stored = async () => (await read(path)).data;
+  await protect(true);
+  await http.ask('POST /v1/secret/data/source', { data: { password: 'linked' } });
+  await http.ask('POST /v1/secret/links/source', { to: [name] });
+  await put({ data: { host: 'old' }, links });
+
+  expect((await put({ data: { host: 'new' } })).text).toMatch(/Still linked/);
+  expect(await stored()).toEqual({ host: 'new', password: 'linked' });
+  const writer = await withPolicy('path "secret/*" { capabilities = ["update"] }');
+  expect((await put({ data: { host: 'other' } }, writer)).text).toMatch(/is linked/);
+  const ended = Object.fromEntries(Object.keys(links).map((field) => [field, '']));
+  for (const ending of [{ links: ended }, { replace_links: true }]) {
+    await put({ data: { host: 'new' }, ...ending });
+    expect(await stored()).toEqual({ host: 'new' });
+    await put({ data: { host: 'old' }, links });
+  }
+
+  await protect(false);
+  await put({ data: { host: 'new' } });
+  expect(await stored()).toEqual({ host: 'new' });
+});

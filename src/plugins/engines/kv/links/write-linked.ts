@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { StrongroomError, utf8Bytes, utf8Text } from '../../../../lib/index.ts';
-import type { WriteContext } from '../../../../vault/index.ts';
+import { namedSome, StrongroomError, utf8Bytes, utf8Text } from '../../../../lib/index.ts';
+import { isProtected, type WriteContext } from '../../../../vault/index.ts';
 import { fieldsOf, mergePatch, objectOf } from '../merge-patch.ts';
 import { rotations } from '../rotation/rotation-records.ts';
 import { type Links, NO_LINKS, type VersionContent } from '../version-content.ts';
@@ -21,6 +21,7 @@ export interface LinkedWrite {
 export interface WrittenContent extends VersionContent {
   /** The links that the request ends by name, which needs no warning. */
   readonly unlinked?: readonly string[];
+  readonly warning?: string;
 }
 
 export function hasLinks({ links }: Pick<LinkedWrite, 'links'>): boolean {
@@ -58,7 +59,13 @@ export function contentToWrite(
   const values = isReader ? resolved.values : undefined;
   const inherited = [...resolved.values.keys()].filter((name) => !declarationOf(before, name));
   const write = { how, before, named, sent, values, inherited };
-  const links = linksAfter(write);
+  const omitted = [...before.links.keys()].filter(
+    (field) => !named.has(field) && !isSent(write, field),
+  );
+  const isRetained = how === 'put' && omitted.length > 0 && isProtected(c.storage);
+  // A writer who may not read the secret must not combine a linked password with a host of their choice.
+  if (isRetained && !isReader) throw fieldIsLinked(omitted[0] ?? WHOLE);
+  const links = linksAfter(write, isRetained ? [] : omitted);
   checkLinks(path, links);
   const changes = ownChanges(write, links);
   const own =
@@ -72,7 +79,8 @@ export function contentToWrite(
     return !resolved.problems.has(field) && (isReader || kind !== 'too-large');
   });
   const unlinked = [...named.keys()].filter((field) => !links.has(field));
-  return { data: utf8Bytes(objectOf(own)), links, unlinked };
+  const content = { data: utf8Bytes(objectOf(own)), links, unlinked };
+  return isRetained ? { ...content, warning: retainedWarning(omitted) } : content;
 }
 
 /**
@@ -124,15 +132,14 @@ function isNew({ named, before }: Write, field: string): boolean {
   return text !== '' && text !== before.links.get(field);
 }
 
-/** Returns the links after a write. A link that the request doesn't name ends if a put omits its field or a patch removes it. */
-function linksAfter(write: Write): Links {
-  const { how, before, named, sent } = write;
-  const stays = (field: string) => {
-    if (how === 'patch') return field === WHOLE || sent.get(field) !== 'null';
-    if (field !== WHOLE) return sent.has(field);
-    return write.inherited.some((name) => sent.has(name));
-  };
-  const links = new Map([...before.links].filter(([field]) => named.has(field) || stays(field)));
+/** Whether the data asks for a linked field: a put has it, or a patch doesn't remove it. */
+function isSent({ how, sent, inherited }: Write, field: string): boolean {
+  if (how === 'patch') return field === WHOLE || sent.get(field) !== 'null';
+  return field === WHOLE ? inherited.some((name) => sent.has(name)) : sent.has(field);
+}
+
+function linksAfter({ before, named }: Write, ended: readonly string[]): Links {
+  const links = new Map([...before.links].filter(([field]) => !ended.includes(field)));
   for (const [field, text] of named)
     if (text === '') links.delete(field);
     else links.set(field, text);
@@ -150,7 +157,7 @@ function ownChanges(write: Write, links: Links): Map<string, string> {
     if (!isLinked) changes.set(field, value);
     else if (!isNew(write, field) && !isSame(value, values?.get(field))) throw fieldIsLinked(field);
   }
-  if (how === 'put' && !named.has(WHOLE)) {
+  if (how === 'put' && !named.has(WHOLE) && isSent(write, WHOLE)) {
     const omitted = [...inherited].find((field) => !sent.has(field) && !named.has(field));
     if (omitted !== undefined) throw fieldIsLinked(omitted);
   }
@@ -178,4 +185,9 @@ function fieldIsLinked(field: string): StrongroomError {
     'kv.field-is-linked',
     `Cannot write the secret: the field ${JSON.stringify(field)} is linked; change it at its source, or end the link with "strongroom kv unlink"`,
   );
+}
+
+function retainedWarning(fields: readonly string[]): string {
+  const names = namedSome(fields.map((name) => JSON.stringify(name)));
+  return `Still linked, although this write omits them: ${names}. End a link with "strongroom kv unlink"`;
 }
