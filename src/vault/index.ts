@@ -2,7 +2,6 @@ export type { RegionLink } from '../replication/regions/index.ts';
 export { isRehearsal, REHEARSAL_RECORD } from './background-jobs/rehearsal.ts';
 export { transactAlone } from './background-jobs/transact.ts';
 export type { Consent, Custodians } from './consents/consents.ts';
-export { servesTerraform } from './consents/next-run.ts';
 export { admissionInWords, quotedNames } from './consents/words.ts';
 export { type AuditRecord, type AuditSink, sinksThatCount } from './contract/audit-sink.ts';
 export type {
@@ -259,6 +258,7 @@ export {
   type MountSettingOptions,
 } from './plugin/settings/mount-setting.ts';
 export { NamedRecords } from './plugin/settings/named-records.ts';
+export { withSpellings } from './plugin/settings/policy-spellings.ts';
 export type { NameForm } from './plugin/settings/record-options.ts';
 export { weakeningFields, withResetFields } from './plugin/settings/setting-fields.ts';
 export {

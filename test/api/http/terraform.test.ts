@@ -286,3 +286,32 @@ it("an AppRole shows the capitals in Terraform's policies, and grants them in lo
   await put(path, role);
   expect((await shown(path)).token_policies).toEqual(['a', 'b']);
 });
+
+it.each([
+  ['userpass', 'users/ana', { password: 'a long password' }],
+  ['jwt', 'role/web', { role_type: 'jwt', user_claim: 'sub', bound_audiences: 'web' }],
+  [
+    'aws',
+    'role/web',
+    { bound_iam_principal_arn: 'arn:aws:iam::123456789012:*', resolve_aws_unique_ids: false },
+  ],
+  ['ldap', 'config', { url: 'ldap://127.0.0.1:1', userdn: 'dc=example' }],
+  [
+    'github',
+    'config',
+    { organization: 'shop', organization_id: 1, base_url: 'https://127.0.0.1:1' },
+  ],
+])("the method %s shows the capitals in Terraform's policies", async (type, name, fields) => {
+  await put('sys/config/vault-version', { version: '2.0.3' });
+  await put(`sys/auth/spelled-${type}`, { type });
+  const run = { displayName: 'terraform', renewable: false, explicitMaxTtlMs: 1_200_000 };
+  const { token } = await http.vault.call('token.create', run);
+  const path = `auth/spelled-${type}/${name}`;
+  const role = { ...fields, token_policies: ['A', 'b'] };
+  await http.ask(`PUT /v1/${path}`, role, { 'x-vault-token': token });
+  await put(path, { ...fields, token_ttl: 60 });
+  expect((await shown(path)).token_policies).toEqual(['A', 'b']);
+  expect(await shown(path)).not.toHaveProperty('spellings');
+  await put(path, role);
+  expect((await shown(path)).token_policies).toEqual(['a', 'b']);
+});

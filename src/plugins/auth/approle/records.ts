@@ -28,8 +28,6 @@ export const kinds = {
 export type Role = TokenSettings &
   Omit<MessageOf<typeof roleFields>, 'localSecretIds'> & {
     readonly roleId: string;
-    /** The policies that Terraform wrote with capitals, because it compares them with a read. They grant nothing. */
-    readonly spellings?: readonly string[];
     /** Whether secret ids are local to this cluster. Absent in older records. */
     readonly localSecretIds?: boolean;
     /** Absent in roles of earlier releases: see `bindsLogin`. */

@@ -6,7 +6,6 @@ import {
   type MessageOf,
   type Operation,
   REPLICATED_SECRET_IDS,
-  servesTerraform,
   type WriteContext,
 } from '../../../vault/index.ts';
 import { checkNetworks } from '../bound-addresses.ts';
@@ -27,19 +26,15 @@ export function roleOperations(): readonly Operation[] {
         const roleId = request.roleId || (before?.roleId ?? newUuid(c.random));
         const role = changedRole(request, before, roleId);
         indexRoleId(c, name, roleId, before);
-        const spellings = request.tokenPolicies?.items.filter((one) => /[A-Z]/.test(one));
-        if (spellings?.length && servesTerraform(c)) return { ...role, spellings };
-        return !spellings && before?.spellings ? { ...role, spellings: before.spellings } : role;
+        return role;
       },
       warnings: (_c, _role, _name, { localSecretIds }) =>
         localSecretIds === true ? [REPLICATED_SECRET_IDS] : [],
     }),
     ...roles.others({
       delete: 'Deletes a role with its secret ids; existing tokens stay valid',
-      describe({ spellings = [], ...role }) {
+      describe(role) {
         const { roleId: _, localSecretIds = false, bindLoginToTokenCidrs, ...rest } = role;
-        const spelled = (name: string) => spellings.find((one) => one.toLowerCase() === name);
-        rest.tokenPolicies = role.tokenPolicies.map((name) => spelled(name) ?? name);
         // Vault has no such setting, so programs that copy or compare roles see it only where somebody has set it.
         return { ...rest, localSecretIds, ...(bindLoginToTokenCidrs && { bindLoginToTokenCidrs }) };
       },

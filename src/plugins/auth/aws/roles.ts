@@ -8,6 +8,7 @@ import {
   type MessageSpec,
   type Operation,
   type ProcedureContext,
+  withSpellings,
 } from '../../../vault/index.ts';
 import { loginRoles } from '../login-records.ts';
 import {
@@ -135,7 +136,7 @@ function putRole(): Operation {
         if (!isLookedUp || role.resolveAwsUniqueIds !== wanted.resolveAwsUniqueIds)
           throw invalidRequest('Cannot write the role: it was changed concurrently, retry');
         roles.write(to, name, {
-          ...role,
+          ...withSpellings({ storage, caller: c.caller }, request, before, role),
           uniqueIds,
           roleId: before?.roleId ?? newUuid(c.random),
         });

@@ -11,6 +11,7 @@ import {
   type Operation,
   type ProcedureContext,
   type ReadsMount,
+  withSpellings,
 } from '../../../vault/index.ts';
 import {
   readableTokenSettings,
@@ -81,7 +82,8 @@ export function configOperations(outside: Reach): readonly Operation[] {
           // The id belongs to the name and server for which it was found, whatever was written meanwhile.
           const { organization, baseUrl } = first;
           const config = { ...wantedIn(storage), organization, baseUrl, organizationId };
-          loginConfig.save({ storage, mount: c.mount }, config);
+          const at = { storage, mount: c.mount, caller: c.caller };
+          loginConfig.save(at, withSpellings(at, input, loginConfig.read(at), config));
           return absentPolicies(
             storage,
             c.namespace,

@@ -7,6 +7,7 @@ import type { MessageSpec } from '../operations/operation.ts';
 import { type ReadsMount, storeOf, type WritesMount } from '../records/mount-records.ts';
 import { changedFields } from './changed-fields.ts';
 import { NamedRecords, only } from './named-records.ts';
+import { asSpelled } from './policy-spellings.ts';
 import {
   type NamedRecordsOptions,
   type NoFields,
@@ -207,6 +208,6 @@ export class MountSetting<Stored extends object> extends NamedRecords<Stored> {
 
   #shown(c: ReadContext, stored: Stored): object {
     const { readableFields, describe } = this.#options;
-    return only(readableFields, { ...stored, ...describe?.(stored, c) });
+    return only(readableFields, { ...asSpelled(stored), ...describe?.(stored, c) });
   }
 }

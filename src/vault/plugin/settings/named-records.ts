@@ -26,6 +26,7 @@ import { pluginError } from '../plugin-errors.ts';
 import { mayDropDamaged } from '../records/drop-damaged.ts';
 import type { ListIn, OwnerKind, ReadIn, WriteIn } from '../records/record-store.ts';
 import { type ChangeOf, changedFields, changeOf } from './changed-fields.ts';
+import { asSpelled, withSpellings } from './policy-spellings.ts';
 import {
   type MergeOptions,
   type NamedRecordsOptions,
@@ -141,7 +142,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
           const input = payload as MessageOf<Input>;
           const noted: string[] = [];
           const record = await changed(c, input, before, name, (notes) => noted.push(...notes));
-          this.write(this.#in(c), name, record);
+          this.write(this.#in(c), name, withSpellings(c, payload, before, record));
           const answer = options.answer?.(c, record, name) ?? {};
           if (warningsFor === undefined)
             return ofDamage.length > 0 && 'warnings' in operation.response
@@ -207,7 +208,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
         kind: 'read',
         handle: (c, payload: Payload) => {
           const name = this.#nameIn(payload);
-          return describe(this.require(this.#in(c), name), c, this.#folded(name));
+          return describe(asSpelled(this.require(this.#in(c), name)), c, this.#folded(name));
         },
       },
     });
