@@ -8,6 +8,12 @@ export const warningsField = { type: { list: 'string' }, about: 'Warnings' } as 
 export const flag = (about: string) => ({ type: 'bool', about }) as const;
 export const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
+/** A flag that only allows more, and a list whose further items do. */
+export const allows = (about: string) => ({ ...flag(about), widenedBy: 'growth' }) as const;
+export const allowed = (about: string) => ({ ...texts(about), widenedBy: 'growth' }) as const;
+/** The flag without which a setting does nothing. */
+export const enables = (about: string) => ({ ...flag(about), widenedBy: 'enabling' }) as const;
+
 /** The common part of operations that issue credentials for a role when its path is read. */
 export const issueForRole = {
   pathTemplate: '{mount}/creds/{name}',
@@ -23,7 +29,7 @@ export const slowCloud = { makeMs: 80_000, requestMs: 90_000 } as const;
 /** The lifetime of the credentials that a role issues. */
 export const lifetimeFields = {
   ttlMs: { type: 'uint64', about: 'Default TTL; 0: as set for the mount' },
-  maxTtlMs: { type: 'uint64', about: 'Maximum TTL; 0: as set for the mount' },
+  maxTtlMs: { type: 'uint64', widenedBy: 'growth', about: 'Maximum TTL; 0: as set for the mount' },
 } as const;
 
 /** Creates a rule for the names of records. @param description the allowed punctuation, for the error message. */

@@ -29,6 +29,7 @@ export const forLeases = { partOf: mountedKind.lease, isBrought: true } as const
 /** For a mount's only connection. Its credential has a record of its own, which must never get another address. */
 export function connectionAt(path: string, credentialKind: number): Traits {
   const item = settingItem([`setting ${path}`, path], {
+    widenedBy: { version: 'anything', maxTtlMs: 'growth' },
     parts: (_, name) => [{ kind: credentialKind, path: name }],
     async isNeeded({ source, target: { storage, mount } }) {
       if (source.value !== undefined) return false;

@@ -12,7 +12,7 @@ export function withSettings(
   const writes = plugins.flatMap(({ operations }) => operations.filter(({ setting }) => setting));
   return kinds.map((kind) => {
     const { key, revocation } = rulesOf(kind);
-    const derived = writes.flatMap(({ setting, pathTemplate }): Item[] => {
+    const derived = writes.flatMap(({ setting, pathTemplate, request }): Item[] => {
       if (setting?.record?.kind !== kind.number) return [];
       const { noun, only, defaults } = setting.record;
       const path = pathTemplate
@@ -20,8 +20,12 @@ export function withSettings(
         .replace(/\{\w+\}$/, '{name}');
       const label = [only === undefined ? noun : `setting ${path}`, path] as const;
       if (key || revocation || setting.isOfKeys) return [{ label, only }];
+      const widenedBy = Object.fromEntries(
+        Object.entries(request).map(([name, field]) => [name, field.widenedBy]),
+      );
       // A first connection restricts nothing.
-      return [settingItem(label, { only, defaults: setting.credentials ? undefined : defaults })];
+      const inForce = setting.credentials ? undefined : defaults;
+      return [settingItem(label, { only, defaults: inForce, widenedBy })];
     });
     return { ...kind, items: [...(kind.items ?? []), ...derived] };
   });

@@ -33,6 +33,24 @@ it('a narrowed role stays narrow, and a widened or new one goes back by name', a
   ]);
 });
 
+it('only a declared field widens a setting, whatever its name', async () => {
+  await using v = await rewindableVault('pki');
+  await v.write('pki/config/cluster', { path: 'https://vault.example/v1/pki' });
+  await v.write('pki/config/acme', { enabled: true });
+  await v.write('pki/roles/web', { max_ttl: '1h', allowed_domains: ['a.example'] });
+  await v.save();
+  // The role's usages may be fewer than the default ones.
+  await v.write('pki/config/acme', { allow_role_ext_key_usage: true });
+  const wider = {
+    max_ttl: '2h',
+    allowed_domains: ['a.example', 'b.example'],
+    allow_subdomains: true,
+  };
+  await v.write('pki/roles/web', wider);
+  await v.restore();
+  expect(await v.carry()).toEqual(['revocation: setting config/acme, changed']);
+});
+
 it('a first restriction of a mount stays, but no limit that would delete restored secrets', async () => {
   await using v = await rewindableVault('transit');
   await v.save();

@@ -25,6 +25,7 @@ const CONNECTION: Label = ['database connection', 'config/{name}'];
 const STATIC_ROLE: Label = ['static role', 'static-roles/{name}'];
 
 export const connectionItem = settingItem<Connection>(CONNECTION, {
+  widenedBy: { version: 'anything', allowedRoles: 'growth' },
   // The password follows the address. A deleted connection keeps it for its leases.
   parts: ({ id }, _, source) => (id === source?.id ? [{ kind: kinds.root, path: [id] }] : []),
   // A password that was rotated after the restore exists nowhere else.

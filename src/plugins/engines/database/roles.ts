@@ -5,7 +5,7 @@ import {
   type MessageSpec,
   type Operation,
 } from '../../../vault/index.ts';
-import { recordNames } from '../common-fields.ts';
+import { lifetimeFields, recordNames } from '../common-fields.ts';
 import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { type CredentialFields, checkCredential, credentialFields } from './credential.ts';
 import { kinds } from './records.ts';
@@ -23,7 +23,7 @@ const fields = {
   rollbackStatements: statementsField('Statements that roll back a failed creation'),
   renewStatements: statementsField('Statements that renew the user; none: the default'),
   defaultTtlMs: { type: 'uint64', about: 'Default TTL; 0: as set for the mount' },
-  maxTtlMs: { type: 'uint64', about: 'Maximum TTL; 0: as set for the mount' },
+  maxTtlMs: lifetimeFields.maxTtlMs,
   ...credentialFields,
 } as const satisfies MessageSpec;
 

@@ -57,6 +57,7 @@ export const staticRoleItem = settingItem<StaticRole>(['static role', 'static-ro
 });
 
 export const libraryItem = settingItem<AccountSet>(['library', 'library/{name}'], {
+  widenedBy: { maxTtlMs: 'growth' },
   parts: ({ serviceAccountNames, foundAt }) =>
     serviceAccountNames.flatMap((username) =>
       partsOf({ username, dn: foundAt[accountKey(username)] ?? '' }),

@@ -1,5 +1,5 @@
 import type { FieldSpec, MessageOf, MessageSpec } from '../../../vault/index.ts';
-import { flag, jsonOrText, texts } from '../common-fields.ts';
+import { allowed, allows, flag, jsonOrText, lifetimeFields, texts } from '../common-fields.ts';
 
 const text = (about: string) => ({ type: 'string', max: 512, about }) as const;
 
@@ -39,27 +39,27 @@ export const signatureFields = {
 export const roleFields = {
   issuerRef: text('The issuer: its id or name, or "default"'),
   ttlMs: { type: 'uint64', about: 'TTL of certificates; 0: as set for the mount' },
-  maxTtlMs: { type: 'uint64', about: 'Maximum TTL; 0: as set for the mount' },
-  allowLocalhost: flag('Allows "localhost" and "localdomain"'),
-  allowedDomains: texts('Allowed domains'),
+  maxTtlMs: lifetimeFields.maxTtlMs,
+  allowLocalhost: allows('Allows "localhost" and "localdomain"'),
+  allowedDomains: allowed('Allowed domains'),
   allowedDomainsTemplate: flag('Allow templates in them, as in policies'),
   allowGlobsInIdentityTemplates: flag(
     'No effect: a "*" in the value of a template is always refused',
   ),
-  allowBareDomains: flag('Allows the domains themselves'),
-  allowSubdomains: flag('Allows names below these domains'),
-  allowGlobDomains: flag('Each "*" in a domain matches any text'),
-  allowWildcardCertificates: flag('Allows names such as "*.example.com"'),
-  allowAnyName: flag('Allows every name'),
-  allowTokenDisplayname: flag('Allows the display name of the token'),
+  allowBareDomains: allows('Allows the domains themselves'),
+  allowSubdomains: allows('Allows names below these domains'),
+  allowGlobDomains: allows('Each "*" in a domain matches any text'),
+  allowWildcardCertificates: allows('Allows names such as "*.example.com"'),
+  allowAnyName: allows('Allows every name'),
+  allowTokenDisplayname: allows('Allows the display name of the token'),
   enforceHostnames: flag("Refuses names that aren't valid host names"),
-  allowIpSans: flag('Allows IP addresses'),
-  allowedIpSansCidr: texts('Networks of the allowed addresses; none: any'),
-  allowedUriSans: texts('Allowed URIs; "*" matches any text'),
+  allowIpSans: allows('Allows IP addresses'),
+  allowedIpSansCidr: allowed('Networks of the allowed addresses; none: any'),
+  allowedUriSans: allowed('Allowed URIs; "*" matches any text'),
   allowedUriSansTemplate: flag('Allow templates in them, as in policies'),
-  allowedOtherSans: texts('Allowed other names: "OID;UTF8:TEXT", or "*"'),
-  allowedSerialNumbers: texts('Serial numbers that are allowed in the subject'),
-  allowedUserIds: texts('User ids that are allowed in the subject'),
+  allowedOtherSans: allowed('Allowed other names: "OID;UTF8:TEXT", or "*"'),
+  allowedSerialNumbers: allowed('Serial numbers that are allowed in the subject'),
+  allowedUserIds: allowed('User ids that are allowed in the subject'),
   serverFlag: flag('Certificates are for servers'),
   clientFlag: flag('Certificates are for clients'),
   codeSigningFlag: flag('Certificates are for signing code'),

@@ -17,6 +17,7 @@ const BROKER: Label = ['RabbitMQ connection', 'config/connection'];
 
 export const brokerItem = settingItem<Broker>(BROKER, {
   only: CURRENT,
+  widenedBy: { version: 'anything' },
   parts: ({ id }, _, source) => (id === source?.id ? [{ kind: kinds.root, path: [id] }] : []),
   replacing: (c, { source, target }) =>
     source?.id !== target.id && brokers.write(c, [target.id], target),

@@ -1,7 +1,7 @@
 import { invalidRequest, type Payload, type Random } from '../../../lib/index.ts';
 import { type MessageOf, type MessageSpec, type Operation } from '../../../vault/index.ts';
 import { AccountNames } from '../../account-rotation/index.ts';
-import { mountField, recordNames, texts } from '../common-fields.ts';
+import { allowed, mountField, recordNames, texts } from '../common-fields.ts';
 import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { roleField } from './names.ts';
 import { kinds } from './records.ts';
@@ -10,7 +10,7 @@ import { objectIn, readSelector } from './selector.ts';
 const text = (about: string, max = 1024) => ({ type: 'string', max, about }) as const;
 
 const fields = {
-  allowedKubernetesNamespaces: texts('Allowed Kubernetes namespaces; "*": all'),
+  allowedKubernetesNamespaces: allowed('Allowed Kubernetes namespaces; "*": all'),
   allowedKubernetesNamespaceSelector: text(
     'Additional namespaces by their labels: a LabelSelector in JSON or YAML',
     16_384,

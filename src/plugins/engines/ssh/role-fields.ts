@@ -1,5 +1,5 @@
 import { type FieldSpec, type MessageOf, type MessageSpec, message } from '../../../vault/index.ts';
-import { flag, jsonOrText } from '../common-fields.ts';
+import { allows, flag, jsonOrText, lifetimeFields } from '../common-fields.ts';
 
 /** Over HTTP, a role returns a field only if it belongs to the role's key type. */
 function onlyFor(keyType: string, field: FieldSpec): FieldSpec {
@@ -17,11 +17,12 @@ function only(keyType: string, fields: MessageSpec): MessageSpec {
 }
 
 const texts = (about: string) => ({ type: 'string', max: 65_536, about }) as const;
+const allowed = (about: string) => ({ ...texts(about), widenedBy: 'growth' }) as const;
 
 const shared = {
   keyType: { type: 'string', max: 16, about: '"ca": certificates, "otp": one-time passwords' },
   defaultUser: texts('The user if a request names none'),
-  allowedUsers: texts('Users that a request may name, separated by commas; "*": all'),
+  allowedUsers: allowed('Users that a request may name, separated by commas; "*": all'),
 } as const satisfies MessageSpec;
 
 const ofPasswords = {
@@ -33,37 +34,40 @@ const ofPasswords = {
 const ofCertificates = {
   allowedUsersTemplate: flag('Allow templates in allowedUsers, as in policies'),
   defaultUserTemplate: flag('Allow templates in defaultUser'),
-  allowedDomains: texts('Domains of hosts, separated by commas; "*": all'),
+  allowedDomains: allowed('Domains of hosts, separated by commas; "*": all'),
   allowedDomainsTemplate: flag('Allow templates in allowedDomains'),
-  allowCommasInIdentityTemplates: flag(
+  allowCommasInIdentityTemplates: allows(
     'Allow the value of a template to be several names, separated by commas',
   ),
   ttlMs: { type: 'uint64', about: 'TTL of certificates; 0: as set for the mount' },
-  maxTtlMs: { type: 'uint64', about: 'Maximum TTL of certificates; 0: as set for the mount' },
+  maxTtlMs: {
+    ...lifetimeFields.maxTtlMs,
+    about: 'Maximum TTL of certificates; 0: as set for the mount',
+  },
   notBeforeDurationMs: {
     type: 'uint64',
     optional: true,
     about: 'How far the validity of certificates is backdated; default 30 s',
   },
-  allowUserCertificates: flag('Allow certificates for users'),
-  allowHostCertificates: flag('Allow certificates for hosts'),
-  allowBareDomains: flag('Allow the domains themselves as hosts'),
-  allowSubdomains: flag('Allow hosts below these domains'),
-  allowEmptyPrincipals: flag(
+  allowUserCertificates: allows('Allow certificates for users'),
+  allowHostCertificates: allows('Allow certificates for hosts'),
+  allowBareDomains: allows('Allow the domains themselves as hosts'),
+  allowSubdomains: allows('Allow hosts below these domains'),
+  allowEmptyPrincipals: allows(
     'Allow certificates without names, which are valid for every user or host',
   ),
-  allowedCriticalOptions: texts(
+  allowedCriticalOptions: allowed(
     'Critical options that a request may set, separated by commas; empty: all',
   ),
   defaultCriticalOptions: {
     type: 'map',
     about: 'Critical options that are merged with those of a request',
   },
-  allowedExtensions: texts('Extensions that a request may set, separated by commas; "*": all'),
+  allowedExtensions: allowed('Extensions that a request may set, separated by commas; "*": all'),
   defaultExtensions: { type: 'map', about: 'Extensions if a request sets none' },
   defaultExtensionsTemplate: flag('Allow templates in defaultExtensions'),
   allowUserKeyIds: {
-    ...flag('Allow a request to choose the key id'),
+    ...allows('Allow a request to choose the key id'),
     httpName: 'allow_user_key_ids',
   },
   keyIdFormat: texts(

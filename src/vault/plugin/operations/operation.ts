@@ -64,6 +64,8 @@ export interface FieldSpec {
   readonly default?: string | number | boolean;
   /** For a text of a setting: its valid values, with "" if it may be empty. They are checked after the merge. */
   readonly choices?: readonly string[];
+  /** For a field of a setting: the changes that only allow more. A restore undoes those, and carries all others. */
+  readonly widenedBy?: Widening;
   /** Repeats the handler's checks that need no stored data, so that a file can be checked first. @throws StrongroomError */
   precheck?(request: Payload): void;
   /** For a list of texts: the maximum number of bytes of each. */
@@ -94,6 +96,13 @@ export interface FieldSpec {
   readonly isVital?: true;
   readonly about: string;
 }
+
+/**
+ * - `growth`: a flag is set, a list gains items, or a limit rises.
+ * - `enabling`: the setting does nothing while this flag is off, so no change of that state restricts anything.
+ * - `anything`: the value restricts nothing.
+ */
+export type Widening = 'growth' | 'enabling' | 'anything';
 
 /** A request with this setting gets `warnings` in its response until the upgrade to `release` is finished. */
 export interface NewerSetting {

@@ -1,14 +1,19 @@
 /** The rule by which a whole restore leaves a setting deleted or narrowed. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Payload } from '../../../lib/index.ts';
+import type { Widening } from '../operations/operation.ts';
 import type { CarryContext, Item, Label, RecordAddress, RecordPair } from './in-restore.ts';
 import { copyChange, decodePair } from './restore-rules.ts';
+
+type Widenings = Readonly<Record<string, Widening | undefined>>;
 
 interface Options<Stored> extends Pick<Item, 'only'> {
   /** The values in force without a record. Without them, a record that the target lacks restricts nothing. */
   readonly defaults?: object | undefined;
   /** Set if changes restrict nothing, so that only a deletion stays. */
   readonly isOnlyDeletion?: boolean;
+  /** `FieldSpec.widenedBy` for the fields of the record. */
+  readonly widenedBy?: Widenings;
   /** The records that move with it, such as the password for its address. */
   parts?(
     record: Stored,
@@ -37,12 +42,12 @@ async function compare<Stored extends object>(
   label: Label,
   options: Options<Stored>,
 ) {
-  const { defaults, isOnlyDeletion = false } = options;
+  const { defaults, isOnlyDeletion = false, widenedBy = {} } = options;
   const { source, target } = decodePair<Stored>(pair);
   if (!pair.isSourceLater || (target ?? defaults) === undefined) return undefined;
   if (
     source &&
-    (isOnlyDeletion || isWidened({ ...defaults, ...source }, { ...defaults, ...target }))
+    (isOnlyDeletion || isWidened(widenedBy, { ...defaults, ...source }, { ...defaults, ...target }))
   )
     return undefined;
   const parts = [source, target].flatMap(
@@ -68,25 +73,28 @@ async function isRewritten(pair: RecordPair, part: RecordAddress): Promise<boole
   return !isDeepStrictEqual(source, target) && !(await pair.isSourceLaterAt(part));
 }
 
-/** Whether each changed field allows more, as its name shows. An empty list or a zero may mean no limit. */
-function isWidened(source: object, target: object): boolean {
+/** Whether each changed field certainly allows more. A field that declares nothing may have been narrowed. */
+function isWidened(widenedBy: Widenings, source: object, target: object): boolean {
   const later: Payload = { ...source };
   const earlier: Payload = { ...target };
-  if (earlier['enabled'] === false) return true;
-  return Object.keys({ ...later, ...earlier }).every((field) => {
-    const after = later[field];
-    const before = earlier[field];
-    // A connection gets a random version with every write.
-    if (field === 'version' || isDeepStrictEqual(after, before)) return true;
-    if (field === 'maxTtlMs') return Number(before) > 0 && Number(after) > Number(before);
-    if (!/^allow(?!.*(?:Template|Selector)$)/.test(field)) return false;
-    const allowed = new Set(itemsOf(after));
-    const previous = itemsOf(before);
-    return (
-      after === true ||
-      (previous.length > 0 && previous.every((one) => one !== '*' && allowed.has(one)))
-    );
-  });
+  const fields = Object.keys({ ...later, ...earlier });
+  if (fields.some((field) => widenedBy[field] === 'enabling' && earlier[field] === false))
+    return true;
+  return fields.every(
+    (field) =>
+      widenedBy[field] === 'anything' ||
+      isDeepStrictEqual(later[field], earlier[field]) ||
+      (widenedBy[field] === 'growth' && hasGrown(earlier[field], later[field])),
+  );
+}
+
+/** An empty list or a zero may mean no limit, and "*" may lose its meaning beside other items. */
+function hasGrown(before: unknown, after: unknown): boolean {
+  if (typeof after === 'boolean') return after;
+  if (typeof after === 'number') return Number(before) > 0 && after > Number(before);
+  const allowed = new Set(itemsOf(after));
+  const previous = itemsOf(before);
+  return previous.length > 0 && previous.every((one) => one !== '*' && allowed.has(one));
 }
 
 function itemsOf(list: unknown): readonly unknown[] {

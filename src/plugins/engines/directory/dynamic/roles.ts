@@ -11,7 +11,7 @@ import {
   type WritesMount,
 } from '../../../../vault/index.ts';
 import { AccountNames } from '../../../account-rotation/index.ts';
-import { mountField, recordNames } from '../../common-fields.ts';
+import { lifetimeFields, mountField, recordNames } from '../../common-fields.ts';
 import { engineRoles, remainingLeases } from '../../engine-roles.ts';
 import { LdifTemplate } from '../ldif/ldif-template.ts';
 import { roleField } from '../names.ts';
@@ -33,7 +33,7 @@ const fields = {
       'Template for names of accounts; "": made of the caller, the role, random letters and the time',
   },
   defaultTtlMs: { type: 'uint64', about: 'Default TTL; 0: as set for the mount' },
-  maxTtlMs: { type: 'uint64', about: 'Maximum TTL; 0: as set for the mount' },
+  maxTtlMs: lifetimeFields.maxTtlMs,
 } as const satisfies MessageSpec;
 
 export interface Role extends MessageOf<typeof fields> {

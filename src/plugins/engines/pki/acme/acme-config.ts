@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { changedFields, type MessageOf, type Operation } from '../../../../vault/index.ts';
-import { flag, texts } from '../../common-fields.ts';
+import { allowed, enables, flag } from '../../common-fields.ts';
 import { refused } from '../errors.ts';
 import { requireIssuer } from '../issuers.ts';
 import { type ReadIn } from '../mount-records.ts';
@@ -11,9 +11,9 @@ import { clusterConfig } from '../urls.ts';
 const text = (about: string) => ({ type: 'string', max: 256, about }) as const;
 
 const fields = {
-  enabled: flag('Whether ACME is enabled'),
-  allowedIssuers: texts('Issuers that they may use; "*": all'),
-  allowedRoles: texts('Roles with their own directory; "*": all'),
+  enabled: enables('Whether ACME is enabled'),
+  allowedIssuers: allowed('Issuers that they may use; "*": all'),
+  allowedRoles: allowed('Roles with their own directory; "*": all'),
   allowRoleExtKeyUsage: flag(
     'Use the extended key usages of the role; otherwise certificates are only for servers',
   ),
@@ -23,6 +23,7 @@ const fields = {
   dnsResolver: text("HOST:PORT of the DNS server, as an address; empty: the system's"),
   maxTtlMs: {
     type: 'uint64',
+    widenedBy: 'growth',
     since: {
       release: '0.2.1',
       earlierWould: 'ignore max_ttl, and issue certificates that are valid for longer',

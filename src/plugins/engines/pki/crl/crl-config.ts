@@ -27,7 +27,11 @@ const crlConfigFields = {
     about: 'Also build a delta CRL with the revocations since the last complete CRL',
   },
   deltaRebuildIntervalMs: duration('How often the delta CRL is rebuilt'),
-  allowExpiredCertRevocation: { type: 'bool', about: 'Allow expired certificates to be revoked' },
+  allowExpiredCertRevocation: {
+    type: 'bool',
+    widenedBy: 'growth',
+    about: 'Allow expired certificates to be revoked',
+  },
   ocspDisable: { type: 'bool', about: 'Disable the OCSP responder' },
   ocspExpiryMs: duration('How long an OCSP response is valid; 0: it is only for this request'),
 } as const satisfies MessageSpec;

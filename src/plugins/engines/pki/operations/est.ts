@@ -20,7 +20,11 @@ const AUTHENTICATORS = ['cert', 'userpass'] as const;
 const LABEL = /^(?!\.+$)[\w.~-]{1,128}$/;
 
 const fields = {
-  enabled: { type: 'bool', about: 'Whether EST is enabled; true by default' },
+  enabled: {
+    type: 'bool',
+    widenedBy: 'enabling',
+    about: 'Whether EST is enabled; true by default',
+  },
   defaultMount: { type: 'bool', about: 'This mount responds to URLs without a label' },
   defaultPathPolicy: {
     type: 'string',

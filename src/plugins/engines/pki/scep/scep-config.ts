@@ -1,12 +1,12 @@
 import { type MessageOf, type Operation } from '../../../../vault/index.ts';
-import { texts } from '../../common-fields.ts';
+import { allowed, enables } from '../../common-fields.ts';
 import { authenticatorsIn, requireAuthMount, roleInPolicy } from '../device-settings.ts';
 import { refused } from '../errors.ts';
 import { pkiSetting } from '../pki-setting.ts';
 import { requireRole } from '../roles.ts';
 
 const fields = {
-  enabled: { type: 'bool', about: 'Whether SCEP is enabled' },
+  enabled: enables('Whether SCEP is enabled'),
   defaultPathPolicy: {
     type: 'string',
     max: 256,
@@ -19,8 +19,10 @@ const fields = {
     about:
       'Auth methods of devices, by their accessors: "cert" for renewals and "scep" for static challenges',
   },
-  allowedEncryptionAlgorithms: texts('"aes128-cbc", "aes256-cbc", and "3des-cbc" for old devices'),
-  allowedDigestAlgorithms: texts('"sha-256", "sha-384", "sha-512", and "sha-1" for old devices'),
+  allowedEncryptionAlgorithms: allowed(
+    '"aes128-cbc", "aes256-cbc", and "3des-cbc" for old devices',
+  ),
+  allowedDigestAlgorithms: allowed('"sha-256", "sha-384", "sha-512", and "sha-1" for old devices'),
   restrictCaChainToIssuer: {
     type: 'bool',
     about: 'Send devices only the certificate of the issuer, without its chain',

@@ -1,5 +1,5 @@
 import { type MessageOf, type MessageSpec, MountRecords } from '../../../../vault/index.ts';
-import { flag } from '../../common-fields.ts';
+import { enables, flag } from '../../common-fields.ts';
 import { shortDuration } from '../crl/crl-config.ts';
 import { type ReadIn, type WriteIn } from '../mount-records.ts';
 import { pkiSetting } from '../pki-setting.ts';
@@ -38,7 +38,7 @@ export const tidyDefaults: Partial<TidyOptions> = {
 };
 
 const autoTidyFields = {
-  enabled: flag('Run automatically'),
+  enabled: enables('Run automatically'),
   intervalDurationMs: duration('Time between runs'),
   ...tidyFields,
 } as const satisfies MessageSpec;
