@@ -125,7 +125,9 @@ export class SettingsUndo {
       .at(-1);
     const outcome = waiting
       ? await take(cli, `undelete it, with the values of version ${target.version}`, async () => {
-          const { warnings } = await cli.call('deleted.undelete', { item: waiting.id });
+          // A parent may return later, and nobody may log in before that.
+          const request = { item: waiting.id, withoutTies: true };
+          const { warnings } = await cli.call('deleted.undelete', request);
           rollBack();
           // The later steps repair the rest of what a group's undelete warns about.
           return { warnings: warnings.filter((one) => !ties || one.includes('new id')) };

@@ -196,6 +196,11 @@ function undelete(deps: DeletedDeps): Operation {
         max: 1024,
         about: 'Another path for a mount, or name for a namespace or key',
       },
+      withoutTies: {
+        type: 'bool',
+        since: '0.4.0',
+        about: 'A group returns without its alias and its parent groups',
+      },
     },
     response: { revision, path: { type: 'string', about: 'Its path now' }, warnings },
     run: {
@@ -208,7 +213,8 @@ function undelete(deps: DeletedDeps): Operation {
           throw invalidRequest(
             `Cannot undelete a whole state. "strongroom operator snapshot carry-forward ${item.id}" brings back its keys, and "take-back" all of it`,
           );
-        if (item.type === 'setting') return await undeleteSetting(deps, c, item, name);
+        if (item.type === 'setting')
+          return await undeleteSetting(deps, c, item, { ...request, name });
         if (item.type === 'key') return await undeleteKeys(deps, c, item, name);
         return await undeleteNamespace(deps, c, item, name);
       },

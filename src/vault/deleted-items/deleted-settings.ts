@@ -2,12 +2,22 @@
  * A deleted role or group waits, and returns by an ordinary write of the caller, with all of that write's checks. Its values
  * are saved in its own mount, so they stay seal-wrapped. Earlier releases see neither the entry nor the values.
  */
+
 import type { Uuid } from '../../barrier/index.ts';
-import { fromHex, hasCode, hex, invalidRequest, type Payload } from '../../lib/index.ts';
+import {
+  ANY_CODE,
+  fromHex,
+  hasCode,
+  hex,
+  invalidRequest,
+  type Payload,
+  rethrowUnless,
+} from '../../lib/index.ts';
 import { mountOfId } from '../mounts/mount-at.ts';
 import { messageJson, messageOfJson } from '../plugin/messages/message-json.ts';
 import type { ProcedureContext, WriteContext } from '../plugin/operations/contexts.ts';
 import { MountRecords } from '../plugin/records/mount-records.ts';
+import { type EndedTie } from '../plugin/settings/setting.ts';
 import { mountField, requestOf, type SettingKind } from '../plugin/settings/setting-kinds.ts';
 import { type DeletedItem, type DeletionKeeper, dropDeletedItem } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
@@ -60,7 +70,7 @@ export async function undeleteSetting(
   deps: DeletedDeps,
   c: ProcedureContext,
   item: DeletedItem<'setting'>,
-  name: string,
+  { name, withoutTies }: { readonly name: string; readonly withoutTies: boolean },
 ) {
   const refused = (why: string) => invalidRequest(`Cannot undelete the ${item.noun}: ${why}`);
   if (name !== '') throw refused('it can only return under its own name');
@@ -87,7 +97,7 @@ export async function undeleteSetting(
     eraseSetting(transaction, namespace, item);
     dropDeletedItem(transaction, namespace, item);
   };
-  await c
+  const written = await c
     .delegate({
       operation: put.name,
       payload,
@@ -99,9 +109,29 @@ export async function undeleteSetting(
         throw refused('another one has its name now');
       throw withoutApproval(error);
     });
-  const response = { path: put.policyPath(payload), warnings: adapted?.warnings ?? [] };
+  const ties = declared.undelete?.ended?.(hidden) ?? [];
+  const lost = withoutTies ? ties.map((tie) => tie.lost) : await restoreTies(c, ties, written);
+  const warnings = [...lost, ...(adapted?.warnings ?? [])];
+  const response = { path: put.policyPath(payload), warnings };
   await c.transact(() => {}, { answer: () => response });
   return response;
+}
+
+/** The setting is back already, so a refusal is only a warning. @returns the warnings. */
+async function restoreTies(c: ProcedureContext, ties: readonly EndedTie[], written: Payload) {
+  const send = (operation: string, payload: Payload) =>
+    c.delegate({ operation, payload, asCallerIn: c.namespace });
+  const warnings: string[] = [];
+  for (const tie of ties) {
+    try {
+      if (tie.needsOthers && warnings.length > 0) warnings.push(tie.lost);
+      else await tie.restore(send, written);
+    } catch (error) {
+      rethrowUnless(error, ANY_CODE);
+      warnings.push(`${tie.lost} (${error.code})`);
+    }
+  }
+  return warnings;
 }
 
 export function eraseSetting(

@@ -133,3 +133,50 @@ it('an external group returns under a new id, so that only new logins make membe
   expect(warnings).toEqual([expect.stringContaining('new id')]);
   expect((await v.call('identity.getGroup', { name: 'ops' })).id).not.toBe(id);
 });
+
+async function deleteTiedGroup(v: VaultFixture) {
+  const { accessor: mountAccessor } = await v.call('namespace.getAuth', { path: 'approle' });
+  const { id } = await v.call('identity.putGroup', { name: 'ops', type: 'external' });
+  await v.call('identity.putGroupAlias', { name: 'admins', mountAccessor, canonicalId: id });
+  const other = await v.call('identity.putGroup', { name: 'other' });
+  await v.call('identity.putGroup', { name: 'staff', memberGroupIds: { items: [id, other.id] } });
+  await v.call('identity.deleteGroup', { id });
+  return { mountAccessor, otherId: other.id };
+}
+
+it('a group returns with its parent and its alias', async () => {
+  const { v } = await start();
+  const { otherId } = await deleteTiedGroup(v);
+  const { warnings } = await v.call('deleted.undelete', { item: 'identity/group/name/ops' });
+  expect(warnings).toEqual([expect.stringContaining('new id')]);
+  const { id, alias } = await v.call('identity.getGroup', { name: 'ops' });
+  expect(alias?.name).toBe('admins');
+  const { memberGroupIds } = await v.call('identity.getGroup', { name: 'staff' });
+  expect(memberGroupIds.toSorted()).toEqual([id, otherId].sort());
+});
+
+it('a group joins no parent that the caller may not change, and then gets no alias', async () => {
+  const { v } = await start();
+  await deleteTiedGroup(v);
+  const token = await v.tokenWith(`
+    path "*" { capabilities = ["create", "read", "update", "delete", "list"] }
+    path "identity/group/name/staff" { capabilities = ["read"] }`);
+  const item = 'identity/group/name/ops';
+  expect((await v.call('deleted.undelete', { item }, { token })).warnings).toEqual([
+    expect.stringMatching(/no longer a member.*permission-denied/),
+    expect.stringContaining('must be created again'),
+    expect.stringContaining('new id'),
+  ]);
+  const { parentGroupIds, alias } = await v.call('identity.getGroup', { name: 'ops' });
+  expect([parentGroupIds, alias?.name]).toEqual([[], undefined]);
+});
+
+it('a group does not take its alias away from the group that has it now', async () => {
+  const { v } = await start();
+  const { mountAccessor } = await deleteTiedGroup(v);
+  const { id } = await v.call('identity.putGroup', { name: 'successor', type: 'external' });
+  await v.call('identity.putGroupAlias', { name: 'admins', mountAccessor, canonicalId: id });
+  const { warnings } = await v.call('deleted.undelete', { item: 'identity/group/name/ops' });
+  expect(warnings[0]).toContain('must be created again');
+  expect((await v.call('identity.getGroup', { id })).alias?.name).toBe('admins');
+});

@@ -5,7 +5,7 @@ import { groupIdOfName, readGroup } from '../../identity/groups.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
 import type { WriteContext } from '../../plugin/operations/contexts.ts';
 import { text } from '../../plugin/operations/path-template.ts';
-import type { Setting } from '../../plugin/settings/setting.ts';
+import type { EndedTie, Setting } from '../../plugin/settings/setting.ts';
 import { invalid } from './identity-settings.ts';
 
 /** A group returns with its id if it can, because policies, assignments and MFA rules may name that. */
@@ -13,9 +13,10 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
   save({ storage, namespace: { uuid } }, { name }) {
     const id = groupIdOfName(storage, uuid, text(name));
     const group = id === undefined ? undefined : readGroup(storage, uuid, id);
-    return { id, parents: group?.parents, alias: group?.alias?.name };
+    const { parents, alias } = group ?? {};
+    return { id, parents, alias: alias?.name, mountAccessor: alias?.mount.accessor };
   },
-  adapt({ storage, namespace: { uuid } }, values, { parents, alias }) {
+  adapt({ storage, namespace: { uuid } }, values) {
     const entities = textsIn(values['memberEntityIds']);
     const groups = textsIn(values['memberGroupIds']);
     // Offboarding could not take a person out of a group that was deleted at the time.
@@ -26,9 +27,7 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
     const memberGroupIds = groups.filter((id) => readGroup(storage, uuid, id) !== undefined);
     const leftOut =
       entities.length + groups.length - memberEntityIds.length - memberGroupIds.length;
-    // These grant access, and need rights at other paths.
-    const warnings = textsIn(parents).map((id) => `It is no longer a member of the group ${id}`);
-    if (alias !== undefined) warnings.push(`Its alias "${text(alias)}" must be created again`);
+    const warnings = [];
     if (!hasKnownMembers(values))
       warnings.push(
         'It has a new id, so update the policies, assignments and MFA rules that name the old one',
@@ -37,7 +36,33 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
       warnings.push(`Members that are deleted, merged or disabled were left out: ${leftOut}`);
     return { values: { memberEntityIds, memberGroupIds }, warnings };
   },
+  ended({ parents, alias, mountAccessor }) {
+    const memberships = textsIn(parents).map(membershipOf);
+    if (alias === undefined) return memberships;
+    const login: EndedTie = {
+      lost: `Its alias "${text(alias)}" must be created again`,
+      needsOthers: true,
+      restore: (send, { id }) =>
+        send('identity.putGroupAlias', { mountAccessor, name: alias, canonicalId: id, cas: 0 }),
+    };
+    return [...memberships, login];
+  },
 };
+
+function membershipOf(id: string): EndedTie {
+  return {
+    lost: `It is no longer a member of the group ${id}`,
+    async restore(send, member) {
+      const { name } = await send('identity.getGroup', { id });
+      // The version is read before the members, so that check-and-set covers them.
+      const path = `identity/group/name/${text(name)}`;
+      const { version: cas } = await send('config.history', { path });
+      const { memberGroupIds } = await send('identity.getGroup', { id });
+      const items = [...textsIn(memberGroupIds), member['id']];
+      await send('identity.putGroupByName', { name, memberGroupIds: { items }, cas });
+    },
+  };
+}
 
 /**
  * The id with which a deleted group returns. Its former members' records still name that id, so they are indexed again.

@@ -30,6 +30,7 @@ export async function restoreRequest(backup: ReadContext, c: ReadContext, named:
   const values = { ...wanted, ...adapted?.values };
   if (current) fitTo(named, values, { wanted, current });
   const changed = differingFields(current ?? {}, values);
+  const lostTies = declared.undelete?.ended?.(saved ?? {}).map(({ lost }) => lost) ?? [];
   const warnings = current
     ? differingFields(wanted, values)
         .filter((name) => name in wanted)
@@ -37,7 +38,13 @@ export async function restoreRequest(backup: ReadContext, c: ReadContext, named:
           (name) =>
             `${fieldName(kind, name)} does not go back in full, because it is rotated, or names what is deleted or disabled`,
         )
-    : [...new Set([...(adapted?.warnings ?? []), ...(declared.referredBy ? [NEW_ID] : [])])];
+    : [
+        ...new Set([
+          ...lostTies,
+          ...(adapted?.warnings ?? []),
+          ...(declared.referredBy ? [NEW_ID] : []),
+        ]),
+      ];
   const refused = (why: string) => pluginError('restore.refused', `Cannot restore: ${why}`);
   if (!current && (declared.isOfKeys || kind.put.name.startsWith('namespace.')))
     throw refused('this setting belongs to a key, mount or namespace, so restore that');

@@ -48,6 +48,8 @@ export interface Setting {
       values: Payload,
       saved: Payload,
     ): { readonly values?: Payload; readonly warnings: readonly string[] };
+    /** Returns what its deletion has ended in other settings. */
+    ended?(saved: Payload): readonly EndedTie[];
   };
   /** For an entity or group: what its read shows and its deletion ends, besides its values. The history records it. */
   ties?(c: ReadContext, target: Payload): IdentityTies | undefined;
@@ -103,4 +105,17 @@ export interface IdentityTies {
   readonly groupIds: readonly string[];
   /** The names of its aliases, by the accessors of their auth methods. */
   readonly aliases: Readonly<Record<string, string>>;
+}
+
+/** A tie grants access, so it returns only by further requests of the caller. */
+export interface EndedTie {
+  /** The warning if it does not return. */
+  readonly lost: string;
+  /** It lets people in, so it stays lost if an earlier tie does, which may have restricted them. */
+  readonly needsOthers?: true;
+  /** @param written the response of the setting's write. @throws StrongroomError */
+  restore(
+    send: (operation: string, request: Payload) => Promise<Payload>,
+    written: Payload,
+  ): Promise<unknown>;
 }
