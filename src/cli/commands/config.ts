@@ -10,6 +10,9 @@ export const configCommands: CommandTable = {
   config: { about: 'manage settings as a file, and see or undo their changes' },
   'config export': {
     about: "print the namespace's settings as YAML, without defaults, generated ids or secrets",
+    flags: {
+      '--keys': 'also the configuration of keys and issuers, which applies only where they exist',
+    },
     noPolicy,
     run: async (cli) => (await import('../config-file/export-config.ts')).exportConfig(cli),
   },

@@ -19,7 +19,7 @@ const LOGIN_ENTITY = /^entity_[\da-f]{8}/;
 
 /** Leaves out what exists without a write, or came from a login, unless people have changed it or refer to it. */
 export function describedSettings<One extends Entry>(entries: Iterable<One>): readonly One[] {
-  const all = [...entries].filter(({ kind }) => !kind.declared.isOfKeys);
+  const all = [...entries];
   const isImplicit = (one: One) => isBuiltIn(one) || !nameField(one.kind) || loginEntityOf(one);
   const written = new Set(all.filter((one) => !isImplicit(one) || isChanged(one)));
   const needed = new Set([...written].flatMap((one) => [one.key, ...prerequisitesOf(one)]));

@@ -13,7 +13,7 @@ import { uncheckedText } from './plan-text.ts';
 
 /** Prints the settings of the namespace. @returns the exit status. */
 export async function exportConfig(cli: Cli): Promise<number> {
-  const live = new LiveSettings(cli);
+  const live = new LiveSettings(cli, { withKeys: cli.options.flag('keys') });
   await live.readAll();
   const all = [...live.entries().values()];
   const credentials = new Map<LiveEntry, readonly string[]>();
@@ -53,7 +53,9 @@ function exportedFields(
   variables: Set<string>,
 ): Payload {
   const { kind } = entry;
-  const values = { ...essentialValues(entry), ...withoutDefaults(entry) };
+  // A field of a key counts only if the file names it.
+  const stated = kind.declared.isOfKeys ? entry.values : withoutDefaults(entry);
+  const values = { ...essentialValues(entry), ...stated };
   for (const field of Object.keys(kind.fields)) {
     const value = values[field];
     // The line break makes it block text.

@@ -38,6 +38,7 @@ export const AUTH = kindNamed('namespace.enableAuth');
 export const NAMESPACE = kindNamed('namespace.create');
 export const POLICY = kindNamed('policy.put');
 export const CATALOGUE = kindNamed('catalog.register');
+export const ISSUER = kindNamed('pki.putIssuer');
 export const ENTITY = kindNamed('identity.putEntityByName');
 export const ENTITY_ALIAS = kindNamed('identity.putEntityAlias');
 

@@ -15,6 +15,7 @@ import {
   type Entry,
   fieldsFor,
   foldersOf,
+  ISSUER,
   isMount,
   keyOf,
   kinds,
@@ -61,13 +62,16 @@ export class LiveSettings {
   /** The names of the registered plug-ins, if they were read. */
   plugins: readonly string[] | undefined;
   readonly #cli: Cli;
+  readonly #withKeys: boolean;
   readonly #found = new Map<string, ReadSetting>();
   readonly #unread = new Map<string, string>();
   /** The kinds of which some settings may have been missed, with the reason. */
   readonly #incomplete = new Map<SettingKind, string>();
 
-  constructor(cli: Cli) {
+  /** @param withKeys also lists the configurations of keys and issuers. */
+  constructor(cli: Cli, { withKeys = false } = {}) {
     this.#cli = cli;
+    this.#withKeys = withKeys;
     this.isRoot = cli.namespace === '';
   }
 
@@ -112,7 +116,7 @@ export class LiveSettings {
 
   entries(): ReadonlyMap<string, LiveEntry> {
     const entries = [...this.#found.values()].map((setting): [string, LiveEntry] => {
-      const values = this.ids.named(setting.kind, setting.stored);
+      const values = this.ids.named(setting, setting.stored);
       const key = keyOf(setting, values);
       return [key, { ...setting, key, values }];
     });
@@ -148,7 +152,7 @@ export class LiveSettings {
 
   async #readFolders(folders: readonly Located[]): Promise<void> {
     const targets: (readonly Target[])[] = [];
-    const exported = folders.filter(({ kind }) => !kind.declared.isOfKeys);
+    const exported = folders.filter(({ kind }) => this.#withKeys || !kind.declared.isOfKeys);
     await eachAtOnce(exported, READS_AT_ONCE, async (folder) => {
       const { kind, naming } = folder;
       try {
@@ -213,7 +217,7 @@ export class LiveSettings {
           .find(Array.isArray) ?? [];
       for (const listed of items) {
         const item = isPayload(listed) ? listed : { key: listed };
-        after = String(item['key'] ?? item[field]);
+        after = String(item['key'] ?? item[field] ?? item[list.http?.keyedBy ?? '']);
         if (after.endsWith('/') && field in list.request)
           yield* this.#items(list, naming, field, folder + after);
         else yield { [field]: folder + after, ...item };
@@ -261,6 +265,10 @@ function listedTarget(kind: SettingKind, folder: Payload, item: Payload): Target
     return isRegistered
       ? { kind, naming, target: { ...naming, version: item['version'] } }
       : undefined;
+  }
+  if (kind === ISSUER) {
+    const naming = { ...folder, issuerRef: item['issuerName'] || item['issuerId'] };
+    return { kind, naming, target: naming };
   }
   const naming = { ...folder };
   for (const field of pathFields(kind.put))

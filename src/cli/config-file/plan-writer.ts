@@ -147,7 +147,7 @@ export class PlanWriter {
     };
     for (const { field, text } of later)
       known[field] = [known[field]].flat().filter((one) => one !== text);
-    const sent = { ...live.ids.resolved(kind, known), ...this.#credentials.get(change) };
+    const sent = { ...live.ids.resolved(change, known), ...this.#credentials.get(change) };
     const response = await this.#send(change, current ? updateOf(kind) : kind.put, {
       ...requestOf(kind, fieldsFor(kind.put, sent), current?.stored),
       ...(current?.target ?? naming),
@@ -179,8 +179,8 @@ export class PlanWriter {
     const stored = await live.read(written).catch(refusalOf);
     if (stored === undefined || stored instanceof StrongroomError)
       return { result: 'differs', reason: 'It was written, but cannot be read back' };
-    const wanted = { ...file, values: live.ids.named(kind, file.values) };
-    const fields = differingFields(wanted, live.ids.named(kind, stored));
+    const wanted = { ...file, values: live.ids.named(change, file.values) };
+    const fields = differingFields(wanted, live.ids.named(change, stored));
     if (fields.length === 0) return { result: 'done' };
     const names = fields.map((field) => fileName(kind, field)).join(', ');
     return {

@@ -140,7 +140,7 @@ async function readSides(cli: Cli, file: string): Promise<Sides> {
         unresolved.set(entry.key, `${fileName(entry.kind, field)}: ${error.message}`);
       }
     }
-    const values = live.ids.named(entry.kind, stated);
+    const values = live.ids.named(entry, stated);
     const key = keyOf(entry, values);
     wanted.set(key, { ...entry, key, values });
   }
@@ -210,7 +210,9 @@ async function otherSettings(
   { live, wanted, existing }: Sides,
   prunes: boolean,
 ): Promise<readonly Change[]> {
-  const others = describedSettings([...existing.values()].filter(({ key }) => !wanted.has(key)));
+  const others = describedSettings(
+    [...existing.values()].filter(({ key, kind }) => !wanted.has(key) && !kind.declared.isOfKeys),
+  );
   const keys = new Set(others.map(({ key }) => key));
   const aliases = new Map<string, readonly LiveEntry[]>();
   for (const alias of others.filter(({ kind }) => kind === ENTITY_ALIAS)) {

@@ -1,7 +1,16 @@
 /** Generated ids differ between clusters, so a file has names: plain in fields for ids, and as `${PATH}` in any text. */
 import type { Payload } from '../../lib/index.ts';
 import type { SettingKind } from '../../vault/index.ts';
-import { type Entry, keyByName, keyOf, kindNamed, mountKeyOf, nameOf, parentOf } from './kinds.ts';
+import {
+  type Entry,
+  keyByName,
+  keyOf,
+  kindNamed,
+  type Located,
+  mountKeyOf,
+  nameOf,
+  parentOf,
+} from './kinds.ts';
 
 const GENERATED_ID = /\b(?:auth_[\w-]+_[\da-f]{8}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})\b/g;
 export const PLACEHOLDER = /\$\{((?:sys|identity)\/[^}]+)\}/g;
@@ -34,24 +43,24 @@ export class GeneratedIds {
   }
 
   /** Replaces the known ids with names. */
-  named(kind: SettingKind, values: Payload): Payload {
+  named({ kind, naming }: Located, values: Payload): Payload {
     const placeholder = (id: string) => {
-      const key = this.#entries.get(id)?.key;
-      return key === undefined || /["\\}]/.test(key) ? id : `\${${key}}`;
+      const key = this.#entries.get(id)?.key ?? '';
+      return /^(?:sys|identity)\/[^"\\}]+$/.test(key) ? `\${${key}}` : id;
     };
     return withTexts(values, (field, text) => {
       const target = targetOf(kind, field);
       if (!target?.declared.referredBy) return text.replace(GENERATED_ID, placeholder);
-      const entry = this.#entries.get(this.#ids.get(keyByName(target, text)) ?? text);
+      const entry = this.#entries.get(this.#ids.get(keyByName(target, text, naming)) ?? text);
       return entry?.kind === target ? nameOf(entry) : placeholder(text);
     });
   }
 
   /** Replaces the known names with ids. */
-  resolved(kind: SettingKind, values: Payload): Payload {
+  resolved({ kind, naming }: Located, values: Payload): Payload {
     return withTexts(values, (field, text) => {
       const target = targetOf(kind, field);
-      const id = target && this.#ids.get(keyByName(target, text));
+      const id = target && this.#ids.get(keyByName(target, text, naming));
       return id ?? text.replace(PLACEHOLDER, (all, key: string) => this.#ids.get(key) ?? all);
     });
   }

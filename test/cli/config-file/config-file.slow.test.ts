@@ -372,3 +372,31 @@ it('a file that was saved on Windows means the same', async () => {
   for (const encoding of ['utf8', 'utf16le'] as const)
     expect(await config(v, 'diff', Buffer.from(saved, encoding))).toMatchObject({ status: 0 });
 });
+
+it('--keys exports the configuration of keys and issuers, whose drift an apply undoes', async () => {
+  for (const type of ['transit', 'pki', 'ssh'])
+    await v.call('namespace.mount', { path: type, type });
+  const key = { mount: 'transit', name: 'cards' };
+  await v.call('transit.createKey', key);
+  for (const issuerName of ['first', 'second']) {
+    const root = { exported: 'internal', commonName: issuerName, keyType: 'ec', issuerName };
+    await v.call('pki.generateRoot', { mount: 'pki', ...root });
+  }
+  expect((await config(v, 'export')).out).not.toMatch(/cards|first/);
+  const { status, out: file } = await config(v, 'export --keys');
+  expect(status).toBe(0);
+  expect(file).toMatch(/transit\/keys\/cards\/config:[^]*deletion_allowed: false/);
+  expect(file).toMatch(/pki\/config\/issuers:\n {2}default: first/);
+  expect((await config(v, 'diff', file)).status).toBe(0);
+
+  await v.call('transit.configureKey', { ...key, deletionAllowed: true });
+  await v.call('pki.putIssuersConfig', { mount: 'pki', default: 'second' });
+  await v.call('pki.patchIssuer', {
+    mount: 'pki',
+    issuerRef: 'first',
+    leafNotAfterBehavior: 'permit',
+  });
+  expect((await config(v, 'diff', file)).out).toContain('3 to change');
+  await apply(file);
+  expect((await config(v, 'export --keys')).out).toBe(file);
+});

@@ -25,7 +25,7 @@ export const describeIssuers = ({ defaultId, followsLatest }: IssuersConfig) => 
 
 export const issuersConfig = pkiSetting<IssuersConfig>('issuers', {
   what: 'IssuersConfig',
-  setting: { isOfKeys: true },
+  setting: { isOfKeys: true, refersTo: { default: 'pki.putIssuer' } },
   readableFields: issuersFields,
   defaults: { defaultId: '', followsLatest: false },
   describe: describeIssuers,

@@ -175,6 +175,8 @@ export const putIssuerSettings: Operation = defineOperation({
   name: 'pki.putIssuer',
   setting: {
     isOfKeys: true,
+    listedBy: 'pki.listIssuers',
+    referredBy: 'issuerId',
     defaults: (_, { usage }) => ({ leafNotAfterBehavior: 'err', usage }),
     // The write may change the name by which the request refers to the issuer.
     targetOf(c, request, response) {
