@@ -250,6 +250,7 @@ export {
   insideOf,
   requireChoice,
 } from './plugin/settings/changed-fields.ts';
+export { ClusterSetting } from './plugin/settings/cluster-setting.ts';
 export { type Credentials, exposureOf } from './plugin/settings/credentials.ts';
 export {
   authMountField,

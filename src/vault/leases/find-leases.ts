@@ -3,8 +3,8 @@ import { StrongroomError } from '../../lib/index.ts';
 import { leftMounts } from '../mounts/left-mounts.ts';
 import { authMountPath } from '../plugin/operations/path-template.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
-import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
-import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import { type MountRef, mountRef, storedMounts } from '../records/mount-record.ts';
+import { systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED } from '../storage/damaged.ts';
 import { folderSegments, pathSegments } from '../storage/paths.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
@@ -73,12 +73,11 @@ async function findMoved(
   namespace: Uuid,
   path: readonly string[],
 ): Promise<FoundLease | undefined> {
-  for await (const record of storage.walk(systemArea(namespace, systemKind.mount), [])) {
-    const mount = decodeRecord<MountRecord>(record.value);
+  for await (const [mount, segments] of storedMounts.walk(storage, namespace)) {
     const previous = mount.movedFrom?.split('/') ?? [];
     if (previous.length === 0 || !previous.every((part, at) => path[at] === part)) continue;
     const at = {
-      mount: mountRef(namespace, record.path.join('/'), mount),
+      mount: mountRef(namespace, segments.join('/'), mount),
       path: path.slice(previous.length),
     };
     const found = foundAt(storage, at);
@@ -108,8 +107,10 @@ async function rangesOf(
   path: readonly string[],
 ): Promise<readonly LeaseRange[]> {
   const found: LeaseRange[] = [];
-  const mounts = systemArea(namespace, systemKind.mount);
-  for await (const { path: at, value } of storage.walk(mounts, [])) {
+  for await (const { path: at, value } of storage.walk(
+    systemArea(namespace, systemKind.mount),
+    [],
+  )) {
     const isAround = at.every((part, index) => path[index] === part);
     const isWithin = path.every((part, index) => at[index] === part);
     const name = at.join('/');
@@ -120,7 +121,7 @@ async function rangesOf(
       found.push({ area, folder: path.slice(0, -1), mount: undefined, loginName });
     }
     if ((!isAround && !isWithin) || name.startsWith(AUTH)) continue;
-    const mount = mountRef(namespace, name, decodeRecord<MountRecord>(value));
+    const mount = mountRef(namespace, name, storedMounts.decode(value));
     const folder = isAround ? path.slice(at.length) : [];
     found.push({ area: mount.area(mountedKind.lease), folder, mount });
   }

@@ -6,7 +6,7 @@ import type { IssuedLease, LeaseGrant } from '../plugin/hooks/lease-kind.ts';
 import type { ProcedureContext } from '../plugin/operations/contexts.ts';
 import type { Caller } from '../records/caller.ts';
 import type { LeaseRecord } from '../records/lease-record.ts';
-import type { MountRecord, MountRef } from '../records/mount-record.ts';
+import { type MountRef, storedMounts } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import { DAMAGED } from '../storage/damaged.ts';
@@ -235,11 +235,8 @@ function requireAlive(storage: StorageTransaction, { caller }: ProcedureContext)
  * lease is left behind.
  */
 function requireServed(storage: StorageTransaction, { namespace, mount }: ProcedureContext): void {
-  const mounts = systemArea(namespace.uuid, systemKind.mount);
-  const bytes = storage.get(mounts, mount.path.split('/'));
-  const isMounted =
-    bytes !== undefined && decodeRecord<MountRecord>(bytes).uuid === hex(mount.uuid);
-  if (!isMounted) throw notMounted(mount.type);
+  const record = storedMounts.read(storage, namespace.uuid, mount.path.split('/'));
+  if (record?.uuid !== hex(mount.uuid)) throw notMounted(mount.type);
   if (namespace.path === '') return;
   const namespaces = systemArea(ROOT_NAMESPACE, systemKind.namespace);
   const stored = storage.get(namespaces, namespace.path.split('/'));

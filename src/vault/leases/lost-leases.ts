@@ -1,7 +1,7 @@
 import { hex } from '../../lib/index.ts';
 import { leftMounts } from '../mounts/left-mounts.ts';
 import { mountedKind } from '../records/lease-record.ts';
-import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
+import { type MountRef, mountRef, storedMounts } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { folderSegments } from '../storage/paths.ts';
 import type { RecordArea, StorageTransaction, StorageView } from '../storage/storage.ts';
@@ -113,10 +113,8 @@ async function mountsOf(
   namespace: Uint8Array,
 ): Promise<ReadonlyMap<string, MountRef>> {
   const mounts = new Map<string, MountRef>();
-  for await (const { path, value } of storage.walk(systemArea(namespace, systemKind.mount), [])) {
-    const record = decodeRecord<MountRecord>(value);
+  for await (const [record, path] of storedMounts.walk(storage, namespace))
     mounts.set(record.uuid, mountRef(namespace, path.join('/'), record));
-  }
   for await (const { mount, record } of leftMounts(storage, namespace))
     mounts.set(record.uuid, mount);
   return mounts;

@@ -3,8 +3,12 @@ import { putLeftMount, readLeftMount } from '../mounts/left-mounts.ts';
 import type { LeftTo } from '../mounts/unmount.ts';
 import type { LeaseContext } from '../plugin/hooks/lease-kind.ts';
 import { mountedKind } from '../records/lease-record.ts';
-import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
-import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import {
+  type MountRecord,
+  type MountRef,
+  mountRef,
+  storedMounts,
+} from '../records/mount-record.ts';
 import { DAMAGED } from '../storage/damaged.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
 import type { LeaseDeps } from './lease-deps.ts';
@@ -73,11 +77,9 @@ function recordOf(
 ): MountRecord {
   const left = readLeftMount(storage, namespace, hex(mount.uuid));
   if (left !== undefined) return left;
-  const bytes = storage.get(systemArea(namespace, systemKind.mount), mount.path.split('/'));
+  const record = storedMounts.read(storage, namespace, mount.path.split('/'));
   const { type, options } = mount;
-  return bytes === undefined
-    ? { uuid: hex(mount.uuid), type, description: '', options, createdAtMs: 0 }
-    : decodeRecord<MountRecord>(bytes);
+  return record ?? { uuid: hex(mount.uuid), type, description: '', options, createdAtMs: 0 };
 }
 
 type Some = readonly { readonly path: readonly string[] }[];

@@ -8,8 +8,8 @@ import type { HttpForm } from '../plugin/operations/operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { eachAlone } from '../plugin/records/record-store.ts';
 import { NamedRecords } from '../plugin/settings/named-records.ts';
-import type { MountRecord } from '../records/mount-record.ts';
-import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import { storedMounts } from '../records/mount-record.ts';
+import { systemArea, systemKind } from '../records/record-areas.ts';
 import { declaredKeys } from './declared-keys.ts';
 import type { HsmKeyPair, HsmKeys } from './hsm-keys.ts';
 import {
@@ -304,9 +304,7 @@ function describeKey(stored: ManagedKeyRecord, _: unknown, name: string) {
 
 /** Deletes a managed key's name. @throws StrongroomError `request.invalid` while a mount names the key. */
 async function forgetKey(c: WriteContext, name: string): Promise<void> {
-  const mounts = systemArea(c.namespace.uuid, systemKind.mount);
-  for await (const { path, value } of c.storage.walk(mounts, [])) {
-    const { tuning = {} } = decodeRecord<MountRecord>(value);
+  for await (const [{ tuning = {} }, path] of storedMounts.walk(c.storage, c.namespace.uuid)) {
     if (!allowsKey({ tuning }, name)) continue;
     throw invalidRequest(
       `Cannot delete managed key "${name}": mount "${path.join('/')}/" names it in allowed_managed_keys`,

@@ -1,8 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { equalBytes } from '../../lib/index.ts';
 import { waitingItems } from '../records/deleted-item.ts';
-import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
-import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import { type MountRef, mountRef, storedMounts } from '../records/mount-record.ts';
 import { pathSegments } from '../storage/paths.ts';
 import type { StorageView } from '../storage/storage.ts';
 
@@ -16,11 +15,11 @@ export function mountAt(
   const segments = pathSegments(isFolder ? path.slice(0, -1) : path, 'path');
   for (let count = 1; count <= segments.length; count++) {
     const at = segments.slice(0, count);
-    const bytes = storage.get(systemArea(namespace, systemKind.mount), at);
-    if (bytes === undefined) continue;
+    const record = storedMounts.read(storage, namespace, at);
+    if (record === undefined) continue;
     const rest = segments.slice(count).join('/');
     return {
-      mount: mountRef(namespace, at.join('/'), decodeRecord<MountRecord>(bytes)),
+      mount: mountRef(namespace, at.join('/'), record),
       path: isFolder && rest !== '' ? `${rest}/` : rest,
     };
   }
@@ -33,8 +32,8 @@ export async function* mountsOf(
   namespace: Uuid,
   type?: string,
 ): AsyncIterable<MountRef> {
-  for await (const { path, value } of storage.walk(systemArea(namespace, systemKind.mount), [])) {
-    const mount = mountRef(namespace, path.join('/'), decodeRecord<MountRecord>(value));
+  for await (const [record, path] of storedMounts.walk(storage, namespace)) {
+    const mount = mountRef(namespace, path.join('/'), record);
     if (type === undefined || mount.type === type) yield mount;
   }
 }

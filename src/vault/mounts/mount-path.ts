@@ -1,8 +1,7 @@
 import { isSealWrapped, type Uuid } from '../../barrier/index.ts';
 import { fromHex, StrongroomError } from '../../lib/index.ts';
 import { authMountPath } from '../plugin/operations/path-template.ts';
-import { accessorOf, type MountRecord } from '../records/mount-record.ts';
-import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import { accessorOf, type MountRecord, storedMounts } from '../records/mount-record.ts';
 import { pathSegments } from '../storage/paths.ts';
 import type { StorageView } from '../storage/storage.ts';
 import { ownMounts } from './own-mounts.ts';
@@ -45,23 +44,19 @@ export function readMount(
 ): MountRecord {
   const path = mountPath(kind, requested);
   const segments = pathSegments(path, 'path');
-  const bytes =
-    kindOfPath(path) === kind
-      ? storage.get(systemArea(namespace, systemKind.mount), segments)
-      : undefined;
-  if (bytes !== undefined) return decodeRecord<MountRecord>(bytes);
+  const record = kindOfPath(path) === kind && storedMounts.read(storage, namespace, segments);
+  if (record) return record;
   throw new StrongroomError('mount.not-found', 'Nothing is mounted at this path');
 }
 
 /** All mounts of a namespace, as they are shown to clients. */
 export async function describedMounts(storage: StorageView, namespace: Uuid) {
   const found: Record<Mountable, ReturnType<typeof describedMount>[]> = { secrets: [], auth: [] };
-  const area = systemArea(namespace, systemKind.mount);
-  for await (const { path, value } of storage.walk(area, [])) {
+  for await (const [record, path] of storedMounts.walk(storage, namespace)) {
     const at = path.join('/');
     const kind = kindOfPath(at);
     const relative = kind === 'auth' ? at.slice(AUTH.length) : at;
-    found[kind].push(describedMount(kind, relative, decodeRecord<MountRecord>(value)));
+    found[kind].push(describedMount(kind, relative, record));
   }
   // Built-in mounts are listed only once someone has changed their settings.
   for (const { kind, ...own } of describedOwnMounts(storage, namespace))

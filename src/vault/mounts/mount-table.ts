@@ -4,12 +4,12 @@ import { withManagedKeys } from '../records/managed-keys.ts';
 import {
   isAmongPaths,
   type MountOfPath,
-  type MountRecord,
   type MountRef,
   mountRef,
+  storedMounts,
 } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
-import { decodeRecord, systemKind } from '../records/record-areas.ts';
+import { systemKind } from '../records/record-areas.ts';
 import { pathSegments, SEGMENTS_MAX } from '../storage/paths.ts';
 import type { RecordCache, RecordKind } from '../storage/record-cache.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
@@ -117,7 +117,7 @@ function kindOf(namespace: NamespaceRef): RecordKind<MountRef> {
       kind: systemKind.mount,
       path: pathSegments(path, 'mount'),
     }),
-    decode: (bytes, path) => mountRef(namespace.uuid, path, decodeRecord<MountRecord>(bytes)),
+    decode: (bytes, path) => mountRef(namespace.uuid, path, storedMounts.decode(bytes)),
   };
 }
 

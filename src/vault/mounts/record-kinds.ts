@@ -4,8 +4,7 @@ import type { Plugin, RecordKind } from '../plugin/plugin.ts';
 import { waitingItem } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { withManagedKeys } from '../records/managed-keys.ts';
-import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
-import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import { type MountRef, mountRef, storedMounts } from '../records/mount-record.ts';
 import type { StorageView } from '../storage/storage.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { findLeftMount } from './left-mounts.ts';
@@ -29,8 +28,7 @@ export async function findKind(
 ): Promise<FoundKind | undefined> {
   const system = plugins.filter((plugin) => plugin.kind === 'system');
   if (equalBytes(mount, SYSTEM_MOUNT)) return kindOf(system, kind, systemMount(namespace));
-  for await (const { path, value } of storage.walk(systemArea(namespace, systemKind.mount), [])) {
-    const record = decodeRecord<MountRecord>(value);
+  for await (const [record, path] of storedMounts.walk(storage, namespace)) {
     const found = mountRef(namespace, path.join('/'), record);
     if (!equalBytes(found.uuid, mount)) continue;
     const own = plugins.filter((plugin) => plugin.kind !== 'system' && plugin.type === record.type);

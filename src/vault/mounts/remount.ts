@@ -1,7 +1,7 @@
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
-import type { MountRecord } from '../records/mount-record.ts';
-import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import { storedMounts } from '../records/mount-record.ts';
+import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { pathSegments } from '../storage/paths.ts';
 import { requireFreePath } from './add-mount.ts';
 import * as messages from './mount-messages.ts';
@@ -67,9 +67,10 @@ export function remountOperations(): readonly Operation[] {
       run: {
         kind: 'read',
         async handle({ storage, namespace }, { id }) {
-          const area = systemArea(namespace.uuid, systemKind.mount);
-          for await (const { path, value } of storage.walk(area, [])) {
-            const { uuid, movedFrom } = decodeRecord<MountRecord>(value);
+          for await (const [{ uuid, movedFrom }, path] of storedMounts.walk(
+            storage,
+            namespace.uuid,
+          )) {
             if (uuid === id && movedFrom !== undefined)
               return { id, from: movedFrom, to: path.join('/') };
           }

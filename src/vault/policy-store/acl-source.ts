@@ -9,8 +9,8 @@ import type { PolicyRule } from '../policy/policy-rule.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
 import { isAccessorOf } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
-import type { PolicyRecord } from '../records/policy-record.ts';
-import { decodeRecord, systemKind } from '../records/record-areas.ts';
+import { storedPolicies } from '../records/policy-record.ts';
+import { systemKind } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import type { RecordCache, RecordKind } from '../storage/record-cache.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
@@ -255,6 +255,6 @@ function policyKind(
       kind: systemKind.policy,
       path: [name],
     }),
-    decode: (bytes) => rulesOf(decodeRecord<PolicyRecord>(bytes), earlierReleases),
+    decode: (bytes) => rulesOf(storedPolicies.decode(bytes), earlierReleases),
   };
 }

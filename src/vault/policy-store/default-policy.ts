@@ -7,14 +7,8 @@ import {
   DEFAULT_POLICY_NAME,
 } from '../policy/default-policies.ts';
 import { parsePolicy } from '../policy/parse-policy.ts';
-import type { PolicyRecord } from '../records/policy-record.ts';
-import {
-  decodeRecord,
-  encodeRecord,
-  ROOT_NAMESPACE,
-  systemArea,
-  systemKind,
-} from '../records/record-areas.ts';
+import { type PolicyRecord, storedPolicies } from '../records/policy-record.ts';
+import { encodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import { Setting } from '../records/setting.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
@@ -92,8 +86,8 @@ async function* namespacesIn(view: StorageView): AsyncIterable<Uuid> {
 
 function isOutdated(storage: StorageView, namespace: Uuid): boolean {
   try {
-    const bytes = storage.get(systemArea(namespace, systemKind.policy), [DEFAULT_POLICY_NAME]);
-    const text = bytes === undefined ? DEFAULT_POLICY : decodeRecord<PolicyRecord>(bytes).text;
+    const { text = DEFAULT_POLICY } =
+      storedPolicies.read(storage, namespace, [DEFAULT_POLICY_NAME]) ?? {};
     return text !== DEFAULT_POLICY && DEFAULT_POLICY.startsWith(text);
   } catch (error) {
     // The namespace is being deleted.

@@ -1,8 +1,8 @@
 import type { Operation } from '../plugin/operations/define-operation.ts';
 import { templatesOf } from '../plugin/operations/path-template.ts';
-import type { MountRecord } from '../records/mount-record.ts';
+import { storedMounts } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
-import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
+import { ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import type { StorageView } from '../storage/storage.ts';
 import type { PolicyScope } from './lost-rules.ts';
 import type { PolicyRoute } from './route-tree.ts';
@@ -19,11 +19,8 @@ export async function policyScope(
   namespace: NamespaceRef,
 ): Promise<PolicyScope> {
   const mounts: { readonly path: string; readonly type: string }[] = [];
-  for await (const { path, value } of storage.walk(
-    systemArea(namespace.uuid, systemKind.mount),
-    [],
-  ))
-    mounts.push({ path: path.join('/'), type: decodeRecord<MountRecord>(value).type });
+  for await (const [record, path] of storedMounts.walk(storage, namespace.uuid))
+    mounts.push({ path: path.join('/'), type: record.type });
   const above = namespace.path === '' ? [] : namespace.path.split('/');
   const { names } = await storage.list(systemArea(ROOT_NAMESPACE, systemKind.namespace), above, {
     limit: NAMESPACES_MAX,

@@ -1,7 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { type Cancellation, type Clock, fromHex, hasCode } from '../../lib/index.ts';
 import type { Capability } from '../policy/policy-rule.ts';
-import type { PolicyRecord } from '../records/policy-record.ts';
+import { storedPolicies } from '../records/policy-record.ts';
 import {
   decodeRecord,
   encodeRecord,
@@ -101,10 +101,10 @@ function storeOne(storage: StorageTransaction, rules: readonly UsedRule[], day: 
   const [first] = rules;
   if (first === undefined) return;
   const namespace = fromHex(first.namespace);
-  const bytes = storage.get(systemArea(namespace, systemKind.policy), [first.policy]);
+  const policy = storedPolicies.read(storage, namespace, [first.policy]);
   // The policy has been deleted since, or is built in.
-  if (bytes === undefined) return;
-  const paths = new Set(decodeRecord<PolicyRecord>(bytes).rules.map(({ path }) => path));
+  if (policy === undefined) return;
+  const paths = new Set(policy.rules.map(({ path }) => path));
   const known = usesOf(storage, namespace, first.policy);
   // Uses of removed rules are deleted. A rule for the same path counts as the same rule.
   const stored = new Map(Object.entries(known).filter(([path]) => paths.has(path)));

@@ -1,5 +1,5 @@
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
-import type { MountRecord } from '../records/mount-record.ts';
+import { type MountRecord, storedMounts } from '../records/mount-record.ts';
 import type { NamespaceRecord } from '../records/namespace-record.ts';
 import type { LeaseQuota } from '../records/quota-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
@@ -58,7 +58,7 @@ function mountOf(
     const bytes = storage.get(area, path.slice(0, length));
     if (bytes === undefined) continue;
     // Tokens are stored by the path that issued them, not under their auth method.
-    return first === 'auth' ? { length } : { length, mount: decodeRecord<MountRecord>(bytes) };
+    return first === 'auth' ? { length } : { length, mount: storedMounts.decode(bytes) };
   }
   return { length: 0 };
 }

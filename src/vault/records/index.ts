@@ -3,10 +3,17 @@ export type { DeletedItem } from './deleted-item.ts';
 export { beginHold, endHold, heldFor, RESTORED_COPY, resumePostponed } from './hold.ts';
 export type { KnownIdentity } from './known-identity.ts';
 export { type LeaseRecord, mountedKind } from './lease-record.ts';
-export { accessorOf, isAmongPaths, type MountRecord, mountRef } from './mount-record.ts';
+export {
+  accessorOf,
+  isAmongPaths,
+  type MountRecord,
+  mountRef,
+  storedMounts,
+} from './mount-record.ts';
 export type { NamespaceRecord } from './namespace-record.ts';
 export { relativePath, tenantOf } from './namespace-record.ts';
-export type { PolicyRecord } from './policy-record.ts';
+export { NamespaceRecords } from './namespace-records.ts';
+export { type PolicyRecord, storedPolicies } from './policy-record.ts';
 export { systemArea } from './record-areas.ts';
 export { Setting } from './setting.ts';
 export {

@@ -2,6 +2,8 @@ import type { Uuid } from '../../barrier/index.ts';
 import { type Cancellation, hex } from '../../lib/index.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
 import type { ManagedKey } from './managed-key.ts';
+import { NamespaceRecords } from './namespace-records.ts';
+import { systemKind } from './record-areas.ts';
 
 /** Settings of a mount that differ from the vault's defaults. */
 export interface MountTuning {
@@ -75,6 +77,9 @@ export interface MountRecord {
   /** Changes with each undelete. Tokens of another incarnation are refused. */
   readonly incarnation?: string;
 }
+
+/** The mounts of a namespace, by the segments of their paths. */
+export const storedMounts = new NamespaceRecords<MountRecord>(systemKind.mount);
 
 /** A mount that a request was routed to. */
 export interface MountRef {

@@ -1,4 +1,6 @@
 import type { PolicyRule, RuleRelease } from '../policy/policy-rule.ts';
+import { NamespaceRecords } from './namespace-records.ts';
+import { systemKind } from './record-areas.ts';
 
 /** A policy as stored, under its name. */
 export interface PolicyRecord {
@@ -13,3 +15,5 @@ export interface PolicyRecord {
   /** Writes must use check-and-set. */
   readonly casRequired?: true;
 }
+
+export const storedPolicies = new NamespaceRecords<PolicyRecord>(systemKind.policy);

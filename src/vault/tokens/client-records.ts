@@ -28,7 +28,7 @@ export const COUNTING_DEFAULTS: CountingSettings = {
   reportMonths: 12,
   retentionMonths: 24,
 };
-const setting = new Setting<CountingSettings & { readonly changedAtMs?: number }>(
+export const countingSetting = new Setting<CountingSettings & { readonly changedAtMs?: number }>(
   'client-counting',
 );
 
@@ -40,16 +40,9 @@ export const clientArea = (namespace: Uuid): RecordArea =>
   identityArea(namespace, identityKind.client);
 
 export function countingSettings(storage: StorageView): CountingSettings {
-  const { isOn, reportMonths, retentionMonths } = setting.read(storage) ?? COUNTING_DEFAULTS;
+  const { isOn, reportMonths, retentionMonths } =
+    countingSetting.read(storage) ?? COUNTING_DEFAULTS;
   return { isOn, reportMonths, retentionMonths };
-}
-
-export function putCountingSettings(
-  storage: StorageTransaction,
-  settings: CountingSettings,
-  nowMs: number,
-): void {
-  setting.put(storage, { ...settings, changedAtMs: nowMs });
 }
 
 /** Months since the year 0, in UTC. */
@@ -108,7 +101,7 @@ export function issuedUntilMs(
   { namespace, entity, nowMs }: { namespace: Uuid; entity: EntityRecord; nowMs: number },
   mount?: string,
 ): number {
-  const stored = setting.read(storage) ?? { ...COUNTING_DEFAULTS, changedAtMs: 0 };
+  const stored = countingSetting.read(storage) ?? { ...COUNTING_DEFAULTS, changedAtMs: 0 };
   const countedSinceMs = Math.max(
     stored.isOn ? (stored.changedAtMs ?? nowMs) : nowMs,
     monthStartMs(monthOf(nowMs) - stored.retentionMonths),

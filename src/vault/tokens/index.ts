@@ -5,11 +5,11 @@ export {
   COUNTING_DEFAULTS,
   type CountingSettings,
   clientArea,
+  countingSetting,
   countingSettings,
   entityOfClient,
   monthOf,
   monthStartMs,
-  putCountingSettings,
 } from './client-records.ts';
 export { endingTokens } from './ending-tokens.ts';
 export { PolicyRefusal } from './policy-refusal.ts';

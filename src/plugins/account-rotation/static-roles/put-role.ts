@@ -34,21 +34,17 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
   engine: StaticRoleEngine<Settings, Role>,
 ): Operation {
   const { roles, order, rotator, skipImportRotation } = engine;
-  const { engine: type, request, fields, kinds } = roles.options;
+  const { request, fields, kinds } = roles.options;
   return defineOperation({
-    name: `${type}.putStaticRole`,
-    setting: {
-      rotated: { fields: ['password'] },
-      credentials: { fields: ['password'], boundTo: {} },
-      transient: ['skipImportRotation'],
-      ...(type === 'database' && { refersTo: { dbName: 'database.putConnection' } }),
-    },
-    summary:
-      'Creates or updates a static role, whose password the vault rotates now and on a schedule',
-    pathTemplate: roles.path,
-    capability: 'create-or-update',
-    engine: type,
-    exists: (storage, mount, { name }) => roles.read({ storage, mount }, name) !== undefined,
+    ...roles.putFace({
+      setting: {
+        rotated: { fields: ['password'] },
+        credentials: { fields: ['password'], boundTo: {} },
+        transient: ['skipImportRotation'],
+      },
+      summary:
+        'Creates or updates a static role, whose password the vault rotates now and on a schedule',
+    }),
     request: {
       ...request,
       ...changeOf({ ...fields, ...afterField }),

@@ -34,6 +34,8 @@ interface StaticRolesOptions<Role> {
   readonly names: NameForm;
   /** The settings of a role that callers can write and read. */
   readonly fields: MessageSpec;
+  /** See `Setting.refersTo`. */
+  readonly refersTo?: Readonly<Record<string, string>>;
   /** Returns the key under which the role's account and its trial are stored. */
   accountKey(name: string, role: Role): string;
 }
@@ -45,7 +47,7 @@ export class StaticRoles<Role extends StaticRoleSettings> extends NamedRecords<R
   readonly trials: MountRecords<PasswordTrial>;
 
   constructor(options: StaticRolesOptions<Role>) {
-    const { engine, folders, kinds, request, names, fields } = options;
+    const { engine, folders, kinds, request, names, fields, refersTo = {} } = options;
     super({
       type: engine,
       what: 'StaticRole',
@@ -53,6 +55,7 @@ export class StaticRoles<Role extends StaticRoleSettings> extends NamedRecords<R
       path: `{mount}/${folders.roles}/{name}`,
       request,
       names,
+      setting: { refersTo },
       store: storeOf(kinds.staticRole),
       readableFields: { ...fields, lastRotationAtMs, ...orderFields },
     });

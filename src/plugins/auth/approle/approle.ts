@@ -1,5 +1,4 @@
 import {
-  decodeRecord,
   defineOperation,
   type Endings,
   grantRule,
@@ -16,6 +15,7 @@ import { secretIdImporter } from './importers.ts';
 import { bindsLogin, unmarkedRoles } from './login-networks.ts';
 import * as messages from './messages.ts';
 import {
+  accessors,
   dropSecretId,
   hashOf,
   kinds,
@@ -93,7 +93,7 @@ export function approle(): Plugin {
         endsWithMaker: true,
         inRestore: {
           revocation: spendableRule(['secret id of the role', 'role/{first}'], (_, __, value) =>
-            isUnlimited(decodeRecord<SecretId>(value)),
+            isUnlimited(secretIds.decode(value)),
           ),
         },
         async ended(c, path) {
@@ -113,7 +113,7 @@ export function approle(): Plugin {
           revocation: spendableRule(
             ['accessor of a secret id of the role', 'role/{first}'],
             ({ storage, mount }, [role = ''], value) => {
-              const { hash } = decodeRecord<{ readonly hash: string }>(value);
+              const { hash } = accessors.decode(value);
               const stored = secretIds.read({ storage, mount }, role, hash);
               return stored !== undefined && isUnlimited(stored);
             },

@@ -8,7 +8,6 @@ import {
 import {
   asDuty,
   decodePair,
-  decodeRecord,
   defineOperation,
   describedAs,
   grantRule,
@@ -114,11 +113,11 @@ export class OwnKey {
             : undefined;
         },
         password: {
-          material: (_, value) => [decodeRecord<ClientConfig>(value).secretKey].filter(Boolean),
+          material: (_, value) => [clientConfig.decode(value).secretKey].filter(Boolean),
           describe: () => describedAs(['access key', 'config/client'], []),
           repair: (mount) => `strongroom write ${mount}/config/client access_key=ID secret_key=-`,
           works: (_, __, value) => {
-            const config = decodeRecord<ClientConfig>(value);
+            const config = clientConfig.decode(value);
             const key = { id: config.accessKey, secret: config.secretKey };
             return keyServer(config, config, this.#clock).isAccepted(
               key,

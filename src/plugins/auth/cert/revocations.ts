@@ -1,6 +1,5 @@
 import { errorMessage, invalidRequest, type Reach, StrongroomError } from '../../../lib/index.ts';
 import {
-  decodeRecord,
   defineOperation,
   encodeRecord,
   type Importer,
@@ -156,7 +155,7 @@ export class RevokedCertificates {
 
   /** Downloads a newer list. A failed download is retried, and meanwhile the stored list stays in use. */
   async fetchAgain(...[{ mount, nowMs, transact }, [name = ''], value]: Ending): Promise<void> {
-    const { url: from, isOutsideOnly = false } = decodeRecord<StoredList>(value);
+    const { url: from, isOutsideOnly = false } = lists.decode(value);
     if (from === undefined) return;
     const stored = await this.#fetch(from, isOutsideOnly, nowMs);
     await transact((storage) => this.#store(storage, mount, name, stored));

@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { hex } from '../../../lib/index.ts';
 import {
   authResponse,
-  decodeRecord,
   defineOperation,
   nobodyListens,
   type Operation,
@@ -16,7 +15,6 @@ import { mountField } from '../names.ts';
 import { noteStep, notifier } from './emergency-events.ts';
 import { id, key } from './messages.ts';
 import {
-  type EmergencyRequest,
   emergencyRequests,
   type FindActive,
   isKey,
@@ -54,11 +52,11 @@ export function emergency(outlet: StepListener = nobodyListens): Plugin {
         number: kinds.request,
         inRestore: {
           revocation: spendableRule(['emergency request', 'request'], (_, __, value) =>
-            isOpen(decodeRecord<EmergencyRequest>(value)),
+            isOpen(emergencyRequests.decode(value)),
           ),
         },
         async ended(c, path, value) {
-          const request = decodeRecord<EmergencyRequest>(value);
+          const request = emergencyRequests.decode(value);
           await c.settle((storage) => {
             storage.delete(c.mount.area(kinds.request), path);
             if (isOpen(request))

@@ -1,5 +1,5 @@
-import { type DeclaredKeys, decodeRecord } from '../../../vault/index.ts';
-import { type Cert, caAccount, kinds, renewals } from './records.ts';
+import { type DeclaredKeys } from '../../../vault/index.ts';
+import { caAccount, certs, kinds, renewals } from './records.ts';
 
 /** Lists the account's key, and those of the ordered certificates. */
 export const declaredKeys: DeclaredKeys = async function* (at) {
@@ -7,7 +7,7 @@ export const declaredKeys: DeclaredKeys = async function* (at) {
     yield { seenAt: 'config', algorithm: 'ecdsa-p256', purpose: 'ACME account' };
   for await (const { path, value } of at.storage.walk(at.mount.area(kinds.cert), [])) {
     const name = path.join('/');
-    const { keyType, domains, destination } = decodeRecord<Cert>(value);
+    const { keyType, domains, destination } = certs.decode(value);
     const renewal = renewals.read(at, name);
     yield {
       seenAt: `certs/${name}`,

@@ -5,8 +5,9 @@
  * stored before the CA sees it, and a TXT record before DNS has it. The secret is written in the transaction that ends
  * the order, so it is written once. A wrong clock can start a renewal early, but never a series of them (`renewalTime`).
  */
+
 import { asAbortSignal, backoffMs, invalidRequest, StrongroomError } from '../../../lib/index.ts';
-import { decodeRecord, type EndedContext, type StorageTransaction } from '../../../vault/index.ts';
+import { type EndedContext, type StorageTransaction } from '../../../vault/index.ts';
 import { publish } from '../kv/rotation/changing-secret.ts';
 import { Authority } from './authority.ts';
 import { MOUNT_GONE, secretOf } from './destination.ts';
@@ -19,9 +20,9 @@ import {
   PROVING_MS_MAX,
   type Renewal,
   removeAt,
+  renewals,
   requireAccount,
   requireZoneOf,
-  type TxtRecord,
   txtRecords,
   writeRenewal,
   zones,
@@ -42,7 +43,7 @@ const limited = ({ signal }: EndedContext) =>
 
 /** Takes the next step towards a new certificate, and stores its result or why it failed. */
 export async function advance(deps: AcmeDeps, ...[c, [name = ''], value]: Due): Promise<void> {
-  const renewal = decodeRecord<Renewal>(value);
+  const renewal = renewals.decode(value);
   const { mount, nowMs } = c;
   try {
     const step = await stepOf(deps, c, name, renewal);
@@ -158,7 +159,7 @@ function storeFailure(
 /** Removes a TXT record that is no longer needed. If that fails, it is retried for a week. */
 export async function cleanUp(deps: AcmeDeps, ...[c, path, value]: Due): Promise<void> {
   const { mount } = c;
-  const record = decodeRecord<TxtRecord & { readonly dueAtMs: number }>(value);
+  const record = txtRecords.decode(value);
   const zone = await c.transact((storage) => zones.read({ storage, mount }, record.zone));
   if (zone === undefined || c.earliestMs > record.dueAtMs + CLEAN_UP_MS_MAX)
     c.log.warn({ name: record.name }, 'Could not remove a TXT record: remove it yourself');

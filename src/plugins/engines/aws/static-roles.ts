@@ -3,7 +3,6 @@ import {
   asDuty,
   changedFields,
   changeOf,
-  decodeRecord,
   defineOperation,
   type Importer,
   type MessageOf,
@@ -48,7 +47,7 @@ export const watchedKeys: NonNullable<Plugin['watching']> = {
   recordPath: (c, name) => staticRoles.read(c, name)?.username,
   events({ path, value, revision }) {
     const event = { path: path.join('/'), revision };
-    const stored = value && decodeRecord<StaticKey>(value);
+    const stored = value && staticKeys.decode(value);
     if (stored === undefined || stored.isLeaving === true)
       return [{ ...event, kind: 'purge', version: 0 }];
     const { key, before, next, failures, createdAtMs } = stored;

@@ -1,7 +1,6 @@
 import { invalidRequest, isLike, type Payload, type StrongroomError } from '../../../lib/index.ts';
 import {
   changedFields,
-  decodeRecord,
   MountRecords,
   NamedRecords,
   type ReadContext,
@@ -140,12 +139,10 @@ function noConnection(name: string): StrongroomError {
 const retired = new MountRecords<Connection & { readonly name: string }>(kinds.retired);
 
 /** Lists the connections that were deleted or moved to another server while they still had logins. */
-export async function* retiredConnections({
-  storage,
-  mount,
-}: ReadsMount & { readonly storage: StorageView }): AsyncIterable<Connection> {
-  for await (const { value } of storage.walk(mount.area(kinds.retired), []))
-    yield decodeRecord<Connection>(value);
+export async function* retiredConnections(
+  c: ReadsMount & { readonly storage: StorageView },
+): AsyncIterable<Connection> {
+  for await (const [connection] of retired.walk(c)) yield connection;
 }
 
 /** The connection that made a login, even if it has been deleted since. */

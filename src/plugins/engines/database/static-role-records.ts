@@ -35,6 +35,7 @@ const staticFields = {
 export type StaticRole = MessageOf<typeof staticFields>;
 
 export const staticRoles = new StaticRoles<StaticRole>({
+  refersTo: { dbName: 'database.putConnection' },
   engine: 'database',
   folders: { roles: 'static-roles', logins: 'static-creds' },
   kinds,

@@ -1,6 +1,5 @@
 import { invalidRequest, SystemRandom } from '../../../lib/index.ts';
 import {
-  decodeRecord,
   type Operation,
   type ProcedureContext,
   type RegisteredAccount,
@@ -12,6 +11,7 @@ import { formOfNames } from '../../account-rotation/index.ts';
 import { type Connection, connections, requireConnection } from './connections.ts';
 import type { Database } from './database-kind.ts';
 import { type Databases, noRoot } from './databases.ts';
+import { loginLeases } from './login-lease.ts';
 import { kinds, roots } from './records.ts';
 
 /** Finds logins without a lease, for example after a restore of an old snapshot, and leases without a login. */
@@ -83,10 +83,7 @@ async function leasedAccountsOf(
   connectionId: string,
 ): Promise<readonly RegisteredAccount[]> {
   const booked: RegisteredAccount[] = [];
-  for await (const { path, value } of storage.walk(mount.area(kinds.login), [])) {
-    const [connection, account = ''] = path;
-    const { lease } = decodeRecord<{ readonly lease: string }>(value);
+  for await (const [{ lease }, [connection, account = '']] of loginLeases.walk({ storage, mount }))
     booked.push({ account, lease, isHere: connection === connectionId });
-  }
   return booked;
 }

@@ -2,7 +2,6 @@ import { X509Certificate } from 'node:crypto';
 import { certificatePem } from '../../../formats/x509/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import {
-  decodeRecord,
   defineOperation,
   type MessageOf,
   message,
@@ -25,7 +24,7 @@ import {
 } from './certificates.ts';
 import { subjectFields } from './clients.ts';
 import { allCas } from './declared-keys.ts';
-import { type Ca, credentials, kinds, type Listener, requireConfig } from './records.ts';
+import { type Ca, credentials, kinds, listeners, requireConfig, roles } from './records.ts';
 
 const named = { mount, name: { type: 'string', max: 128, isName: true, about: 'The CA' } } as const;
 const setting = (about: string) =>
@@ -204,10 +203,8 @@ async function requireUnused(c: WriteContext, name: string, { certificate }: Ca)
   for await (const [{ caCertificate }] of credentials.walk(c))
     if (caCertificate === certificate)
       throw invalidRequest('Cannot delete the CA: revoke its credentials first');
-  for (const kind of ['listener', 'role'] as const)
-    for await (const { value } of c.storage.walk(c.mount.area(kinds[kind]), [])) {
-      const { ca, additionalClientCas = [] } = decodeRecord<Partial<Listener>>(value);
-      if (ca === name || additionalClientCas.includes(name))
-        throw invalidRequest(`Cannot delete the CA: a ${kind} uses it`);
-    }
+  const inUse = (user: string) => invalidRequest(`Cannot delete the CA: a ${user} uses it`);
+  for await (const [{ ca, additionalClientCas = [] }] of listeners.walk(c))
+    if (ca === name || additionalClientCas.includes(name)) throw inUse('listener');
+  for await (const [{ ca }] of roles.walk(c)) if (ca === name) throw inUse('role');
 }

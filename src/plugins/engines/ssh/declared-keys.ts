@@ -1,11 +1,11 @@
-import { type DeclaredKeys, decodeRecord } from '../../../vault/index.ts';
-import { type Issuer, otherNamesOfIssuer } from './issuers.ts';
+import { type DeclaredKeys } from '../../../vault/index.ts';
+import { issuers, otherNamesOfIssuer } from './issuers.ts';
 import { readPublicKey } from './openssh/public-key.ts';
 import { kinds } from './records.ts';
 
 export const declaredKeys: DeclaredKeys = async function* ({ storage, mount }) {
   for await (const { value } of storage.walk(mount.area(kinds.issuer), [])) {
-    const { id, name, publicKey, managedKey, createdAtMs } = decodeRecord<Issuer>(value);
+    const { id, name, publicKey, managedKey, createdAtMs } = issuers.decode(value);
     value.fill(0);
     const { algorithm, bits } = readPublicKey(publicKey);
     yield {

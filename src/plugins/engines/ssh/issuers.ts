@@ -39,7 +39,7 @@ interface IssuerList {
 
 const list = new MountRecords<IssuerList>(kinds.config);
 const LIST = 'issuers';
-const issuers = new MountRecords<Issuer>(kinds.issuer);
+export const issuers = new MountRecords<Issuer>(kinds.issuer);
 const NONE: IssuerList = { defaultId: '', names: {} };
 
 export function issuerList(c: ReadsMount): IssuerList {

@@ -1,9 +1,9 @@
-import { type DeclaredKeys, decodeRecord } from '../../../vault/index.ts';
-import { KEY, type StoredKey } from './records.ts';
+import { type DeclaredKeys } from '../../../vault/index.ts';
+import { KEY, keys } from './records.ts';
 
 export const declaredKeys: DeclaredKeys = async function* ({ storage, mount }) {
   for await (const { path, value } of storage.walk(mount.area(KEY), [])) {
-    const { key, form } = decodeRecord<StoredKey>(value);
+    const { key, form } = keys.decode(value);
     value.fill(0);
     yield {
       seenAt: `keys/${path.join('/')}`,

@@ -9,8 +9,6 @@ import {
 } from '../../../lib/index.ts';
 import type { hosted } from '../../../lib/wire/generated/hosted.js';
 import {
-  decodeRecord,
-  encodeRecord,
   type MountRef,
   pluginError,
   ROOT_NAMESPACE,
@@ -18,7 +16,7 @@ import {
   type VaultCore,
   waitingItem,
 } from '../../../vault/index.ts';
-import { isAmongPaths, type MountRecord, systemArea } from '../../../vault/records/index.ts';
+import { isAmongPaths, storedMounts, systemArea } from '../../../vault/records/index.ts';
 import type { PluginId } from '../catalogue.ts';
 import { kinds, TICK_PATH } from '../mount-messages.ts';
 import { mountIdOf } from '../storage-keys.ts';
@@ -141,14 +139,14 @@ export class MountJob implements Job<Backend> {
   /** Lets all nodes know which requests need no token, although only the leader runs the plug-in. */
   async #storeOpenPaths(openPaths: readonly string[]): Promise<void> {
     const text = JSON.stringify(openPaths);
-    const [area, at] = [systemArea(this.namespace, systemKind.mount), this.mount.path.split('/')];
+    const at = this.mount.path.split('/');
     await this.#core.runner.run(
       (storage) => {
-        const bytes = storage.get(area, at);
-        const record = bytes && decodeRecord<MountRecord>(bytes);
+        const record = storedMounts.read(storage, this.namespace, at);
         if (record?.uuid !== hex(this.mount.uuid) || record.plugin === undefined) return;
         if (JSON.stringify(record.plugin.openPaths ?? []) === text) return;
-        storage.put(area, at, encodeRecord({ ...record, plugin: { ...record.plugin, openPaths } }));
+        const plugin = { ...record.plugin, openPaths };
+        storedMounts.write(storage, this.namespace, at, { ...record, plugin });
       },
       { signal: NEVER_CANCELLED },
     );

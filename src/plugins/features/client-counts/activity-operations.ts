@@ -2,25 +2,24 @@ import { invalidRequest, StrongroomError } from '../../../lib/index.ts';
 import { namespaceId } from '../../../vault/core-operations/index.ts';
 import { identityKind, readEntity } from '../../../vault/identity/index.ts';
 import {
+  ClusterSetting,
   decodeRecord,
   defineOperation,
   type MessageOf,
   type Operation,
   type ReadContext,
   type RecordKind,
-  revision,
 } from '../../../vault/index.ts';
 import { namespacesWithin } from '../../../vault/namespaces/index.ts';
 import type { DutyContext } from '../../../vault/plugin/index.ts';
 import {
   type ClientRecord,
   COUNTING_DEFAULTS,
-  type CountingSettings,
   clientArea,
+  countingSetting,
   countingSettings,
   entityOfClient,
   monthOf,
-  putCountingSettings,
 } from '../../../vault/tokens/index.ts';
 import { activityIn, type Period, visitsOf } from './activity.ts';
 import * as messages from './activity-messages.ts';
@@ -61,41 +60,29 @@ export function activityOperations(): readonly Operation[] {
 }
 
 function settingsOperations(): readonly Operation[] {
+  const path = `${PATH}/config`;
+  const config = new ClusterSetting(countingSetting, { type: 'counter', what: 'Settings', path });
   return [
-    defineOperation({
-      name: 'counter.getSettings',
-      summary: 'Shows whether clients are counted, and how long the data is retained',
-      pathTemplate: `${PATH}/config`,
-      capability: 'read',
-      rootNamespaceOnly: true,
-      request: {},
-      response: messages.getSettingsResponse,
-      run: { kind: 'read', handle: ({ storage }) => countingSettings(storage) },
-    }),
-    defineOperation({
-      name: 'counter.putSettings',
+    config.show(
+      'Shows whether clients are counted, and how long the data is retained',
+      messages.getSettingsResponse,
+      ({ isOn, reportMonths, retentionMonths } = COUNTING_DEFAULTS) => ({
+        isOn,
+        reportMonths,
+        retentionMonths,
+      }),
+    ),
+    config.put({
       summary: 'Sets whether clients are counted, and how long the data is retained',
-      pathTemplate: `${PATH}/config`,
-      capability: 'update',
-      rootNamespaceOnly: true,
-      setting: { defaults: { ...COUNTING_DEFAULTS } },
-      request: messages.putSettingsRequest,
-      response: { revision },
-      run: {
-        kind: 'write',
-        handle({ storage, nowMs }, request) {
-          const before = countingSettings(storage);
-          const settings: CountingSettings = {
-            isOn: request.isOn ?? before.isOn,
-            reportMonths: request.reportMonths ?? before.reportMonths,
-            retentionMonths: request.retentionMonths ?? before.retentionMonths,
-          };
-          if (settings.reportMonths < 1) throw invalid('default_report_months must be at least 1');
-          if (settings.retentionMonths < 1 || settings.retentionMonths > RETENTION_MONTHS_MAX)
-            throw invalid(`retention_months must be 1 to ${RETENTION_MONTHS_MAX}`);
-          putCountingSettings(storage, settings, nowMs);
-          return {};
-        },
+      defaults: { ...COUNTING_DEFAULTS },
+      requestFields: messages.putSettingsRequest,
+      changed({ nowMs }, request, before = COUNTING_DEFAULTS) {
+        const { isOn = before.isOn, reportMonths = before.reportMonths } = request;
+        const { retentionMonths = before.retentionMonths } = request;
+        if (reportMonths < 1) throw invalid('default_report_months must be at least 1');
+        if (retentionMonths < 1 || retentionMonths > RETENTION_MONTHS_MAX)
+          throw invalid(`retention_months must be 1 to ${RETENTION_MONTHS_MAX}`);
+        return { isOn, reportMonths, retentionMonths, changedAtMs: nowMs };
       },
     }),
   ];

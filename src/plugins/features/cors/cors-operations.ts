@@ -1,23 +1,20 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import {
-  defineOperation,
+  ClusterSetting,
   type MessageSpec,
   message,
   type Operation,
   type Plugin,
   revision,
 } from '../../../vault/index.ts';
-import { corsSetting, STANDARD_HEADERS } from './cors-record.ts';
+import { type CorsRecord, corsSetting, STANDARD_HEADERS } from './cors-record.ts';
 
-const PATH = 'sys/config/cors';
 const LIST_MAX = 100;
 const text = { type: { list: 'string' }, max: LIST_MAX } as const;
 const settings = {
   allowedOrigins: { ...text, about: 'Allowed origins, such as "https://ops.example"; "*": all' },
   allowedHeaders: { ...text, about: 'Additional headers that pages may send' },
 } as const;
-const setRequest = settings satisfies MessageSpec;
-const empty = message('CorsRequest', {});
 const change = message('CorsChangeResponse', { revision });
 const getResponse = {
   revision,
@@ -36,68 +33,46 @@ export function corsPlugin(): Plugin {
 }
 
 function corsOperations(): readonly Operation[] {
-  const shared = { pathTemplate: PATH, needsSudo: () => true, rootNamespaceOnly: true } as const;
+  const config = new ClusterSetting(corsSetting, {
+    type: 'cors',
+    what: '',
+    path: 'sys/config/cors',
+    needsSudo: true,
+    request: message('CorsRequest', {}),
+    answers: { put: change, delete: change },
+  });
   return [
-    defineOperation({
-      ...shared,
-      name: 'cors.get',
-      summary: 'Shows the web sites that may call the API',
-      capability: 'read',
-      http: { responseForm: 'twice' },
-      request: empty,
-      response: getResponse,
-      run: {
-        kind: 'read',
-        handle({ storage }) {
-          const record = corsSetting.read(storage);
-          if (record === undefined) return { enabled: false };
-          const allowedHeaders = [...STANDARD_HEADERS, ...record.headers];
-          return { enabled: true, allowedOrigins: record.origins, allowedHeaders };
-        },
-      },
+    config.show('Shows the web sites that may call the API', getResponse, describe, {
+      responseForm: 'twice',
     }),
-    defineOperation({
-      ...shared,
-      name: 'cors.set',
+    config.put({
+      name: 'set',
       summary: 'Allows requests from web pages of these sites only',
-      capability: 'update',
       setting: {
         targetOf: ({ storage }) => corsSetting.read(storage) && {},
         writtenAs: ({ allowedHeaders = [] }) => ({
           allowedHeaders: [allowedHeaders].flat().slice(STANDARD_HEADERS.length),
         }),
       },
-      request: setRequest,
-      response: change,
-      run: {
-        kind: 'write',
-        handle({ storage }, { allowedOrigins, allowedHeaders }) {
-          checkOrigins(allowedOrigins);
-          if (!allowedHeaders.every((header) => /^[\w-]{1,128}$/.test(header)))
-            throw invalidRequest('header names may only contain letters, digits and dashes');
-          const own: ReadonlySet<string> = new Set<string>(STANDARD_HEADERS);
-          const headers = allowedHeaders.filter((header) => !own.has(header));
-          corsSetting.put(storage, { origins: allowedOrigins, headers });
-          return {};
-        },
+      requestFields: settings,
+      ignoresStored: true,
+      changed(_, { allowedOrigins, allowedHeaders }) {
+        checkOrigins(allowedOrigins);
+        if (!allowedHeaders.every((header) => /^[\w-]{1,128}$/.test(header)))
+          throw invalidRequest('header names may only contain letters, digits and dashes');
+        const own: ReadonlySet<string> = new Set<string>(STANDARD_HEADERS);
+        const headers = allowedHeaders.filter((header) => !own.has(header));
+        return { origins: allowedOrigins, headers };
       },
     }),
-    defineOperation({
-      ...shared,
-      name: 'cors.delete',
-      summary: 'Forbids requests from web pages of other sites',
-      capability: 'delete',
-      request: empty,
-      response: change,
-      run: {
-        kind: 'write',
-        handle({ storage }) {
-          corsSetting.delete(storage);
-          return {};
-        },
-      },
-    }),
+    config.remove('Forbids requests from web pages of other sites'),
   ];
+}
+
+function describe(record: CorsRecord | undefined) {
+  if (record === undefined) return { enabled: false };
+  const allowedHeaders = [...STANDARD_HEADERS, ...record.headers];
+  return { enabled: true, allowedOrigins: record.origins, allowedHeaders };
 }
 
 /** @throws StrongroomError `request.invalid` */

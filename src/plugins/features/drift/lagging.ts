@@ -1,12 +1,10 @@
 import { hex } from '../../../lib/index.ts';
 import {
   type Delivering,
-  decodeRecord,
   type MountRef,
+  mountsOf,
   type NamespaceRef,
-  systemKind,
 } from '../../../vault/index.ts';
-import { type MountRecord, mountRef, systemArea } from '../../../vault/records/index.ts';
 import type { StorageView } from '../../../vault/storage/index.ts';
 import { areaOf, type Holding, livingIn } from './stored-deliveries.ts';
 
@@ -48,7 +46,7 @@ export async function* laggingIn(
   nowMs: number,
   { after = '', onlyNamed = false, pause }: LaggingSearch = {},
 ): AsyncIterable<Drift> {
-  for (const mount of await mountsOf(storage, uuid, delivering)) {
+  for (const mount of await deliveringMounts(storage, uuid, delivering)) {
     // Mounts are sorted, so those before the mount in `after` are done.
     const inside = after.startsWith(`${mount.path}/`) ? after.slice(mount.path.length + 1) : '';
     if (inside === '' && `${mount.path}/` < after) continue;
@@ -69,15 +67,13 @@ export async function* laggingIn(
   }
 }
 
-async function mountsOf(
+async function deliveringMounts(
   storage: StorageView,
   namespace: Uint8Array,
   delivering: ReadonlyMap<string, Delivering>,
 ): Promise<readonly MountRef[]> {
   const found: MountRef[] = [];
-  for await (const { path, value } of storage.walk(systemArea(namespace, systemKind.mount), [])) {
-    const record = decodeRecord<MountRecord>(value);
-    if (delivering.has(record.type)) found.push(mountRef(namespace, path.join('/'), record));
-  }
+  for await (const mount of mountsOf(storage, namespace))
+    if (delivering.has(mount.type)) found.push(mount);
   return found.sort((a, b) => (`${a.path}/` < `${b.path}/` ? -1 : 1));
 }

@@ -10,7 +10,7 @@ import {
   SYSTEM_MOUNT,
   systemKind,
 } from '../../../vault/index.ts';
-import { type MountRecord, mountRef, systemArea } from '../../../vault/records/index.ts';
+import { mountRef, storedMounts } from '../../../vault/records/index.ts';
 import type {
   RecordArea,
   StorageTransaction,
@@ -232,8 +232,7 @@ function storeOne(
 /** Returns the mount of a delivery, or undefined if something else is mounted there now. */
 function mountOf(storage: StorageView, { namespace, mount, mountId }: Delivery) {
   const uuid = fromHex(namespace);
-  const bytes = storage.get(systemArea(uuid, systemKind.mount), pathSegments(mount, 'mount'));
-  const record = bytes === undefined ? undefined : decodeRecord<MountRecord>(bytes);
+  const record = storedMounts.read(storage, uuid, pathSegments(mount, 'mount'));
   return record?.uuid === mountId ? mountRef(uuid, mount, record) : undefined;
 }
 
@@ -280,8 +279,7 @@ export async function forgetUnmounted(
   const { names } = await view.list(area, [], { limit: MOUNTS_MAX });
   if (names.length === 0) return false;
   const mounted = new Set<string>();
-  for await (const { value } of view.walk(systemArea(namespace, systemKind.mount), []))
-    mounted.add(decodeRecord<MountRecord>(value).uuid);
+  for await (const [record] of storedMounts.walk(view, namespace)) mounted.add(record.uuid);
   for (const id of names.map((name) => name.replace(/\/$/, '')))
     if (!mounted.has(id)) await runner.run((tx) => tx.deleteBelow(area, [id]), { signal });
   return true;

@@ -1,12 +1,10 @@
 import {
-  decodeRecord,
   defineOperation,
   type MessageOf,
   message,
   type Operation,
   type ReadContext,
   revision,
-  systemKind,
 } from '../../../vault/index.ts';
 import { everyCapability, isBuiltIn } from '../../../vault/policy/index.ts';
 import {
@@ -16,7 +14,7 @@ import {
   usesOf,
   usesRecordedSince,
 } from '../../../vault/policy-store/index.ts';
-import { type PolicyRecord, systemArea } from '../../../vault/records/index.ts';
+import { storedPolicies } from '../../../vault/records/index.ts';
 import { SEGMENT_BYTES_MAX } from '../../../vault/storage/index.ts';
 import {
   type HolderDeps,
@@ -152,9 +150,8 @@ function usedRules(
   countedSince: number | undefined,
   before: number,
 ): readonly GrantDescription[] {
-  const bytes = storage.get(systemArea(namespace.uuid, systemKind.policy), [policy]);
-  if (bytes === undefined) return [];
-  const record = decodeRecord<PolicyRecord>(bytes);
+  const record = storedPolicies.read(storage, namespace.uuid, [policy]);
+  if (record === undefined) return [];
   // Uses are only recorded for stored rules.
   const isCounted = countedSince !== undefined && !needsParsing(record);
   const uses = new Map(Object.entries(usesOf(storage, namespace.uuid, policy)));

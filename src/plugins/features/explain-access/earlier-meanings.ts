@@ -1,6 +1,5 @@
 import {
   CallerRights,
-  decodeRecord,
   defineOperation,
   type MessageOf,
   message,
@@ -10,13 +9,12 @@ import {
   type Plugin,
   type ReadContext,
   revision,
-  systemKind,
   throwIfAborted,
 } from '../../../vault/index.ts';
 import { namespacesWithin } from '../../../vault/namespaces/index.ts';
 import { declaredRelease, type PolicyRule } from '../../../vault/policy/index.ts';
 import { policyScope, ReleaseDifferences, rulesOf } from '../../../vault/policy-store/index.ts';
-import { type PolicyRecord, systemArea } from '../../../vault/records/index.ts';
+import { storedPolicies } from '../../../vault/records/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
 
 /** `why.breadth` shows the same objects, and the policy for `doctor` has always allowed it. */
@@ -98,8 +96,7 @@ export function earlierMeanings(plugins: () => readonly Plugin[]): Operation {
 async function* policiesIn(search: Search): AsyncIterable<Found | undefined> {
   const { storage, namespace, earlierReleases, plugins } = search;
   let differences: ReleaseDifferences | undefined;
-  for await (const stored of storage.walk(systemArea(namespace.uuid, systemKind.policy), [])) {
-    const record = decodeRecord<PolicyRecord>(stored.value);
+  for await (const [record, segments] of storedPolicies.walk(storage, namespace.uuid)) {
     yield undefined;
     if (declaredRelease(record.text) !== undefined) continue;
     const rules = rulesOf(record, earlierReleases);
@@ -108,7 +105,7 @@ async function* policiesIn(search: Search): AsyncIterable<Found | undefined> {
     differences ??= new ReleaseDifferences(await policyScope(operations, storage, namespace));
     const policy = {
       mount: '',
-      name: stored.path.join('/'),
+      name: segments.join('/'),
       isJson: record.text.trimStart().startsWith('{'),
       casRequired: record.casRequired === true,
     };

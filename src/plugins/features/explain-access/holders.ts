@@ -5,15 +5,10 @@ import {
   identityKind,
   readGroup,
 } from '../../../vault/identity/index.ts';
-import { decodeRecord, type Plugin, type ReadContext, systemKind } from '../../../vault/index.ts';
+import { mountsOf, type Plugin, type ReadContext, systemKind } from '../../../vault/index.ts';
 import type { Acl } from '../../../vault/policy/index.ts';
 import type { AclSource } from '../../../vault/policy-store/index.ts';
-import {
-  type KnownIdentity,
-  type MountRecord,
-  mountRef,
-  systemArea,
-} from '../../../vault/records/index.ts';
+import { type KnownIdentity, systemArea } from '../../../vault/records/index.ts';
 import type { RecordArea } from '../../../vault/storage/index.ts';
 import type { Authenticator } from '../../../vault/tokens/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
@@ -170,9 +165,7 @@ async function roleHolders(
   { storage, namespace }: HolderScope,
 ): Promise<readonly HolderKind[]> {
   const found: HolderKind[] = [];
-  const mounts = systemArea(namespace.uuid, systemKind.mount);
-  for await (const { path, value } of storage.walk(mounts, [])) {
-    const mount = mountRef(namespace.uuid, path.join('/'), decodeRecord<MountRecord>(value));
+  for await (const mount of mountsOf(storage, namespace.uuid)) {
     const plugin = engines.find((engine) => engine.kind === 'auth' && engine.type === mount.type);
     for (const stored of Object.values(plugin?.records ?? {})) {
       if (stored.policiesOf === undefined) continue;

@@ -1,15 +1,13 @@
 import {
-  decodeRecord,
   defineOperation,
   type Plugin,
   pluginError,
   type ReadContext,
-  systemKind,
 } from '../../../vault/index.ts';
 import { relativePath } from '../../../vault/namespaces/index.ts';
 import { emptyTemplates, isDefaultPolicy, smallestChange } from '../../../vault/policy/index.ts';
 import { rulesOf } from '../../../vault/policy-store/index.ts';
-import { type PolicyRecord, systemArea } from '../../../vault/records/index.ts';
+import { storedPolicies } from '../../../vault/records/index.ts';
 import type { Authenticator } from '../../../vault/tokens/index.ts';
 import { breadth } from './breadth.ts';
 import { earlierMeanings } from './earlier-meanings.ts';
@@ -110,11 +108,9 @@ function policiesWith(
   path: string,
   policies: readonly string[],
 ): readonly string[] {
-  const area = systemArea(who.namespace.uuid, systemKind.policy);
   return policies.filter((name) => {
-    const bytes = storage.get(area, [name]);
-    const rules =
-      bytes === undefined ? [] : rulesOf(decodeRecord<PolicyRecord>(bytes), earlierReleases);
+    const record = storedPolicies.read(storage, who.namespace.uuid, [name]);
+    const rules = record ? rulesOf(record, earlierReleases) : [];
     return rules.some((rule) => rule.path === path);
   });
 }
@@ -129,11 +125,9 @@ function silentRules(
   const caller = authenticator.findByHash(who.hash, who.namespace, nowMs);
   if (caller === undefined) return [];
   const { identity } = caller;
-  const area = systemArea(who.namespace.uuid, systemKind.policy);
   return [...new Set([...who.policies, ...(identity?.policies ?? [])])].flatMap((name) => {
-    const bytes = storage.get(area, [name]);
-    const rules =
-      bytes === undefined ? [] : rulesOf(decodeRecord<PolicyRecord>(bytes), earlierReleases);
+    const record = storedPolicies.read(storage, who.namespace.uuid, [name]);
+    const rules = record ? rulesOf(record, earlierReleases) : [];
     return rules.flatMap((rule) => {
       const empty = emptyTemplates(rule, identity, path);
       const have = empty.length === 1 ? 'has' : 'have';

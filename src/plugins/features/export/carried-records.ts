@@ -13,6 +13,7 @@ import {
   type LeaseRecord,
   type MountRecord,
   mountedKind,
+  storedMounts,
   type TokenRecord,
 } from '../../../vault/records/index.ts';
 import type { ExportDeps } from './export-deps.ts';
@@ -143,7 +144,7 @@ export class Copy {
   #own(namespace: NamespaceRef, record: PlainRecord): PlainRecord | undefined {
     const { kind, path } = record;
     if (kind === systemKind.mount) {
-      const [at, mount] = [path.join('/'), decodeRecord<MountRecord>(record.value)];
+      const [at, mount] = [path.join('/'), storedMounts.decode(record.value)];
       if (this.isCopyable({ path: at, type: mount.type }))
         return { ...record, value: encodeRecord(this.mountRecord(at, mount)) };
       this.#report(`${namespace.path}/${at}`, whyUncopied(this.#deps, mount.type));

@@ -3,7 +3,6 @@ import { concatBytes, fromHex, hex, invalidRequest } from '../../../lib/index.ts
 import {
   awaitsCutOver,
   CallerRights,
-  decodeRecord,
   encodeRecord,
   type MountRef,
   mountsOf,
@@ -22,8 +21,12 @@ import {
   requireUnlocked,
 } from '../../../vault/namespaces/index.ts';
 import { markedPolicy } from '../../../vault/policy-store/index.ts';
-import type { PolicyRecord } from '../../../vault/records/index.ts';
-import { type MountRecord, relativePath, systemArea } from '../../../vault/records/index.ts';
+import {
+  relativePath,
+  storedMounts,
+  storedPolicies,
+  systemArea,
+} from '../../../vault/records/index.ts';
 import { openStorageView } from '../../../vault/storage/index.ts';
 import { TOKEN_KEY_PATH } from '../../../vault/tokens/index.ts';
 import {
@@ -198,7 +201,7 @@ function planOf(
     return {
       ...common,
       namespaces: [],
-      mount: copy.mountRecord(path, decodeRecord<MountRecord>(bytes)),
+      mount: copy.mountRecord(path, storedMounts.decode(bytes)),
     };
   }
   const namespaces = sent.map(({ ref }) => {
@@ -250,7 +253,7 @@ function marked(
 ): Uint8Array {
   const { kind, value } = record;
   if (kind === systemKind.policy && hex(record.mount) === hex(SYSTEM_MOUNT))
-    return encodeRecord(markedPolicy(decodeRecord<PolicyRecord>(value), records.earlierReleases));
+    return encodeRecord(markedPolicy(storedPolicies.decode(value), records.earlierReleases));
   const kinds = Object.values(engines.find(({ type }) => type === mount?.type)?.records ?? {});
   const unmarked = kinds.find(({ number }) => number === kind)?.unmarked;
   return unmarked?.marked(value, records.earlierReleases) ?? value;

@@ -1,14 +1,13 @@
 import { createPublicKey } from 'node:crypto';
 import type { JWK } from 'jose';
 import { algorithmName } from '../../../formats/key-pairs/index.ts';
-import { type DeclaredKeys, decodeRecord } from '../../../vault/index.ts';
-import { keyArea } from './issuer-records.ts';
-import type { SigningKey } from './signing-key.ts';
+import { type DeclaredKeys } from '../../../vault/index.ts';
+import { signingKeys } from './issuer-records.ts';
 
 /** Lists the current, next and still published key pairs of identity tokens and OIDC providers. */
 export const declaredKeys: DeclaredKeys = async function* ({ storage, namespace, nowMs }) {
-  for await (const { path, value } of storage.walk(keyArea(namespace.uuid), [])) {
-    const { current, next, former, rotatesAtMs, sinceMs } = decodeRecord<SigningKey>(value);
+  for await (const { path, value } of storage.walk(signingKeys.area(namespace.uuid), [])) {
+    const { current, next, former, rotatesAtMs, sinceMs } = signingKeys.decode(value);
     value.fill(0);
     const factsOf = (key: JWK) => ({
       seenAt: `identity/oidc/key/${path.join('/')}`,

@@ -1,7 +1,7 @@
 import type { JWK } from 'jose';
 import type { Importer } from '../../../vault/index.ts';
 import { checkAddress } from './discovery-operations.ts';
-import { configuredAddress, keyArea, putAddress, putKey, readKey } from './issuer-records.ts';
+import { configuredAddress, putAddress, putKey, readKey, signingKeys } from './issuer-records.ts';
 import { algorithmOf, requireCapacity } from './key-operations.ts';
 import { newPair, type SigningKey } from './signing-key.ts';
 
@@ -26,7 +26,7 @@ const key: Importer<ImportedKey> = {
     const former = sent.former.map(({ told, untilMs }) => ({ told: publicPart(told), untilMs }));
     putKey(storage, namespace.uuid, name, { ...sent, algorithm, current, next, former });
   },
-  remove: ({ storage, namespace }, name) => storage.delete(keyArea(namespace.uuid), [name]),
+  remove: ({ storage, namespace }, name) => signingKeys.delete(storage, namespace.uuid, [name]),
 };
 
 const address: Importer<{ readonly address: string }> = {

@@ -1,7 +1,8 @@
 import type { Uuid } from '../../../barrier/index.ts';
-import { identityArea, identityKind } from '../../../vault/identity/index.ts';
-import { decodeRecord, encodeRecord, type NamespaceRef } from '../../../vault/index.ts';
-import type { RecordArea, StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
+import { identityKind } from '../../../vault/identity/index.ts';
+import { type NamespaceRef } from '../../../vault/index.ts';
+import { NamespaceRecords } from '../../../vault/records/index.ts';
+import type { StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
 import type { SigningKey } from './signing-key.ts';
 
 /** Limit for the signing keys of a namespace, because each request for the public keys reads all of them. */
@@ -22,16 +23,16 @@ interface IssuerRecord {
 }
 const ONLY = ['issuer'] as const;
 
-export const keyArea = (namespace: Uuid): RecordArea =>
-  identityArea(namespace, identityKind.signingKey);
+export const signingKeys = new NamespaceRecords<SigningKey>(identityKind.signingKey);
+export const tokenRoles = new NamespaceRecords<TokenRole>(identityKind.tokenRole);
+const issuers = new NamespaceRecords<IssuerRecord>(identityKind.issuer);
 
 export function readKey(
   storage: Pick<StorageView, 'get'>,
   namespace: Uuid,
   name: string,
 ): SigningKey | undefined {
-  const bytes = storage.get(keyArea(namespace), [name]);
-  return bytes === undefined ? undefined : decodeRecord<SigningKey>(bytes);
+  return signingKeys.read(storage, namespace, [name]);
 }
 
 /** Stores a key, which expires when it is time to rotate it. */
@@ -41,8 +42,7 @@ export function putKey(
   name: string,
   key: SigningKey,
 ): void {
-  const ends = { expiresAtMs: key.rotatesAtMs };
-  storage.put(keyArea(namespace), [name], encodeRecord(key), ends);
+  signingKeys.write(storage, namespace, [name], key, key.rotatesAtMs);
 }
 
 export async function allKeys(
@@ -50,20 +50,17 @@ export async function allKeys(
   namespace: Uuid,
 ): Promise<readonly SigningKey[]> {
   const keys: SigningKey[] = [];
-  for await (const { value } of storage.walk(keyArea(namespace), []))
-    keys.push(decodeRecord<SigningKey>(value));
+  for await (const [key] of signingKeys.walk(storage, namespace)) keys.push(key);
   return keys;
 }
 
 /** The configured address; "": none. */
 export function configuredAddress(storage: StorageView, namespace: Uuid): string {
-  const bytes = storage.get(identityArea(namespace, identityKind.issuer), ONLY);
-  return bytes === undefined ? '' : decodeRecord<IssuerRecord>(bytes).address;
+  return issuers.read(storage, namespace, ONLY)?.address ?? '';
 }
 
 export function putAddress(storage: StorageTransaction, namespace: Uuid, address: string): void {
-  const record: IssuerRecord = { address };
-  storage.put(identityArea(namespace, identityKind.issuer), ONLY, encodeRecord(record));
+  issuers.write(storage, namespace, ONLY, { address });
 }
 
 /** The issuer named in a namespace's tokens, which is the address at which it publishes its keys. */

@@ -15,7 +15,7 @@ import {
 import type { DutyContext } from '../../../vault/plugin/index.ts';
 import { checkName, type StorageTransaction } from '../../../vault/storage/index.ts';
 import * as messages from './issuer-messages.ts';
-import { KEYS_MAX, keyArea, putKey, readKey } from './issuer-records.ts';
+import { KEYS_MAX, putKey, readKey, signingKeys } from './issuer-records.ts';
 import { usersOfKey } from './key-users.ts';
 import { newPair, retired, rotated, type SigningKey } from './signing-key.ts';
 
@@ -40,7 +40,7 @@ const keys = new NamedRecords<KeySettings, 'namespace'>({
   what: 'Key',
   path: 'identity/oidc/key/{name}',
   request: messages.named,
-  store: eachAlone(({ namespace }) => keyArea(namespace.uuid)),
+  store: eachAlone(({ namespace }) => signingKeys.area(namespace.uuid)),
   readableFields: messages.key,
   builtIn: { [DEFAULT_KEY]: USUAL },
   isCreatedByEither: true,
@@ -209,7 +209,7 @@ async function checkTimes(
 }
 
 export async function requireCapacity(storage: StorageTransaction, namespace: Uuid): Promise<void> {
-  const { names } = await storage.list(keyArea(namespace), [], { limit: KEYS_MAX });
+  const { names } = await storage.list(signingKeys.area(namespace), [], { limit: KEYS_MAX });
   if (names.length < KEYS_MAX) return;
   throw new StrongroomError(
     'request.too-large',

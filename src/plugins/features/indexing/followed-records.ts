@@ -10,13 +10,12 @@ import {
 } from '../../../barrier/index.ts';
 import { type Clock, concatBytes, equalBytes, hasCode, latin1Text } from '../../../lib/index.ts';
 import {
-  decodeRecord,
   ROOT_NAMESPACE,
   SYSTEM_MOUNT,
   systemKind,
   type VaultBackend,
 } from '../../../vault/index.ts';
-import { type MountRecord, mountedKind, systemArea } from '../../../vault/records/index.ts';
+import { mountedKind, storedMounts } from '../../../vault/records/index.ts';
 import type { RecordArea, StorageAccess } from '../../../vault/storage/index.ts';
 import { SearchPauses } from './search-pauses.ts';
 
@@ -404,10 +403,8 @@ export class FollowedRecords<Area> implements Disposable {
   /** Returns the engine type of a mount, or undefined if the mount was removed or has not arrived yet. */
   async #typeOf({ namespace, mount }: Location): Promise<string | undefined> {
     using storage = this.#storage.view();
-    for await (const { value } of storage.walk(systemArea(namespace, systemKind.mount), [])) {
-      const { uuid, type } = decodeRecord<MountRecord>(value);
+    for await (const [{ uuid, type }] of storedMounts.walk(storage, namespace))
       if (equalBytes(new Uint8Array(Buffer.from(uuid, 'hex')), mount)) return type;
-    }
     return undefined;
   }
 }

@@ -1,18 +1,12 @@
 import {
   decodeRecord,
   defineOperation,
+  mountsOf,
   type NamespaceRef,
   type Plugin,
   revision,
-  systemKind,
 } from '../../../vault/index.ts';
-import {
-  type LeaseRecord,
-  type MountRecord,
-  mountedKind,
-  mountRef,
-  systemArea,
-} from '../../../vault/records/index.ts';
+import { type LeaseRecord, mountedKind } from '../../../vault/records/index.ts';
 import type { StorageView } from '../../../vault/storage/index.ts';
 import { type LeakDeps, leakOperations } from './leak-operations.ts';
 
@@ -62,9 +56,8 @@ async function leasesOfLogin(
   username: string,
 ): Promise<readonly string[]> {
   const found: string[] = [];
-  for await (const mounted of storage.walk(systemArea(uuid, systemKind.mount), [])) {
-    const at = mounted.path.join('/');
-    const mount = mountRef(uuid, at, decodeRecord<MountRecord>(mounted.value));
+  for await (const mount of mountsOf(storage, uuid)) {
+    const at = mount.path;
     for await (const { path, value } of storage.walk(mount.area(mountedKind.lease), [])) {
       const { data } = decodeRecord<LeaseRecord>(value);
       const isMeant = (data as { readonly username?: unknown } | null)?.username === username;

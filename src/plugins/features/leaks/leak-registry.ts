@@ -18,7 +18,15 @@ import type {
 } from '../../../vault/storage/index.ts';
 import type { DueNamespaces } from '../indexing/due-namespaces.ts';
 import type { DueJob } from '../indexing/due-records.ts';
-import { areaOf, type Leak, leakAt, leakSources, leaksIn, putLeak, recordPathOf } from './leak.ts';
+import {
+  type Leak,
+  leakAt,
+  leakRecords,
+  leakSources,
+  leaksIn,
+  putLeak,
+  recordPathOf,
+} from './leak.ts';
 import { deleteLeakedValue } from './leaked-value.ts';
 import { LeakedValues } from './leaked-values.ts';
 import { recognisedSetting } from './recognised-namespaces.ts';
@@ -170,7 +178,10 @@ export class LeakRegistry implements Disposable {
     const { runner } = this.#deps;
     if (leak.endedAtMs > 0) {
       if (nowMs - leak.endedAtMs > RETENTION_MS)
-        await runner.run((tx) => tx.delete(areaOf(namespace), recordPathOf(leak)), this.#stopping);
+        await runner.run(
+          (tx) => leakRecords.delete(tx, namespace, recordPathOf(leak)),
+          this.#stopping,
+        );
       return true;
     }
     const key = `${hex(namespace)}/${recordPathOf(leak).join('/')}`;
@@ -206,7 +217,7 @@ export class LeakRegistry implements Disposable {
     now: Pick<Leak, 'path' | 'version'>,
   ): void {
     const known = leakAt(tx, namespace, { ...leak, ...now })?.foundAtMs ?? leak.foundAtMs;
-    tx.delete(areaOf(namespace), recordPathOf(leak));
+    leakRecords.delete(tx, namespace, recordPathOf(leak));
     const moved = { ...leak, ...now, foundAtMs: Math.min(leak.foundAtMs, known) };
     putLeak(tx, namespace, this.#values.carry(tx, namespace, leak, moved));
   }

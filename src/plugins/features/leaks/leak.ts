@@ -1,6 +1,6 @@
 import type { Uuid } from '../../../barrier/index.ts';
-import { decodeRecord, encodeRecord, systemKind } from '../../../vault/index.ts';
-import { systemArea } from '../../../vault/records/index.ts';
+import { systemKind } from '../../../vault/index.ts';
+import { NamespaceRecords } from '../../../vault/records/index.ts';
 import type { StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
 
 export const leakSources = ['scan', 'person', 'other'] as const;
@@ -22,27 +22,22 @@ export interface Leak {
   readonly place?: { readonly mount: string; readonly path: string };
 }
 
+export const leakRecords = new NamespaceRecords<Leak>(systemKind.leak);
+
 /** @returns whether the leak is new. */
 export function putLeak(storage: StorageTransaction, namespace: Uuid, leak: Leak): boolean {
-  const [area, recordPath] = [areaOf(namespace), recordPathOf(leak)];
-  const isNew = !storage.has(area, recordPath);
-  storage.put(area, recordPath, encodeRecord(leak));
+  const isNew = !storage.has(leakRecords.area(namespace), recordPathOf(leak));
+  leakRecords.write(storage, namespace, recordPathOf(leak), leak);
   return isNew;
 }
 
 export function leakAt(storage: StorageView, namespace: Uuid, of: Pick<Leak, 'path' | 'version'>) {
-  const bytes = storage.get(areaOf(namespace), recordPathOf(of));
-  return bytes === undefined ? undefined : decodeRecord<Leak>(bytes);
+  return leakRecords.read(storage, namespace, recordPathOf(of));
 }
 
 /** Yields the leaks of a namespace, sorted by path. */
 export async function* leaksIn(storage: StorageView, namespace: Uuid): AsyncGenerator<Leak> {
-  for await (const { value } of storage.walk(areaOf(namespace), []))
-    yield decodeRecord<Leak>(value);
-}
-
-export function areaOf(namespace: Uuid) {
-  return systemArea(namespace, systemKind.leak);
+  for await (const [leak] of leakRecords.walk(storage, namespace)) yield leak;
 }
 
 export function recordPathOf({ path, version }: Pick<Leak, 'path' | 'version'>): readonly string[] {

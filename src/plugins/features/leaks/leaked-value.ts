@@ -3,7 +3,7 @@ import { fromHex, hex } from '../../../lib/index.ts';
 import { decodeRecord, encodeRecord, type MountRef } from '../../../vault/index.ts';
 import { mountedKind } from '../../../vault/records/index.ts';
 import type { StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
-import { areaOf, type Leak, leakAt, putLeak, recordPathOf } from './leak.ts';
+import { type Leak, leakAt, leakRecords, putLeak, recordPathOf } from './leak.ts';
 
 /** Digests that identify a leaked value. They are stored under the mount of the secret, so they are sealed like it. */
 export interface LeakedValue {
@@ -69,7 +69,7 @@ export function moveLeak(
     place: { mount: hex(to.mount.uuid), path: to.path },
   };
   const stored = leakedValueOf(storage, namespace, leak);
-  storage.delete(areaOf(namespace), recordPathOf(leak));
+  leakRecords.delete(storage, namespace, recordPathOf(leak));
   deleteLeakedValue(storage, namespace, leak);
   putLeak(storage, namespace, moved);
   if (stored !== undefined) storeLeakedValue(storage, namespace, moved, stored);

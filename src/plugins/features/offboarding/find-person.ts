@@ -7,15 +7,9 @@ import {
   readEntity,
   TOKEN_MOUNT,
 } from '../../../vault/identity/index.ts';
-import {
-  decodeRecord,
-  type NamespaceRef,
-  pluginError,
-  systemKind,
-  waitingItems,
-} from '../../../vault/index.ts';
+import { type NamespaceRef, pluginError, waitingItems } from '../../../vault/index.ts';
 import { deletedNamespacesIn, namespacesWithin } from '../../../vault/namespaces/index.ts';
-import { type MountRecord, systemArea } from '../../../vault/records/index.ts';
+import { storedMounts } from '../../../vault/records/index.ts';
 import type { StorageView } from '../../../vault/storage/index.ts';
 
 const NAMESPACES_MAX = 100;
@@ -106,9 +100,8 @@ async function loginsAs(
 
 async function authMounts(storage: StorageView, namespace: Uuid) {
   const found = [{ uuid: TOKEN_MOUNT.uuid, type: TOKEN_MOUNT.type }];
-  for await (const { path, value } of storage.walk(systemArea(namespace, systemKind.mount), [])) {
+  for await (const [{ uuid, type }, path] of storedMounts.walk(storage, namespace)) {
     if (path[0] !== 'auth') continue;
-    const { uuid, type } = decodeRecord<MountRecord>(value);
     found.push({ uuid, type });
   }
   return found;

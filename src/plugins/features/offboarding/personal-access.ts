@@ -4,6 +4,7 @@ import { type EntityRecord, identityArea, identityKind } from '../../../vault/id
 import {
   decodeRecord,
   type MountRef,
+  mountsOf,
   mountsWithDeleted,
   type NamespaceRef,
   type Plugin,
@@ -15,9 +16,7 @@ import { CUBBYHOLE } from '../../../vault/leases/index.ts';
 import { deletedNamespacesIn, namespacesWithin } from '../../../vault/namespaces/index.ts';
 import {
   type LeaseRecord,
-  type MountRecord,
   mountedKind,
-  mountRef,
   systemArea,
   type TokenRecord,
 } from '../../../vault/records/index.ts';
@@ -180,9 +179,8 @@ async function leasesOfBatchTokens(
   ids: ReadonlySet<string>,
 ): Promise<readonly PersonalRecord[]> {
   const found: PersonalRecord[] = [];
-  for await (const mounted of storage.walk(systemArea(namespace, systemKind.mount), [])) {
-    const record = decodeRecord<MountRecord>(mounted.value);
-    const area = mountRef(namespace, mounted.path.join('/'), record).area(mountedKind.lease);
+  for await (const mount of mountsOf(storage, namespace)) {
+    const area = mount.area(mountedKind.lease);
     for await (const { path, value } of storage.walk(area, [])) {
       const lease = unlessDamaged(() => decodeRecord<LeaseRecord>(value));
       if (lease === DAMAGED) continue;

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { Uuid } from '../../../barrier/index.ts';
-import { identityArea, identityKind } from '../../../vault/identity/index.ts';
-import { decodeRecord, encodeRecord, grantRule, type NamespaceRef } from '../../../vault/index.ts';
-import type { KnownIdentity } from '../../../vault/records/index.ts';
+import { identityKind } from '../../../vault/identity/index.ts';
+import { grantRule, type NamespaceRef } from '../../../vault/index.ts';
+import { type KnownIdentity, NamespaceRecords } from '../../../vault/records/index.ts';
 import type { StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
 
 /** An OpenID Connect provider, with which applications log in their users (OpenID Connect Core 1.0). */
@@ -55,15 +55,17 @@ export interface LoginCode {
 /** Lifetime of an authorization code. RFC 6749 4.1.2 recommends at most 10 minutes. */
 export const CODE_MS = 5 * 60_000;
 
+export const applicationRecords = new NamespaceRecords<Application>(identityKind.application);
+const clientIds = new NamespaceRecords<{ readonly name: string }>(identityKind.applicationId);
+const codes = new NamespaceRecords<LoginCode>(identityKind.loginCode);
+
 export function putCode(
   storage: StorageTransaction,
   namespace: Uuid,
   text: string,
   code: LoginCode,
 ): void {
-  const { expiresAtMs } = code;
-  const area = identityArea(namespace, identityKind.loginCode);
-  storage.put(area, [hashOf(text)], encodeRecord(code), { expiresAtMs });
+  codes.write(storage, namespace, [hashOf(text)], code, code.expiresAtMs);
 }
 
 /** Returns and deletes a code, because it can be used only once. */
@@ -73,12 +75,10 @@ export function takeCode(
   text: string,
   nowMs: number,
 ): LoginCode | undefined {
-  const area = identityArea(namespace, identityKind.loginCode);
   const at = [hashOf(text)];
-  const bytes = storage.get(area, at);
-  if (bytes === undefined) return undefined;
-  storage.delete(area, at);
-  const code = decodeRecord<LoginCode>(bytes);
+  const code = codes.read(storage, namespace, at);
+  if (code === undefined) return undefined;
+  codes.delete(storage, namespace, at);
   return code.expiresAtMs > nowMs ? code : undefined;
 }
 
@@ -87,7 +87,7 @@ export function dropCode(
   namespace: Uuid,
   path: readonly string[],
 ): void {
-  storage.delete(identityArea(namespace, identityKind.loginCode), path);
+  codes.delete(storage, namespace, path);
 }
 
 /** The name of the application with this client id. */
@@ -96,10 +96,7 @@ export function nameOfClient(
   namespace: Uuid,
   clientId: string,
 ): string | undefined {
-  if (clientId === '') return undefined;
-  const area = identityArea(namespace, identityKind.applicationId);
-  const bytes = storage.get(area, [hashOf(clientId)]);
-  return bytes === undefined ? undefined : decodeRecord<{ readonly name: string }>(bytes).name;
+  return clientId === '' ? undefined : clientIds.read(storage, namespace, [hashOf(clientId)])?.name;
 }
 
 export function putClientId(
@@ -108,12 +105,11 @@ export function putClientId(
   clientId: string,
   name: string,
 ): void {
-  const area = identityArea(namespace, identityKind.applicationId);
-  storage.put(area, [hashOf(clientId)], encodeRecord({ name }));
+  clientIds.write(storage, namespace, [hashOf(clientId)], { name });
 }
 
 export function dropClientId(storage: StorageTransaction, namespace: Uuid, clientId: string): void {
-  storage.delete(identityArea(namespace, identityKind.applicationId), [hashOf(clientId)]);
+  clientIds.delete(storage, namespace, [hashOf(clientId)]);
 }
 
 export function isAssigned(

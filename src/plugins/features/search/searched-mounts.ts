@@ -1,5 +1,4 @@
-import { decodeRecord, type MountRef, type ReadContext, systemKind } from '../../../vault/index.ts';
-import { type MountRecord, mountRef, systemArea } from '../../../vault/records/index.ts';
+import { type MountRef, mountsOf, type ReadContext } from '../../../vault/index.ts';
 
 /** Returns the mounts in the order of the paths of their secrets. */
 export async function mountsInOrder({
@@ -7,11 +6,7 @@ export async function mountsInOrder({
   namespace,
 }: Pick<ReadContext, 'storage' | 'namespace'>): Promise<readonly MountRef[]> {
   const mounts: MountRef[] = [];
-  for await (const { path, value } of storage.walk(
-    systemArea(namespace.uuid, systemKind.mount),
-    [],
-  ))
-    mounts.push(mountRef(namespace.uuid, path.join('/'), decodeRecord<MountRecord>(value)));
+  for await (const mount of mountsOf(storage, namespace.uuid)) mounts.push(mount);
   return mounts.sort((a, b) => (`${a.path}/` < `${b.path}/` ? -1 : 1));
 }
 

@@ -29,9 +29,9 @@ import { storeKind } from './store-kinds.ts';
 import * as messages from './sync-messages.ts';
 import { syncOutlets } from './sync-outlets.ts';
 import {
-  areaOf,
   copiedIn,
   destinationAt,
+  destinationRecords,
   destinationsIn,
   putDestination,
   syncKinds,
@@ -209,7 +209,7 @@ function isThere(
   { type, name }: Named,
   namespace: ReadContext['namespace'],
 ): boolean {
-  return storage.has(areaOf(namespace.uuid, 'destination'), [type, name]);
+  return storage.has(destinationRecords.area(namespace.uuid), [type, name]);
 }
 
 function deleteOperation(copier: Syncer): Operation {

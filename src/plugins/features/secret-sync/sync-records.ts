@@ -2,14 +2,13 @@ import { isInMount, kindOfKey, type Uuid } from '../../../barrier/index.ts';
 import { hex } from '../../../lib/index.ts';
 import {
   changedFields,
-  decodeRecord,
-  encodeRecord,
   type MountRef,
   pathSegments,
   type SetUp,
   SYSTEM_MOUNT,
 } from '../../../vault/index.ts';
-import type { RecordArea, StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
+import { NamespaceRecords } from '../../../vault/records/index.ts';
+import type { StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
 import type { DueJob } from '../indexing/due-records.ts';
 import { connectionFields } from './sync-messages.ts';
 import type { Connection, Granularity } from './sync-store.ts';
@@ -114,9 +113,8 @@ export interface Association extends SetUp {
 /** The associations of a secret, by the type and name of their destinations: "gh/shop". */
 export type SyncedSecret = Readonly<Record<string, Association>>;
 
-export function areaOf(namespace: Uuid, kind: keyof typeof syncKinds): RecordArea {
-  return { namespace, mount: SYSTEM_MOUNT, kind: syncKinds[kind] };
-}
+export const destinationRecords = new NamespaceRecords<Destination>(syncKinds.destination);
+const syncedSecrets = new NamespaceRecords<SyncedSecret>(syncKinds.copiedSecret);
 
 type Reads = Pick<StorageView, 'get'>;
 
@@ -125,13 +123,12 @@ export function destinationAt(
   namespace: Uuid,
   destinationId: string,
 ): Destination | undefined {
-  const bytes = storage.get(areaOf(namespace, 'destination'), destinationId.split('/'));
-  return bytes && decodeDestination(destinationId, bytes);
+  const stored = destinationRecords.read(storage, namespace, destinationId.split('/'));
+  return stored && completed(destinationId, stored);
 }
 
 /** Adds the settings that earlier releases didn't store. Those left replaced versions readable, and programs may rely on it. */
-function decodeDestination(destinationId: string, bytes: Uint8Array): Destination {
-  const stored = decodeRecord<Destination>(bytes);
+function completed(destinationId: string, stored: Destination): Destination {
   const keepsVersions = /^(?:gcp-sm|azure-kv)\//.test(destinationId);
   return { ...stored, ...changedFields(connectionFields, {}, stored, { keepsVersions }) };
 }
@@ -141,8 +138,8 @@ export async function* destinationsIn(
   storage: StorageView,
   namespace: Uuid,
 ): AsyncIterable<readonly [id: string, destination: Destination]> {
-  for await (const { path, value } of storage.walk(areaOf(namespace, 'destination'), []))
-    yield [path.join('/'), decodeDestination(path.join('/'), value)];
+  for await (const [stored, path] of destinationRecords.walk(storage, namespace))
+    yield [path.join('/'), completed(path.join('/'), stored)];
 }
 
 export function putDestination(
@@ -151,11 +148,7 @@ export function putDestination(
   destinationId: string,
   destination: Destination,
 ): void {
-  storage.put(
-    areaOf(namespace, 'destination'),
-    destinationId.split('/'),
-    encodeRecord(destination),
-  );
+  destinationRecords.write(storage, namespace, destinationId.split('/'), destination);
 }
 
 /** Where a secret is. Its mount is named by its id, which stays if the mount is moved. */
@@ -174,9 +167,7 @@ export function syncsOf(
   storage: Reads,
   { namespace, mountId, path }: SecretLocation,
 ): SyncedSecret {
-  const at = [mountId, ...pathSegments(path, 'path')];
-  const bytes = storage.get(areaOf(namespace, 'copiedSecret'), at);
-  return bytes === undefined ? {} : decodeRecord<SyncedSecret>(bytes);
+  return syncedSecrets.read(storage, namespace, [mountId, ...pathSegments(path, 'path')]) ?? {};
 }
 
 export function putSyncs(
@@ -184,9 +175,9 @@ export function putSyncs(
   { namespace, mountId, path }: SecretLocation,
   copies: SyncedSecret,
 ): void {
-  const [area, at] = [areaOf(namespace, 'copiedSecret'), [mountId, ...pathSegments(path, 'path')]];
-  if (Object.keys(copies).length === 0) storage.delete(area, at);
-  else storage.put(area, at, encodeRecord(copies));
+  const at = [mountId, ...pathSegments(path, 'path')];
+  if (Object.keys(copies).length === 0) syncedSecrets.delete(storage, namespace, at);
+  else syncedSecrets.write(storage, namespace, at, copies);
 }
 
 /** Changes or removes one association of a secret. */
@@ -209,11 +200,8 @@ export async function* copiedIn(
   storage: StorageView,
   namespace: Uuid,
 ): AsyncIterable<{ readonly location: SecretLocation; readonly copies: SyncedSecret }> {
-  for await (const { path, value } of storage.walk(areaOf(namespace, 'copiedSecret'), [])) {
-    const [mountId = '', ...segments] = path;
-    const location = { namespace, mountId, path: segments.join('/') };
-    yield { location, copies: decodeRecord<SyncedSecret>(value) };
-  }
+  for await (const [copies, [mountId = '', ...segments]] of syncedSecrets.walk(storage, namespace))
+    yield { location: { namespace, mountId, path: segments.join('/') }, copies };
 }
 
 /** Lets the copies of a secret follow it to its new path. They keep their names at the stores. */

@@ -24,10 +24,10 @@ import { type Attempt, DestinationQueue } from './destination-queue.ts';
 import { openStore } from './open-store.ts';
 import {
   type Association,
-  areaOf,
   copiedIn,
   type Destination,
   destinationAt,
+  destinationRecords,
   destinationsIn,
   type SecretLocation,
   type SyncedSecret,
@@ -324,7 +324,7 @@ export class Syncer implements Disposable {
     await runner.run(
       (tx) => {
         if (destinationAt(tx, namespace, destination)?.ending !== undefined)
-          tx.delete(areaOf(namespace, 'destination'), destination.split('/'));
+          destinationRecords.delete(tx, namespace, destination.split('/'));
       },
       { signal: this.#leading.stop.signal },
     );

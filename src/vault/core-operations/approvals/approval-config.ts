@@ -1,8 +1,7 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import { revision } from '../../plugin/messages/common-fields.ts';
-import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
-import type { MessageSpec } from '../../plugin/operations/operation.ts';
+import { type Operation } from '../../plugin/operations/define-operation.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
+import { ClusterSetting } from '../../plugin/settings/cluster-setting.ts';
 import { Setting } from '../../records/setting.ts';
 import type { StorageView } from '../../storage/storage.ts';
 
@@ -10,7 +9,6 @@ export const WAIT_MAX_MS = 32 * 24 * 3_600_000;
 
 const setting = new Setting<{ readonly maxTtlMs: number }>('control-group');
 
-const nothing = {} as const satisfies MessageSpec;
 const maxTtlMs = {
   type: 'uint64',
   about: 'Maximum time for a request to be approved and used, whatever its policy says',
@@ -22,59 +20,31 @@ export function waitMsMax(storage: Pick<StorageView, 'get'>): number {
 }
 
 export function configOperations(): readonly Operation[] {
-  const shared = { pathTemplate: 'sys/config/control-group', rootNamespaceOnly: true } as const;
+  const path = 'sys/config/control-group';
+  const config = new ClusterSetting(setting, { type: 'approval', what: 'Config', path });
   return [
-    defineOperation({
-      ...shared,
-      name: 'approval.getConfig',
-      summary: 'Shows the maximum time for requests that need approval',
-      capability: 'read',
-      request: nothing,
-      response: { revision, maxTtlMs },
-      run: {
-        kind: 'read',
-        handle({ storage }) {
-          const config = setting.read(storage);
-          if (config !== undefined) return config;
-          throw pluginError(
-            'approval.not-found',
-            'No maximum time for approval requests is configured',
-          );
-        },
+    config.show(
+      'Shows the maximum time for requests that need approval',
+      { maxTtlMs },
+      (stored) => {
+        if (stored !== undefined) return stored;
+        throw pluginError(
+          'approval.not-found',
+          'No maximum time for approval requests is configured',
+        );
       },
-    }),
-    defineOperation({
-      ...shared,
-      name: 'approval.configure',
+    ),
+    config.put({
+      name: 'configure',
       summary: 'Sets the maximum time for requests that need approval',
-      capability: 'update',
-      setting: {},
-      request: { maxTtlMs },
-      response: { revision },
-      run: {
-        kind: 'write',
-        handle({ storage }, request) {
-          if (request.maxTtlMs < 1 || request.maxTtlMs > WAIT_MAX_MS)
-            throw invalidRequest('max_ttl must be from 1 second to 32 days');
-          setting.put(storage, { maxTtlMs: request.maxTtlMs });
-          return {};
-        },
+      requestFields: { maxTtlMs },
+      ignoresStored: true,
+      changed(_, request) {
+        if (request.maxTtlMs < 1 || request.maxTtlMs > WAIT_MAX_MS)
+          throw invalidRequest('max_ttl must be from 1 second to 32 days');
+        return { maxTtlMs: request.maxTtlMs };
       },
     }),
-    defineOperation({
-      ...shared,
-      name: 'approval.deleteConfig',
-      summary: 'Removes the maximum time for requests that need approval',
-      capability: 'delete',
-      request: nothing,
-      response: { revision },
-      run: {
-        kind: 'write',
-        handle({ storage }) {
-          setting.delete(storage);
-          return {};
-        },
-      },
-    }),
+    config.remove('Removes the maximum time for requests that need approval'),
   ];
 }

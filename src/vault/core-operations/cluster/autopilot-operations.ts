@@ -1,9 +1,8 @@
 import { invalidRequest } from '../../../lib/index.ts';
-import { revision } from '../../plugin/messages/common-fields.ts';
 import type { MessageOf } from '../../plugin/messages/message.ts';
-import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import { type Operation } from '../../plugin/operations/define-operation.ts';
 import type { MessageSpec } from '../../plugin/operations/operation.ts';
-import { changedFields, changeOf } from '../../plugin/settings/changed-fields.ts';
+import { ClusterSetting } from '../../plugin/settings/cluster-setting.ts';
 import { Setting } from '../../records/setting.ts';
 
 const NO_EFFECT = 'No effect, because no member is ever removed automatically';
@@ -32,38 +31,23 @@ const setting = new Setting<Autopilot>('autopilot');
 
 /** Settings of Vault's autopilot, which tools write, read back and compare. */
 export function autopilotOperations(): readonly Operation[] {
-  const shared = {
-    pathTemplate: 'sys/storage/raft/autopilot/configuration',
-    rootNamespaceOnly: true,
-  } as const;
+  const path = 'sys/storage/raft/autopilot/configuration';
+  const config = new ClusterSetting(setting, { type: 'cluster', what: 'Autopilot', path });
   return [
-    defineOperation({
-      ...shared,
-      name: 'cluster.getAutopilot',
-      summary: "Shows the stored settings of Vault's autopilot",
-      capability: 'read',
-      request: {},
-      response: { revision, ...fields },
-      run: { kind: 'read', handle: ({ storage }) => setting.read(storage) ?? DEFAULTS },
-    }),
-    defineOperation({
-      ...shared,
-      name: 'cluster.putAutopilot',
+    config.show(
+      "Shows the stored settings of Vault's autopilot",
+      fields,
+      (stored) => stored ?? DEFAULTS,
+    ),
+    config.merge({
       summary: "Stores settings of Vault's autopilot for existing programs; they have no effect",
-      capability: 'update',
-      setting: { defaults: DEFAULTS },
-      request: changeOf(fields),
-      response: { revision },
-      run: {
-        kind: 'write',
-        handle({ storage }, request) {
-          if (request.cleanupDeadServers === true)
-            throw invalidRequest(
-              'Cannot set cleanup_dead_servers: no member is ever removed automatically, see "strongroom operator members"',
-            );
-          setting.put(storage, changedFields(fields, request, setting.read(storage) ?? DEFAULTS));
-          return {};
-        },
+      fields,
+      defaults: DEFAULTS,
+      checked(wanted) {
+        if (!wanted.cleanupDeadServers) return wanted;
+        throw invalidRequest(
+          'Cannot set cleanup_dead_servers: no member is ever removed automatically, see "strongroom operator members"',
+        );
       },
     }),
   ];

@@ -4,8 +4,8 @@ import { identityKind } from '../../identity/identity-records.ts';
 import { systemMount } from '../../mounts/record-kinds.ts';
 import type { Plugin, RecordKind } from '../../plugin/plugin.ts';
 import { mountedKind } from '../../records/lease-record.ts';
-import { type MountRecord, type MountRef, mountRef } from '../../records/mount-record.ts';
-import { decodeRecord, systemArea, systemKind } from '../../records/record-areas.ts';
+import { type MountRef, mountRef, storedMounts } from '../../records/mount-record.ts';
+import { systemArea, systemKind } from '../../records/record-areas.ts';
 import type { SoundView } from '../../storage/storage-view.ts';
 import { SYSTEM_MOUNT } from '../../storage/system-record.ts';
 import type { CallerRights } from '../../tokens/caller-rights.ts';
@@ -40,7 +40,7 @@ export async function findOwner(
       plugins: plugins.filter(({ kind }) => kind === 'system'),
     };
   for await (const { path, value } of view.walkPast(systemArea(namespace, systemKind.mount), [])) {
-    const mount = value && mountRef(namespace, path.join('/'), decodeRecord<MountRecord>(value));
+    const mount = value && mountRef(namespace, path.join('/'), storedMounts.decode(value));
     if (mount === undefined || !equalBytes(mount.uuid, id)) continue;
     return {
       mount,

@@ -5,10 +5,10 @@ import {
   TOKEN_MOUNT,
 } from '../../identity/identity-records.ts';
 import { issuerPath, mountOfProfile, profileArea } from '../../identity/oauth-profiles.ts';
-import { accessorOf, type MountRecord } from '../../records/mount-record.ts';
+import { accessorOf, storedMounts } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import type { OAuthProfile } from '../../records/oauth-profile.ts';
-import { decodeRecord, systemArea, systemKind } from '../../records/record-areas.ts';
+import { decodeRecord } from '../../records/record-areas.ts';
 import type { StorageView } from '../../storage/storage.ts';
 import { invalid } from './identity-settings.ts';
 
@@ -29,12 +29,8 @@ export async function findMountOfAccessor(
   accessor: string,
 ): Promise<AliasMount | undefined> {
   if (accessor === TOKEN_MOUNT.accessor) return TOKEN_MOUNT;
-  for await (const { path, value } of storage.walk(
-    systemArea(namespace.uuid, systemKind.mount),
-    [],
-  )) {
+  for await (const [record, path] of storedMounts.walk(storage, namespace.uuid)) {
     const at = path.join('/');
-    const record = decodeRecord<MountRecord>(value);
     if (accessorOf(at, record) === accessor)
       return { uuid: record.uuid, type: record.type, path: at, accessor };
   }

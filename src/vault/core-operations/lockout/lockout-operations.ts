@@ -1,9 +1,8 @@
 import { revision } from '../../plugin/messages/common-fields.ts';
 import { message } from '../../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
-import { type MountRecord, type MountRef, mountRef } from '../../records/mount-record.ts';
+import { type MountRef, mountRef, storedMounts } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
-import { decodeRecord, systemArea, systemKind } from '../../records/record-areas.ts';
 import type { StorageView } from '../../storage/storage.ts';
 import { foldedLogin, forgetGuessed, lockedAt } from './guessed-names.ts';
 
@@ -93,8 +92,8 @@ async function authMethods(
   { uuid }: NamespaceRef,
 ): Promise<readonly MountRef[]> {
   const methods: MountRef[] = [];
-  for await (const { path, value } of storage.walk(systemArea(uuid, systemKind.mount), ['auth']))
-    methods.push(mountRef(uuid, path.join('/'), decodeRecord<MountRecord>(value)));
+  for await (const [record, path] of storedMounts.walk(storage, uuid, ['auth']))
+    methods.push(mountRef(uuid, path.join('/'), record));
   return methods;
 }
 

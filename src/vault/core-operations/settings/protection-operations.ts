@@ -1,10 +1,16 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { revision } from '../../plugin/messages/common-fields.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import { ClusterSetting } from '../../plugin/settings/cluster-setting.ts';
 import { steeringFields } from '../../plugin/settings/setting-fields.ts';
 import { isProtected, protectionSetting } from '../../records/protection.ts';
 
 const pathTemplate = 'sys/config/protection';
+const config = new ClusterSetting(protectionSetting, {
+  type: 'config',
+  what: 'Protection',
+  path: pathTemplate,
+});
 const enabled = {
   type: 'bool',
   since: '0.4.0',
@@ -22,23 +28,14 @@ export const protectionOperations: readonly Operation[] = [
     response: { revision, enabled },
     run: { kind: 'read', handle: ({ storage }) => ({ enabled: isProtected(storage) }) },
   }),
-  defineOperation({
-    name: 'config.putProtection',
+  config.put({
     summary: 'Switches the protection of settings on, or with `sudo` off, in all namespaces',
-    pathTemplate,
-    capability: 'update',
-    needsSudo: (request) => request.enabled === false,
-    rootNamespaceOnly: true,
-    setting: {},
-    request: { enabled: { ...enabled, optional: true } },
-    response: { revision },
-    run: {
-      kind: 'write',
-      handle({ storage }, request) {
-        if (request.enabled === undefined) throw invalidRequest('Set enabled to true or false');
-        protectionSetting.put(storage, { enabled: request.enabled });
-        return {};
-      },
+    needsSudo: (request) => request['enabled'] === false,
+    requestFields: { enabled: { ...enabled, optional: true } },
+    ignoresStored: true,
+    changed(_, request) {
+      if (request.enabled === undefined) throw invalidRequest('Set enabled to true or false');
+      return { enabled: request.enabled };
     },
   }),
   defineOperation({

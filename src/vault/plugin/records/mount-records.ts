@@ -18,9 +18,14 @@ export class MountRecords<Stored extends object> {
     this.#kind = kind;
   }
 
+  /** For hooks, which get the bytes of a record. */
+  decode(bytes: Uint8Array): Stored {
+    return decodeRecord<Stored>(bytes);
+  }
+
   read({ storage, mount }: ReadsMount, ...path: readonly string[]): Stored | undefined {
     const bytes = storage.get(mount.area(this.#kind), path);
-    return bytes === undefined ? undefined : decodeRecord<Stored>(bytes);
+    return bytes === undefined ? undefined : this.decode(bytes);
   }
 
   /** Writes a record. @param dueAtMs its deadline; 0 for none. */
@@ -44,7 +49,7 @@ export class MountRecords<Stored extends object> {
     ...folder: readonly string[]
   ): AsyncIterable<readonly [stored: Stored, path: readonly string[]]> {
     for await (const { path, value } of storage.walk(mount.area(this.#kind), folder))
-      yield [decodeRecord<Stored>(value), path];
+      yield [this.decode(value), path];
   }
 
   async isAny({ storage, mount }: ListIn<'mount'>, ...folder: readonly string[]): Promise<boolean> {

@@ -1,8 +1,9 @@
 /** The rules that most kinds of records declare in `inRestore`. */
+
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import type { PolicyRecord } from '../../records/policy-record.ts';
-import { decodeRecord, encodeRecord, systemArea, systemKind } from '../../records/record-areas.ts';
+import { storedPolicies } from '../../records/policy-record.ts';
+import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';
 import type {
   CarryContext,
   Change,
@@ -182,8 +183,7 @@ export function namespaceOf({ mount }: Pick<MountState, 'mount'>): Uint8Array {
 
 /** Whether a policy denies anything, so that its holder has more rights without it. */
 export function isDenying(c: MountState, policy: string): boolean {
-  const bytes = c.storage.get(systemArea(namespaceOf(c), systemKind.policy), [policy]);
-  const rules = bytes === undefined ? [] : decodeRecord<PolicyRecord>(bytes).rules;
+  const rules = storedPolicies.read(c.storage, namespaceOf(c), [policy])?.rules ?? [];
   return rules.some(({ capabilities }) => capabilities.includes('deny'));
 }
 

@@ -1,7 +1,7 @@
 import { invalidRequest, type Payload, StrongroomError } from '../../../lib/index.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
-import { ROOT_NAMESPACE } from '../../records/record-areas.ts';
+import { decodeRecord, ROOT_NAMESPACE } from '../../records/record-areas.ts';
 import { unlessDamaged } from '../../storage/damaged.ts';
 import { checkName, isName } from '../../storage/paths.ts';
 import type { ListedPage, StorageView } from '../../storage/storage.ts';
@@ -75,6 +75,11 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     if (!this.#names.isName(name)) return undefined;
     const folded = this.#folded(name);
     return this.#options.store.get(c, folded) ?? this.#builtIn.get(folded);
+  }
+
+  /** For hooks, which get the bytes of a record. */
+  decode(bytes: Uint8Array): Stored {
+    return decodeRecord<Stored>(bytes);
   }
 
   require(c: ReadIn<Owner>, name: string): Stored {
@@ -356,6 +361,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     return {
       ...this.face('put'),
       ...(options.name && { name: `${type}.${options.name}` }),
+      ...(options.needsSudo && { needsSudo: options.needsSudo }),
       http: options.http ?? http,
       summary: options.summary,
       setting: setting
@@ -396,7 +402,8 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
         : {};
     const name = `${type}.${step}${step === 'list' && what !== '' ? plural(what) : what}`;
     const others = alsoAt === undefined ? [] : [step === 'list' ? folderOf(alsoAt) : alsoAt];
-    return { name, pathTemplate: path, alsoAt: others, rootNamespaceOnly, ...owner };
+    const sudo = this.#options.needsSudo && { needsSudo: () => true };
+    return { name, pathTemplate: path, alsoAt: others, rootNamespaceOnly, ...sudo, ...owner };
   }
 
   /** The number of the kind of its records, which is the same in every mount and namespace. */

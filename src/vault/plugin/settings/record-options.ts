@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../../lib/index.ts';
+import { type Payload, StrongroomError } from '../../../lib/index.ts';
 import type { MessageOf } from '../messages/message.ts';
 import type { ProcedureContext, ReadContext, WriteContext } from '../operations/contexts.ts';
 import type { HttpForm, MessageSpec } from '../operations/operation.ts';
@@ -43,6 +43,8 @@ export interface NamedRecordsOptions<Stored extends object, Owner extends OwnerK
   /** More about the setting; false for records that are none, such as keys. */
   readonly setting?: Setting | false;
   readonly rootNamespaceOnly?: boolean;
+  /** All of its operations need `sudo`. */
+  readonly needsSudo?: true;
   readonly isCreatedByEither?: boolean;
   readonly isReadAt?: string;
   /** Built-in records, which always exist and can't be deleted. */
@@ -61,6 +63,8 @@ export interface PutFace {
   readonly defaults?: Setting['defaults'];
   /** The last part of the operation's name, if it is not "put" with `what`. */
   readonly name?: string;
+  /** Selects the writes that need `sudo`. */
+  readonly needsSudo?: (request: Payload) => boolean;
   /** Replaces the records' `http` for the write. */
   readonly http?: HttpForm;
   /** Whether a new record needs the capability `create`; by default true for a mount's records with names. */

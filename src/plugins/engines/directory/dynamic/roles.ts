@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Random } from '../../../../lib/index.ts';
-import { invalidRequest } from '../../../../lib/index.ts';
+import { invalidRequest, type Random } from '../../../../lib/index.ts';
 import {
   lifeTimeWarnings,
   type MessageOf,
