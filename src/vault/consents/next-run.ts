@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { fromHex, VAULT_CURRENT } from '../../lib/index.ts';
+import { fromHex } from '../../lib/index.ts';
 import { DEFAULT_POLICY_NAME } from '../policy/default-policies.ts';
 import type { Caller } from '../records/caller.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
-import { reportedVersion } from '../records/reported-version.ts';
+import { isOfTerraform } from '../records/terraform-run.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import type { StorageView } from '../storage/storage.ts';
 
@@ -39,22 +39,6 @@ export function seriesOfRuns(
     : link;
   const series = [origin, namespace.path, displayName, policies, meta, record.boundCidrs];
   return createHash('sha256').update(encodeRecord(series)).digest('hex');
-}
-
-/** Whether the caller is Terraform, in a cluster that has opted for responses that differ from those of earlier releases. */
-export function servesTerraform(c: {
-  readonly storage: StorageView;
-  readonly caller: Caller;
-}): boolean {
-  return (
-    isOfTerraform(c.caller.record) && reportedVersion.read(c.storage)?.version === VAULT_CURRENT
-  );
-}
-
-function isOfTerraform(record: Caller['record']): boolean {
-  const isForOneRun = !record.renewable && record.explicitMaxTtlMs > 0 && record.role === undefined;
-  // A broker may hand such tokens to different people, so the name must say that they are Terraform's.
-  return isForOneRun && record.displayName.includes('terraform');
 }
 
 /** A child may get the default policy without asking for it. */

@@ -1,11 +1,11 @@
 import { hex, invalidRequest, type Payload } from '../../../lib/index.ts';
-import { servesTerraform } from '../../consents/next-run.ts';
 import { checkMessage } from '../../plugin/messages/message.ts';
 import { messageJson, messageOfJson } from '../../plugin/messages/message-json.ts';
 import type { WriteContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { Factor } from '../../policy/policy-rule.ts';
 import type { RefusedQuestion } from '../../policy/refused-question.ts';
+import { servesTerraform } from '../../records/terraform-run.ts';
 import { permissionDenied } from '../../tokens/authenticator.ts';
 import { notPossible, participantOf } from './approvable-request.ts';
 import { waitMsMax } from './approval-config.ts';

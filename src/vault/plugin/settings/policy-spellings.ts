@@ -2,7 +2,7 @@
  * Roles store the names of their policies in lower case. Terraform compares them with what it wrote, so a record also
  * has its `spellings` with capitals. They grant nothing.
  */
-import { servesTerraform } from '../../consents/next-run.ts';
+import { servesTerraform } from '../../records/terraform-run.ts';
 
 interface Spelled {
   readonly tokenPolicies?: readonly string[];
