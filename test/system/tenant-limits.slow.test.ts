@@ -37,7 +37,10 @@ test("a tenant's limit and usage outlast a restart and a restore, and its metric
   expect(metrics).toContain('strongroom_tenant_refusals_total{limit="max_bytes"} 1');
 
   const bytesOf = async () => {
-    const { tenants, isCounting } = await insist(() => client.call('tenant.usage', {}));
+    const { tenants, isCounting } = await insist(
+      () => client.call('tenant.usage', {}),
+      'the node serves',
+    );
     return isCounting ? undefined : tenants[0]?.bytes;
   };
   const bytes = await bytesOf();

@@ -3,10 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Payload } from '../../../src/lib/index.ts';
+import { deferred, type Payload } from '../../../src/lib/index.ts';
 import { approle, userpass } from '../../../src/plugins/auth/index.ts';
 import { kv1Engine, pkiEngine, transitEngine } from '../../../src/plugins/engines/index.ts';
 import { allOperations } from '../../../src/server/plugins.ts';
+import { managedKeys, noHsms } from '../../../src/vault/index.ts';
 import { isRemoval } from '../../../src/vault/tenants/is-removal.ts';
 import { AccountFolder, accounts } from '../../harness/accounts.ts';
 import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
@@ -21,7 +22,12 @@ let tenants = 0;
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'strongroom-accounts-'));
-  const engines = [accounts(new AccountFolder(folder)), kv1Engine(), pkiEngine(), transitEngine()];
+  const engines = [
+    accounts(new AccountFolder(folder)),
+    kv1Engine(),
+    pkiEngine(managedKeys(noHsms)),
+    transitEngine(managedKeys(noHsms)),
+  ];
   v = await startVault({ plugins: [...engines, approle(), userpass()] });
   while (!v.store.sizes.isComplete) {
     v.clock.advance(10);
@@ -102,7 +108,7 @@ describe('stored bytes', () => {
   it('are not exceeded by writes that run at the same time', async () => {
     const t = await tenantWith({ maxBytes: 100_000 });
     // The first commit waits, so the others are checked while it is not applied yet.
-    const { promise, resolve } = Promise.withResolvers<void>();
+    const { promise, resolve } = deferred<void>();
     v.set.beforeCommit = () => promise;
     const first = t.codeOf('kv.put', secret('a', 60_000));
     await expect.poll(() => v.set.beforeCommit, { interval: 1 }).toBeUndefined();

@@ -27,7 +27,9 @@ export function reportUsage(core: VaultCore): (() => void) | undefined {
 async function nearLimits(core: VaultCore) {
   const { near } = core.tenants.events;
   const series: { tenant: string; limit: string; share: number }[] = [];
-  for (const tenant of [...near]) {
+  // Requests add to the set during the loop, which might then never end.
+  const tenants = [...near];
+  for (const tenant of tenants) {
     const found = findTenant(core, tenant);
     const usage = found && (await usageOf(core, found));
     const own = MEASURES.map((measure) => {
