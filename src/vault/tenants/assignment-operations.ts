@@ -43,7 +43,7 @@ const assignments = new NamedRecords<Assignment, 'namespace'>({
   what: 'Assignment',
   noun: "tenant's assignment",
   path: 'sys/tenants/assignments/{name}',
-  request: { name: { type: 'string', max: 128, about: 'A top-level namespace' } },
+  request: { name: { type: 'string', max: 128, since: '0.4.0', about: 'A top-level namespace' } },
   store,
   readableFields: { profile },
   setting: { refersTo: { profile: 'tenant.putProfile' }, isImplied: true },

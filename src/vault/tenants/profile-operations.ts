@@ -19,12 +19,16 @@ const limit = (about: string) => ({ type: 'uint64', about: `${about}; 0: no limi
 const list = (about: string) =>
   ({ type: { list: 'string' }, max: 100, itemMax: 128, about }) as const;
 
-const name = { type: 'string', max: 128, about: 'The name of the profile' } as const;
+const name = {
+  type: 'string',
+  max: 128,
+  since: '0.4.0',
+  about: 'The name of the profile',
+} as const;
 const fields = {
   maxBytes: {
     ...limit('Stored bytes, with versions, histories and deleted items, such as "500MiB"'),
     fromHttp: bytesFromHttp,
-    since: '0.4.0',
   },
   maxMounts: limit('Engines and auth methods'),
   maxTokens: limit('Stored tokens'),
