@@ -1,5 +1,6 @@
 import { type Clock, sleep } from '../lib/index.ts';
 import type { PhysicalEntry, PhysicalRange, PhysicalView } from './disk/physical-view.ts';
+import type { RangeDeletes } from './range-deletes.ts';
 
 /** A page takes about a millisecond. It is not read ahead, because that time would count as a pause. */
 const PAGE = { pageSize: 256, pageBytes: 256 * 1024 };
@@ -11,6 +12,8 @@ export interface KeyScanOptions {
   readonly clock: Clock;
   /** Opens a view of the newest state. */
   readonly view: () => PhysicalView;
+  /** Unfinished range deletes remove records from a view of the newest revision, so a scan begins without any. */
+  readonly rangeDeletes?: () => Pick<RangeDeletes, 'isSettled' | 'settled'>;
   /** How many data records there are. */
   readonly records: () => number;
   /** The pause after a page. */
@@ -65,6 +68,8 @@ export class KeyScan {
     const firstRestMs = this.#isFirst ? Math.floor(records() / RECORDS_PER_MS) : 0;
     this.#isFirst = false;
     if (firstRestMs > 0) await sleep(clock, Math.min(firstRestMs, FIRST_REST_MS_MAX), signal);
+    const deletes = this.#options.rangeDeletes?.();
+    while (deletes?.isSettled === false && !signal.aborted) await deletes.settled(signal);
     if (signal.aborted) return;
     try {
       using view = open();

@@ -122,6 +122,7 @@ export async function loadState(
   const scanning = {
     clock: options.clock,
     view: () => tables.view(progress.index),
+    rangeDeletes: (): RangeDeletes => rangeDeletes,
     records,
     onFailed,
   };
@@ -140,7 +141,7 @@ export async function loadState(
     sizes,
     folderOf: options.folders.mostlyEmpty,
   });
-  const rangeDeletes = new RangeDeletes({
+  const rangeDeletes: RangeDeletes = new RangeDeletes({
     tables,
     heads,
     counts,

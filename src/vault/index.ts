@@ -310,6 +310,7 @@ export { isProtected } from './records/protection.ts';
 export { decodeRecord, encodeRecord, ROOT_NAMESPACE, systemKind } from './records/record-areas.ts';
 export { copiedVersion, REPORTED_VERSION_RECORD } from './records/reported-version.ts';
 export { storedFolders } from './records/stored-folders.ts';
+export { cappedTtlMs } from './records/tenant-profile.ts';
 export type { TokenRecord } from './records/token-record.ts';
 export { TOKEN_LIFE_MAX_MS } from './records/token-record.ts';
 export type { TouchedSecret } from './request/audit-records/touched-secrets.ts';

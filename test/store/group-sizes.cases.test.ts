@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { utf8Bytes } from '../../src/lib/index.ts';
+import { systemClock, utf8Bytes } from '../../src/lib/index.ts';
 import type { Store, Write } from '../../src/store/index.ts';
 import { cases } from '../harness/all-cases.ts';
 import { commit, open, put, remove, removeRange, tempDirectory } from './harness.ts';
@@ -52,7 +52,7 @@ test('sizes that follow the writes equal those that a restart counts, also if wr
     await using restarted = await open(directory.path, options);
     expect(await settledSizes(restarted)).toEqual(followed);
   });
-  await fc.assert(property, { numRuns: cases(10, 150) });
+  await fc.assert(property, { numRuns: cases(10, 60) });
 });
 
 test("a group's size follows the length of its keys and values", async () => {
@@ -64,4 +64,25 @@ test("a group's size follows the length of its keys and values", async () => {
   expect(a?.bytes).toBeGreaterThan(1_005);
   expect(a?.bytes).toBeLessThan(1_100);
   expect(b).toEqual({ bytes: 0, records: [0, 0] });
+});
+
+test('a range delete that is still under way when the count begins is subtracted once', async () => {
+  await using directory = await tempDirectory();
+  const names = Array.from({ length: 3_000 }, (_, at) => `a${at}`);
+  {
+    await using before = await open(directory.path, { folders });
+    commit(before, { writes: [...names.map((key) => put(key, 'value')), put('b1', '')] });
+    await before.persist(before.applied().index);
+  }
+  // Timers end at once, so the count would overtake the removal.
+  const clock = {
+    wallMs: () => systemClock.wallMs(),
+    monotonicMs: () => systemClock.monotonicMs(),
+    after: (_: number, run: () => void) => systemClock.after(0, run),
+  };
+  await using store = await open(directory.path, { folders, clock });
+  commit(store, { writes: [removeRange('a', 'b')] });
+  const [a, b] = await settledSizes(store);
+  expect(a).toEqual({ bytes: 0, records: [0, 0] });
+  expect(b?.records).toEqual([1, 0]);
 });

@@ -79,7 +79,7 @@ export const namespaceRule: RestoreRule = {
       return describeChange(label, pair.path, 'deleted with its logins');
     const { unlockHash = target.unlockHash, incarnation = target.incarnation } = source;
     const isLocked = unlockHash !== target.unlockHash;
-    const { profile = target.profile } = source;
+    const { profile } = source;
     const isUndeleted = incarnation !== target.incarnation;
     if (!isLocked && !isUndeleted && profile === target.profile) return undefined;
     const change = isUndeleted ? UNDELETED : 'its profile changed';

@@ -249,7 +249,7 @@ export async function requireAddable(
   await requireCapacity(storage, full, namespacesBelowMax);
 }
 
-/** Gives a namespace its path. An undeleted one, which has an incarnation, retains its profile. @throws StrongroomError like `requireFreeName`, and `namespace.too-many` */
+/** Gives a namespace its path. One that is undeleted, or restored with a profile, doesn't get the default one. @throws StrongroomError like `requireFreeName`, and `namespace.too-many` */
 export async function addNamespace(
   storage: StorageTransaction,
   full: readonly string[],
@@ -259,7 +259,7 @@ export async function addNamespace(
   await requireAddable(storage, full, namespacesBelowMax);
   if (storage.has(ids, [record.uuid]))
     throw invalidRequest('Cannot add the namespace: a restore has already brought it back');
-  const isNew = record.incarnation === undefined;
+  const isNew = record.incarnation === undefined && record.profile === undefined;
   storage.put(
     records,
     full,

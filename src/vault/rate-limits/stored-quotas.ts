@@ -2,11 +2,13 @@ import { invalidRequest, StrongroomError } from '../../lib/index.ts';
 import { QUOTAS_MAX, readQuotas } from '../records/quota-record.ts';
 import { profilesIn } from '../records/tenant-profile.ts';
 import type { StorageView } from '../storage/storage.ts';
+import { unlessUnreadable } from '../storage/unreadable.ts';
 
 /** Whether a quota or a tenant's profile limits the number of leases and tokens. Those that have ended count until they are deleted. */
 export function areLeasesBounded(storage: StorageView): boolean {
   if (Object.keys(readQuotas(storage).leases ?? {}).length > 0) return true;
-  return Object.values(profilesIn(storage).profiles).some(({ maxTokens }) => maxTokens > 0);
+  const { profiles = {} } = unlessUnreadable(() => profilesIn(storage)) ?? {};
+  return Object.values(profiles).some(({ maxTokens }) => maxTokens > 0);
 }
 
 /** Limits the number of quotas, which each request checks. @throws StrongroomError `request.invalid` */

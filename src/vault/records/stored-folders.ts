@@ -39,8 +39,7 @@ export const storedFolders: FolderRules = {
     if (kind === mountedKind.lease) return sizeClass.leases;
     if (!isInMount(key, SYSTEM_MOUNT)) return sizeClass.other;
     if (kind === systemKind.mount) return sizeClass.mounts;
-    const isToken = kind === systemKind.token || kind === systemKind.wrapped;
-    return isToken ? sizeClass.tokens : sizeClass.other;
+    return kind === systemKind.token ? sizeClass.tokens : sizeClass.other;
   },
 };
 

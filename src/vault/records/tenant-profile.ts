@@ -1,6 +1,6 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { StorageView } from '../storage/storage.ts';
-import type { NamespaceRecord } from './namespace-record.ts';
+import type { NamespaceRecord, NamespaceRef } from './namespace-record.ts';
 import { Setting } from './setting.ts';
 
 export const NODE_IDENTITIES = ['aws', 'azure', 'gcp', 'kubernetes'] as const;
@@ -61,6 +61,11 @@ export function profileNamed(
 ): TenantProfile | undefined {
   const found = [name, defaultProfile].find((one) => Object.hasOwn(profiles, one));
   return found === undefined ? undefined : profiles[found];
+}
+
+/** Shortens a lifetime to what the profile of a namespace allows. */
+export function cappedTtlMs({ profile }: Pick<NamespaceRef, 'profile'>, ttlMs: number): number {
+  return Math.min(ttlMs, profile?.maxTtlMs || ttlMs);
 }
 
 export function isListed(list: readonly string[], name: string): boolean {

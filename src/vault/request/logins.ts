@@ -167,8 +167,10 @@ export class Logins {
       isRefused = false;
       return response;
     } catch (error) {
-      // Errors of the node don't count as failed logins.
-      isRefused = !(error instanceof StrongroomError) || error.traits.retry === 'never';
+      // Errors of the node and limits of the tenant don't count as failed logins.
+      isRefused =
+        !(error instanceof StrongroomError) ||
+        (error.traits.retry === 'never' && error.code !== 'namespace.over-limit');
       throw error;
     } finally {
       decided(!isRefused);

@@ -167,14 +167,21 @@ export class RecordCache implements BudgetedCache, Disposable {
   #evictOldest(): void {
     for (const key of oldestKeys(this.#byStoreKey)) {
       const oldest = this.#byStoreKey.get(key);
-      if (oldest?.dropsAll === true) this.#evictedRoots.add(key);
-      if (oldest !== undefined) this.#forget(oldest);
+      if (oldest !== undefined) this.#evict(oldest);
     }
+  }
+
+  #evict(entry: Entry): void {
+    if (entry.dropsAll) this.#evictedRoots.add(entry.storeKey);
+    this.#forget(entry);
   }
 
   #remember(entry: Entry): void {
     if (this.#byStoreKey.size >= this.#entriesMax) this.#evictOldest();
-    this.#bytes += entry.bytes - (this.#byStoreKey.get(entry.storeKey)?.bytes ?? 0);
+    // A record has one entry, because a change finds only one.
+    const other = this.#byStoreKey.get(entry.storeKey);
+    if (other !== undefined) this.#evict(other);
+    this.#bytes += entry.bytes;
     let sameKind = this.#byPrefix.get(entry.prefix);
     if (sameKind === undefined) {
       sameKind = new Map();

@@ -19,9 +19,9 @@ export class LimitEvents {
     });
   }
 
-  /** @param max 0 for no limit. */
-  used(tenant: string, amount: number, max: number): void {
-    if (max === 0 || amount < max * NEAR_SHARE) return;
+  /** @param share how much of a limit the tenant uses. */
+  used(tenant: string, share: number): void {
+    if (share < NEAR_SHARE) return;
     this.near.delete(tenant);
     this.near.add(tenant);
     const [oldest] = this.near;

@@ -1,4 +1,9 @@
-import { type Cancellation, type Clock, StrongroomError } from '../../lib/index.ts';
+import {
+  addressGroupOfPeer,
+  type Cancellation,
+  type Clock,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
@@ -60,7 +65,7 @@ export class RequestLimits {
     const { name, maxRequestsPerSecond: rate } = profile;
     const { isAllowed, resetMs } = this.#limiter.take(
       { name, rate, intervalMs: SECOND_MS, blockMs: 0 },
-      `${purposeOf(operation)} ${tenantOf(namespace)}`,
+      `${purposeOf(operation, request)} ${tenantOf(namespace)}`,
     );
     if (isAllowed) return void this.#counted.add(request.signal);
     const retryAfterMs = Math.max(1, Math.ceil(resetMs));
@@ -72,6 +77,13 @@ export class RequestLimits {
         `Retry after ${retryAfterMs} ms`,
       ),
     );
+    // A client without a token must not learn the profile.
+    if (isOpen(operation))
+      return new StrongroomError(
+        'request.rate-limited',
+        `Too many requests from this address (max_requests_per_second); retry after ${retryAfterMs} ms`,
+        { details: { retryAfterMs } },
+      );
     return new StrongroomError('request.rate-limited', message, {
       details: { ...details, retryAfterMs },
     });
@@ -89,7 +101,8 @@ export class RequestLimits {
       else this.#watches.set(tenant, count);
     };
     add(1);
-    this.#deps.events.used(tenant, this.watchesOf(tenant), profile?.maxWatches ?? 0);
+    if (profile?.maxWatches)
+      this.#deps.events.used(tenant, this.watchesOf(tenant) / profile.maxWatches);
     return { [Symbol.dispose]: () => add(-1) };
   }
 
@@ -103,15 +116,13 @@ export class RequestLimits {
   }
 
   /** The namespace of the caller, or that of a request which needs no token. Undefined if it will be refused anyway. */
-  #senderOf(
-    { access, run, portClient }: Operation,
-    request: VaultRequest,
-  ): NamespaceRef | undefined {
+  #senderOf(operation: Operation, request: VaultRequest): NamespaceRef | undefined {
+    const { access, run } = operation;
     const { namespaces, authenticator, clock } = this.#deps;
     // Health checks must work whatever the tenant does.
-    if (access === 'anonymous' && run.kind === 'node') return undefined;
+    if (access === 'anonymous' && run.kind === 'node' && run.at === 'here') return undefined;
     try {
-      if (access === 'anonymous' || run.kind === 'login' || portClient !== undefined)
+      if (isOpen(operation) || operation.portClient !== undefined)
         return namespaces.find(request.namespace);
       return authenticator.namespaceOf(request.token ?? '', clock.wallMs());
     } catch {
@@ -120,10 +131,16 @@ export class RequestLimits {
   }
 }
 
-/** Each purpose has an allowance of its own, so that a flood of reads stops no login and no revocation. */
-function purposeOf(operation: Operation): string {
-  if (operation.run.kind === 'login') return 'login';
-  if (operation.access === 'anonymous') return 'open';
+function isOpen({ access, run }: Operation): boolean {
+  return access === 'anonymous' || run.kind === 'login';
+}
+
+/**
+ * Each purpose has an allowance of its own, so that a flood of reads stops no login and no revocation. Anybody can send
+ * requests without a token, so those count by address.
+ */
+function purposeOf(operation: Operation, { remoteAddress }: VaultRequest): string {
+  if (isOpen(operation)) return addressGroupOfPeer(remoteAddress);
   if (operation.name === 'cluster.discover') return 'discovery';
   return isRemoval(operation) ? 'removal' : 'token';
 }

@@ -15,21 +15,29 @@ import { decodeRecord } from '../records/record-areas.ts';
 import { isOfTenant, sizeClass, storedFolders } from '../records/stored-folders.ts';
 import { isListed, overLimit, type TenantProfile } from '../records/tenant-profile.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
+import { byteRuleOf, NEW_DATA, reserveBytes } from './byte-rule.ts';
 import { isRemoval } from './is-removal.ts';
 import type { LimitEvents } from './limit-events.ts';
 import type { Amounts, TenantGroups, TenantSizes } from './tenant-sizes.ts';
 
-/** Logins, renewals and changes of policies may exceed `max_bytes` by this much, so that a full tenant can still read. */
-const RESERVE = { share: 0.1, bytesMin: 1024 * 1024 } as const;
-/** A record may always grow by this much, which is enough for a counter, a time or a mark. */
+/** A mark makes existing records grow by at most this much, which is enough for a counter, or to disable something. */
 const MARK_BYTES_MAX = 256;
-const FREE_SPACE = 'Delete and purge something, or ask the operator to change the profile';
+/** Above this share of a limit, transactions are measured exactly. */
+const EXACT_SHARE = 0.9;
+const FREE_SPACE =
+  'Revoke or delete something and purge deleted items, or ask the operator to change the profile';
 
 const COUNTS = [
-  { amount: 'mounts', limit: 'maxMounts', what: 'add a mount' },
-  { amount: 'tokens', limit: 'maxTokens', what: 'create a token' },
-  { amount: 'leases', limit: 'maxLeases', what: 'create a lease' },
+  { amount: 'mounts', limit: 'maxMounts' },
+  { amount: 'tokens', limit: 'maxTokens' },
+  { amount: 'leases', limit: 'maxLeases' },
 ] as const;
+const REFUSED = {
+  maxBytes: 'store more',
+  maxMounts: 'add a mount',
+  maxTokens: 'create a token',
+  maxLeases: 'create a lease',
+} as const;
 
 /** Checks a transaction, and counts it until its result is called. @throws StrongroomError `namespace.over-limit` */
 export type Reserve = (transaction: Transaction) => () => void;
@@ -47,7 +55,7 @@ interface Budget {
   readonly tenant: string;
   readonly profile: TenantProfile;
   readonly groups: TenantGroups;
-  readonly bytesMax: number;
+  readonly reserves: number;
 }
 
 export class WriteLimits {
@@ -55,64 +63,60 @@ export class WriteLimits {
   /** What the proposed transactions of each tenant add, while it has any. */
   readonly #proposed = new Map<string, Set<Amounts>>();
 
+  /** For each tenant over `max_bytes`: the least that it has used since. Its reserve begins there, however low the limit is. */
+  readonly #excess = new Map<string, number>();
+
   constructor(deps: LimitDeps) {
     this.#deps = deps;
   }
 
   /**
    * Returns the check for the transactions of a request; undefined if no profile limits it.
+   * @param operation undefined for the writes of an external plug-in, which may belong to no request.
    * @throws StrongroomError `namespace.over-limit` for a procedure that must not start.
    */
-  of(operation: Operation, namespace: NamespaceRef): Reserve | Promise<Reserve> | undefined {
+  of(
+    operation: Operation | undefined,
+    namespace: NamespaceRef,
+  ): Reserve | Promise<Reserve> | undefined {
     const { profile } = namespace;
-    if (profile === undefined || isRemoval(operation)) return undefined;
+    if (profile === undefined) return undefined;
+    const { reserves, isCheckedFirst } = operation ? byteRuleOf(operation) : NEW_DATA;
+    // Removals add nothing that is counted.
+    if (reserves === Infinity && operation && isRemoval(operation)) return undefined;
     const tenant = tenantOf(namespace);
+    const reserveIn = (groups: TenantGroups): Reserve => {
+      const budget = { tenant, profile, groups, reserves };
+      if (!isCheckedFirst) return (transaction) => this.#reserve(transaction, budget);
+      const { bytes } = this.#usedBy(budget);
+      if (bytes >= this.#bytesMax(budget, reserves, bytes))
+        throw this.#refused(profile, 'maxBytes');
+      // Its lease is stored before anything happens elsewhere, so counts are still checked.
+      return (transaction) => this.#reserve(transaction, { ...budget, reserves: Infinity });
+    };
     const groups = this.#deps.sizes.groupsOf(this.#deps.namespaces.resolve(tenant));
-    const reserveIn = (found: TenantGroups) =>
-      this.#reserveFor(operation, {
-        tenant,
-        profile,
-        groups: found,
-        bytesMax: bytesMaxOf(operation, profile),
-      });
     return groups instanceof Promise ? groups.then(reserveIn) : reserveIn(groups);
   }
 
-  #reserveFor(operation: Operation, budget: Budget): Reserve {
-    if (operation.run.kind !== 'procedure' || operation.limitsGrowth)
-      return (transaction) => this.#reserve(transaction, budget);
-    // A procedure may change another server before it stores the result, so its bytes are checked only before it starts.
-    // Its lease and its mount are stored before anything happens elsewhere.
-    if (this.#usedBy(budget).bytes >= budget.bytesMax) throw this.#full(budget.profile);
-    const started = { ...budget, bytesMax: Number.POSITIVE_INFINITY };
-    return (transaction) => this.#reserve(transaction, started);
-  }
-
   #reserve({ writes }: Transaction, budget: Budget): () => void {
+    const { profile } = budget;
     const used = this.#usedBy(budget);
-    // Most transactions fit even if all their records are new, so the records that they replace need not be read.
+    // Far from a limit, every record is taken for a new one, so the records that are replaced need not be read.
     let added = growthOf(writes);
-    this.#noteUse(budget, used, added);
-    if (added.mounts > 0 || this.#refusal(budget, used, added) !== undefined) {
+    const share = fullestShare(profile, used, added);
+    this.#deps.events.used(budget.tenant, share);
+    if (share > EXACT_SHARE || added.mounts > 0) {
       using view = this.#deps.backend.store.view();
       added = growthOf(writes, view);
-      if (added.mounts > 0) this.#requireTypes(writes, view, budget.profile);
-      const refusal = this.#refusal(budget, used, added);
-      if (refusal !== undefined) throw refusal();
-    }
+      if (added.mounts > 0) this.#requireTypes(writes, view, profile);
+      this.#requireFit(budget, used, added);
+    } else this.#excess.delete(budget.tenant);
     const proposed = this.#proposed.get(budget.tenant) ?? new Set();
     this.#proposed.set(budget.tenant, proposed.add(added));
     return () => {
       proposed.delete(added);
       if (proposed.size === 0) this.#proposed.delete(budget.tenant);
     };
-  }
-
-  #noteUse({ tenant, profile }: Budget, used: Amounts, added: Amounts): void {
-    const { events } = this.#deps;
-    events.used(tenant, used.bytes + added.bytes, profile.maxBytes);
-    for (const { amount, limit } of COUNTS)
-      events.used(tenant, used[amount] + added[amount], profile[limit]);
   }
 
   #usedBy({ tenant, groups }: Budget): Amounts {
@@ -124,22 +128,39 @@ export class WriteLimits {
     return used;
   }
 
-  #refusal({ profile, bytesMax }: Budget, used: Amounts, added: Growth): (() => Error) | undefined {
-    for (const { amount, limit, what } of COUNTS) {
+  #requireFit(budget: Budget, used: Amounts, added: Growth): void {
+    const { profile } = budget;
+    for (const { amount, limit } of COUNTS) {
       const max = profile[limit];
       if (max > 0 && added[amount] > 0 && used[amount] + added[amount] > max)
-        return () => this.#deps.events.refused(overLimit(profile, limit, what));
+        throw this.#refused(profile, limit);
     }
     const isMark = added.records <= 0 && added.bytes <= MARK_BYTES_MAX;
-    const fits = added.bytes <= 0 || isMark || used.bytes + added.bytes <= bytesMax;
-    return fits ? undefined : () => this.#full(profile);
+    // Marks have a reserve of their own, so that they still fit when logins have used up the first.
+    const bytesMax = this.#bytesMax(budget, Math.max(budget.reserves, isMark ? 2 : 0), used.bytes);
+    if (added.bytes > 0 && used.bytes + added.bytes > bytesMax)
+      throw this.#refused(profile, 'maxBytes');
   }
 
-  #full(profile: TenantProfile): Error {
-    return this.#deps.events.refused(overLimit(profile, 'maxBytes', 'store more', FREE_SPACE));
+  #bytesMax(
+    { tenant, profile: { maxBytes } }: Budget,
+    reserves: number,
+    usedBytes: number,
+  ): number {
+    if (maxBytes === 0) return Infinity;
+    const least = Math.min(usedBytes, this.#excess.get(tenant) ?? Infinity);
+    if (least > maxBytes) this.#excess.set(tenant, least);
+    else if (usedBytes > maxBytes) this.#excess.set(tenant, usedBytes);
+    else this.#excess.delete(tenant);
+    if (reserves === 0) return maxBytes;
+    return (this.#excess.get(tenant) ?? maxBytes) + reserves * reserveBytes(maxBytes);
   }
 
-  /** Covers every way in which a mount appears: enabling, undeleting, restoring and importing. */
+  #refused(profile: TenantProfile, limit: keyof typeof REFUSED): Error {
+    return this.#deps.events.refused(overLimit(profile, limit, REFUSED[limit], FREE_SPACE));
+  }
+
+  /** Covers every way in which a tenant gets a mount: enabling, undeleting and importing. */
   #requireTypes(writes: readonly Write[], view: View, profile: TenantProfile): void {
     const barrier = this.#deps.records.barrier();
     for (const write of writes) {
@@ -165,11 +186,13 @@ export class WriteLimits {
   }
 }
 
-function bytesMaxOf({ addsData, capability }: Operation, { maxBytes }: TenantProfile): number {
-  if (maxBytes === 0) return Number.POSITIVE_INFINITY;
-  if (addsData) return maxBytes;
-  if (capability === 'read' || capability === 'list') return Number.POSITIVE_INFINITY;
-  return maxBytes + Math.max(RESERVE.bytesMin, maxBytes * RESERVE.share);
+/** How much of its fullest limit a tenant would use. */
+function fullestShare(profile: TenantProfile, used: Amounts, added: Amounts): number {
+  let share = profile.maxBytes && (used.bytes + added.bytes) / profile.maxBytes;
+  for (const { amount, limit } of COUNTS)
+    if (profile[limit] > 0)
+      share = Math.max(share, (used[amount] + added[amount]) / profile[limit]);
+  return share;
 }
 
 type Growth = Amounts & { records: number };

@@ -178,14 +178,17 @@ export class Authenticator {
     return this.#acls.prepare(namespace, identity ? [...policies, ...identity.policies] : policies);
   }
 
-  /** The namespace that has issued a token, which may have expired. Unlike `find`, this compiles no stored token's policies. */
+  /** The namespace of a token that exists and has not expired. Unlike `find`, this compiles no stored token's policies. */
   namespaceOf(token: string, nowMs: number): NamespaceRef | undefined {
     if (isSignedToken(token)) return this.find(token, nowMs)?.namespace;
     const key = this.#tokenKey();
     const found = this.#known.get(token) ?? this.#identify(key, token);
     const namespace = found && this.#namespaces.byUuid(found.namespace);
     if (found === undefined || namespace === undefined) return undefined;
-    return (found.batch ?? this.#life.read(namespace, found.hash)) && namespace;
+    const record = found.batch ?? this.#life.read(namespace, found.hash);
+    return record && (record.expiresAtMs === 0 || record.expiresAtMs > nowMs)
+      ? namespace
+      : undefined;
   }
 
   /** When a token ends, by itself or with the first of its ancestors. 0: never. */

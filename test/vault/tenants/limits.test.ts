@@ -72,6 +72,26 @@ const secret = (path: string, bytes: number) => ({
   data: json({ value: 'x'.repeat(bytes) }),
 });
 
+function watchOf({ name }: { name: string }, token: string, signal = new AbortController().signal) {
+  const request = {
+    consistency: undefined,
+    correlationId: 'w',
+    remoteAddress: '',
+    afterRevision: 0,
+  };
+  const watch = v.vault.watch({
+    ...request,
+    namespace: name,
+    token,
+    signal,
+    mount: 'kv',
+    path: '',
+  });
+  return watch[Symbol.asyncIterator]();
+}
+
+const wrapped = { ttlMs: 100 * HOUR_MS, body: '{}', path: 'sys/wrapping/wrap' };
+
 describe('stored bytes', () => {
   it('are refused at the limit by its name, while reading, logging in, revoking and deleting work', async () => {
     const t = await tenantWith({ maxBytes: 100_000 });
@@ -129,6 +149,15 @@ describe('stored bytes', () => {
     expect(await t.codeOf('policy.delete', { name: 'p0' })).toBe('ok');
   });
 
+  it('leave a reserve for logins even if the limit is far below what is stored', async () => {
+    const t = await tenantWith({});
+    for (const path of ['a', 'b', 'c', 'd']) await t.call('kv.put', secret(path, 400_000));
+    await v.call('tenant.putProfile', { name: t.name, maxBytes: 1 });
+    expect(await t.codeOf('policy.put', { name: 'narrow', policy: ALL })).toBe('ok');
+    expect(await t.codeOf('wrapping.wrap', wrapped)).toBe('ok');
+    expect(await t.codeOf('kv.put', secret('e', 10))).toBe(OVER);
+  });
+
   it('are counted without a conflict between the writes of one tenant', async () => {
     const t = await tenantWith({ maxBytes: 10_000_000 });
     const before = v.proposals.length;
@@ -152,18 +181,12 @@ describe('counts', () => {
     expect(await t.codeOf('deleted.undelete', { item: 'g/c' })).toBe(OVER);
   });
 
-  it("of tokens include wrapping tokens, and leave the operator's and other tenants' alone", async () => {
+  it("of tokens lose no wrapped response, and leave the operator's and other tenants' alone", async () => {
     const t = await tenantWith({ maxTokens: 2 });
     const neighbour = await tenantWith({ maxTokens: 2 });
     const { token } = await t.call('token.create', {});
     expect(await t.codeOf('token.create', {})).toBe(OVER);
-    expect(
-      await t.codeOf('wrapping.wrap', {
-        ttlMs: HOUR_MS,
-        body: '{}',
-        path: 'sys/wrapping/wrap',
-      }),
-    ).toBe(OVER);
+    expect(await t.codeOf('wrapping.wrap', wrapped)).toBe('ok');
     expect(await t.codeOf('token.renewSelf', {})).toBe('ok');
     expect(await neighbour.codeOf('token.create', {})).toBe('ok');
     expect(await v.codeOf('token.create', { policies: ['default'] })).toBe('ok');
@@ -190,20 +213,7 @@ describe('counts', () => {
 
   it("of watches end with the watch, and don't include the operator's", async () => {
     const t = await tenantWith({ maxWatches: 1 });
-    const watch = (token: string) =>
-      v.vault
-        .watch({
-          namespace: t.name,
-          token,
-          consistency: undefined,
-          correlationId: 'w',
-          remoteAddress: '',
-          signal: new AbortController().signal,
-          mount: 'kv',
-          path: '',
-          afterRevision: 0,
-        })
-        [Symbol.asyncIterator]();
+    const watch = (token: string) => watchOf(t, token);
     const [first, second, ofOperator] = [watch(t.token), watch(t.token), watch(v.rootToken)];
     await first.next();
     await expect(watch(t.token).next()).rejects.toMatchObject({ code: OVER });
@@ -235,6 +245,23 @@ describe('the rate of requests', () => {
     expect(await t.codeOf('kv.get', read)).toBe('kv.not-found');
   });
 
+  it('counts logins by address, so that a client without a token stops nobody else, and learns no profile', async () => {
+    const t = await tenantWith({ maxRequestsPerSecond: 1 });
+    const login = (remoteAddress: string) =>
+      v
+        .call(
+          'approle.login',
+          { mount: 'absent', roleId: 'a' },
+          { namespace: t.name, token: undefined, remoteAddress },
+        )
+        .catch((error) => error);
+    await login('192.0.2.1:1');
+    const refusal = await login('192.0.2.1:2');
+    expect(refusal.code).toBe('request.rate-limited');
+    expect(JSON.stringify([refusal.message, refusal.details])).not.toContain(t.name);
+    expect((await login('192.0.2.2:1')).code).not.toBe('request.rate-limited');
+  });
+
   it('takes these operations for revocations and deletions, besides those with the capability delete', () => {
     const removals = [...allOperations().values()].filter(
       (one) => isRemoval(one) && one.capability !== 'delete',
@@ -245,12 +272,16 @@ describe('the rate of requests', () => {
         "approle.destroySecretId",
         "approle.destroySecretIdAccessor",
         "approle.tidySecretIds",
+        "awscredentials.sweep",
+        "azurecredentials.sweep",
         "cluster.remove",
         "cluster.removePeer",
         "compromise.revokeTokens",
+        "database.sweep",
         "deleted.purge",
         "directory.checkIn",
         "directory.forceCheckIn",
+        "gcpcredentials.sweep",
         "identity.deleteEntities",
         "identity.tidyEntities",
         "kmip.deleteAttribute",
@@ -299,6 +330,7 @@ describe('the longest lifetime', () => {
       await t.call('token.create', { ttlMs: long, type: 'batch' }),
       await v.call('userpass.login', user, { namespace: t.name, token: undefined }),
       await t.call('token.renewSelf', { incrementMs: long }),
+      await t.call('wrapping.wrap', wrapped),
     ];
     expect(tokens.map(({ ttlMs }) => ttlMs)).toEqual(tokens.map(() => HOUR_MS / 2));
     const lease = await t.call('accounts.give', { mount: 'db', role: 'app' });
@@ -306,6 +338,22 @@ describe('the longest lifetime', () => {
     await v.call('tenant.putProfile', { name: t.name, maxTtlMs: HOUR_MS / 4 });
     const renewal = { leaseId: String(lease['leaseId']), incrementMs: long };
     expect((await t.call('lease.renew', renewal)).leaseTtlMs).toBe(HOUR_MS / 4);
+  });
+
+  it('can change during a request, whose mount then still follows later changes', async () => {
+    const t = await tenantWith({});
+    const read = () => t.codeOf('kv.get', { mount: 'kv', path: 'absent' });
+    const stop = new AbortController();
+    const watch = watchOf(t, t.token, stop.signal);
+    await watch.next();
+    await v.call('tenant.putProfile', { name: t.name, maxTtlMs: HOUR_MS });
+    await t.call('kv.put', secret('a', 1));
+    // The watch looks the mount up with the previous profile.
+    while ((await watch.next()).value.events.length === 0);
+    stop.abort();
+    await watch.return?.();
+    await t.call('namespace.remount', { from: 'kv', to: 'moved' });
+    expect(await read()).toBe('mount.not-found');
   });
 
   it('holds for certificates that name a date, but not for their CA', async () => {

@@ -8,6 +8,7 @@ import {
 } from '../../../formats/x509/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import {
+  cappedTtlMs,
   defineOperation,
   longPageFields,
   type MessageOf,
@@ -188,7 +189,11 @@ async function issue(
   const ca = signingCa(c, role.ca);
   const { ttlMs } = certificateSettings(c, role);
   const subject = orderedName(['ou', request.scope], ['commonName', request.role]);
-  const certificate = await issueCertificate(c, ca, { subject, publicKey, ttlMs });
+  const certificate = await issueCertificate(c, ca, {
+    subject,
+    publicKey,
+    ttlMs: cappedTtlMs(c.namespace, ttlMs),
+  });
   const stored = {
     certificate: certificatePem(certificate.der),
     caCertificate: ca.certificate,

@@ -72,6 +72,8 @@ export function callbacks(
 function storageMethods(core: VaultCore, job: ServedMount, term: Term): Record<string, Callback> {
   const area = job.mount.area(kinds.entry);
   const write = async (change: (storage: StorageTransaction) => void) => {
+    const namespace = core.namespaces.byUuid(area.namespace);
+    const reserve = namespace && (await core.tenants.writes.of(undefined, namespace));
     const fenced = (storage: StorageTransaction) => {
       // Reading the record causes a conflict if the mount is removed at the same time, so no data is left behind.
       if (term.isOver() || storage.get(job.mount.area(kinds.tick), TICK_PATH) === undefined)
@@ -79,7 +81,7 @@ function storageMethods(core: VaultCore, job: ServedMount, term: Term): Record<s
       change(storage);
     };
     // A restore ends the term, so the plug-in has read nothing of an earlier state.
-    await runTask(() => core.runner.run(fenced, { signal: NEVER_CANCELLED }));
+    await runTask(() => core.runner.run(fenced, { signal: NEVER_CANCELLED, reserve }));
     return {};
   };
   return {

@@ -1,7 +1,12 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { namespaceId } from '../../../vault/core-operations/index.ts';
 import { readEntity } from '../../../vault/identity/index.ts';
-import { defineOperation, type Operation, type ReadContext } from '../../../vault/index.ts';
+import {
+  cappedTtlMs,
+  defineOperation,
+  type Operation,
+  type ReadContext,
+} from '../../../vault/index.ts';
 import { ClaimsTemplate } from './claims-template.ts';
 import * as messages from './issuer-messages.ts';
 import { allKeys, configuredAddress, issuerAt } from './issuer-records.ts';
@@ -30,7 +35,7 @@ export function tokenOperations(address: ClusterAddress): readonly Operation[] {
           // An entity can only be looked up in its own namespace.
           if (identity === undefined || caller.namespace.path !== namespace.path)
             throw invalidRequest("no entity associated with the request's token");
-          const ttlMs = Math.min(role.ttlMs, key.verificationTtlMs);
+          const ttlMs = cappedTtlMs(namespace, Math.min(role.ttlMs, key.verificationTtlMs));
           const templateClaims =
             role.template === '' ? {} : ClaimsTemplate.parse(role.template).fill(identity, nowMs);
           const issuedAt = Math.floor(nowMs / 1000);

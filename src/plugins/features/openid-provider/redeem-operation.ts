@@ -3,6 +3,7 @@ import { type Payload, StrongroomError } from '../../../lib/index.ts';
 import { namespaceId } from '../../../vault/core-operations/index.ts';
 import {
   activePerson,
+  cappedTtlMs,
   defineOperation,
   halfHash,
   isSameSecret,
@@ -135,7 +136,10 @@ async function tokensFor(
   const endOf = (ttlMs: number) => issuedAt + Math.floor(ttlMs / 1000);
   const common = { iss: issuer, sub: code.entityId, iat: issuedAt };
   // The token must not outlive its key's verification period, after which nobody could verify it.
-  const accessTtlMs = Math.min(application.accessTokenTtlMs, key.verificationTtlMs);
+  const accessTtlMs = cappedTtlMs(
+    of.namespace,
+    Math.min(application.accessTokenTtlMs, key.verificationTtlMs),
+  );
   const accessToken = await sign(
     key,
     {
@@ -151,7 +155,7 @@ async function tokensFor(
     ...claims,
     ...common,
     aud: application.clientId,
-    exp: endOf(application.idTokenTtlMs),
+    exp: endOf(cappedTtlMs(of.namespace, application.idTokenTtlMs)),
     namespace: namespaceId(of.namespace),
     at_hash: halfHash(accessToken, key.algorithm),
     c_hash: halfHash(of.code, key.algorithm),

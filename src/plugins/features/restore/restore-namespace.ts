@@ -144,11 +144,12 @@ async function* create(job: RestoreJob, from: NamespaceRef, path: string): Steps
   if (job.selection.write) await backend.namespaceKeys.create(uuid);
   const mounts = yield* copyMounts(job, copying);
   yield* copyOwnRecords(job, copying);
-  const { customMetadata = {} } = readNamespace(job.source, from.path.split('/')) ?? {};
+  const { customMetadata = {}, profile } = readNamespace(job.source, from.path.split('/')) ?? {};
   const record = {
     uuid: hex(uuid),
     createdAtMs: job.context.nowMs,
     customMetadata,
+    ...(!path.includes('/') && { profile }),
     restoredFrom: job.markOf(hex(from.uuid)),
   };
   await staging.finish(async (storage) => {

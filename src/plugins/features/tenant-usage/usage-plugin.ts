@@ -31,7 +31,7 @@ const row = message('TenantUsage', {
   maxBytes: limit,
   mounts: count('Engines and auth methods'),
   maxMounts: limit,
-  tokens: count('Stored tokens, including wrapping tokens'),
+  tokens: count('Service tokens'),
   maxTokens: limit,
   leases: count('Leases of engines'),
   maxLeases: limit,

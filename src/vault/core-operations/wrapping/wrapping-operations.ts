@@ -14,6 +14,7 @@ import { defineOperation, type Operation } from '../../plugin/operations/define-
 import type { Plugin } from '../../plugin/plugin.ts';
 import { spendableRule } from '../../plugin/records/restore-rules.ts';
 import { encodeRecord, systemKind } from '../../records/record-areas.ts';
+import { cappedTtlMs } from '../../records/tenant-profile.ts';
 import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
 import type { TransactionRunner } from '../../storage/transaction-runner.ts';
 import { namespaceOfToken } from '../../tokens/token-name.ts';
@@ -152,7 +153,8 @@ function wrap({ newToken }: WrappingDeps): Operation {
       handle({ storage, namespace, nowMs }, request) {
         if (request.ttlMs < 1 || request.ttlMs > TTL_MS_MAX)
           throw invalidRequest('The wrap TTL must be from 1 ms to 100 years (876000h)');
-        return storeWrapped(storage, namespace.uuid, newToken, { ...request, createdAtMs: nowMs });
+        const life = { createdAtMs: nowMs, ttlMs: cappedTtlMs(namespace, request.ttlMs) };
+        return storeWrapped(storage, namespace.uuid, newToken, { ...request, ...life });
       },
     },
   });

@@ -30,7 +30,7 @@ export function renewOperations(deps: TokenDeps): readonly Operation[] {
     const record = withinProfile(limited, caller.namespace);
     const wantedMs = incrementMs || lesser(record.creationTtlMs, grant?.ttlMs ?? 0);
     const renewed = {
-      ...record,
+      ...limited,
       // A lowered maximum isn't stored, so that raising it again restores the token's lifetime.
       maxTtlMs: stored.maxTtlMs ?? TOKEN_TTL_MAX_MS,
       expiresAtMs: renewedUntil(record, wantedMs, nowMs),

@@ -1,0 +1,33 @@
+import type { Operation } from '../plugin/operations/define-operation.ts';
+import { isRemoval } from './is-removal.ts';
+
+const RESERVE = { share: 0.1, bytesMin: 1024 * 1024 } as const;
+
+/** How `max_bytes` applies to a write. */
+export interface ByteRule {
+  /** How many reserves it may use beyond the limit. */
+  readonly reserves: number;
+  /** It may change another server before it stores the result, so it is refused only before it starts. */
+  readonly isCheckedFirst: boolean;
+}
+
+/** For new data, such as a secret or a role. */
+export const NEW_DATA: ByteRule = { reserves: 0, isCheckedFirst: false };
+
+export function byteRuleOf(operation: Operation): ByteRule {
+  const { addsData, capability, engine, limitsGrowth, name, run } = operation;
+  const isFree = { reserves: Number.POSITIVE_INFINITY, isCheckedFirst: false };
+  // An engine may store what it revokes, such as a certificate that it has never seen, so even that has a bound.
+  if (isRemoval(operation))
+    return engine === undefined || capability === 'delete' ? isFree : { ...isFree, reserves: 10 };
+  const isCheckedFirst = run.kind === 'procedure' && !limitsGrowth;
+  // A response is wrapped after its request has run, and would be lost.
+  if (addsData && name !== 'wrapping.wrap') return { reserves: 0, isCheckedFirst };
+  if (capability === 'read' || capability === 'list') return isFree;
+  // Logins, renewals and changes of policies get the reserve, so that a full tenant can still read, and end access.
+  return { reserves: 1, isCheckedFirst };
+}
+
+export function reserveBytes(maxBytes: number): number {
+  return Math.max(RESERVE.bytesMin, maxBytes * RESERVE.share);
+}
