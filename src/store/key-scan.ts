@@ -1,6 +1,5 @@
 import { type Clock, sleep } from '../lib/index.ts';
 import type { PhysicalEntry, PhysicalRange, PhysicalView } from './disk/physical-view.ts';
-import type { RangeDeletes } from './range-deletes.ts';
 
 /** A page takes about a millisecond. It is not read ahead, because that time would count as a pause. */
 const PAGE = { pageSize: 256, pageBytes: 256 * 1024 };
@@ -13,7 +12,10 @@ export interface KeyScanOptions {
   /** Opens a view of the newest state. */
   readonly view: () => PhysicalView;
   /** Unfinished range deletes remove records from a view of the newest revision, so a scan begins without any. */
-  readonly rangeDeletes?: () => Pick<RangeDeletes, 'isSettled' | 'settled'>;
+  readonly rangeDeletes?: () => {
+    readonly isSettled: boolean;
+    settled(signal: AbortSignal): Promise<void>;
+  };
   /** How many data records there are. */
   readonly records: () => number;
   /** The pause after a page. */

@@ -69,18 +69,15 @@ test("a group's size follows the length of its keys and values", async () => {
 test('a range delete that is still under way when the count begins is subtracted once', async () => {
   await using directory = await tempDirectory();
   const names = Array.from({ length: 3_000 }, (_, at) => `a${at}`);
-  {
-    await using before = await open(directory.path, { folders });
-    commit(before, { writes: [...names.map((key) => put(key, 'value')), put('b1', '')] });
-    await before.persist(before.applied().index);
-  }
-  // Timers end at once, so the count would overtake the removal.
+  // The count begins at once, and then pauses so long that the removal would overtake it.
+  let timers = 0;
   const clock = {
     wallMs: () => systemClock.wallMs(),
     monotonicMs: () => systemClock.monotonicMs(),
-    after: (_: number, run: () => void) => systemClock.after(0, run),
+    after: (_: number, run: () => void) => systemClock.after(timers++ < 2 ? 0 : 20, run),
   };
   await using store = await open(directory.path, { folders, clock });
+  commit(store, { writes: [...names.map((key) => put(key, 'value')), put('b1', '')] });
   commit(store, { writes: [removeRange('a', 'b')] });
   const [a, b] = await settledSizes(store);
   expect(a).toEqual({ bytes: 0, records: [0, 0] });

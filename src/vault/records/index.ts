@@ -11,7 +11,7 @@ export {
   storedMounts,
 } from './mount-record.ts';
 export type { NamespaceRecord } from './namespace-record.ts';
-export { relativePath, tenantOf } from './namespace-record.ts';
+export { relativePath, tenantOf, withDefaultProfile } from './namespace-record.ts';
 export { NamespaceRecords } from './namespace-records.ts';
 export { type PolicyRecord, storedPolicies } from './policy-record.ts';
 export { systemArea } from './record-areas.ts';
@@ -19,6 +19,5 @@ export { Setting } from './setting.ts';
 export {
   limitName,
   type TenantProfile,
-  withDefaultProfile,
 } from './tenant-profile.ts';
 export type { TokenRecord } from './token-record.ts';

@@ -1,5 +1,6 @@
 import type { Uuid } from '../../barrier/index.ts';
-import type { TenantProfile } from './tenant-profile.ts';
+import type { StorageView } from '../storage/storage.ts';
+import { profilesIn, type TenantProfile } from './tenant-profile.ts';
 
 /** A namespace that a request was resolved to. */
 export interface NamespaceRef {
@@ -57,4 +58,14 @@ export function relativePath(outer: NamespaceRef, inner: NamespaceRef): string |
 export function tenantOf({ path }: Pick<NamespaceRef, 'path'>): string {
   const end = path.indexOf('/');
   return end < 0 ? path : path.slice(0, end);
+}
+
+/** The record of a namespace that is new in this cluster. A tenant gets the default profile, whatever it had elsewhere. */
+export function withDefaultProfile(
+  storage: Pick<StorageView, 'get'>,
+  full: readonly string[],
+  record: NamespaceRecord,
+): NamespaceRecord {
+  const name = full.length === 1 ? profilesIn(storage).defaultProfile : '';
+  return { ...record, profile: name || undefined };
 }

@@ -1,6 +1,5 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { StorageView } from '../storage/storage.ts';
-import type { NamespaceRecord, NamespaceRef } from './namespace-record.ts';
 import { Setting } from './setting.ts';
 
 export const NODE_IDENTITIES = ['aws', 'azure', 'gcp', 'kubernetes'] as const;
@@ -44,16 +43,6 @@ export function profilesIn(storage: Pick<StorageView, 'get'>): TenantProfiles {
   return tenantProfiles.read(storage) ?? noProfiles;
 }
 
-/** The record of a namespace that is new in this cluster. A tenant gets the default profile, whatever it had elsewhere. */
-export function withDefaultProfile(
-  storage: Pick<StorageView, 'get'>,
-  full: readonly string[],
-  record: NamespaceRecord,
-): NamespaceRecord {
-  const name = full.length === 1 ? profilesIn(storage).defaultProfile : '';
-  return { ...record, profile: name || undefined };
-}
-
 /** The profile with a name. A restore can leave a tenant with a name that is gone, and the default then binds it. */
 export function profileNamed(
   { profiles, defaultProfile }: TenantProfiles,
@@ -64,7 +53,10 @@ export function profileNamed(
 }
 
 /** Shortens a lifetime to what the profile of a namespace allows. */
-export function cappedTtlMs({ profile }: Pick<NamespaceRef, 'profile'>, ttlMs: number): number {
+export function cappedTtlMs(
+  { profile }: { readonly profile?: TenantProfile },
+  ttlMs: number,
+): number {
   return Math.min(ttlMs, profile?.maxTtlMs || ttlMs);
 }
 
