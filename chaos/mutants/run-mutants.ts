@@ -14,6 +14,7 @@ export interface Verdict {
 const vitest = (...paths: readonly string[]) => [
   join('node_modules', 'vitest', 'vitest.mjs'),
   'run',
+  '--config=chaos/mutants/vitest.config.ts',
   '--bail',
   '1',
   '--no-color',
