@@ -72,6 +72,7 @@ export {
 export type { ErrorTraits } from './errors/traits.ts';
 export { parseExactly, plainNumber, stringifyExactly } from './exact-json.ts';
 export { isOpenToOthers } from './file-readers.ts';
+export { FairQueue, type Requester } from './fair-queue.ts';
 export { correctFlippedBit, crcPolynomials, isWithinOneBit } from './flipped-bit.ts';
 export { forkedPids, forkProgram } from './fork-program.ts';
 export { isLike } from './glob.ts';

@@ -204,6 +204,7 @@ export type { PlainRequest, SecretGuard, SecretRef } from './plugin/operations/s
 export { testedParameters } from './plugin/operations/tested-parameters.ts';
 export type { Plugin, RecordKind, SecretEvent } from './plugin/plugin.ts';
 export { pluginError } from './plugin/plugin-errors.ts';
+export { type RequesterContext, requesterOf } from './plugin/operations/requester.ts';
 export { type DroppingContext, mayDropDamaged } from './plugin/records/drop-damaged.ts';
 export {
   type CarryContext,

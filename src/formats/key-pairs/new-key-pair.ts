@@ -1,5 +1,5 @@
 import { generateKeyPair } from 'node:crypto';
-import type { Cancellation } from '../../lib/index.ts';
+import { FairQueue, type Requester, StrongroomError } from '../../lib/index.ts';
 import type { KeyPairType } from './key-type.ts';
 import { isMlDsa, requireMlDsa } from './ml-dsa.ts';
 import { forgetOpenKeys } from './open-keys.ts';
@@ -13,19 +13,37 @@ const inDer = {
 } as const;
 /** The node's source of RSA keys. It starts no thread before the first request. */
 const rsaKeys = new RsaKeys();
+/** Other keys take milliseconds in Node's thread pool, which also writes the log, so they may not fill it. */
+const otherKeys = new FairQueue({
+  runningMax: 2,
+  tenantRunningMax: 2,
+  waitingMax: [8_192],
+  full: () =>
+    new StrongroomError(
+      'request.overloaded',
+      'Cannot create a key: too many other requests are waiting for one, retry later',
+    ),
+});
 
 /**
  * Generates a key pair.
- * @param signal cancels the wait, and the next request takes this one's turn.
+ * @param requester whose turn it takes. Requests must pass one, so that tenants don't wait for each other.
  * @returns the private key as PKCS#8, in DER.
  * @throws StrongroomError `request.overloaded`, and the reason of the signal.
  */
-export async function newKeyPair(type: KeyPairType, signal?: Cancellation): Promise<Uint8Array> {
+export async function newKeyPair(
+  type: KeyPairType,
+  requester: Requester = {},
+): Promise<Uint8Array> {
   const [kind, size = ''] = type.split('-');
-  if (kind === 'rsa') return await rsaKeys.take(Number(size), signal);
+  if (kind === 'rsa') return await rsaKeys.take(Number(size), requester);
   if (type === 'ecdsa-p256') return newP256Key();
   if (isMlDsa(type)) requireMlDsa();
-  return await new Promise((resolve, reject) => {
+  return await otherKeys.run(requester, () => generateInPool(type, size));
+}
+
+function generateInPool(type: KeyPairType, size: string): Promise<Uint8Array> {
+  return new Promise((resolve, reject) => {
     const done = (error: Error | null, _: Buffer, privateKey: Buffer) =>
       error === null ? resolve(privateKey) : reject(error);
     if (type === 'ed25519') generateKeyPair('ed25519', inDer, done);

@@ -31,14 +31,25 @@ test('no RSA keys are generated for callers who have left', async () => {
   const keys = new RsaKeys(1);
   const [leaving, left] = [new CancelSource(), new Error('left')];
   // Generating all of them would take longer than a test may.
-  const made = Array.from({ length: 500 }, () => keys.take(2048, leaving));
+  const made = Array.from({ length: 500 }, () => keys.take(2048, { signal: leaving }));
   const next = keys.take(1024);
   leaving.abort(left);
-  const outcomes = await Promise.allSettled([...made, keys.take(2048, leaving)]);
+  const outcomes = await Promise.allSettled([...made, keys.take(2048, { signal: leaving })]);
   expect(new Set(outcomes.map((one) => one.status === 'rejected' && one.reason))).toEqual(
     new Set([left]),
   );
   expect(sizeOf(await next)).toBe(1024);
+});
+
+test("a tenant's RSA key does not wait for those of another tenant", async () => {
+  const keys = new RsaKeys(1);
+  const signal = new CancelSource();
+  // Generating all of them would take longer than a test may. The last one exceeds the tenant's share.
+  const flood = Array.from({ length: 1_002 }, () => keys.take(3072, { tenant: 'a', signal }));
+  await expect(flood.at(-1)).rejects.toMatchObject({ code: 'request.overloaded' });
+  expect(sizeOf(await keys.take(1024, { tenant: 'b' }))).toBe(1024);
+  signal.abort(new Error('left'));
+  await Promise.allSettled(flood);
 });
 
 test('RSA keys are generated ahead once a size was requested, and each is used once', async () => {

@@ -199,6 +199,15 @@ describe('names and passwords', () => {
     expect(order.indexOf('bob')).toBeLessThan(4);
   });
 
+  it('of one tenant fill only its own queue, and take turns with those of others', async () => {
+    const passwords = new Passwords(4);
+    const order: string[] = [];
+    const set = (tenant: string) => passwords.hash('x', { tenant }).then(() => order.push(tenant));
+    const ended = await Promise.allSettled('a a a a a a b'.split(' ').map(set));
+    expect(ended.filter(({ status }) => status === 'rejected')).toHaveLength(1);
+    expect(order.join('')).toBe('abaaaa');
+  });
+
   it('are not checked for a client that has disconnected', async () => {
     const passwords = new Passwords();
     const requester = (signal: AbortSignal) => ({

@@ -1,17 +1,20 @@
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import {
   addressGroupOfPeer,
-  type Cancellation,
+  FairQueue,
   guessCosts,
+  type Requester,
   StrongroomError,
 } from '../../../lib/index.ts';
-import { FairQueue } from './fair-queue.ts';
 
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
 const MEMORY_MAX = 64 * 1024 * 1024;
 /** Limit for one user's waiting logins. Passwords are hashed one at a time, as the same threads write the log. */
 const WAITING_MAX = 32;
+/** An address may have this many times the waiting logins of one user. */
+const ADDRESS_SHARE = 4;
+const TENANT_WAITING_MAX = 4_096;
 
 /** "salt.hash", both as base64url; or a hash of bcrypt that an administrator has provided. */
 export type HashedPassword = string;
@@ -27,13 +30,15 @@ export function isBcrypt(hashed: HashedPassword): boolean {
 const NOBODY = `${'A'.repeat(22)}.${'A'.repeat(43)}`;
 
 /** The login attempt for which a password is checked. */
-export interface Requester {
+interface Attempt extends Requester {
   readonly user: string;
   readonly remoteAddress: string;
-  readonly signal: Cancellation;
 }
 
-/** Makes and checks hashes of passwords (RFC 7914), off the event loop. */
+/**
+ * Makes and checks hashes of passwords (RFC 7914), off the event loop. Tenants take turns, and so do the addresses of
+ * each tenant, and the users of each address. Somebody who floods the vault with logins only delays themselves.
+ */
 export class Passwords {
   readonly #queue: FairQueue;
   readonly #cost: number;
@@ -41,17 +46,22 @@ export class Passwords {
   /** @param cost exponent: scrypt's N is 2 to this power. */
   constructor(waitingMax = WAITING_MAX, cost = guessCosts.password) {
     this.#cost = cost;
-    this.#queue = new FairQueue(waitingMax);
+    this.#queue = new FairQueue({
+      runningMax: 1,
+      tenantRunningMax: 1,
+      waitingMax: [TENANT_WAITING_MAX, ADDRESS_SHARE * waitingMax, waitingMax],
+      full: tooMany,
+    });
   }
 
   /**
    * Hashes a new password. It has its own place in the queue, so it does not wait behind logins.
    * @throws StrongroomError `request.overloaded`
    */
-  async hash(password: string, signal: Cancellation): Promise<HashedPassword> {
+  async hash(password: string, requester: Requester): Promise<HashedPassword> {
     const salt = randomBytes(SALT_BYTES);
-    const requester = { remoteAddress: '', user: '', signal };
-    const hash = await this.#inTurn(requester, () => derive(password, salt, this.#cost));
+    const attempt = { ...requester, remoteAddress: '', user: '' };
+    const hash = await this.#inTurn(attempt, () => derive(password, salt, this.#cost));
     return `${salt.toString('base64url')}.${hash.toString('base64url')}`;
   }
 
@@ -59,29 +69,22 @@ export class Passwords {
   async isRight(
     password: string,
     hashed: HashedPassword | undefined,
-    requester: Requester,
+    attempt: Attempt,
   ): Promise<boolean> {
     if (hashed !== undefined && isBcrypt(hashed))
-      return await this.#inTurn(requester, async () =>
+      return await this.#inTurn(attempt, async () =>
         (await import('bcryptjs')).compare(password, hashed),
       );
     const [salt = '', hash = ''] = (hashed ?? NOBODY).split('.');
-    const found = await this.#inTurn(requester, () =>
+    const found = await this.#inTurn(attempt, () =>
       derive(password, Buffer.from(salt, 'base64url'), this.#cost),
     );
     return timingSafeEqual(found, Buffer.from(hash, 'base64url')) && hashed !== undefined;
   }
 
-  #inTurn<Result>(requester: Requester, work: () => Promise<Result>): Promise<Result> {
-    const { remoteAddress, user, signal } = requester;
-    return new Promise((resolve, reject) => {
-      const isWaiting = this.#queue.wait(addressGroupOfPeer(remoteAddress), user, async () => {
-        // The caller has cancelled the request.
-        if (signal.aborted) reject(signal.reason as Error);
-        else await work().then(resolve, reject);
-      });
-      if (!isWaiting) reject(tooMany());
-    });
+  #inTurn<Result>(attempt: Attempt, work: () => Promise<Result>): Promise<Result> {
+    const within = [addressGroupOfPeer(attempt.remoteAddress), attempt.user];
+    return this.#queue.run({ ...attempt, within }, work);
   }
 }
 

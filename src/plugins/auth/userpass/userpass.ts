@@ -3,6 +3,7 @@ import {
   defineOperation,
   type Operation,
   type Plugin,
+  requesterOf,
   wrongCredentials,
 } from '../../../vault/index.ts';
 import { grantKind } from '../login-records.ts';
@@ -47,16 +48,15 @@ function login(passwords: Passwords): Operation {
         const name = request.user.toLowerCase();
         const known = users.read(c, name);
         // An empty password is never accepted, even if its hash was stored.
-        const { remoteAddress, signal } = c;
-        const requester = { remoteAddress, user: name, signal };
-        const isRight = await passwords.isRight(request.password, known?.password, requester);
+        const attempt = { ...requesterOf(c), remoteAddress: c.remoteAddress, user: name };
+        const isRight = await passwords.isRight(request.password, known?.password, attempt);
         if (known === undefined) throw wrongCredentials('There is no user of this name');
         if (!isRight || request.password === '') throw wrongCredentials('The password is wrong');
         // bcrypt runs on the event loop, and its time reveals that the user exists, so it is only used until now.
         if (isBcrypt(known.password) && !c.isReadOnly)
           users.write(c, name, {
             ...known,
-            password: await passwords.hash(request.password, signal),
+            password: await passwords.hash(request.password, attempt),
           });
         return c.issueToken({
           ...grantOf(known),

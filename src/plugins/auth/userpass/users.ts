@@ -1,10 +1,11 @@
-import { type Cancellation, invalidRequest, type Payload } from '../../../lib/index.ts';
+import { invalidRequest, type Payload, type Requester } from '../../../lib/index.ts';
 import {
   defineOperation,
   foldedLogin,
   forgetGuessed,
   NamedRecords,
   type Operation,
+  requesterOf,
   revision,
   storeOf,
   unlessDamaged,
@@ -70,9 +71,9 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
     users.put({
       summary: 'Creates a user, or changes the given settings',
       requestFields: { password: { ...password, optional: true }, passwordHash, ...tokenSettings },
-      async changed({ signal, undeleted }, request, before) {
-        const stored = before?.password ?? undeleted?.['storedHash'];
-        const hashed = (await hashOf(passwords, request, signal)) ?? stored;
+      async changed(c, request, before) {
+        const stored = before?.password ?? c.undeleted?.['storedHash'];
+        const hashed = (await hashOf(passwords, request, requesterOf(c))) ?? stored;
         if (typeof hashed !== 'string')
           throw invalidRequest('Cannot create the user: missing password');
         return { ...settingsFrom(request, before), password: hashed };
@@ -112,7 +113,7 @@ function changeOperations(passwords: Passwords): readonly Operation[] {
         kind: 'write',
         async handle(c, request) {
           const before = users.require(c, request.user);
-          const hashed = await hashOf(passwords, request, c.signal);
+          const hashed = await hashOf(passwords, request, requesterOf(c));
           if (hashed === undefined)
             throw invalidRequest('Cannot change the password: missing password');
           users.write(c, request.user, { ...before, password: hashed });
@@ -143,10 +144,10 @@ function changeOperations(passwords: Passwords): readonly Operation[] {
 async function hashOf(
   passwords: Passwords,
   request: { readonly password?: string | undefined; readonly passwordHash: string },
-  signal: Cancellation,
+  requester: Requester,
 ): Promise<HashedPassword | undefined> {
   const { password: plain = '', passwordHash: hashed } = request;
-  if (hashed === '') return plain === '' ? undefined : await passwords.hash(plain, signal);
+  if (hashed === '') return plain === '' ? undefined : await passwords.hash(plain, requester);
   if (plain !== '') throw invalidRequest('only one of password or password_hash may be provided');
   if (isBcrypt(hashed)) return hashed;
   throw invalidRequest('password_hash is not a valid bcrypt hash with a cost from 5 to 12');

@@ -94,7 +94,7 @@ function endOrder(error: unknown): never {
 
 async function begin({ cert, authority, accountUrl, nowMs, signal }: Step): Promise<Progress> {
   const { url, authorizations: unread } = await authority.newOrder(cert.domains).catch(endOrder);
-  const key = Buffer.from(await newKeyPair(cert.keyType, signal)).toString('base64');
+  const key = Buffer.from(await newKeyPair(cert.keyType, { signal })).toString('base64');
   return { order: { url, accountUrl, key, beganAtMs: nowMs, unread, proofs: [] }, waitMs: 0 };
 }
 

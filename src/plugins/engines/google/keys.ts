@@ -12,6 +12,8 @@ import {
   type NamedRecords,
   type Operation,
   type ProcedureContext,
+  type RequesterContext,
+  requesterOf,
   revision,
   type StorageTransaction,
 } from '../../../vault/index.ts';
@@ -184,7 +186,7 @@ async function issueKey(
     throw invalidRequest('This account issues tokens: its secret_type is access_token');
   const { maxMs } = lifeTimes(mount.tuning ?? {});
   const lastsMs = Math.min(known.config.maxTtlMs || maxMs, maxMs);
-  const key = await newKeyFile(deps, c.random, { known, email, lastsMs });
+  const key = await newKeyFile(deps, c, { known, email, lastsMs });
   const data: KeyLease = { email, fingerprint: key.fingerprint, madeAtMs: c.nowMs };
   const grant = {
     kind: 'key',
@@ -202,16 +204,18 @@ async function issueKey(
   });
 }
 
+type KeyContext = RequesterContext & { readonly random: Random };
+
 /** Generates a key for a service account, without uploading it to Google yet. */
 export async function newKeyFile(
   deps: GoogleDeps,
-  random: Random,
+  c: KeyContext,
   of: { readonly known: KnownGoogle; readonly email: string; readonly lastsMs: number },
 ) {
   const { known, email, lastsMs } = of;
   const accounts = new GoogleAccounts(deps, known);
   const { projectId, uniqueId } = await accounts.describe(email, AbortSignal.timeout(TIMEOUT_MS));
-  const { privateKey, certificate } = await newKey(random, deps.clock.wallMs(), lastsMs);
+  const { privateKey, certificate } = await newKey(c, deps.clock.wallMs(), lastsMs);
   return {
     fingerprint: fingerprintOf(certificate),
     /** Uploads the key to Google, which makes it valid. @returns the JSON file that programs read. */
@@ -241,8 +245,9 @@ export async function newKeyFile(
 }
 
 /** Generates a key with a certificate. Google refuses it once that expires, even if the vault never revokes it. */
-async function newKey(random: Random, nowMs: number, lastsMs: number) {
-  const pkcs8 = await newKeyPair('rsa-2048');
+async function newKey(c: KeyContext, nowMs: number, lastsMs: number) {
+  const { random } = c;
+  const pkcs8 = await newKeyPair('rsa-2048', requesterOf(c));
   const key = softwareKey(pkcs8);
   const name = orderedName(['commonName', 'Strongroom']);
   const content = {

@@ -269,7 +269,7 @@ async function useNewAccount(
       }
       if (settings.secretType !== 'access_token') return '';
       const key = await retryUntilKnown(
-        () => newKeyFile(deps, c.random, { known, email, lastsMs: KEY_MS }),
+        () => newKeyFile(deps, c, { known, email, lastsMs: KEY_MS }),
         UNKNOWN,
         at,
       );
@@ -295,7 +295,7 @@ async function replaceKey(
   const { mount } = c;
   const { result: known } = await c.transact((storage) => knownGoogle({ storage, mount }));
   const signal = AbortSignal.timeout(slowCloud.makeMs);
-  const key = await newKeyFile(deps, c.random, { known, email, lastsMs: KEY_MS });
+  const key = await newKeyFile(deps, c, { known, email, lastsMs: KEY_MS });
   const file = await key.add(signal);
   await c.transact((storage) => {
     const last = rolesets.require({ storage, mount }, name);

@@ -17,8 +17,8 @@ import {
   signCertificate,
   signRootCertificate,
 } from '../../../formats/x509/index.ts';
-import { type Cancellation, hex, invalidRequest, type Random } from '../../../lib/index.ts';
-import type { ReadsMount } from '../../../vault/index.ts';
+import { hex, invalidRequest, type Random } from '../../../lib/index.ts';
+import { type ReadsMount, type RequesterContext, requesterOf } from '../../../vault/index.ts';
 import { cas, find, type GeneratedCa, requireConfig } from './records.ts';
 
 export const DAY_MS = 86_400_000;
@@ -47,11 +47,11 @@ export function keyTypeOf(type: string, bits: number): KeyPairType {
 }
 
 export async function generateCa(
-  c: Signing & { readonly signal: Cancellation },
+  c: Signing & RequesterContext,
   type: KeyPairType,
   ttlMs: number,
 ): Promise<GeneratedCa> {
-  const pkcs8 = await newKeyPair(type, c.signal);
+  const pkcs8 = await newKeyPair(type, requesterOf(c));
   // Each CA has its own name, because TLS libraries look issuers up by name.
   const name = orderedName(['commonName', `strongroom-kmip-${hex(c.random.bytes(6))}`]);
   const signer = { name, key: softwareKey(pkcs8), signature: SIGNATURE };

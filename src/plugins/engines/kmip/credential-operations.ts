@@ -14,6 +14,7 @@ import {
   type MessageOf,
   message,
   type Operation,
+  requesterOf,
   revision,
   type WriteContext,
 } from '../../../vault/index.ts';
@@ -76,7 +77,7 @@ export function credentialOperations(): readonly Operation[] {
         kind: 'write',
         async handle(c, request) {
           const { type } = certificateSettings(c, requireRole(c, request.scope, request.role));
-          const pkcs8 = Buffer.from(await newKeyPair(type, c.signal));
+          const pkcs8 = Buffer.from(await newKeyPair(type, requesterOf(c)));
           const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
           const text = key.export({
             format: 'pem',

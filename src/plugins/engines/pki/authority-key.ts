@@ -1,6 +1,6 @@
 import { newKeyPair, type PrivateKey, softwareKey } from '../../../formats/key-pairs/index.ts';
 import { newUuid } from '../../../lib/index.ts';
-import { bindManagedKey, type MessageOf, type ProcedureContext } from '../../../vault/index.ts';
+import { bindManagedKey, type MessageOf, type ProcedureContext, requesterOf } from '../../../vault/index.ts';
 import type { PrepareUse } from '../first-use.ts';
 import { refused } from './errors.ts';
 import { adoptKey } from './issuers.ts';
@@ -51,7 +51,7 @@ export async function authorityKey(
       `cannot generate a key as "${exported}": use internal, exported, existing or kms`,
     );
   const type = keyPairTypeFor({ keyType: request.keyType || 'rsa', keyBits: request.keyBits });
-  const created: NewKey = newKey(c.random, keyName, await newKeyPair(type, c.signal));
+  const created: NewKey = newKey(c.random, keyName, await newKeyPair(type, requesterOf(c)));
   return {
     key: softwareKey(created.pkcs8),
     store: async (at) => (await putKey(at, created, () => prepare('mldsa', c.signal))).id,

@@ -9,6 +9,7 @@ import {
   message,
   type Operation,
   type ProcedureContext,
+  requesterOf,
   revision,
   type WritesMount,
 } from '../../../vault/index.ts';
@@ -189,7 +190,7 @@ async function submit<Response extends ReturnType<typeof report>>(
 
 /** @throws StrongroomError `request.invalid` */
 async function submittedKey(
-  { signal }: ProcedureContext,
+  c: ProcedureContext,
   request: MessageOf<typeof keyFields>,
 ): Promise<Uint8Array> {
   const { privateKey, publicKey, generateSigningKey } = request;
@@ -197,7 +198,7 @@ async function submittedKey(
   if (generateSigningKey === true && isProvided)
     throw invalidRequest('Set either your own keys or generate_signing_key, not both');
   if (!isProvided && generateSigningKey !== false)
-    return await newKeyPair(keyTypeOf(request, 'rsa-4096'), signal);
+    return await newKeyPair(keyTypeOf(request, 'rsa-4096'), requesterOf(c));
   if (privateKey === '')
     throw invalidRequest('Set private_key, or generate a key with generate_signing_key');
   const pkcs8 = readPrivateKey(privateKey);

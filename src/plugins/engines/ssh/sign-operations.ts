@@ -7,6 +7,7 @@ import {
   type MessageSpec,
   type Operation,
   type ReadContext,
+  requesterOf,
   revision,
 } from '../../../vault/index.ts';
 import { mountField as mount, roleField as role, warningsField } from '../common-fields.ts';
@@ -84,7 +85,7 @@ export function signOperations(managed: ManagedKeys): readonly Operation[] {
           const found = requireRole(c, request.role);
           const type = keyTypeOf(request, 'rsa-4096');
           const sign = signing(c, { role: found, managed }, request, sshKindOf(type));
-          const pkcs8 = await newKeyPair(type, c.signal);
+          const pkcs8 = await newKeyPair(type, requesterOf(c));
           const response = await sign(publicKeyOf(softwareKey(pkcs8).publicKey));
           const privateKey = privateKeyText(pkcs8);
           return { ...response, privateKey, privateKeyType: request.keyType || 'rsa' };

@@ -10,6 +10,7 @@ import {
   NamedRecords,
   type Operation,
   type RecordKind,
+  requesterOf,
   type WriteContext,
 } from '../../../vault/index.ts';
 import type { DutyContext } from '../../../vault/plugin/index.ts';
@@ -99,7 +100,7 @@ function rotateOperation(): Operation {
         const key =
           name === DEFAULT_KEY ? await requireKey(c, name) : readKey(storage, namespace.uuid, name);
         if (key === undefined) throw keys.notFound();
-        const next = await newPair(key.algorithm, random);
+        const next = await newPair(key.algorithm, random, requesterOf(c));
         const changed = rotated(key, next, nowMs, verificationTtlMs);
         if (changed.former.length > PREVIOUS_KEYS_MAX)
           throw invalidRequest(
@@ -126,7 +127,7 @@ export function keyKind(random: Random): Pick<RecordKind, 'ended'> {
 }
 
 async function changeKey(c: WriteContext, request: MessageOf<typeof messages.putKeyRequest>) {
-  const { storage, namespace, nowMs, random } = c;
+  const { storage, namespace, nowMs } = c;
   const name = checkName(request.name, 'name');
   const before =
     name === DEFAULT_KEY ? await requireKey(c, name) : readKey(storage, namespace.uuid, name);
@@ -143,16 +144,16 @@ async function changeKey(c: WriteContext, request: MessageOf<typeof messages.put
   }
   if (before === undefined) await requireCapacity(storage, namespace.uuid);
   const previous = before === undefined ? [] : retired(before, nowMs).former;
-  const made = await newKey({ ...settings, former: previous, rotatesAtMs, sinceMs: nowMs }, random);
+  const made = await newKey({ ...settings, former: previous, rotatesAtMs, sinceMs: nowMs }, c);
   putKey(storage, namespace.uuid, name, made);
   return {};
 }
 
 async function newKey(
   settings: Omit<SigningKey, 'current' | 'next'>,
-  random: Random,
+  c: Pick<WriteContext, 'namespace' | 'random'>,
 ): Promise<SigningKey> {
-  const pair = () => newPair(settings.algorithm, random);
+  const pair = () => newPair(settings.algorithm, c.random, requesterOf(c));
   const [current, next] = await Promise.all([pair(), pair()]);
   return { ...settings, current, next };
 }
@@ -172,7 +173,7 @@ export async function requireKey(
   if (name !== DEFAULT_KEY) throw invalidRequest(`cannot find key "${name}"`);
   await requireCapacity(storage, namespace.uuid);
   const settings = { ...USUAL, former: [], rotatesAtMs: nowMs + DAY_MS, sinceMs: nowMs };
-  const made = await newKey(settings, random);
+  const made = await newKey(settings, { namespace, random });
   putKey(storage, namespace.uuid, name, made);
   return made;
 }

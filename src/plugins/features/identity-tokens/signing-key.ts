@@ -1,5 +1,7 @@
+import { createPrivateKey, createPublicKey } from 'node:crypto';
 import type { JWK } from 'jose';
-import { newUuid, type Random } from '../../../lib/index.ts';
+import { type KeyPairType, newKeyPair } from '../../../formats/key-pairs/index.ts';
+import { newUuid, type Random, type Requester } from '../../../lib/index.ts';
 import type { Algorithm } from '../../../vault/identity/index.ts';
 import { SIGNING_ALGORITHMS as ALGORITHMS } from '../../../vault/index.ts';
 import type { Claims } from './claims-template.ts';
@@ -30,13 +32,25 @@ export interface SigningKey {
 /** The library for signed tokens. It is loaded on first use, so that nodes start without it. */
 const library = () => import('jose');
 
-export async function newPair(algorithm: Algorithm, random: Random): Promise<KeyPair> {
-  const { exportJWK, generateKeyPair } = await library();
-  const pair = await generateKeyPair(algorithm, { extractable: true });
-  const [publicJwk, secret] = await Promise.all([
-    exportJWK(pair.publicKey),
-    exportJWK(pair.privateKey),
-  ]);
+const KEY_TYPES: Readonly<Record<Algorithm, KeyPairType>> = {
+  RS256: 'rsa-2048',
+  RS384: 'rsa-2048',
+  RS512: 'rsa-2048',
+  ES256: 'ecdsa-p256',
+  ES384: 'ecdsa-p384',
+  ES512: 'ecdsa-p521',
+  EdDSA: 'ed25519',
+};
+
+export async function newPair(
+  algorithm: Algorithm,
+  random: Random,
+  requester?: Requester,
+): Promise<KeyPair> {
+  const pkcs8 = await newKeyPair(KEY_TYPES[algorithm], requester);
+  const key = createPrivateKey({ key: Buffer.from(pkcs8), format: 'der', type: 'pkcs8' });
+  const secret = key.export({ format: 'jwk' }) as JWK;
+  const publicJwk = createPublicKey(key).export({ format: 'jwk' }) as JWK;
   return { told: { ...publicJwk, use: 'sig', alg: algorithm, kid: newUuid(random) }, secret };
 }
 

@@ -1,7 +1,7 @@
 /** Create, Create Key Pair, Register and Re-key (KMIP 1.4, 4.1 to 4.4). */
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { keyPairTypes, newKeyPair } from '../../../../formats/key-pairs/index.ts';
-import type { WriteContext } from '../../../../vault/index.ts';
+import { requesterOf, type WriteContext } from '../../../../vault/index.ts';
 import { algorithms, HMACS, keyFormats, nameIn, objectTypes, tags } from '../protocol/constants.ts';
 import { Fields, fieldIn, typed } from '../protocol/fields.ts';
 import { limits } from '../protocol/limits.ts';
@@ -52,7 +52,7 @@ export async function createKeyPair(c: WriteContext, { scope, payload }: Call): 
   const type =
     keyPairTypes.find((known) => known === wanted && known === other) ??
     refuse('InvalidField', 'Both keys of a pair must be RSA with 2048, 3072 or 4096 bits');
-  const pkcs8 = Buffer.from(await newKeyPair(type, c.signal));
+  const pkcs8 = Buffer.from(await newKeyPair(type, requesterOf(c)));
   const pair = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
   const der = { format: 'der', type: 'pkcs1' } as const;
   setKey(privateKey, 'PrivateKey', keyFormats.pkcs1, pair.export(der));

@@ -6,15 +6,7 @@ import {
   readRequestPem,
 } from '../../../../formats/x509/index.ts';
 import { equalBytes, type Payload } from '../../../../lib/index.ts';
-import {
-  defineOperation,
-  issueLease,
-  type MessageOf,
-  type MountRef,
-  type Operation,
-  type ProcedureContext,
-  type StorageView,
-} from '../../../../vault/index.ts';
+import { defineOperation, issueLease, type MessageOf, type MountRef, type Operation, type ProcedureContext, type StorageView, requesterOf } from '../../../../vault/index.ts';
 import { roleField } from '../../common-fields.ts';
 import { otherNameOf, type WantedNames } from '../allowed-names.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
@@ -101,7 +93,7 @@ export const issue = (isLenient = false): Operation =>
         if (isAny && requested.keyType === '')
           throw refused('key_type is required, because the role allows any key type');
         const type = keyPairTypeFor(isAny ? requested : rules);
-        const pkcs8 = await newKeyPair(type, c.signal);
+        const pkcs8 = await newKeyPair(type, requesterOf(c));
         const isIgnored = !isAny && (requested.keyType !== '' || requested.keyBits !== 0);
         const answer = answerWith(requested, isIgnored ? [IGNORED] : [], { pkcs8, type });
         const wanted = {

@@ -7,7 +7,7 @@ import {
   signCertificate,
 } from '../../../../formats/x509/index.ts';
 import { KeyedMutex, SystemRandom } from '../../../../lib/index.ts';
-import type { asDuty } from '../../../../vault/index.ts';
+import { type asDuty, requesterOf } from '../../../../vault/index.ts';
 import { namesIdOf, storeCertificate } from '../issue-certificate.ts';
 import { readIssuer, requireSigning, signatureNamed } from '../issuers.ts';
 import { type ReadIn, readRecord, writeRecord } from '../mount-records.ts';
@@ -74,7 +74,7 @@ function usableKeys({ nowMs }: Context, at: ReadIn, issuerId: string): readonly 
 /** Creates a new registration key for an issuer, and retains the older ones. */
 export async function renewAuthority(c: Context, issuerId: string): Promise<Keys> {
   const { nowMs, mount } = c;
-  const secret = await newKeyPair('rsa-2048', c.signal);
+  const secret = await newKeyPair('rsa-2048', requesterOf(c));
   const publicKey = publicHalfOf(secret);
   const { issuer, issuerExtensions } = await c.transact((storage) => {
     const at = { storage, mount };

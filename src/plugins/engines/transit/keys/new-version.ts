@@ -1,7 +1,11 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { newKeyPair } from '../../../../formats/key-pairs/index.ts';
-import type { Cancellation, Random } from '../../../../lib/index.ts';
-import type { StorageTransaction } from '../../../../vault/index.ts';
+import type { Random } from '../../../../lib/index.ts';
+import {
+  type RequesterContext,
+  requesterOf,
+  type StorageTransaction,
+} from '../../../../vault/index.ts';
 import { refused } from './faults.ts';
 import {
   type InMount,
@@ -15,11 +19,9 @@ import { cipherOf, pairTypeOf } from './key-type.ts';
 
 const HMAC_KEY_BYTES = 32;
 
-interface Making {
+interface Making extends RequesterContext {
   readonly random: Random;
   readonly nowMs: number;
-  /** Cancelled when the client stops waiting. */
-  readonly signal?: Cancellation;
 }
 
 /** The context for changing keys, which all write requests have. */
@@ -28,10 +30,12 @@ export interface KeyChange extends InMount<StorageTransaction>, Making {}
 /** Creates the key material for the next version. */
 export async function newMaterial(
   { type, keyBytes = HMAC_KEY_BYTES }: Pick<KeyRecord, 'type' | 'keyBytes'>,
-  { random, nowMs, signal }: Making,
+  c: Making,
 ): Promise<VersionRecord> {
+  const { random, nowMs } = c;
   const pair = pairTypeOf(type);
-  if (pair !== undefined) return pairMaterial(await newKeyPair(pair, signal), { random, nowMs });
+  if (pair !== undefined)
+    return pairMaterial(await newKeyPair(pair, requesterOf(c)), { random, nowMs });
   return bytesMaterial(type, random.bytes(cipherOf(type)?.keyBytes ?? keyBytes), { random, nowMs });
 }
 

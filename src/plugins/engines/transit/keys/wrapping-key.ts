@@ -13,12 +13,7 @@ import {
   softwareKey,
 } from '../../../../formats/key-pairs/index.ts';
 import type { Random } from '../../../../lib/index.ts';
-import {
-  decodeRecord,
-  encodeRecord,
-  type StorageTransaction,
-  type WriteContext,
-} from '../../../../vault/index.ts';
+import { decodeRecord, encodeRecord, type StorageTransaction, type WriteContext, requesterOf } from '../../../../vault/index.ts';
 import { invalid } from './faults.ts';
 import { type InMount, SETTING } from './key-record.ts';
 
@@ -32,16 +27,13 @@ interface WrappingKeyRecord {
 }
 
 /** The mount's key pair for importing keys. It is created when it is first requested. */
-export async function wrappingKey({
-  storage,
-  mount,
-  signal,
-}: InMount<StorageTransaction> & Pick<WriteContext, 'signal'>): Promise<PrivateKey> {
+export async function wrappingKey(c: InMount<StorageTransaction> & Pick<WriteContext, 'namespace' | 'signal'>): Promise<PrivateKey> {
+  const { storage, mount } = c;
   const area = mount.area(SETTING);
   const stored = storage.get(area, [NAME]);
   if (stored !== undefined)
     return softwareKey(Buffer.from(decodeRecord<WrappingKeyRecord>(stored).key, 'base64'));
-  const pkcs8 = await newKeyPair('rsa-4096', signal);
+  const pkcs8 = await newKeyPair('rsa-4096', requesterOf(c));
   const record: WrappingKeyRecord = { key: Buffer.from(pkcs8).toString('base64') };
   storage.put(area, [NAME], encodeRecord(record));
   return softwareKey(pkcs8);
