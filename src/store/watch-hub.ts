@@ -9,6 +9,7 @@ import {
 } from '../lib/index.ts';
 import { ByteQueue } from './byte-queue.ts';
 import { EntryEvents, EVENT_BYTES } from './entry-events.ts';
+import { RestingWatches } from './resting-watches.ts';
 import type { Revision } from './transaction.ts';
 import type { WatchEvent, WatchNeeds } from './view.ts';
 
@@ -64,6 +65,7 @@ export class WatchHub implements BudgetedCache {
   #floor: number;
   #revision: number;
   readonly #readers = new Set<Reader>();
+  readonly #resting = new RestingWatches();
   #changed: Deferred<void> = deferred();
 
   constructor(window: WatchWindow, clock: Clock, revision: number) {
@@ -131,12 +133,14 @@ export class WatchHub implements BudgetedCache {
 
   /** Wakes the watchers, because everything up to `revision` was added. */
   advance(revision: number): void {
+    if (!this.#resting.isEmpty) this.#wakeAffected(revision);
     this.#revision = revision;
     this.#wake();
   }
 
   /** Forgets everything. Watchers behind `revision` must list again. */
   reset(revision: number): void {
+    this.#resting.wakeAll();
     this.#moments = [];
     this.#first = 0;
     this.#bytes = 0;
@@ -197,7 +201,9 @@ export class WatchHub implements BudgetedCache {
         yield [{ kind: 'progress', revision: shown as Revision }];
         continue;
       }
-      await this.#wait(changed, restMs, signal);
+      // The next report of progress is due anyway, so until then only changes below the prefix matter.
+      if (hasAdvanced && shown === this.#revision) await this.#rest(prefix, reader, restMs);
+      else await this.#wait(changed, restMs, signal);
     }
   }
 
@@ -249,6 +255,29 @@ export class WatchHub implements BudgetedCache {
     await woken.promise;
     timer?.cancel();
     signal.removeEventListener('abort', wake);
+  }
+
+  /** Like `wait`, but writes elsewhere cost this reader nothing. It skips the revisions that have passed it by. */
+  async #rest(prefix: Uint8Array, reader: Reader, timeoutMs: number | undefined): Promise<void> {
+    const affected = deferred<void>();
+    const leave = this.#resting.add(prefix, () => {
+      reader.shown = this.#revision;
+      affected.resolve();
+    });
+    await this.#wait(affected.promise, timeoutMs, reader.signal);
+    leave();
+  }
+
+  /** Wakes the resting watches that may have an event after the current revision, up to `revision`. */
+  #wakeAffected(revision: number): void {
+    if (this.#floor > this.#revision) this.#resting.wakeAll();
+    for (let at = this.#find(this.#revision + 1); at < this.#moments.length; at++) {
+      const moment = this.#moments[at];
+      if (moment === undefined || moment.revision > revision) return;
+      if (moment.events === undefined) this.#resting.wakeAll();
+      for (const event of moment.events ?? [])
+        if (event.kind !== 'progress') this.#resting.wakeFor(event.key);
+    }
   }
 
   #wake(): void {

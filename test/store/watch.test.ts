@@ -86,6 +86,31 @@ describe('a watch', () => {
     expect(await collect(store, 'k', 6, 10)).toHaveLength(5);
   });
 
+  it('is not woken by writes elsewhere, and still gets its own at once, even beyond the window', async () => {
+    await using directory = await tempDirectory();
+    await using store = await open(directory.path, {
+      watchWindow: { revisions: 5, progressMs: 3_600_000 },
+    });
+    const watch = store.watch(utf8Bytes('own/'), rev(1), never)[Symbol.asyncIterator]();
+    const next = async () => ((await watch.next()).value as readonly WatchEvent[]).map(line);
+    const writeElsewhere = async (count: number) => {
+      commit(store, { writes: [put('other', 'x')] });
+      await new Promise((resolve) => setImmediate(resolve));
+      // A watch that reads every revision would fall behind the window here.
+      for (let at = 1; at < count; at++) commit(store, { writes: [put('other', 'x')] });
+    };
+    commit(store, { writes: [put('own/a', '1')] });
+    expect(await next()).toEqual(['put own/a=1 @1']);
+    const changed = next();
+    await writeElsewhere(20);
+    commit(store, { writes: [put('own/b', '2')] });
+    expect(await changed).toEqual(['put own/b=2 @22']);
+    const removed = next();
+    await writeElsewhere(20);
+    commit(store, { writes: [removeRange('own/a', 'own/b')] });
+    expect(await removed).toEqual(['delete own/a @43']);
+  });
+
   it('leaves delivered events unchanged, long after the window has passed them', async () => {
     await using directory = await tempDirectory();
     await using store = await open(directory.path, {
