@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { eachInSteps, type Steps } from './time-slices.ts';
 
 /** Random in each process, so no secret can contain it. */
 const MARK = `\u0000${randomBytes(16).toString('hex')}:`;
@@ -13,13 +14,26 @@ const MARKED = new RegExp(`"\\\\u0000${MARK.slice(1)}(-?\\d[\\d.eE+-]*)"`, 'g');
  */
 export function parseExactly(json: string): unknown {
   if (!MAY_BE_ALTERED.test(json)) return JSON.parse(json);
-  return JSON.parse(
-    json.replace(TOKEN, (token) =>
-      token.startsWith('"') || String(Number(token)) === token
-        ? token
-        : JSON.stringify(MARK + checked(token)),
-    ),
-  );
+  return JSON.parse(json.replace(TOKEN, markedIfAltered));
+}
+
+/** `parseExactly` for long texts with many numbers. */
+export function* parseExactlyInSteps(json: string): Steps<unknown> {
+  if (!MAY_BE_ALTERED.test(json)) return JSON.parse(json);
+  let marked = '';
+  let end = 0;
+  yield* eachInSteps(json.matchAll(TOKEN), ({ 0: token, index }) => {
+    const replaced = markedIfAltered(token);
+    if (replaced === token) return;
+    marked += json.slice(end, index) + replaced;
+    end = index + token.length;
+  });
+  return JSON.parse(marked + json.slice(end));
+}
+
+function markedIfAltered(token: string): string {
+  const isExact = token.startsWith('"') || String(Number(token)) === token;
+  return isExact ? token : JSON.stringify(MARK + checked(token));
 }
 
 /** `JSON.stringify`, with marked numbers written as they were read. */

@@ -61,7 +61,8 @@ export class FairQueue {
         count(branch, { waiting: -1 });
         reject(signal?.reason);
       };
-      const start = async () => {
+      const start = () => void runJob();
+      const runJob = async () => {
         signal?.removeEventListener('abort', leave);
         branch.jobs.delete(start);
         count(branch, { waiting: -1, running: 1 });

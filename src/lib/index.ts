@@ -70,9 +70,9 @@ export {
   StrongroomError,
 } from './errors/strongroom-error.ts';
 export type { ErrorTraits } from './errors/traits.ts';
-export { parseExactly, plainNumber, stringifyExactly } from './exact-json.ts';
-export { isOpenToOthers } from './file-readers.ts';
+export { parseExactly, parseExactlyInSteps, plainNumber, stringifyExactly } from './exact-json.ts';
 export { FairQueue, type Requester } from './fair-queue.ts';
+export { isOpenToOthers } from './file-readers.ts';
 export { correctFlippedBit, crcPolynomials, isWithinOneBit } from './flipped-bit.ts';
 export { forkedPids, forkProgram } from './fork-program.ts';
 export { isLike } from './glob.ts';
@@ -150,6 +150,15 @@ export { isStoreAddress } from './store-address.ts';
 export { SYNCED_WRITES, SYNCS_BY_WRITE, syncFolder, writeAtomically } from './synced-files.ts';
 export { addressUnavailable, splitAddress, TcpPort } from './tcp-port.ts';
 export { withTimeout } from './time-limit.ts';
+export {
+  atOnce,
+  eachInSteps,
+  inSlices,
+  mapInSteps,
+  nextSlice,
+  type Steps,
+  slicePacer,
+} from './time-slices.ts';
 export { checkLetters, hasTokenCheck, writeCheck } from './token-check.ts';
 export {
   type HeldToken,

@@ -200,11 +200,11 @@ export type { FieldSpec, MessageSpec, OperationFace } from './plugin/operations/
 export { NEEDS_WRITE } from './plugin/operations/operation-run.ts';
 export { compileTemplate, templateParts } from './plugin/operations/path-template.ts';
 export { PORT_MARK, type PortClient } from './plugin/operations/port-client.ts';
+export { type RequesterContext, requesterOf } from './plugin/operations/requester.ts';
 export type { PlainRequest, SecretGuard, SecretRef } from './plugin/operations/secret-guard.ts';
 export { testedParameters } from './plugin/operations/tested-parameters.ts';
 export type { Plugin, RecordKind, SecretEvent } from './plugin/plugin.ts';
 export { pluginError } from './plugin/plugin-errors.ts';
-export { type RequesterContext, requesterOf } from './plugin/operations/requester.ts';
 export { type DroppingContext, mayDropDamaged } from './plugin/records/drop-damaged.ts';
 export {
   type CarryContext,

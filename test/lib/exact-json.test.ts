@@ -1,6 +1,12 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseExactly, plainNumber, stringifyExactly } from '../../src/lib/index.ts';
+import {
+  atOnce,
+  parseExactly,
+  parseExactlyInSteps,
+  plainNumber,
+  stringifyExactly,
+} from '../../src/lib/index.ts';
 
 const number = fc.oneof(
   fc.constantFrom('0', '-0', '1.10', '0.5', '-0.50', '1e5', '1E+2', '12345678901234567890', '1.0'),
@@ -28,6 +34,7 @@ it('exact JSON keeps every number as it was written, at any position', () => {
   fc.assert(
     fc.property(value, (json) => {
       expect(stringifyExactly(parseExactly(json))).toBe(json);
+      expect(stringifyExactly(atOnce(parseExactlyInSteps(json)))).toBe(json);
       // Whitespace has no effect.
       const spaced = json.replace(/("(?:[^"\\]|\\.)*")|([,:[\]{}])/g, '$1 $2\n');
       expect(stringifyExactly(parseExactly(spaced))).toBe(json);

@@ -1,4 +1,10 @@
-import { afterWrite, type Cancellation, hasCode, type Payload } from '../../lib/index.ts';
+import {
+  afterWrite,
+  type Cancellation,
+  hasCode,
+  nextSlice,
+  type Payload,
+} from '../../lib/index.ts';
 import type { HandlerResponseOf, KnownName, RequestOf } from '../../lib/wire/index.ts';
 import type { OperationFace, Vault } from '../../vault/index.ts';
 import type { CallHeaders } from '../calls/call-headers.ts';
@@ -12,6 +18,9 @@ import type { HttpRequest, HttpResponse } from './message.ts';
 import { isOpen } from './open-paths.ts';
 import type { RequestContent } from './request.ts';
 import type { Route, RouteCall } from './route.ts';
+
+/** Parsing a longer body takes a slice of time, or more. */
+const SHORT_BODY_BYTES_MAX = 128 * 1024;
 
 /** A route that answers by itself: a page for browsers, or a stream. */
 export interface DirectRoute
@@ -90,6 +99,10 @@ export class HttpCall implements RouteCall {
     return this.parts.content.fields;
   }
 
+  get hasLongBody(): boolean {
+    return this.parts.request.body.length > SHORT_BODY_BYTES_MAX;
+  }
+
   get query(): Fields {
     return this.parts.content.query;
   }
@@ -156,6 +169,8 @@ export class HttpCall implements RouteCall {
     const caller = route?.aliasOf === operation ? { ...by, askedPath: location.path } : by;
     if (this.checkFields !== undefined && !isLookup(runner.parts.vault.operations.get(operation)))
       this.finishFields();
+    // Parsing such a body has used up this turn of the event loop.
+    if (this.hasLongBody) await nextSlice();
     this.#operationCount++;
     const isWrite = !isHarmlessToRepeat(operation, runner.parts.vault.operations);
     if (isWrite && this.#writes === 'none') this.#writes = 'started';

@@ -1,3 +1,5 @@
+import { atOnce, type Steps } from '../../lib/index.ts';
+
 /** A parsed value. Blocks keep the order of their items, and repeated keys. */
 export type HclValue = string | number | boolean | null | readonly HclValue[] | HclBlock;
 
@@ -17,16 +19,21 @@ export class HclError extends Error {}
 
 /** Limit for nested blocks: deeper than any policy, and far below the limit of the call stack. */
 const DEPTH_MAX = 16;
+const VALUES_PER_STEP = 64;
 
 /**
  * Parses HCL version 1, the language of Vault's policies, or JSON if the text begins with "{". HCL version 2 differs:
  * it does not allow keys in quotes, two blocks in one line, or commas between settings. The time grows linearly, and it
- * blocks the thread: a policy of 1,000 paths takes a few milliseconds.
+ * blocks the thread: a policy of 1,000 paths takes a few milliseconds. For requests, use `parseHclInSteps`.
  *
  * @throws HclError
  */
 export function parseHcl(text: string): HclBlock {
-  if (!text.trimStart().startsWith('{')) return new Reader(text, false).document();
+  return atOnce(parseHclInSteps(text));
+}
+
+export function* parseHclInSteps(text: string): Steps<HclBlock> {
+  if (!text.trimStart().startsWith('{')) return yield* new Reader(text, false).document();
   const json = text.trim();
   try {
     JSON.parse(json);
@@ -38,13 +45,15 @@ export function parseHcl(text: string): HclBlock {
       `${position}it begins with "{" but is not JSON, which allows no comments and no trailing commas`,
     );
   }
-  return new Reader(json, true).document();
+  yield;
+  return yield* new Reader(json, true).document();
 }
 
 export function isBlock(value: HclValue): value is HclBlock {
   return typeof value === 'object' && value !== null && 'items' in value;
 }
 
+const [LINE_BREAK, BLANK, HASH, SLASH, DELETE] = [0x0a, 0x20, 0x23, 0x2f, 0x7f];
 const SPACE = /(?:\s|#[^\r\n]*|\/\/[^\r\n]*|\/\*[^]*?\*\/)*/y;
 const NAME = /[\p{L}_][\p{L}\p{N}_.-]*/uy;
 const NUMBER = /-?\d[\w.]*(?:(?<=[eE])[+-]\d+)?/y;
@@ -68,108 +77,97 @@ class Reader {
   readonly #isJson: boolean;
   #at = 0;
   #depth = 0;
-  /** The position up to which lines were counted, and their number. */
-  #counted = 0;
+  #valueCount = 0;
+  /** The first line break that isn't counted yet, or -1, and the number of the line before it. */
+  #lineEnd: number;
   #line = 1;
 
   /** @param isJson the text was already checked to be valid JSON. */
   constructor(text: string, isJson: boolean) {
     this.#text = text;
     this.#isJson = isJson;
+    this.#lineEnd = text.indexOf('\n');
   }
 
-  document(): HclBlock {
+  *document(): Steps<HclBlock> {
     this.#skipSpace();
-    const block = this.#isJson ? this.#block() : { items: this.#items(undefined) };
+    const block = yield* this.#block(this.#isJson ? '}' : undefined);
     if (this.#next() !== undefined) throw this.#wrong('unexpected text after the end');
     return block;
   }
 
-  #block(): HclBlock {
-    return this.#deeper(() => {
-      this.#at++;
-      return { items: this.#items('}') };
-    });
-  }
-
-  /** Parses items up to and including `end`. Commas between them are allowed. */
-  #items(end: '}' | undefined): readonly HclItem[] {
+  /** Parses the items between braces, or those of the whole text if there is no `end`. Commas between them are allowed. */
+  *#block(end: '}' | undefined): Steps<HclBlock> {
+    if (end !== undefined) this.#open();
     const items: HclItem[] = [];
-    const names = new Set<string>();
-    for (;;) {
-      const next = this.#next();
-      if (next === end) {
-        if (end !== undefined) this.#at++;
-        return items;
-      }
+    const names = this.#isJson ? new Set<string>() : undefined;
+    for (let next = this.#next(); next !== end; next = this.#next()) {
       if (next === undefined) throw this.#wrong('a "}" is missing');
-      const item = this.#item();
+      const line = this.#lineHere();
+      const key = this.#key();
+      const labels = this.#labels();
+      const nested = this.#nested();
+      let value = nested === undefined ? this.#scalar() : yield* nested;
+      for (const label of labels.reverse()) value = { items: [{ key: label, value, line }] };
       // JSON parsers use the last value of a repeated key, so a denial in the first would be lost.
-      if (this.#isJson && names.has(item.key)) throw this.#wrong('duplicate key');
-      names.add(item.key);
-      items.push(item);
+      if (names?.has(key) === true) throw this.#wrong('duplicate key');
+      names?.add(key);
+      items.push({ key, value, line });
       if (this.#next() === ',') this.#at++;
+      if (++this.#valueCount % VALUES_PER_STEP === 0) yield;
     }
+    if (end !== undefined) this.#close();
+    return { items };
   }
 
-  /** Parses `key = value`, or `key "label" { ... }`, which is a block inside a block. */
-  #item(): HclItem {
-    const line = this.#lineHere();
-    const first = this.#key();
+  /** Moves from a key to its value: `key = value`, or `key "label" { ... }`, which is a block inside a block. */
+  #labels(): string[] {
     const labels: string[] = [];
-    for (;;) {
-      const next = this.#next();
+    for (let next = this.#next(); next !== '{'; next = this.#next()) {
       if (next === (this.#isJson ? ':' : '=') && labels.length === 0) {
         this.#at++;
         this.#skipSpace();
-        return { key: first, value: this.#value(), line };
-      }
-      if (next === '{') {
-        const block: HclBlock = labels.reduceRight<HclBlock>(
-          (value, key) => ({ items: [{ key, value, line }] }),
-          this.#block(),
-        );
-        return { key: first, value: block, line };
+        break;
       }
       if (labels.length >= DEPTH_MAX) throw this.#wrong('a block has too many labels');
       labels.push(this.#key());
     }
+    return labels;
   }
 
   #key(): string {
     if (this.#text[this.#at] === '"') return this.#string();
-    const name = this.#match(NAME)?.[0];
-    if (name === undefined)
-      throw this.#wrong(this.#quoteFault() ?? 'a name, "=" or "{" is expected');
+    const name = this.#skip(NAME);
+    if (name === '') throw this.#wrong(this.#quoteFault() ?? 'a name, "=" or "{" is expected');
     return name;
   }
 
-  #value(): HclValue {
-    switch (this.#text[this.#at]) {
-      case '"':
-        return this.#string();
-      case '{':
-        return this.#block();
-      case '[':
-        return this.#deeper(() => this.#list());
-      case '<':
-        return this.#heredoc();
-      default:
-        return this.#word();
-    }
+  /** The steps that parse the next value, if it is a block or a list. */
+  #nested(): Steps<HclValue> | undefined {
+    const next = this.#text[this.#at];
+    if (next === '{') return this.#block('}');
+    return next === '[' ? this.#list() : undefined;
   }
 
-  #list(): readonly HclValue[] {
-    this.#at++;
+  #scalar(): HclValue {
+    const next = this.#text[this.#at];
+    if (next === '"') return this.#string();
+    return next === '<' ? this.#heredoc() : this.#word();
+  }
+
+  *#list(): Steps<readonly HclValue[]> {
+    this.#open();
     const values: HclValue[] = [];
     while (this.#next() !== ']') {
       if (this.#text[this.#at] === undefined) throw this.#wrong('a "]" is missing');
-      values.push(this.#value());
+      const nested = this.#nested();
+      values.push(nested === undefined ? this.#scalar() : yield* nested);
       const next = this.#next();
       if (next === ',') this.#at++;
       else if (next !== ']') throw this.#wrong('a "," or "]" is expected');
+      if (++this.#valueCount % VALUES_PER_STEP === 0) yield;
     }
-    this.#at++;
+    this.#close();
     return values;
   }
 
@@ -182,7 +180,7 @@ class Reader {
       throw this.#wrong('invalid number');
     }
     const begin = this.#at;
-    const name = this.#match(NAME)?.[0];
+    const name = this.#skip(NAME);
     if (name === 'true' || name === 'false') return name === 'true';
     if (name === 'null' && this.#isJson) return null;
     this.#at = begin;
@@ -200,14 +198,15 @@ class Reader {
     const begin = this.#at;
     let text = '';
     for (this.#at++; ; ) {
-      text += this.#match(PLAIN)?.[0] ?? '';
+      text += this.#skip(PLAIN);
       const char = this.#text[this.#at];
       if (char === '"') break;
       if (char === undefined || char === '\n') throw this.#wrong('a string is not closed');
       text += char === '\\' ? this.#escaped() : this.#interpolation();
     }
     this.#at++;
-    if (!this.#isJson) return text;
+    const isPlain = text.length === this.#at - begin - 2;
+    if (!this.#isJson || isPlain) return text;
     return JSON.parse(this.#text.slice(begin, this.#at)) as string;
   }
 
@@ -262,18 +261,22 @@ class Reader {
     return lines.map((line) => `${line.slice(indent)}\n`).join('');
   }
 
-  #deeper<T>(read: () => T): T {
+  /** Passes an opening brace or bracket. */
+  #open(): void {
     if (++this.#depth > DEPTH_MAX)
       throw this.#wrong(`it is nested deeper than ${DEPTH_MAX} levels`);
-    const value = read();
+    this.#at++;
+  }
+
+  #close(): void {
     this.#depth--;
-    return value;
+    this.#at++;
   }
 
   /** Returns the current line. Continues from the last counted position, because a text may have thousands of items. */
   #lineHere(): number {
-    for (; this.#counted < this.#at; this.#counted++)
-      if (this.#text[this.#counted] === '\n') this.#line++;
+    for (; this.#lineEnd >= 0 && this.#lineEnd < this.#at; this.#line++)
+      this.#lineEnd = this.#text.indexOf('\n', this.#lineEnd + 1);
     return this.#line;
   }
 
@@ -283,8 +286,20 @@ class Reader {
   }
 
   #skipSpace(): void {
-    this.#match(SPACE);
+    let code = this.#text.charCodeAt(this.#at);
+    while (code === BLANK || code === LINE_BREAK) code = this.#text.charCodeAt(++this.#at);
+    // Nearly all space is blanks and line breaks, so the expression is rarely needed.
+    if (code > BLANK && code < DELETE && code !== HASH && code !== SLASH) return;
+    this.#skip(SPACE);
     if (this.#text.startsWith('/*', this.#at)) throw this.#wrong('a comment is not closed');
+  }
+
+  /** Like `match` without groups, which costs no array. @returns the text that it has passed. */
+  #skip(pattern: RegExp): string {
+    const begin = this.#at;
+    pattern.lastIndex = begin;
+    if (pattern.test(this.#text)) this.#at = pattern.lastIndex;
+    return this.#text.slice(begin, this.#at);
   }
 
   #match(pattern: RegExp): RegExpExecArray | undefined {

@@ -1,2 +1,9 @@
 export { readDuration } from './duration.ts';
-export { type HclBlock, HclError, type HclValue, isBlock, parseHcl } from './hcl.ts';
+export {
+  type HclBlock,
+  HclError,
+  type HclValue,
+  isBlock,
+  parseHcl,
+  parseHclInSteps,
+} from './hcl.ts';

@@ -1,4 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
+import { eachInSteps, inSlices } from '../../lib/index.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
@@ -28,7 +29,7 @@ export async function dropGroup(
   // Deleting a range makes each node drop its whole token cache, so it is used only if there are too many members to
   // delete one by one.
   if (known.length > MEMBERS_MAX) storage.deleteBelow(members, [group.id]);
-  else for (const id of known) storage.delete(members, [group.id, id]);
+  else await inSlices(eachInSteps(known, (id) => storage.delete(members, [group.id, id])));
   for (const id of group.memberGroups) {
     const member = readGroup(storage, namespace, id);
     if (member === undefined) continue;

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
-import { invalidRequest, StrongroomError } from '../../lib/index.ts';
+import { invalidRequest, StrongroomError, slicePacer } from '../../lib/index.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { putEntity, readEntity } from './entities.ts';
 import { putGroup, readGroup, withMemberships } from './groups.ts';
@@ -44,7 +44,9 @@ export async function setMembers(
 ): Promise<void> {
   const before = new Set(await membersOf(storage, namespace, group, MEMBERS_MAX + 1));
   const after = new Set(wanted);
+  const pacer = slicePacer();
   for (const id of after) {
+    await pacer.pause();
     const entity = readEntity(storage, namespace, id);
     // A merged entity must be named by its current id.
     if (entity?.id !== id) throw invalid(`invalid entity ID ${JSON.stringify(id)}`);
@@ -53,6 +55,7 @@ export async function setMembers(
     putEntity(storage, namespace, withMemberships(storage, namespace, entity, joined), entity);
   }
   for (const id of before) {
+    await pacer.pause();
     const entity = after.has(id) ? undefined : readEntity(storage, namespace, id);
     if (entity === undefined) continue;
     const left = entity.groups.filter((candidate) => candidate.group !== group);

@@ -1,43 +1,60 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
-import { hex } from '../../lib/index.ts';
+import { ANY_CODE, atOnce, hex, inSlices, rethrowUnless, type Steps } from '../../lib/index.ts';
 import { Acl, type Bound, type Side } from '../policy/acl.ts';
 import { BoundedAcl } from '../policy/bounded-acl.ts';
 import { type CompiledPolicy, compilePolicy } from '../policy/compile-policy.ts';
 import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
-import { fillTemplates } from '../policy/fill-templates.ts';
+import { fillTemplatesInSteps } from '../policy/fill-templates.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
 import { isAccessorOf } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
-import { storedPolicies } from '../records/policy-record.ts';
+import { type PolicyRecord, storedPolicies } from '../records/policy-record.ts';
 import { systemKind } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import type { RecordCache, RecordKind } from '../storage/record-cache.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { unstoredPolicy } from './default-policy.ts';
 import { type PolicyUses, RuleUses, usesOfPolicy } from './rule-uses.ts';
-import { rulesOf } from './stored-rules.ts';
+import { needsParsing, rulesInSteps, rulesOf } from './stored-rules.ts';
 
 /** Limit on cached sets of policies. Many tokens share a few sets. */
 const SETS_MAX = 4096;
-/** A token with more policies is prepared in several turns of the event loop. The largest policy takes about 2 ms. */
-const FEW = 8;
-const TIME_SLICE_MS = 5;
+/** How often `prepare` starts again because a policy has changed meanwhile. After that, `aclOf` does the work at once. */
+const PREPARE_ATTEMPTS_MAX = 3;
 
-interface PolicyRecords extends Pick<RecordCache, 'policies' | 'earlierReleases'> {
-  read(kind: RecordKind<readonly PolicyRule[]>, name: string): readonly PolicyRule[] | undefined;
-}
+/** The rules of a policy, or its record if the text has to be parsed. It stays the same object until the policy changes. */
+type CachedPolicy = readonly PolicyRule[] | PolicyRecord;
+type Edit = (name: string, rules: readonly PolicyRule[]) => readonly PolicyRule[];
 
-interface PolicyOf {
-  readonly name: string;
-  readonly rules: readonly PolicyRule[];
+interface Compiled {
+  readonly policy: CompiledPolicy;
+  readonly uses: PolicyUses;
 }
 
 interface PolicySet {
   /** The rules without templates, which are the same for everyone with these policies. */
   readonly shared: Acl;
+  /** What it was built from, also the names without a policy. */
+  readonly parts: readonly {
+    readonly name: string;
+    readonly source: CachedPolicy | undefined;
+    readonly compiled: Compiled | undefined;
+  }[];
   /** The rules with templates, which depend on the caller. */
-  readonly templated: readonly PolicyOf[];
+  readonly templated: readonly { readonly name: string; readonly rules: readonly PolicyRule[] }[];
+}
+
+/** Whose rules are wanted. `names` includes the policies that follow from the identity. */
+interface Holder {
+  readonly namespace: NamespaceRef;
+  readonly names: readonly string[];
+  readonly identity: KnownIdentity | undefined;
+  readonly login?: Login | undefined;
+}
+
+interface Built {
+  readonly set: PolicySet;
+  readonly acl: Acl;
 }
 
 interface Prepared {
@@ -48,34 +65,26 @@ interface Prepared {
 
 /** Prepares the rules of a token's policies for lookup, and caches them by the names of the policies. */
 export class AclSource {
-  readonly #records: PolicyRecords;
+  readonly #records: RecordCache;
+  readonly #edit: Edit | undefined;
   readonly #sets = new Map<string, PolicySet>();
   /** Prepared rules by the identity of a token's list of policy names, so that no text key is built. */
   #prepared = new WeakMap<readonly string[], Prepared>();
-  /** Compiled policies by their rules, which stay the same object until the policy changes. */
-  readonly #compiled = new WeakMap<
-    readonly PolicyRule[],
-    { readonly policy: CompiledPolicy; readonly uses: PolicyUses }
-  >();
+  readonly #compiled = new WeakMap<CachedPolicy, Compiled>();
+  /** The sets that are being built in slices. Other requests with the same policies wait for that. */
+  readonly #building = new Map<string, Promise<unknown>>();
   #generation = -1;
   /** Records which rules have allowed requests. */
   readonly uses = new RuleUses();
 
-  constructor(records: PolicyRecords) {
+  constructor(records: RecordCache, edit?: Edit) {
     this.#records = records;
+    this.#edit = edit;
   }
 
   /** Returns a source in which policies have other rules, to see what a change would do. Don't use it for requests. */
-  edited(edit: (name: string, rules: readonly PolicyRule[]) => readonly PolicyRule[]): AclSource {
-    const records = this.#records;
-    return new AclSource({
-      earlierReleases: records.earlierReleases,
-      get policies() {
-        return records.policies;
-      },
-      read: (kind, name) =>
-        edit(name, records.read(kind, name) ?? unstoredPolicy(name)?.rules ?? []),
-    });
+  edited(edit: Edit): AclSource {
+    return new AclSource(this.#records, edit);
   }
 
   /**
@@ -89,19 +98,78 @@ export class AclSource {
     identity?: KnownIdentity,
     login?: Login,
   ): Acl {
+    const ready = this.#ready(namespace, policies, identity);
+    if (ready !== undefined) return ready;
+    if (isRoot(namespace, policies)) return this.#finish(namespace, policies, identity, Acl.root);
+    const holder = { namespace, names: namesOf(policies, identity), identity, login };
+    return this.#finish(namespace, policies, identity, this.#aclNow(holder));
+  }
+
+  /**
+   * Does the work of `aclOf` beforehand, and lets other requests run in between if it takes long. It never fails,
+   * because `aclOf` reports the same error.
+   * @returns undefined if there was no need to pause.
+   */
+  prepare(
+    namespace: NamespaceRef,
+    policies: readonly string[],
+    identity?: KnownIdentity,
+    login?: Login,
+  ): Promise<void> | undefined {
+    if (this.#ready(namespace, policies, identity) !== undefined || isRoot(namespace, policies))
+      return undefined;
+    const holder = { namespace, names: namesOf(policies, identity), identity, login };
+    const id = idOf(holder);
+    const other = this.#building.get(id);
+    if (other !== undefined)
+      return other.then(() => this.prepare(namespace, policies, identity, login));
+    const building = inSlices(this.#prepareInSteps(holder, policies))?.finally(() =>
+      this.#building.delete(id),
+    );
+    if (building !== undefined) this.#building.set(id, building);
+    return building;
+  }
+
+  *#prepareInSteps(holder: Holder, policies: readonly string[]): Steps<undefined> {
+    const { namespace, identity } = holder;
+    try {
+      for (let attempt = 0; attempt < PREPARE_ATTEMPTS_MAX; attempt++) {
+        const generation = this.#generation;
+        const built = yield* this.#build(holder);
+        this.#refresh();
+        // Rules that have changed during a pause must not be cached, because nothing would remove them.
+        if (generation !== this.#generation && !this.#isCurrent(namespace, built.set)) continue;
+        this.#finish(namespace, policies, identity, this.#remember(holder, built));
+        break;
+      }
+    } catch (error) {
+      rethrowUnless(error, ANY_CODE);
+    }
+    return undefined;
+  }
+
+  #isCurrent(namespace: NamespaceRef, { parts }: PolicySet): boolean {
+    const kind = policyKind(namespace, this.#records);
+    return parts.every(({ name, source }) => this.#read(kind, name) === source);
+  }
+
+  #ready(
+    namespace: NamespaceRef,
+    policies: readonly string[],
+    identity: KnownIdentity | undefined,
+  ): Acl | undefined {
     this.#refresh();
     const ready = this.#prepared.get(policies);
-    if (ready?.identity === identity && ready?.namespace === namespace) return ready.acl;
-    // No other namespace issues root tokens, but one that has arrived in a transfer can contain any record.
-    const own =
-      namespace.path === '' && policies.includes(ROOT_POLICY_NAME)
-        ? Acl.root
-        : this.#aclFor(
-            namespace,
-            withIdentityPolicies(policies, identity?.policies ?? []),
-            identity,
-            login,
-          );
+    return ready?.identity === identity && ready?.namespace === namespace ? ready.acl : undefined;
+  }
+
+  /** Adds the ceiling of an agent to a token's own rules, and caches the result. */
+  #finish(
+    namespace: NamespaceRef,
+    policies: readonly string[],
+    identity: KnownIdentity | undefined,
+    own: Acl,
+  ): Acl {
     const acl =
       identity?.agent?.isAlwaysLimited === true
         ? new BoundedAcl(own, this.ceilingOf(namespace, identity))
@@ -120,59 +188,39 @@ export class AclSource {
     if (policies === undefined) return [];
     let ready = this.#prepared.get(policies);
     if (ready?.identity !== identity || ready.namespace !== namespace) {
-      ready = { namespace, identity, acl: this.#aclFor(namespace, policies, identity) };
+      ready = { namespace, identity, acl: this.#aclNow({ namespace, names: policies, identity }) };
       this.#prepared.set(policies, ready);
     }
     return [{ acl: ready.acl, bound: { kind: 'ceiling', policies } }];
   }
 
-  /**
-   * Compiles many policies before `aclOf` needs them, and lets other requests run in between.
-   *
-   * @returns undefined if there are few, which take less time than a pause.
-   */
-  prepare(namespace: NamespaceRef, policies: readonly string[]): Promise<void> | undefined {
-    return policies.length <= FEW ? undefined : this.#compileAll(namespace, policies);
+  #aclNow(holder: Holder): Acl {
+    return this.#remember(holder, atOnce(this.#build(holder)));
   }
 
-  async #compileAll(namespace: NamespaceRef, policies: readonly string[]): Promise<void> {
-    const kind = policyKind(namespace, this.#records);
-    let sinceMs = performance.now();
-    for (const name of policies) {
-      if (performance.now() - sinceMs > TIME_SLICE_MS) {
-        await nextTurn();
-        sinceMs = performance.now();
-      }
-      const rules = this.#records.read(kind, name);
-      if (rules !== undefined) this.#compile(namespace, name, rules);
-    }
+  #remember(holder: Holder, { set, acl }: Built): Acl {
+    const id = idOf(holder);
+    if (this.#sets.get(id) === set) return acl;
+    if (this.#sets.size >= SETS_MAX) this.#restart();
+    this.#sets.set(id, set);
+    for (const { compiled } of set.parts)
+      if (compiled !== undefined) this.uses.watch(compiled.uses);
+    return acl;
   }
 
-  #aclFor(
-    namespace: NamespaceRef,
-    policies: readonly string[],
-    identity: KnownIdentity | undefined,
-    login?: Login,
-  ): Acl {
-    // The cache key has the namespace's id, so that a new namespace with an old name doesn't get the previous one's
-    // rules.
-    const id = `${hex(namespace.uuid)}:${policies.join(',')}`;
-    let set = this.#sets.get(id);
-    if (set === undefined) {
-      if (this.#sets.size >= SETS_MAX) this.#restart();
-      set = this.#build(namespace, policies);
-      this.#sets.set(id, set);
+  *#build(holder: Holder): Steps<Built> {
+    const set = this.#sets.get(idOf(holder)) ?? (yield* this.#buildSet(holder));
+    if (set.templated.length === 0) return { set, acl: set.shared };
+    const facts = holder.identity && withLogin(holder.identity, holder.login);
+    const own: CompiledPolicy[] = [];
+    let refused: readonly RegExp[] = [];
+    for (const { name, rules } of set.templated) {
+      const filled = yield* fillTemplatesInSteps(rules, facts);
+      if (filled.rules.length > 0) own.push(yield* compilePolicy(filled.rules, name));
+      refused = refused.concat(filled.refused);
     }
-    if (set.templated.length === 0) return set.shared;
-    const facts = identity && withLogin(identity, login);
-    const filled = set.templated.map(({ rules }) => fillTemplates(rules, facts));
-    if (filled.every(({ rules, refused }) => rules.length + refused.length === 0))
-      return set.shared;
-    return Acl.over(set.shared, {
-      policies: filled.map(({ rules }) => rules),
-      names: set.templated.map(({ name }) => name),
-      refused: filled.flatMap(({ refused }) => refused),
-    });
+    if (own.length + refused.length === 0) return { set, acl: set.shared };
+    return { set, acl: yield* Acl.build(own, { shared: set.shared, refused }) };
   }
 
   #refresh(): void {
@@ -189,31 +237,56 @@ export class AclSource {
     this.uses.renew();
   }
 
-  #build(namespace: NamespaceRef, policies: readonly string[]): PolicySet {
+  *#buildSet({ namespace, names }: Holder): Steps<PolicySet> {
     const kind = policyKind(namespace, this.#records);
-    const found: (readonly [name: string, policy: CompiledPolicy])[] = [];
-    for (const name of policies) {
-      const rules = this.#records.read(kind, name) ?? unstoredPolicy(name)?.rules;
-      if (rules !== undefined) found.push([name, this.#compile(namespace, name, rules)]);
+    const parts = [];
+    for (const name of names) {
+      const source = this.#read(kind, name);
+      yield;
+      parts.push({ name, source, compiled: yield* this.#compile(namespace, name, source) });
     }
     return {
-      shared: Acl.ofCompiled(found.map(([, policy]) => policy)),
-      templated: found.flatMap(([name, { templated }]) =>
-        templated.length === 0 ? [] : [{ name, rules: templated }],
-      ),
+      parts,
+      shared: yield* Acl.build(parts.flatMap(({ compiled }) => compiled?.policy ?? [])),
+      templated: parts.flatMap(({ name, compiled }) => {
+        const rules = compiled?.policy.templated ?? [];
+        return rules.length === 0 ? [] : [{ name, rules }];
+      }),
     };
   }
 
-  #compile(namespace: NamespaceRef, name: string, rules: readonly PolicyRule[]): CompiledPolicy {
-    let known = this.#compiled.get(rules);
-    if (known === undefined) {
-      const uses = usesOfPolicy(namespace, name, rules);
-      known = { policy: compilePolicy(rules, name, uses.rules), uses };
-      this.#compiled.set(rules, known);
-    }
-    this.uses.watch(known.uses);
-    return known.policy;
+  #read(kind: RecordKind<CachedPolicy>, name: string): CachedPolicy | undefined {
+    return this.#records.read(kind, name) ?? unstoredPolicy(name)?.rules;
   }
+
+  *#compile(
+    namespace: NamespaceRef,
+    name: string,
+    source: CachedPolicy | undefined,
+  ): Steps<Compiled | undefined> {
+    if (source === undefined && this.#edit === undefined) return undefined;
+    const known = source && this.#compiled.get(source);
+    if (known !== undefined) return known;
+    const stored =
+      source !== undefined && 'text' in source
+        ? yield* rulesInSteps(source, this.#records.earlierReleases)
+        : (source ?? []);
+    const rules = this.#edit?.(name, stored) ?? stored;
+    const uses = yield* usesOfPolicy(namespace, name, rules);
+    const compiled = { policy: yield* compilePolicy(rules, name, uses.rules), uses };
+    if (source !== undefined) this.#compiled.set(source, compiled);
+    return compiled;
+  }
+}
+
+/** No other namespace issues root tokens, but one that has arrived in a transfer can contain any record. */
+function isRoot(namespace: NamespaceRef, policies: readonly string[]): boolean {
+  return namespace.path === '' && policies.includes(ROOT_POLICY_NAME);
+}
+
+/** The key has the namespace's id, so that a new namespace with an old name doesn't get the previous one's rules. */
+function idOf({ namespace, names }: Holder): string {
+  return `${hex(namespace.uuid)}:${names.join(',')}`;
 }
 
 type Login = Pick<TokenRecord, 'issuer' | 'aliasMetadata'>;
@@ -231,18 +304,16 @@ function withLogin(identity: KnownIdentity, login: Login | undefined): KnownIden
 }
 
 /** Adds an identity's policies to a token's own, except `root`, in case that was stored despite the checks. */
-function withIdentityPolicies(
-  own: readonly string[],
-  others: readonly string[],
-): readonly string[] {
+function namesOf(own: readonly string[], identity: KnownIdentity | undefined): readonly string[] {
+  const others = identity?.policies ?? [];
   const added = others.filter((name) => name !== ROOT_POLICY_NAME && !own.includes(name));
   return added.length === 0 ? own : [...own, ...added];
 }
 
 function policyKind(
   namespace: NamespaceRef,
-  { earlierReleases }: PolicyRecords,
-): RecordKind<readonly PolicyRule[]> {
+  { earlierReleases }: RecordCache,
+): RecordKind<CachedPolicy> {
   return {
     prefix: `policy:${hex(namespace.uuid)}:`,
     // Tokens can name policies that don't exist yet. Caching their absence is safe, because only callers who may create
@@ -255,6 +326,9 @@ function policyKind(
       kind: systemKind.policy,
       path: [name],
     }),
-    decode: (bytes) => rulesOf(storedPolicies.decode(bytes), earlierReleases),
+    decode(bytes) {
+      const record = storedPolicies.decode(bytes);
+      return needsParsing(record) ? record : rulesOf(record, earlierReleases);
+    },
   };
 }

@@ -1,3 +1,4 @@
+import { type Steps } from '../../lib/index.ts';
 import { byPriority, everyCapability, type PolicyRule, pathForm } from '../policy/policy-rule.ts';
 import { warningOf } from '../policy/rule-warnings.ts';
 import { isReserved } from '../storage/paths.ts';
@@ -18,14 +19,20 @@ const AUTH = 'auth';
 export const NOTHING_MOUNTED = 'nothing is mounted there';
 
 /** Warnings about rules that won't have the effect that their author expects: one sentence for each. */
-export function lostRules(rules: readonly PolicyRule[], scope: PolicyScope): readonly string[] {
+export function* lostRules(
+  rules: readonly PolicyRule[],
+  scope: PolicyScope,
+): Steps<readonly string[]> {
   const known = new KnownScope(scope);
   const checked = rules.slice(0, CHECKED_MAX);
   const sorted = checked.toSorted((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
-  return checked.flatMap((rule) => {
+  const warnings: string[] = [];
+  for (const rule of checked) {
+    yield;
     const why = warningOf(rule) ?? lostBecause(rule, known) ?? hiddenBecause(rule, sorted);
-    return why === undefined ? [] : [`path ${JSON.stringify(rule.path)} ${why}`];
-  });
+    if (why !== undefined) warnings.push(`path ${JSON.stringify(rule.path)} ${why}`);
+  }
+  return warnings;
 }
 
 export function routeTreeOf({ routes, engines, mounts }: PolicyScope): RouteTree {
@@ -38,7 +45,7 @@ export function routeTreeOf({ routes, engines, mounts }: PolicyScope): RouteTree
   return all;
 }
 
-/** Larger policies are generated, and checking all their rules would hold up other requests. */
+/** Larger policies are generated, and checking all their rules would take long. */
 const CHECKED_MAX = 1024;
 
 /** Indexes the routes, so that a thousand rules can be checked against a thousand mounts. */

@@ -1,10 +1,8 @@
-import { type Payload, StrongroomError } from '../../lib/index.ts';
+import { inSlices, type Payload, StrongroomError } from '../../lib/index.ts';
 import { passwordErrors, passwordOperations } from '../password-policies/password-operations.ts';
 import { revision } from '../plugin/messages/common-fields.ts';
 import { message } from '../plugin/messages/message.ts';
-import type { WriteContext } from '../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
-import { rollbackWarnings } from '../plugin/operations/rollback-warnings.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { eachAlone } from '../plugin/records/record-store.ts';
 import { NamedRecords } from '../plugin/settings/named-records.ts';
@@ -15,29 +13,16 @@ import {
   ROOT_POLICY_NAME,
 } from '../policy/default-policies.ts';
 import { checkPolicyName, isPolicyName } from '../policy/policy-name.ts';
-import type { PolicyRule } from '../policy/policy-rule.ts';
 import type { Caller } from '../records/caller.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
-import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
+import { systemArea, systemKind } from '../records/record-areas.ts';
 import { unstoredPolicy } from './default-policy.ts';
-import { lostRules } from './lost-rules.ts';
 import { name, policy, readOfPolicy } from './policy-fields.ts';
-import {
-  addVersion,
-  checkAndSet,
-  currentVersion,
-  historyKind,
-  storedVersions,
-  versionsOf,
-} from './policy-history.ts';
+import { addVersion, historyKind, storedVersions, versionsOf } from './policy-history.ts';
 import { policyScope } from './policy-scope.ts';
-import { ReleaseDifferences } from './release-differences.ts';
-import { needsParsing, recordOf, rulesOf, UNSTORED_RULES } from './stored-rules.ts';
-import { DAY_MS, forgetUses } from './stored-uses.ts';
-import { failedTests, testOperation } from './test-operation.ts';
-
-/** Limit on a policy's record and its history together, because they share a log entry of 1.5 MiB. */
-const STORED_BYTES_MAX = 1532 * 1024;
+import { forgetUses } from './stored-uses.ts';
+import { testOperation } from './test-operation.ts';
+import { warningsOf, writePolicy } from './write-policy.ts';
 
 const change = message('PolicyChangeResponse', {
   revision,
@@ -87,7 +72,7 @@ export const policies = new NamedRecords<PolicyRecord, 'namespace'>({
         own === DEFAULT_POLICY_NAME ? DEFAULT_POLICY : (unstoredPolicy(String(own))?.text ?? ''),
     }),
   },
-  answers: { put: change, delete: change },
+  answers: { delete: change },
   // The root policy is listed like any other, although it isn't stored.
   builtIn: { [ROOT_POLICY_NAME]: { text: '', rules: [] } },
 });
@@ -112,9 +97,15 @@ export function policyPlugin(all: () => readonly Operation[], nameOf: NameOf): P
 
 function policyOperations(all: () => readonly Operation[], nameOf: NameOf): readonly Operation[] {
   return [
-    policies.put({
-      summary: 'Creates or replaces a policy',
-      requestFields: {
+    // Unlike `policies.put`, this can pause between reading, encoding and encrypting a large record.
+    defineOperation({
+      ...policies.putFace({
+        summary: 'Creates or replaces a policy',
+        // Changing a policy can also take permissions away, so a nearly full disk only limits its growth.
+        addsData: false,
+      }),
+      request: {
+        name,
         policy,
         cas: {
           type: 'uint32',
@@ -134,29 +125,21 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
           about: 'Whether this write and later ones must have `cas`; absent: as before',
         },
       },
-      // Changing a policy can also take permissions away, so a nearly full disk only limits its growth.
-      addsData: false,
-      changed(c, { policy: text, cas, casRequired: required }, before, own) {
-        if (own === ROOT_POLICY_NAME) throw isProtected('written');
-        // A request without this field would take all permissions from the tokens with this policy.
-        if (text.trim() === '')
-          throw new StrongroomError('policy.invalid', 'Cannot write the policy: it is empty');
-        const versions = versionsOf(c, own, before);
-        const parsed = recordOf(text, before, versions, c.earlierReleases);
-        const wasRequired = before?.casRequired === true;
-        checkAndSet(currentVersion(versions), cas, wasRequired || required === true);
-        const since = daysOf(parsed.rules, before, Math.floor(c.nowMs / DAY_MS));
-        const fits = encodeRecord({ ...parsed, since }).length <= STORED_BYTES_MAX;
-        const record = fits ? { ...parsed, since } : { ...parsed, rules: UNSTORED_RULES };
-        const bytesLeft = STORED_BYTES_MAX - encodeRecord(record).length;
-        // Tools that write the same text again and again must not push the real changes out of the history. With
-        // check-and-set, only one of two writers may succeed, and clients count on the next number.
-        if (text !== before?.text || cas !== undefined)
-          addVersion(c, own, versions, { ...parsed, writtenBy: nameOf(c.caller) }, bytesLeft);
-        return { ...record, ...((required ?? wasRequired) && { casRequired: true }) };
+      response: change,
+      run: {
+        kind: 'write',
+        async handle(c, request) {
+          const own = policies.spelled(request.name);
+          const ofDamage = await policies.dropDamaged(c, request);
+          if (own === ROOT_POLICY_NAME) throw isProtected('written');
+          const read = () => policies.read(c, own);
+          const wanted = { ...request, name: own, writtenBy: nameOf(c.caller) };
+          const written = await inSlices(writePolicy(c, wanted, read));
+          const scope = await policyScope(all(), c.storage, c.namespace);
+          const warnings = await inSlices(warningsOf(c, written, scope));
+          return { version: written.version, warnings: [...ofDamage, ...warnings] };
+        },
       },
-      answer: (c, record, own) => ({ version: currentVersion(versionsOf(c, own, record)) }),
-      warnings: (c, record) => warningsOf(c, record, all()),
     }),
     testOperation(all),
     history,
@@ -203,24 +186,6 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
   ];
 }
 
-async function warningsOf(
-  { storage, namespace, earlierReleases }: WriteContext,
-  record: PolicyRecord,
-  operations: readonly Operation[],
-): Promise<readonly string[]> {
-  const rules = rulesOf(record, earlierReleases);
-  const scope = await policyScope(operations, storage, namespace);
-  const earlierWould = 'refuse all requests of tokens with a policy of this size';
-  return [
-    ...(await new ReleaseDifferences(scope).warnings(rules, earlierReleases)),
-    ...(needsParsing(record)
-      ? rollbackWarnings(earlierReleases, { release: '0.2.1', earlierWould })
-      : []),
-    ...lostRules(rules, scope),
-    ...failedTests(record.text),
-  ];
-}
-
 const history = defineOperation({
   name: 'policy.history',
   summary: 'Returns the latest versions of a policy with their authors, also after its deletion',
@@ -249,18 +214,6 @@ const history = defineOperation({
     },
   },
 });
-
-/** The day on which each rule was added. Rules for the same path count as the same rule. */
-function daysOf(
-  rules: readonly PolicyRule[],
-  previous: PolicyRecord | undefined,
-  today: number,
-): Readonly<Record<string, number>> {
-  const known = new Set(previous?.rules.map(({ path }) => path));
-  return Object.fromEntries(
-    rules.map(({ path }) => [path, known.has(path) ? (previous?.since?.[path] ?? 0) : today]),
-  );
-}
 
 export function isProtected(what: string): StrongroomError {
   return new StrongroomError('policy.protected', `This policy is built in and cannot be ${what}`);

@@ -1,3 +1,4 @@
+import { atOnce } from '../../lib/index.ts';
 import type { ReadContext } from '../plugin/operations/contexts.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
@@ -30,7 +31,7 @@ export function proposedPolicy(c: ReadContext, input: string, text: string): Pro
   const before = stored === undefined ? [] : rulesOf(stored, c.earlierReleases);
   const after = isDeletion
     ? (unstoredPolicy(name)?.rules ?? [])
-    : rulesOf(recordOf(text, stored, versions, c.earlierReleases), c.earlierReleases);
+    : rulesOf(atOnce(recordOf(text, stored, versions, c.earlierReleases)), c.earlierReleases);
   return {
     name,
     version: currentVersion(versions),

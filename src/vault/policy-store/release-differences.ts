@@ -1,5 +1,5 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { type Steps } from '../../lib/index.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { FieldSpec } from '../plugin/operations/operation.ts';
 import { policyName } from '../plugin/operations/request-parameters.ts';
@@ -11,8 +11,6 @@ import { allows } from '../storage/data-formats.ts';
 import type { EarlierReleases } from '../storage/earlier-releases.ts';
 import { type PolicyScope, routeTreeOf } from './lost-rules.ts';
 import type { RouteTree } from './route-tree.ts';
-
-const RULES_PER_TURN = 16;
 
 /** Finds the rules about parameters that releases read differently, given the mounts of a namespace. */
 export class ReleaseDifferences {
@@ -51,16 +49,13 @@ export class ReleaseDifferences {
   }
 
   /** Names the first rule that each release would read differently after a rollback. */
-  async warnings(
-    rules: readonly PolicyRule[],
-    earlier: EarlierReleases,
-  ): Promise<readonly string[]> {
+  *warnings(rules: readonly PolicyRule[], earlier: EarlierReleases): Steps<readonly string[]> {
     const warnings: string[] = [];
     for (const release of ['0.2.0', '0.2.1'] as const) {
       const next = release === '0.2.0' ? '0.2.1' : '0.3.0';
       if (allows(earlier.allowedFormat, next)) continue;
-      for (const [at, rule] of rules.filter(hasLimits).entries()) {
-        if (at % RULES_PER_TURN === 0) await nextTurn();
+      for (const rule of rules.filter(hasLimits)) {
+        yield;
         const name =
           (release === '0.2.0' ? this.unknownTo020(rule) : undefined) ??
           this.contradiction(rule, release);

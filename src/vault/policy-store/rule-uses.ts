@@ -1,4 +1,4 @@
-import { hex } from '../../lib/index.ts';
+import { hex, mapInSteps, type Steps } from '../../lib/index.ts';
 import type { Capability, PolicyRule } from '../policy/policy-rule.ts';
 import { RuleUse } from '../policy/rule-use.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
@@ -23,12 +23,16 @@ export interface PolicyUses {
   readonly rules: readonly RuleUse[];
 }
 
-export function usesOfPolicy(
+export function* usesOfPolicy(
   { uuid }: NamespaceRef,
   policy: string,
   rules: readonly PolicyRule[],
-): PolicyUses {
-  return { namespace: hex(uuid), policy, rules: rules.map((rule) => new RuleUse(rule)) };
+): Steps<PolicyUses> {
+  return {
+    namespace: hex(uuid),
+    policy,
+    rules: yield* mapInSteps(rules, (rule) => new RuleUse(rule)),
+  };
 }
 
 /** Records which rules were used on this node, until this is collected. */

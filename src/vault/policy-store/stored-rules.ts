@@ -1,6 +1,7 @@
 /** Converts between a policy's record and its rules, so that each rule keeps the meaning that it was written with. */
+import { atOnce, eachInSteps, mapInSteps, type Steps } from '../../lib/index.ts';
 import { limitsUnnamed } from '../policy/parameters.ts';
-import { parsePolicy } from '../policy/parse-policy.ts';
+import { parsePolicyInSteps } from '../policy/parse-policy.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import { declaredRelease, hasLimits, listsSecretFields } from '../policy/rule-limits.ts';
 import type { PolicyRecord } from '../records/policy-record.ts';
@@ -20,35 +21,43 @@ export function needsParsing({ rules }: PolicyRecord): boolean {
 }
 
 export function rulesOf(record: PolicyRecord, earlier: EarlierReleases): readonly PolicyRule[] {
-  const rules = needsParsing(record) ? parsePolicy(record.text) : record.rules;
+  return atOnce(rulesInSteps(record, earlier));
+}
+
+export function* rulesInSteps(
+  record: PolicyRecord,
+  earlier: EarlierReleases,
+): Steps<readonly PolicyRule[]> {
+  const rules = needsParsing(record) ? yield* parsePolicyInSteps(record.text) : record.rules;
   if (!rules.some(hasLimits)) return rules;
   const declared = declaredRelease(record.text);
   const marks = new Map(
     record.releases ?? rules.filter(listsSecretFields).map(({ path }) => [path, '0.2.1'] as const),
   );
   const inferred = record.releases ? undefined : earlier.ofUnmarked;
-  return rules.map((rule) => {
+  return yield* mapInSteps(rules, (rule) => {
     const release = declared ?? marks.get(rule.path) ?? inferred;
     return release !== undefined && hasLimits(rule) ? { ...rule, release } : rule;
   });
 }
 
 /** The record for a text that replaces a policy. A text from its history means what it meant then. */
-export function recordOf(
+export function* recordOf(
   text: string,
   before: PolicyRecord | undefined,
   versions: readonly PolicyVersion[],
   earlier: EarlierReleases,
-): PolicyRecord {
-  const rules = parsePolicy(text);
+): Steps<PolicyRecord> {
+  const rules = yield* parsePolicyInSteps(text);
   const same = versions.findLast((version) => version.text === text);
   if (same)
     return markedPolicy(
       { text, rules, ...(same.releases && { releases: same.releases }) },
       earlier,
     );
-  const previous = before ? rulesOf(before, earlier) : [];
-  const [had, has] = [disputesByPath(previous), disputesByPath(rules)];
+  const has = yield* disputesByPath(rules);
+  const previous = before && has.size > 0 ? yield* rulesInSteps(before, earlier) : [];
+  const had = yield* disputesByPath(previous);
   const retained = previous.filter(({ path, release }) => {
     const disputes = has.get(path);
     if (disputes === undefined) return false;
@@ -77,9 +86,9 @@ function marksOf(rules: readonly PolicyRule[]) {
 type Dispute = 'data' | 'body' | 'allowed kv' | 'denied kv' | 'closed list';
 
 /** For each path with limits, the parts of them that releases read differently. */
-function disputesByPath(rules: readonly PolicyRule[]) {
+function* disputesByPath(rules: readonly PolicyRule[]): Steps<ReadonlyMap<string, Set<Dispute>>> {
   const byPath = new Map<string, Set<Dispute>>();
-  for (const rule of rules.filter(hasLimits)) {
+  yield* eachInSteps(rules.filter(hasLimits), (rule) => {
     const { allowedParameters: allowed = {}, deniedParameters: denied = {} } = rule;
     const disputes = byPath.get(rule.path) ?? new Set();
     if ('data' in allowed || rule.requiredParameters?.includes('data')) disputes.add('data');
@@ -88,6 +97,6 @@ function disputesByPath(rules: readonly PolicyRule[]) {
     if (denied['type']?.includes('kv')) disputes.add('denied kv');
     if (limitsUnnamed({ allowed, denied })) disputes.add('closed list');
     byPath.set(rule.path, disputes);
-  }
+  });
   return byPath;
 }

@@ -1,9 +1,13 @@
+import { inSlices, mapInSteps, type Steps } from '../../lib/index.ts';
 import { revision } from '../plugin/messages/common-fields.ts';
-import { message } from '../plugin/messages/message.ts';
+import { message, type ResponseFields } from '../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
-import { parsePolicy } from '../policy/parse-policy.ts';
-import { reportedCapabilities } from '../policy/policy-rule.ts';
-import { testPolicy } from '../policy/test-policy.ts';
+import { Acl } from '../policy/acl.ts';
+import { compilePolicy } from '../policy/compile-policy.ts';
+import { parsePolicyInSteps } from '../policy/parse-policy.ts';
+import { type PolicyRule, reportedCapabilities } from '../policy/policy-rule.ts';
+import { refusedQuestion } from '../policy/refused-question.ts';
+import { testedQuestion } from '../policy/test-policy.ts';
 import { testsInPolicy } from '../policy/tests-in-policy.ts';
 import { lostRules } from './lost-rules.ts';
 import { name, policy } from './policy-fields.ts';
@@ -45,14 +49,15 @@ export function testOperation(all: () => readonly Operation[]): Operation {
       kind: 'read',
       async handle({ storage, namespace }, request) {
         const { policy: text } = request;
-        const rules = parsePolicy(text);
+        const rules = await inSlices(parsePolicyInSteps(text));
+        const scope = await policyScope(all(), storage, namespace);
         return {
           rules: rules.map((policyRule) => ({
             path: policyRule.path,
             capabilities: [...reportedCapabilities(policyRule)],
           })),
-          results: resultsOf(text),
-          warnings: lostRules(rules, await policyScope(all(), storage, namespace)),
+          results: await inSlices(resultsOf(text, rules)),
+          warnings: await inSlices(lostRules(rules, scope)),
         };
       },
     },
@@ -60,17 +65,26 @@ export function testOperation(all: () => readonly Operation[]): Operation {
 }
 
 /** Warnings about failed tests, for somebody who writes the policy. */
-export function failedTests(text: string): readonly string[] {
-  return resultsOf(text).flatMap(({ line, text: test, passed, reason }) =>
+export function* failedTests(text: string, rules: readonly PolicyRule[]): Steps<readonly string[]> {
+  const results = yield* resultsOf(text, rules);
+  return results.flatMap(({ line, text: test, passed, reason }) =>
     passed ? [] : [`the test in line ${line} fails: ${test}: ${reason}`],
   );
 }
 
-function resultsOf(policy: string) {
-  return testsInPolicy(policy).map((test) => {
+function* resultsOf(
+  policy: string,
+  rules: readonly PolicyRule[],
+): Steps<readonly ResponseFields<typeof result>[]> {
+  const tests = testsInPolicy(policy);
+  if (tests.length === 0) return [];
+  const acl = yield* Acl.build([yield* compilePolicy(rules)]);
+  return yield* mapInSteps(tests, (test) => {
     const { line, text } = test;
     if ('problem' in test) return { line, text, passed: false, reason: test.problem };
-    const { allowed, rule: deciding } = testPolicy(policy, test.path, test.capability);
+    const question = testedQuestion(test.path, test.capability);
+    const allowed = refusedQuestion(acl, question) === undefined;
+    const deciding = acl.decidingGrant(question.path, test.capability)?.path;
     const passed = allowed === test.isAllowed;
     const why = deciding === undefined ? 'no rule matches' : `the rule for "${deciding}" decides`;
     return { line, text, passed, reason: passed ? '' : why };

@@ -1,4 +1,4 @@
-import type { Payload } from '../../lib/index.ts';
+import { atOnce, eachInSteps, type Payload, partitionPoint, type Steps } from '../../lib/index.ts';
 import { type CompiledPolicy, compilePolicy } from './compile-policy.ts';
 import { appliesTo } from './control-group.ts';
 import type { Grant } from './grant.ts';
@@ -68,6 +68,12 @@ export interface Bound {
   readonly policies: readonly string[];
 }
 
+/** What an ACL has besides its own rules. */
+interface Base {
+  readonly shared?: Acl;
+  readonly refused?: readonly RegExp[];
+}
+
 /**
  * Which judgement counts if the paths of a request have different ones. Those above `allowed` restrict the request at
  * whichever path they apply.
@@ -111,55 +117,34 @@ export function isLimited(capability: Capability): boolean {
  */
 export class Acl {
   /** The ACL of a root token, which allows everything. */
-  static readonly root = new Acl([], true);
+  static readonly root = new Acl({ isRoot: true });
 
   readonly isRoot: boolean;
   readonly #exact = new Map<string, Combined>();
   /** Rules that end in "*", grouped by the length of their prefix, longest first. */
-  readonly #prefixes: readonly PrefixGroup[];
+  #prefixes: readonly PrefixGroup[] = [];
   /** Grants with "+". The tree finds their paths. */
   readonly #segments = new Map<string, Combined>();
-  readonly #tree: SegmentTree<string>;
+  readonly #tree = new SegmentTree<string>();
   /** The rules that many identities share, so that only the differences are stored for each. */
   readonly #shared: Acl | undefined;
   readonly #refused: readonly RegExp[];
+  /** The sorted paths of the grants that allow anything, once `reaches` has needed them. */
+  #allowing: readonly string[] | undefined;
 
-  protected constructor(
-    policies: readonly CompiledPolicy[],
-    isRoot: boolean,
-    more: { readonly shared?: Acl; readonly refused?: readonly RegExp[] } = {},
-  ) {
-    const { shared, refused = [] } = more;
+  protected constructor({
+    isRoot = false,
+    shared,
+    refused = [],
+  }: Base & { readonly isRoot?: boolean } = {}) {
     this.isRoot = isRoot;
     this.#shared = shared;
     this.#refused = refused;
-    const byLength = new Map<number, PrefixGroup>();
-    for (const { exact, prefixes, segments } of policies) {
-      for (const grant of exact)
-        combine(this.#exact, grant.path, grant, shared && (() => shared.#exactAt(grant.path)));
-      for (const { prefix, grant } of prefixes) {
-        const { length } = prefix;
-        let group = byLength.get(length);
-        if (group === undefined) {
-          group = { length, grants: new Map() };
-          byLength.set(length, group);
-        }
-        combine(group.grants, prefix, grant, shared && (() => shared.#prefixAt(prefix)));
-      }
-      for (const grant of segments)
-        combine(this.#segments, grant.path, grant, shared && (() => shared.#segmentAt(grant.path)));
-    }
-    this.#prefixes = [...byLength.values()].sort((a, b) => b.length - a.length);
-    this.#tree = new SegmentTree([...this.#segments.keys()].map((path) => [path, path]));
   }
 
   /** Combines the rules of several policies. @param names their names in the same order, for explanations. */
   static of(policies: readonly (readonly PolicyRule[])[], names: readonly string[] = []): Acl {
-    return Acl.ofCompiled(policies.map((rules, at) => compilePolicy(rules, names[at])));
-  }
-
-  static ofCompiled(policies: readonly CompiledPolicy[]): Acl {
-    return new Acl(policies, false);
+    return atOnce(Acl.build(compileAll(policies, names)));
   }
 
   /** Combines shared rules with more rules as one set. Paths that match `refused` are always denied. */
@@ -171,8 +156,31 @@ export class Acl {
       readonly refused: readonly RegExp[];
     },
   ): Acl {
-    const policies = own.policies.map((rules, at) => compilePolicy(rules, own.names[at]));
-    return new Acl(policies, false, { shared, refused: own.refused });
+    return atOnce(Acl.build(compileAll(own.policies, own.names), { shared, refused: own.refused }));
+  }
+
+  /** Like `of` and `over`, for compiled policies and in steps. */
+  static *build(policies: readonly CompiledPolicy[], base: Base = {}): Steps<Acl> {
+    const acl = new Acl(base);
+    const { shared } = base;
+    const byLength = new Map<number, PrefixGroup>();
+    for (const { exact, prefixes, segments } of policies) {
+      yield* eachInSteps(exact, (grant) =>
+        combine(acl.#exact, grant.path, grant, shared && (() => shared.#exactAt(grant.path))),
+      );
+      yield* eachInSteps(prefixes, ({ prefix, grant }) => {
+        const { length } = prefix;
+        const group = byLength.get(length) ?? { length, grants: new Map() };
+        byLength.set(length, group);
+        combine(group.grants, prefix, grant, shared && (() => shared.#prefixAt(prefix)));
+      });
+      yield* eachInSteps(segments, (grant) =>
+        combine(acl.#segments, grant.path, grant, shared && (() => shared.#segmentAt(grant.path))),
+      );
+    }
+    acl.#prefixes = [...byLength.values()].sort((a, b) => b.length - a.length);
+    yield* eachInSteps(acl.#segments.keys(), (path) => acl.#tree.add(path, path));
+    return acl;
   }
 
   /** The sets of rules that must all allow a request. Only an agent has more than one (`BoundedAcl`). */
@@ -260,7 +268,11 @@ export class Acl {
   /** Whether anything is allowed in a folder, such as "team/kv/", or somewhere below it. */
   reaches(folder: string): boolean {
     if (this.isRoot || !this.capabilities(folder).includes('deny')) return true;
-    return this.grants.some((grant) => allowsAnything(grant) && mayMatchBelow(grant.path, folder));
+    this.#allowing ??= this.grants
+      .filter(allowsAnything)
+      .map(({ path }) => path)
+      .sort();
+    return matchesBelow(this.#allowing, '', folder.split('/').slice(0, -1));
   }
 
   /** The grant that decides about a path. Root has none. */
@@ -340,6 +352,10 @@ export class Acl {
   }
 }
 
+function compileAll(policies: readonly (readonly PolicyRule[])[], names: readonly string[]) {
+  return policies.map((rules, at) => atOnce(compilePolicy(rules, names[at])));
+}
+
 /** Whether a grant has no capabilities. It then denies what wider rules allow, as in Vault. */
 function isEmpty({ capabilities, controlled, partial }: Grant): boolean {
   return capabilities.size === 0 && controlled === undefined && partial === undefined;
@@ -383,18 +399,29 @@ function isWrappedLong({ wrapping }: Grant, wrapMs: AclQuestion['wrapMs']): bool
   return wrapMs >= wrapping.minMs && (wrapping.maxMs === 0 || wrapMs <= wrapping.maxMs);
 }
 
-/** Whether a rule's path can match something below a folder. */
-function mayMatchBelow(rule: string, folder: string): boolean {
-  const parts = rule.split('/');
-  const within = folder.split('/').slice(0, -1);
-  return (
-    parts.length > within.length &&
-    within.every((segment, at) => parts[at] === '+' || parts[at] === segment)
+/**
+ * Whether one of some paths can match something below a folder.
+ * @param beginning has matched the folder's first segments, and `rest` are the others.
+ */
+function matchesBelow(
+  sorted: readonly string[],
+  beginning: string,
+  rest: readonly string[],
+): boolean {
+  const at = partitionPoint(0, sorted.length, (index) => (sorted[index] ?? '') < beginning);
+  if (sorted[at]?.startsWith(beginning) !== true) return false;
+  const [segment, ...deeper] = rest;
+  if (segment === undefined) return true;
+  return [...new Set([segment, '+'])].some((one) =>
+    matchesBelow(sorted, `${beginning}${one}/`, deeper),
   );
 }
 
 /** The grants of all policies for one path. They are merged when a request needs them, which is rare for most paths. */
 type Combined = Grant | Grant[];
+
+/** More grants for one path are merged while the ACL is built, because that can pause and a lookup can't. */
+const UNMERGED_MAX = 16;
 
 interface PrefixGroup {
   readonly length: number;
@@ -410,8 +437,8 @@ function combine(
 ): void {
   const previous = grants.get(key) ?? other?.();
   if (previous === undefined) grants.set(key, grant);
-  else if (Array.isArray(previous)) previous.push(grant);
-  else grants.set(key, [previous, grant]);
+  else if (!Array.isArray(previous)) grants.set(key, [previous, grant]);
+  else if (previous.push(grant) >= UNMERGED_MAX) grantAt(grants, key);
 }
 
 function grantAt(grants: Map<string, Combined>, key: string): Grant | undefined {

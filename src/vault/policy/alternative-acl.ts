@@ -23,7 +23,7 @@ export class AlternativeAcl extends Acl {
   readonly #alternatives: readonly Acl[];
 
   constructor(alternatives: readonly Acl[]) {
-    super([], false);
+    super();
     this.#alternatives = alternatives;
   }
 

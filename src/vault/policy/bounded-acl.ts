@@ -15,7 +15,7 @@ export class BoundedAcl extends Acl {
   readonly #sides: readonly Side[];
 
   constructor(own: Acl, bounds: readonly (Side & { readonly bound: Bound })[]) {
-    super([], false);
+    super();
     this.#sides = [...own.sides, ...bounds];
   }
 

@@ -1,3 +1,4 @@
+import { eachInSteps, type Steps } from '../../lib/index.ts';
 import type { Grant } from './grant.ts';
 import { type Capability, type PolicyRule, pathForm, type UseNote } from './policy-rule.ts';
 import { limitsOf } from './rule-limits.ts';
@@ -16,17 +17,17 @@ export interface CompiledPolicy {
 }
 
 /** Prepares the rules of one policy for lookup. `uses` has a recorder for each rule, in their order. */
-export function compilePolicy(
+export function* compilePolicy(
   rules: readonly PolicyRule[],
   name?: string,
   uses: readonly UseNote[] = [],
-): CompiledPolicy {
+): Steps<CompiledPolicy> {
   const names = name === undefined ? [] : [name];
   const exact: Grant[] = [];
   const prefixes: { readonly prefix: string; readonly grant: Grant }[] = [];
   const segments: Grant[] = [];
   const templated: PolicyRule[] = [];
-  rules.forEach((rule, at) => {
+  yield* eachInSteps(rules, (rule, at) => {
     const use = uses[at] ?? rule.use;
     if (rule.templated === true) {
       templated.push(use === undefined ? rule : { ...rule, use });

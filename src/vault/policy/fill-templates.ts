@@ -1,3 +1,4 @@
+import { atOnce, eachInSteps, type Steps } from '../../lib/index.ts';
 import { everyCapability, type PolicyRule } from './policy-rule.ts';
 
 /** The facts about an identity that templates can use. */
@@ -42,15 +43,23 @@ export function fillTemplates(
   templated: readonly PolicyRule[],
   facts: TemplateFacts | undefined,
 ): FilledRules {
+  return atOnce(fillTemplatesInSteps(templated, facts));
+}
+
+export function* fillTemplatesInSteps(
+  templated: readonly PolicyRule[],
+  facts: TemplateFacts | undefined,
+): Steps<FilledRules> {
   const rules: PolicyRule[] = [];
   const refused: RegExp[] = [];
-  for (const { templated: _, ...rule } of templated) {
+  yield* eachInSteps(templated, (written) => {
+    const { templated: _, ...rule } = written;
     const path = filledTemplate(rule.path, facts);
     if (path !== undefined) rules.push({ ...rule, path });
     else if (rule.capabilities.includes('deny')) refused.push(anyOf(rule.path, facts));
     if (path === undefined && restricts(rule) && hasNameWithSlash(rule.path, facts))
       refused.push(anyOf(rule.path, facts, (value) => value.includes('/') || isLiteral(value)));
-  }
+  });
   return { rules, refused };
 }
 

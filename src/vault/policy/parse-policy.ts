@@ -3,9 +3,9 @@ import {
   HclError,
   type HclValue,
   isBlock,
-  parseHcl,
+  parseHclInSteps,
 } from '../../formats/hcl/index.ts';
-import { StrongroomError } from '../../lib/index.ts';
+import { atOnce, mapInSteps, type Steps, StrongroomError } from '../../lib/index.ts';
 import { controlGroupOf } from './control-group.ts';
 import {
   block,
@@ -48,6 +48,10 @@ const LEGACY: Readonly<Record<string, readonly Capability[]>> = {
  * @throws StrongroomError `policy.invalid` with the position; `request.too-large`.
  */
 export function parsePolicy(text: string): readonly PolicyRule[] {
+  return atOnce(parsePolicyInSteps(text));
+}
+
+export function* parsePolicyInSteps(text: string): Steps<readonly PolicyRule[]> {
   if (Buffer.byteLength(text) > POLICY_BYTES_MAX) {
     throw new StrongroomError(
       'request.too-large',
@@ -55,7 +59,7 @@ export function parsePolicy(text: string): readonly PolicyRule[] {
     );
   }
   const rules: PolicyRule[] = [];
-  for (const { key, value } of read(text).items) {
+  for (const { key, value } of (yield* read(text)).items) {
     if (key === 'name') continue;
     if (key !== 'path')
       throw invalid(
@@ -63,18 +67,22 @@ export function parsePolicy(text: string): readonly PolicyRule[] {
       );
     for (const paths of listed(value)) {
       for (const { key: path, value: bodies } of block(paths, '"path"').items) {
-        for (const body of listed(bodies)) rules.push(ruleOf(path, body));
+        for (const body of listed(bodies)) {
+          rules.push(ruleOf(path, body));
+          yield;
+        }
       }
     }
   }
   if (rules.length > POLICY_PATHS_MAX) throw invalid(`it has over ${POLICY_PATHS_MAX} paths`);
   const release = declaredRelease(text);
-  return rules.map((rule) => (release && hasLimits(rule) ? { ...rule, release } : rule));
+  if (release === undefined) return rules;
+  return yield* mapInSteps(rules, (rule) => (hasLimits(rule) ? { ...rule, release } : rule));
 }
 
-function read(text: string): HclBlock {
+function* read(text: string): Steps<HclBlock> {
   try {
-    return parseHcl(text);
+    return yield* parseHclInSteps(text);
   } catch (error) {
     if (error instanceof HclError) throw invalid(error.message);
     throw error;

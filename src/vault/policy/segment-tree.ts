@@ -20,11 +20,14 @@ interface Ranked<T> {
 /** Finds patterns with "+" by the parts of a path. The cost depends only on how many of them fit. */
 export class SegmentTree<T> {
   readonly #root: Node<T> = newNode();
-  readonly isEmpty: boolean;
+  #isEmpty = true;
 
-  constructor(patterns: readonly (readonly [path: string, value: T])[]) {
-    this.isEmpty = patterns.length === 0;
-    for (const [path, value] of patterns) this.#add(path, value);
+  constructor(patterns: readonly (readonly [path: string, value: T])[] = []) {
+    for (const [path, value] of patterns) this.add(path, value);
+  }
+
+  get isEmpty(): boolean {
+    return this.#isEmpty;
   }
 
   /** The value of the matching pattern with the highest priority. */
@@ -37,7 +40,8 @@ export class SegmentTree<T> {
     return !this.isEmpty && reaches(this.#root, beginning.split('/'), 0);
   }
 
-  #add(path: string, value: T): void {
+  add(path: string, value: T): void {
+    this.#isEmpty = false;
     const parts = path.split('/');
     const last = parts.pop() ?? '';
     let node = this.#root;

@@ -1,5 +1,5 @@
 import type { Payload } from '../../lib/index.ts';
-import { Acl } from './acl.ts';
+import { Acl, type AclQuestion } from './acl.ts';
 import { ROOT_POLICY_NAME } from './default-policies.ts';
 import type { ParameterFields } from './parameter-fields.ts';
 import { parsePolicy } from './parse-policy.ts';
@@ -32,23 +32,14 @@ export function testPolicy(
   policies: string | ReadonlyMap<string, string>,
   path: string,
   capability: Capability,
-  { sudo = false, parameters = {}, fields }: TestedRequest = {},
+  request: TestedRequest = {},
 ): PolicyVerdict {
   const texts = typeof policies === 'string' ? new Map([['', policies]]) : policies;
   const rules = [...texts.values()].map(parsePolicy);
   const acl = texts.has(ROOT_POLICY_NAME) ? Acl.root : Acl.of(rules, [...texts.keys()]);
   const warnings = rules.flatMap((rule) => warningsOf(rule));
-  const bare = path.replace(/^\//, '');
-  const requestedPath = isOfFolder(capability) ? folderPath(bare) : bare;
-  // A part counts as allowed, so that a test for `deny` never passes while some fields or names can be seen.
-  const question = {
-    path: requestedPath,
-    capability,
-    sudo,
-    isPartEnough: true,
-    parameters: () => parameters,
-    ...(fields && { fields }),
-  };
+  const question = testedQuestion(path, capability, request);
+  const requestedPath = question.path;
   const refused = refusedQuestion(acl, question);
   const deciding = acl.decidingGrant(requestedPath, capability);
   return {
@@ -60,6 +51,24 @@ export function testPolicy(
       ? {}
       : { change: smallestChange(refused)?.text ?? '' }),
     ...(warnings.length === 0 ? {} : { warnings }),
+  };
+}
+
+export function testedQuestion(
+  path: string,
+  capability: Capability,
+  { sudo = false, parameters = {}, fields }: TestedRequest = {},
+): AclQuestion {
+  const bare = path.replace(/^\//, '');
+  const requestedPath = isOfFolder(capability) ? folderPath(bare) : bare;
+  // A part counts as allowed, so that a test for `deny` never passes while some fields or names can be seen.
+  return {
+    path: requestedPath,
+    capability,
+    sudo,
+    isPartEnough: true,
+    parameters: () => parameters,
+    ...(fields && { fields }),
   };
 }
 

@@ -15,13 +15,14 @@ export interface BrokenTest extends Pick<PolicyTest, 'line' | 'text'> {
   readonly problem: string;
 }
 
-const COMMENT = /^\s*(?:#|\/\/)\s*test:\s*(.*?)\s*$/;
+const COMMENT = /^\s*(?:#|\/\/)\s*test:\s*(?!\s)(.*)$/;
 const TEST = /^(allow|deny)\s+([a-z]+)\s+on\s+\/?(\S.*)$/;
 
 /** Finds the tests of a policy in its own text, so that they are stored, copied and reviewed with it. */
 export function testsInPolicy(policy: string): readonly (PolicyTest | BrokenTest)[] {
+  if (!policy.includes('test:')) return [];
   return policy.split('\n').flatMap((line, at): readonly (PolicyTest | BrokenTest)[] => {
-    const [, text] = COMMENT.exec(line) ?? [];
+    const [, text] = COMMENT.exec(line.trimEnd()) ?? [];
     if (text === undefined) return [];
     const [, verdict, word, path] = TEST.exec(text) ?? [];
     const capability = allowable.find((known) => known === word);

@@ -44,7 +44,7 @@ export function lookups(deps: RequestDeps): Lookups {
       unlessUnreadable(() => auditedHeadersOf(records, deps.auditor.hash, valueOf)),
     knows(token) {
       try {
-        return authenticator.find(token, clock.wallMs()) !== undefined;
+        return authenticator.isValid(token, clock.wallMs());
       } catch (error) {
         // The caller is not authenticated, so they must not learn why their token cannot be checked.
         rethrowUnless(error, ANY_CODE);

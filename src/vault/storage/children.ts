@@ -1,10 +1,12 @@
 import type { Barrier, Location } from '../../barrier/index.ts';
-import { concatBytes } from '../../lib/index.ts';
+import { concatBytes, nextSlice } from '../../lib/index.ts';
 import type { View } from '../../store/index.ts';
 import type { ListedPage, Listing, RecordArea } from './storage.ts';
 
 /** Keys read at once. The number falls while subtrees are skipped, and grows along a flat folder. */
 const CHUNK_KEYS = { min: 16, max: 512 } as const;
+/** Decrypting this many names takes about one slice of time. */
+const NAMES_PER_SLICE = 256;
 /** Additional names that are collected before the list is cut to the size of the page. */
 const SLACK_NAMES = 1024;
 
@@ -32,6 +34,7 @@ export async function* storedChildren(
   const { start, end } = barrier.rangeBelow(location);
   let from = after === undefined ? start : startAfter(barrier, location, after);
   let limit: number = CHUNK_KEYS.min;
+  let nameCount = 0;
   for (;;) {
     const entries = await view.range({ start: from, end, limit, keysOnly: true });
     let used = 0;
@@ -41,6 +44,7 @@ export async function* storedChildren(
       used += 1;
       skipTo = undefined;
       if (isHidden(key)) continue;
+      if (++nameCount % NAMES_PER_SLICE === 0) await nextSlice();
       const child = barrier.childOf(location, key);
       yield { name: child.name, isFolder: child.isDeeper };
       // One key proves that the folder exists, so the rest of its range can be skipped.

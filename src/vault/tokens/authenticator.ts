@@ -148,7 +148,7 @@ export class Authenticator {
   }
 
   /**
-   * Does the slow work before `authenticate`: it verifies a signed token, and compiles many policies without holding up
+   * Does the slow work before `authenticate`: it verifies a signed token, and compiles large policies without holding up
    * other requests. Await the result if there is one.
    * @throws StrongroomError `oauth.unavailable`, `request.overloaded` for a signed token
    */
@@ -157,25 +157,26 @@ export class Authenticator {
     requested: NamespaceRef,
     nowMs: number,
   ): Promise<void> | undefined {
-    if (token === undefined || token === '' || this.#known.has(token)) return undefined;
-    if (isSignedToken(token))
+    if (token === undefined || token === '') return undefined;
+    const known = this.#known.get(token);
+    if (known === undefined && isSignedToken(token))
       return this.#signed.tokens?.prepare({
         token,
         hash: this.hash(token),
         namespace: requested,
         nowMs,
       });
-    const found = this.#identify(this.#tokenKey(), token);
+    const found = known ?? this.#identify(this.#tokenKey(), token);
     const namespace = found && this.#namespaces.byUuid(found.namespace);
     if (found === undefined || namespace === undefined) return undefined;
     const record = found.batch ?? this.#life.read(namespace, found.hash);
     if (record === undefined) return undefined;
     // The token is cached, so that `authenticate` needs no second HMAC. That call removes it if it is no longer valid.
-    this.#remember(token, found);
+    if (known === undefined) this.#remember(token, found);
     const { policies, entityId } = record;
     const identity =
       entityId === undefined ? undefined : this.#identities.find(namespace, entityId);
-    return this.#acls.prepare(namespace, identity ? [...policies, ...identity.policies] : policies);
+    return this.#acls.prepare(namespace, policies, identity, record);
   }
 
   /** The namespace of a token that exists and has not expired. Unlike `find`, this compiles no stored token's policies. */
@@ -221,6 +222,23 @@ export class Authenticator {
     found.seen = caller.record;
     if (known === undefined) this.#remember(token, found);
     return caller;
+  }
+
+  /** Whether a token is valid. Unlike `find`, it reads no policy, because preparing a large one takes long. */
+  isValid(token: string, nowMs: number): boolean {
+    const key = this.#tokenKey();
+    const known = this.#known.get(token);
+    const found = known ?? this.#identify(key, token);
+    const namespace = found && this.#namespaces.byUuid(found.namespace);
+    if (found === undefined || namespace === undefined)
+      return isSignedToken(token) && this.find(token, nowMs) !== undefined;
+    const { batch, hash } = found;
+    const isValid =
+      batch === undefined
+        ? this.validRecord(hash, namespace, nowMs) !== undefined
+        : this.#hasCurrentKey(batch) && this.#identityOf(batch, namespace, nowMs) !== 'invalid';
+    if (isValid && known === undefined) this.#remember(token, found);
+    return isValid;
   }
 
   /** The reason why `authenticate` refuses a token. Its holder must not see this. */
@@ -349,10 +367,13 @@ export class Authenticator {
     return this.local.reports.storeNow(caller, signal);
   }
 
-  /** A verified batch token may be cached, or stored with a request for approval. Neither outlives its key. */
   #batchCallerOf(record: TokenRecord, hash: string, namespace: NamespaceRef, nowMs: number) {
-    if ((record.secretsVersion ?? 0) !== this.#records.barrier().secretsVersion()) return undefined;
-    return this.#callerOf(record, hash, namespace, nowMs);
+    return this.#hasCurrentKey(record) ? this.#callerOf(record, hash, namespace, nowMs) : undefined;
+  }
+
+  /** A verified batch token may be cached, or stored with a request for approval. Neither outlives its key. */
+  #hasCurrentKey(batch: TokenRecord): boolean {
+    return (batch.secretsVersion ?? 0) === this.#records.barrier().secretsVersion();
   }
 
   #callerOf(

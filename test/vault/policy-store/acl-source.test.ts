@@ -49,7 +49,6 @@ it('other work goes on while the policies of a large token are compiled', async 
     await v.call('policy.put', { name, policy: rules.join('\n').replaceAll('a/', `${name}/`) });
   using records = new RecordCache(v.store, v.barrier);
   const acls = new AclSource(records);
-  expect(acls.prepare(rootNamespace, ['p0'])).toBeUndefined();
   let turns = 0;
   let isOver = false;
   const count = () => {
@@ -61,4 +60,42 @@ it('other work goes on while the policies of a large token are compiled', async 
   isOver = true;
   expect(turns).toBeGreaterThan(2);
   expect(acls.aclOf(rootNamespace, names).capabilities('p7/3/x')).toEqual(['list', 'read']);
+});
+
+const largePolicy = (capability: string) =>
+  Array.from({ length: 5_000 }, (_, at) => `path "a/${at}" { policy = "${capability}" }`).join(
+    '\n',
+  );
+
+it('a policy that changes while it is being prepared takes effect at once', async () => {
+  await using v = await startVault();
+  await v.call('policy.put', { name: 'large', policy: largePolicy('read') });
+  using records = new RecordCache(v.store, v.barrier);
+  const acls = new AclSource(records);
+  const policies = ['large'];
+  // The commit comes after the old rules were read, and before they are compiled.
+  let preparing: Promise<void> | undefined;
+  v.set.beforeCommit = async () => {
+    preparing = acls.prepare(rootNamespace, policies);
+  };
+  await v.call('policy.put', { name: 'large', policy: 'path "a/1" { policy = "deny" }' });
+  expect(preparing).toBeDefined();
+  await preparing;
+  expect(acls.aclOf(rootNamespace, policies).capabilities('a/1')).toEqual(['deny']);
+});
+
+it('requests that need the same large policy at once prepare it once, and later ones do not wait', async () => {
+  await using v = await startVault();
+  await v.call('policy.put', { name: 'large', policy: largePolicy('read') });
+  using records = new RecordCache(v.store, v.barrier);
+  const acls = new AclSource(records);
+  const tokens = [['large'], ['large']];
+  const preparing = tokens.map((policies) => acls.prepare(rootNamespace, policies));
+  expect(preparing).toEqual([expect.any(Promise), expect.any(Promise)]);
+  for (const one of preparing) await one;
+  expect(tokens.map((policies) => acls.prepare(rootNamespace, policies))).toEqual([
+    undefined,
+    undefined,
+  ]);
+  expect(new Set(tokens.map((policies) => acls.aclOf(rootNamespace, policies))).size).toBe(1);
 });

@@ -1,6 +1,13 @@
 import { expect, it } from 'vitest';
+import { atOnce } from '../../../src/lib/index.ts';
 import { parsePolicy } from '../../../src/vault/policy/parse-policy.ts';
-import { lostRules, type PolicyScope } from '../../../src/vault/policy-store/lost-rules.ts';
+import {
+  lostRules as lostRulesInSteps,
+  type PolicyScope,
+} from '../../../src/vault/policy-store/lost-rules.ts';
+
+const lostRules = (...given: Parameters<typeof lostRulesInSteps>) =>
+  atOnce(lostRulesInSteps(...given));
 
 const ground: PolicyScope = {
   routes: [

@@ -153,10 +153,10 @@ function cut(text: string, itemsMax: number): readonly (readonly [string, string
 
 /** Returns the end of the JSON string that begins at `from`. */
 function endOfText(text: string, from: number): number {
-  for (let at = from + 1; at < text.length; at++) {
-    const character = text.charCodeAt(at);
-    if (character === BACKSLASH) at++;
-    else if (character === QUOTE) return at;
+  for (let at = text.indexOf('"', from + 1); at >= 0; at = text.indexOf('"', at + 1)) {
+    let backslashes = 0;
+    while (text.charCodeAt(at - backslashes - 1) === BACKSLASH) backslashes++;
+    if (backslashes % 2 === 0) return at;
   }
   return text.length;
 }

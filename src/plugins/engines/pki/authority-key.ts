@@ -1,6 +1,11 @@
 import { newKeyPair, type PrivateKey, softwareKey } from '../../../formats/key-pairs/index.ts';
 import { newUuid } from '../../../lib/index.ts';
-import { bindManagedKey, type MessageOf, type ProcedureContext, requesterOf } from '../../../vault/index.ts';
+import {
+  bindManagedKey,
+  type MessageOf,
+  type ProcedureContext,
+  requesterOf,
+} from '../../../vault/index.ts';
 import type { PrepareUse } from '../first-use.ts';
 import { refused } from './errors.ts';
 import { adoptKey } from './issuers.ts';

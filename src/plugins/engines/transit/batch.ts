@@ -1,5 +1,4 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Cancellation, StrongroomError } from '../../../lib/index.ts';
+import { type Cancellation, StrongroomError, slicePacer } from '../../../lib/index.ts';
 import {
   type MessageOf,
   type MessageSpec,
@@ -85,8 +84,6 @@ interface Failed {
 }
 
 interface Pace {
-  /** How many items of a batch run before other work gets a turn on the event loop. */
-  readonly atOnce: number;
   /** How many items of a batch run at the same time. More than one only helps if other threads do the work. */
   readonly together?: number;
   readonly signal: Cancellation;
@@ -95,19 +92,16 @@ interface Pace {
 /** Processes items in order until the caller cancels. The error of an item becomes its result. */
 export async function resultsOfItems<Each extends Item, Result extends object>(
   items: readonly Each[],
-  { atOnce, together = 1, signal }: Pace,
+  { together = 1, signal }: Pace,
   run: (item: Each) => Result | Promise<Result>,
 ): Promise<readonly ResultOf<Result>[]> {
   const results: ResultOf<Result>[] = [];
-  let sinceYield = 0;
+  const pacer = slicePacer();
   for (let at = 0; at < items.length; at += together) {
-    if (sinceYield >= atOnce) {
-      await nextTurn();
-      sinceYield = 0;
-    }
+    const pause = pacer.pause();
+    if (pause !== undefined) await pause;
     throwIfAborted(signal);
     const some = items.slice(at, at + together);
-    sinceYield += some.length;
     const [first] = some;
     if (together > 1)
       results.push(...(await Promise.all(some.map(async (item) => await resultOf(item, run)))));

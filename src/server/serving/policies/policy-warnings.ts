@@ -1,3 +1,4 @@
+import { atOnce } from '../../../lib/index.ts';
 import {
   lostRules,
   NOTHING_MOUNTED,
@@ -19,5 +20,5 @@ export function policyWarnings(
     [...mounts].map(([path, type]) => ({ path, type })),
   );
   return (rules) =>
-    lostRules(rules, ground).filter((warning) => !warning.endsWith(NOTHING_MOUNTED));
+    atOnce(lostRules(rules, ground)).filter((warning) => !warning.endsWith(NOTHING_MOUNTED));
 }

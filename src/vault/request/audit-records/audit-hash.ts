@@ -1,4 +1,4 @@
-import type { Payload } from '../../../lib/index.ts';
+import { mapInSteps, type Payload, type Steps } from '../../../lib/index.ts';
 import type { FieldSpec, MessageSpec } from '../../plugin/operations/operation.ts';
 
 /**
@@ -14,12 +14,14 @@ export type AuditHasher = (value: string | Uint8Array, isName?: boolean) => stri
  * their default value are omitted. So are undeclared fields, because they could be secret. The text is built directly
  * and not from an object, because this runs twice for every request.
  * @param onValues called for a field with `hasValues`, with its content and the hash of that.
+ * @param formatted the result of `formatLongFields`.
  */
 export function hashedJson(
   spec: MessageSpec,
   payload: Payload,
   hash: AuditHasher,
   onValues?: (json: unknown, hashed: string) => void,
+  formatted?: FormattedFields,
 ): string {
   const fields = fieldsOf(spec);
   let members = '';
@@ -30,14 +32,61 @@ export function hashedJson(
     if (field === undefined) continue;
     // An optional field means something at its default too, such as a check-and-set of 0.
     if (!field.isOptional && isDefault(value)) continue;
-    const isHashed =
-      field.isSensitive || (typeof value === 'string' && value.length > field.hashedAbove);
-    let shown = isHashed ? hashAll(value, hash) : hashedValue(field.type, value, hash);
+    let shown = formatted?.get(name) ?? shownField(field, value, hash);
     if (field.hasValues) onValues?.(value, shown);
     if (members.length + shown.length > RECORDED_BYTES_MAX) shown = `"${hash(shown)}"`;
     members = members === '' ? field.first + shown : members + field.next + shown;
   }
   return members === '' ? '{}' : `${members}}`;
+}
+
+function shownField(field: JsonField, value: unknown, hash: AuditHasher): string {
+  const isHashed =
+    field.isSensitive || (typeof value === 'string' && value.length > field.hashedAbove);
+  return isHashed ? hashAll(value, hash) : hashedValue(field.type, value, hash);
+}
+
+/** The JSON of some fields of one message, by name. */
+export type FormattedFields = ReadonlyMap<string, string>;
+
+/** Longer lists and texts take about a slice of time, or more. */
+const SHORT_ITEMS_MAX = 512;
+const SHORT_BYTES_MAX = 128 * 1024;
+
+export function hasLongField(payload: Payload): boolean {
+  for (const name in payload) if (isLong(payload[name])) return true;
+  return false;
+}
+
+function isLong(value: unknown): boolean {
+  if (Array.isArray(value)) return value.length > SHORT_ITEMS_MAX;
+  const isText = typeof value === 'string' || value instanceof Uint8Array;
+  return isText && value.length > SHORT_BYTES_MAX;
+}
+
+/** Does the slow part of `hashedJson` beforehand, in steps. */
+export function* formatLongFields(
+  spec: MessageSpec,
+  payload: Payload,
+  hash: AuditHasher,
+  onValues: (json: unknown, hashed: string) => Steps<unknown>,
+): Steps<FormattedFields> {
+  const formatted = new Map<string, string>();
+  for (const [name, field] of fieldsOf(spec)) {
+    const value = payload[name];
+    if (!isLong(value)) continue;
+    const { type } = field;
+    const isList = Array.isArray(value) && typeof type === 'object' && 'list' in type;
+    const shownItem = (item: unknown) =>
+      isList && !field.isSensitive ? hashedValue(type.list, item, hash) : hashAll(item, hash);
+    const shown = isList
+      ? `[${(yield* mapInSteps(value, shownItem)).join(',')}]`
+      : shownField(field, value, hash);
+    formatted.set(name, shown);
+    yield;
+    if (field.hasValues) yield* onValues(value, shown);
+  }
+  return formatted;
 }
 
 /**

@@ -2,6 +2,8 @@ import {
   type Clock,
   deferred,
   hasCode,
+  inSlices,
+  nextSlice,
   type Payload,
   StrongroomError,
 } from '../../../lib/index.ts';
@@ -16,7 +18,7 @@ import type { KnownAiAgent, KnownIdentity } from '../../records/known-identity.t
 import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import type { TokenRecord } from '../../records/token-record.ts';
-import { type AuditHasher, jsonText } from './audit-hash.ts';
+import { type AuditHasher, type FormattedFields, hasLongField, jsonText } from './audit-hash.ts';
 import { MessageMembers } from './message-members.ts';
 import type { TouchedSecrets } from './touched-secrets.ts';
 import { UnauthenticatedRefusals } from './unauthenticated-refusals.ts';
@@ -192,15 +194,15 @@ export class Auditor {
   /** Like `sharedText`, for a request that never ran. Only such a request can name a mount that doesn't exist. */
   refusedText(about: AuditedRequest): string {
     const mountOf = (path: string) => this.#mountOf?.(about.namespace.path, path)?.mount;
-    return this.sharedText(hiddenWithoutMount(about, mountOf, this.hash), true);
+    return this.sharedText(hiddenWithoutMount(about, mountOf, this.hash), undefined, true);
   }
 
   /** Returns the JSON members that both records of a request share. */
-  sharedText(about: AuditedRequest, isRefused = false): string {
+  sharedText(about: AuditedRequest, formatted?: FormattedFields, isRefused = false): string {
     const { caller, operation } = about;
     const hash = remembering(this.hash);
     const path = pathOf(about, hash);
-    const request = this.messages.of('request', about, about.payload, hash, isRefused);
+    const request = this.messages.of('request', about, about.payload, formatted, hash, isRefused);
     const { auditedHeaders } = about.request;
     return (
       `"time":"${this.#timeOf(about.nowMs)}"` +
@@ -269,6 +271,8 @@ export class RequestAudit {
   readonly #auditor: Auditor;
   readonly #about: AuditedRequest;
   #shared: string | undefined;
+  /** The long fields of the response, once they are formatted. */
+  #formatted: FormattedFields | undefined;
   /** The id of the custodians' consent with which the request runs. The record of its response names it. */
   consent: string | undefined;
 
@@ -282,17 +286,20 @@ export class RequestAudit {
    * @throws StrongroomError `audit.sink-failed` when no sink took it: the request is refused.
    */
   request(error?: unknown): Promise<void> {
+    if (this.#isLong()) return this.#formatLong().then(() => this.request(error));
     const members = [this.#sharedText(), errorMember(error)];
     return this.#auditor.append({ type: 'request', members });
   }
 
   /** The record of a response that is about to go out. @throws StrongroomError `audit.sink-failed` */
   response(response: Payload | undefined, error?: unknown): Promise<void> {
+    if (this.#isLong(response))
+      return this.#formatLong(response).then(() => this.response(response, error));
     const members = [this.#sharedText(), errorMember(error) + noteMembers(this.#about.request)];
     const consent = hasCode(error, 'seal.consent-needed') ? error.details['id'] : this.consent;
     if (consent !== undefined) members.push(`,"consent":${JSON.stringify(consent)}`);
     if (response !== undefined)
-      members.push(this.#auditor.messages.of('response', this.#about, response));
+      members.push(this.#auditor.messages.of('response', this.#about, response, this.#formatted));
     const { touched } = this.#about;
     if (touched !== undefined) return this.#responseWith(touched, members, error);
     return this.#auditor.append({ type: 'response', members });
@@ -318,10 +325,31 @@ export class RequestAudit {
 
   /** Writes both records in one write. Only for reads, which run before they are recorded. */
   both(response: Payload | undefined, error?: unknown): Promise<unknown> {
+    if (this.#isLong(response))
+      return this.#formatLong(response).then(() => this.both(response, error));
     const requestRecord = this.request();
     const shown = this.response(response, error);
     // A sink that writes both together returns the same promise for them.
     return requestRecord === shown ? shown : Promise.all([requestRecord, shown]);
+  }
+
+  /** Whether a message that isn't formatted yet would take too long for one turn of the event loop. */
+  #isLong(response?: Payload): boolean {
+    if (this.#shared === undefined && hasLongField(this.#about.payload)) return true;
+    return response !== undefined && this.#formatted === undefined && hasLongField(response);
+  }
+
+  /** Formats such messages in slices. It begins with a pause, because decoding or producing them took long, too. */
+  async #formatLong(response?: Payload): Promise<void> {
+    const about = this.#about;
+    const { messages } = this.#auditor;
+    await nextSlice();
+    if (this.#shared === undefined) {
+      const formatted = await inSlices(messages.formatLong('request', about, about.payload));
+      this.#shared = this.#auditor.sharedText(about, formatted);
+    }
+    if (response !== undefined)
+      this.#formatted = await inSlices(messages.formatLong('response', about, response));
   }
 
   #sharedText(): string {

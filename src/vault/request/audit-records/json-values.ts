@@ -1,4 +1,4 @@
-import { parseExactly, plainNumber, utf8Text } from '../../../lib/index.ts';
+import { parseExactlyInSteps, plainNumber, type Steps, utf8Text } from '../../../lib/index.ts';
 
 /** A value as text, with the nearest key above it. */
 export type KeyedValue = readonly [key: string, text: string];
@@ -8,11 +8,11 @@ export type KeyedValue = readonly [key: string, text: string];
  * request is recorded before its handler checks it.
  * @param countMax the search ends with this many values.
  */
-export function jsonValues(json: unknown, countMax: number): readonly KeyedValue[] {
+export function* jsonValues(json: unknown, countMax: number): Steps<readonly KeyedValue[]> {
   try {
     const text = json instanceof Uint8Array ? utf8Text(json) : String(json);
     const { values, hasNumber } = valuesIn(JSON.parse(text), countMax);
-    return hasNumber ? valuesIn(parseExactly(text), countMax).values : values;
+    return hasNumber ? valuesIn(yield* parseExactlyInSteps(text), countMax).values : values;
   } catch {
     return [];
   }

@@ -1,8 +1,13 @@
-import type { Payload } from '../../../lib/index.ts';
+import { type Payload, type Steps } from '../../../lib/index.ts';
 import type { OperationFace } from '../../plugin/operations/operation.ts';
 import type { Caller } from '../../records/caller.ts';
 import type { MountRef } from '../../records/mount-record.ts';
-import { type AuditHasher, hashedJson } from './audit-hash.ts';
+import {
+  type AuditHasher,
+  type FormattedFields,
+  formatLongFields,
+  hashedJson,
+} from './audit-hash.ts';
 import { plainValues } from './plain-values.ts';
 import { ValueHashes } from './value-hashes.ts';
 
@@ -24,10 +29,23 @@ export class MessageMembers {
     this.#values = new ValueHashes(hash);
   }
 
+  /** Does the slow part of `of` beforehand, for a request that is allowed. */
+  *formatLong(
+    side: 'request' | 'response',
+    { operation, caller }: Recorded,
+    payload: Payload,
+  ): Steps<FormattedFields> {
+    const values = this.#values;
+    return yield* formatLongFields(operation[side], payload, this.#hash, function* (json, hashed) {
+      if (side === 'response' || caller !== undefined) yield* values.prepare(json, hashed);
+    });
+  }
+
   of(
     side: 'request' | 'response',
     { operation, caller, mount }: Recorded,
     payload: Payload,
+    formatted?: FormattedFields,
     hash = this.#hash,
     isRefused = false,
   ): string {
@@ -35,11 +53,12 @@ export class MessageMembers {
     const spec = isRequest ? operation.request : operation.response;
     let values = '';
     let members = isRequest ? ',"request":' : ',"response":';
-    members += hashedJson(spec, payload, hash, (json, hashed) => {
+    const onValues = (json: unknown, hashed: string) => {
       // Clients without rights must not be able to fill the log with hashes.
       if (!isRequest || (caller !== undefined && !isRefused))
         values = this.#values.of(json, hashed);
-    });
+    };
+    members += hashedJson(spec, payload, hash, onValues, formatted);
     if (values !== '')
       members += `${isRequest ? ',"requestValues":[' : ',"responseValues":['}${values}]`;
     // Terraform sends [""] for no keys.

@@ -1,4 +1,4 @@
-import type { Payload } from '../../../lib/index.ts';
+import { atOnce, type Payload } from '../../../lib/index.ts';
 import { httpNames } from '../../plugin/messages/http-names.ts';
 import type { FieldSpec, MessageSpec } from '../../plugin/operations/operation.ts';
 import { isDefault, isRecord } from './audit-hash.ts';
@@ -47,7 +47,7 @@ function* valuesOfMessage(
     if (value === undefined || value === null || isDefault(value) || TOKENS.test(name)) continue;
     // An optional list is wrapped in a message, which Vault's API doesn't show.
     const keys = name === 'items' ? above : httpNames(name, field);
-    if (field.hasValues || field.isJson) yield* jsonValues(value, VALUES_MAX);
+    if (field.hasValues || field.isJson) yield* atOnce(jsonValues(value, VALUES_MAX));
     else yield* valuesOfField(field.type, value, keys);
   }
 }

@@ -1,4 +1,4 @@
-import { RecentCache } from '../../../lib/index.ts';
+import { atOnce, mapInSteps, RecentCache, type Steps } from '../../../lib/index.ts';
 import type { AuditHasher } from './audit-hash.ts';
 import { jsonValues } from './json-values.ts';
 
@@ -37,16 +37,30 @@ export class ValueHashes {
 
   /** Returns the items of a JSON list. The last is "truncated" if any are left out. @param hashed the hash of `json`. */
   of(json: unknown, hashed: string): string {
+    return this.#cached(hashed) ?? atOnce(this.#hashAll(json, hashed));
+  }
+
+  /** Fills the cache for `of`, in steps. */
+  *prepare(json: unknown, hashed: string): Steps<void> {
+    if (this.#cached(hashed) === undefined) yield* this.#hashAll(json, hashed);
+  }
+
+  #cached(hashed: string): string | undefined {
     for (const { lists } of this.#caches) {
       const cached = lists.get(hashed);
       if (cached !== undefined) return cached;
     }
-    const values = jsonValues(json, VALUES_MAX + 1);
+    return undefined;
+  }
+
+  *#hashAll(json: unknown, hashed: string): Steps<string> {
+    const values = yield* jsonValues(json, VALUES_MAX + 1);
+    yield;
     const texts = new Set(values.map(([, text]) => text));
-    const items = [...texts]
+    const recorded = [...texts]
       .filter((text, at) => at < FIRST_VALUES || text.length >= LATER_CHARACTERS_MIN)
-      .slice(0, VALUES_MAX)
-      .map((text) => `"${this.#hash(text)}"`);
+      .slice(0, VALUES_MAX);
+    const items = yield* mapInSteps(recorded, (text) => `"${this.#hash(text)}"`);
     if (items.length < texts.size || values.length > VALUES_MAX) items.push('"truncated"');
     const list = items.join(',');
     this.#caches.find(({ valuesMax }) => items.length <= valuesMax)?.lists.set(hashed, list);

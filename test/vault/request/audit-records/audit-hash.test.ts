@@ -1,10 +1,11 @@
 import { createHmac } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { SecretBytes, SeededRandom } from '../../../../src/lib/index.ts';
+import { atOnce, SecretBytes, SeededRandom } from '../../../../src/lib/index.ts';
 import type { MessageSpec } from '../../../../src/vault/index.ts';
 import {
   type AuditHasher,
+  formatLongFields,
   hashedJson,
 } from '../../../../src/vault/request/audit-records/audit-hash.ts';
 
@@ -150,4 +151,22 @@ describe('hashes of the audit log', () => {
       }),
     );
   });
+});
+
+test('long fields that were formatted beforehand are recorded exactly as without that', () => {
+  const list = Array.from({ length: 600 }, (_, at) => `item ${at}`);
+  const text = 'x'.repeat(200_000);
+  const shares = list.map((item) => Buffer.from(item));
+  const payloads = [
+    { policies: list, shares },
+    { token: text, path: text },
+    { path: list, data: list },
+  ];
+  for (const payload of payloads) {
+    const formatted = atOnce(formatLongFields(spec, payload, hash, () => expect.fail()));
+    expect([...formatted.keys()].sort()).toEqual(Object.keys(payload).sort());
+    expect(hashedJson(spec, payload, hash, undefined, formatted)).toBe(
+      hashedJson(spec, payload, hash),
+    );
+  }
 });

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { atOnce } from '../../../../src/lib/index.ts';
 import { approle } from '../../../../src/plugins/auth/index.ts';
 import { kv1Engine } from '../../../../src/plugins/engines/index.ts';
 import { jsonValues } from '../../../../src/vault/request/audit-records/json-values.ts';
@@ -56,8 +57,10 @@ test('the record of a secret with very many values says that some are missing', 
 });
 
 test('numbers keep their digits, and invalid JSON has no values', () => {
-  expect(jsonValues('{"id":12345678901234567890}', 9)).toEqual([['id', '12345678901234567890']]);
-  expect(jsonValues('{"id":', 9)).toEqual([]);
+  expect(atOnce(jsonValues('{"id":12345678901234567890}', 9))).toEqual([
+    ['id', '12345678901234567890'],
+  ]);
+  expect(atOnce(jsonValues('{"id":', 9))).toEqual([]);
 });
 
 test('only the keys that a mount names are recorded unhashed', async () => {

@@ -27,7 +27,7 @@ export interface CrlContext {
 }
 
 /** The most revocations that one transaction adds to a revocation list. */
-const REVOCATIONS_AT_ONCE = 500;
+const REVOCATIONS_AT_ONCE = 200;
 
 /**
  * Updates an issuer's revocation list in steps that each leave it consistent. Concurrent calls are safe and share the

@@ -6,7 +6,16 @@ import {
   readRequestPem,
 } from '../../../../formats/x509/index.ts';
 import { equalBytes, type Payload } from '../../../../lib/index.ts';
-import { defineOperation, issueLease, type MessageOf, type MountRef, type Operation, type ProcedureContext, type StorageView, requesterOf } from '../../../../vault/index.ts';
+import {
+  defineOperation,
+  issueLease,
+  type MessageOf,
+  type MountRef,
+  type Operation,
+  type ProcedureContext,
+  requesterOf,
+  type StorageView,
+} from '../../../../vault/index.ts';
 import { roleField } from '../../common-fields.ts';
 import { otherNameOf, type WantedNames } from '../allowed-names.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';

@@ -2,7 +2,7 @@ import { isMlDsa, type PrivateKey, requireMlDsa } from '../../../../formats/key-
 import type { ManagedKeys, ReadContext } from '../../../../vault/index.ts';
 import { invalid, refused, unknownKey } from './faults.ts';
 import type { KeyRecord } from './key-record.ts';
-import { can, cipherOf, isFor, type KeyUse } from './key-type.ts';
+import { can, isFor, type KeyUse } from './key-type.ts';
 import { type OpenKey, type OpenVersion, readKey } from './open-key.ts';
 
 /** A transit key as one request uses it, with the checks of its allowed uses and versions. */
@@ -25,11 +25,6 @@ export class KeyInUse {
 
   get random(): ReadContext['random'] {
     return this.#c.random;
-  }
-
-  /** How many operations with this key together take only a few milliseconds. */
-  get usesAtOnce(): number {
-    return cipherOf(this.record.type) === undefined && this.record.type !== 'hmac' ? 4 : 256;
   }
 
   /**

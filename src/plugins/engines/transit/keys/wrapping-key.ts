@@ -13,7 +13,13 @@ import {
   softwareKey,
 } from '../../../../formats/key-pairs/index.ts';
 import type { Random } from '../../../../lib/index.ts';
-import { decodeRecord, encodeRecord, type StorageTransaction, type WriteContext, requesterOf } from '../../../../vault/index.ts';
+import {
+  decodeRecord,
+  encodeRecord,
+  requesterOf,
+  type StorageTransaction,
+  type WriteContext,
+} from '../../../../vault/index.ts';
 import { invalid } from './faults.ts';
 import { type InMount, SETTING } from './key-record.ts';
 
@@ -27,7 +33,9 @@ interface WrappingKeyRecord {
 }
 
 /** The mount's key pair for importing keys. It is created when it is first requested. */
-export async function wrappingKey(c: InMount<StorageTransaction> & Pick<WriteContext, 'namespace' | 'signal'>): Promise<PrivateKey> {
+export async function wrappingKey(
+  c: InMount<StorageTransaction> & Pick<WriteContext, 'namespace' | 'signal'>,
+): Promise<PrivateKey> {
   const { storage, mount } = c;
   const area = mount.area(SETTING);
   const stored = storage.get(area, [NAME]);

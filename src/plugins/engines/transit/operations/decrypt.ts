@@ -67,11 +67,7 @@ export function decryptOperation(managed: ManagedKeys): Operation {
         };
         if (request.batchInput.length === 0) return run(request);
         return {
-          batchResults: await resultsOfItems(
-            request.batchInput,
-            { atOnce: key.usesAtOnce, signal: c.signal },
-            run,
-          ),
+          batchResults: await resultsOfItems(request.batchInput, { signal: c.signal }, run),
         };
       },
     },

@@ -105,7 +105,7 @@ async function encryptRequested(key: KeyInUse, request: EncryptRequest, signal: 
   if (batchInput.length === 0) return encryptWith(key, request);
   const run = (one: Message) => encryptWith(key, one);
   return {
-    batchResults: await resultsOfItems(batchInput, { atOnce: key.usesAtOnce, signal }, run),
+    batchResults: await resultsOfItems(batchInput, { signal }, run),
   };
 }
 

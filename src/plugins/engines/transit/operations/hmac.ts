@@ -56,11 +56,7 @@ export function hmacOperation(): Operation {
         };
         if (request.batchInput.length === 0) return { ...run(request), keyVersion: number };
         return {
-          batchResults: await resultsOfItems(
-            request.batchInput,
-            { atOnce: key.usesAtOnce, signal: c.signal },
-            run,
-          ),
+          batchResults: await resultsOfItems(request.batchInput, { signal: c.signal }, run),
         };
       },
     },

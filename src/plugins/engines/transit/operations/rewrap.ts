@@ -69,7 +69,7 @@ async function rewrapRequested(key: KeyInUse, request: RewrapRequest, signal: Ca
   const run = (one: Sealed) => rewrap(key, one);
   if (request.batchInput.length === 0) return await run(request);
   return {
-    batchResults: await resultsOfItems(request.batchInput, { atOnce: key.usesAtOnce, signal }, run),
+    batchResults: await resultsOfItems(request.batchInput, { signal }, run),
   };
 }
 

@@ -61,11 +61,7 @@ export function signOperation(managed: ManagedKeys): Operation {
         const run = (one: Input) => signWith(key, request.keyVersion, form, one);
         if (request.batchInput.length === 0) return await run(request);
         return {
-          batchResults: await resultsOfItems(
-            request.batchInput,
-            { atOnce: key.usesAtOnce, signal: c.signal },
-            run,
-          ),
+          batchResults: await resultsOfItems(request.batchInput, { signal: c.signal }, run),
         };
       },
     },

@@ -76,7 +76,7 @@ export function verifyOperation(): Operation {
               batchInput.length > 1,
             );
         if (batchInput.length === 0) return run(request);
-        const pace = { atOnce: key.usesAtOnce, together: TOGETHER, signal: c.signal };
+        const pace = { together: TOGETHER, signal: c.signal };
         const results = await resultsOfItems(batchInput, pace, run);
         // Failed items also need `valid`, because clients read nothing else.
         return { batchResults: results.map((one) => ({ valid: false, ...one })) };

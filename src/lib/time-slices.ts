@@ -1,0 +1,90 @@
+/**
+ * Long work of requests runs in slices, and all of it together gets one slice in each turn of the event loop. So fifty
+ * large requests at once delay small ones, and the leader's heartbeats, no more than one does.
+ */
+import { setImmediate } from 'node:timers';
+import { systemClock } from './clock.ts';
+import { Pacer } from './pacer.ts';
+
+const SLICE_MS = 2;
+
+/** Work that yields wherever it may be interrupted. Run it with `inSlices`, or with `atOnce` if the caller can't wait. */
+export type Steps<Result> = Generator<void, Result, void>;
+
+const waiting: (() => void)[] = [];
+let isResuming = false;
+
+/** Waits until timers and other requests have had their turn, and then for the slices of other long work. */
+export function nextSlice(): Promise<void> {
+  return new Promise((resolve) => {
+    waiting.push(resolve);
+    // A single immediate can run before the next timers do.
+    if (!isResuming) setImmediate(() => setImmediate(resumeNext));
+    isResuming = true;
+  });
+}
+
+function resumeNext(): void {
+  const resume = waiting.shift();
+  isResuming = resume !== undefined;
+  resume?.();
+  if (isResuming) setImmediate(resumeNext);
+}
+
+/** Slices a loop that also awaits other things, and so can't be `Steps`. */
+export function slicePacer(): Pacer {
+  return new Pacer(systemClock, SLICE_MS, nextSlice);
+}
+
+/** Runs steps, and pauses after each slice. Work that fits into the first one costs no promise. */
+export function inSlices<Result>(steps: Steps<Result>): Result | Promise<Result> {
+  const step = runSlice(steps);
+  return step.done === true ? step.value : runRest(steps);
+}
+
+async function runRest<Result>(steps: Steps<Result>): Promise<Result> {
+  for (;;) {
+    await nextSlice();
+    const step = runSlice(steps);
+    if (step.done === true) return step.value;
+  }
+}
+
+function runSlice<Result>(steps: Steps<Result>): IteratorResult<void, Result> {
+  const endMs = performance.now() + SLICE_MS;
+  let step = steps.next();
+  while (step.done !== true && performance.now() < endMs) step = steps.next();
+  return step;
+}
+
+/** Runs steps without a pause. */
+export function atOnce<Result>(steps: Steps<Result>): Result {
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  return step.value;
+}
+
+/** Items between two looks at the clock, which cost as much as a small item. */
+const ITEMS_PER_STEP = 16;
+
+/** Calls `visit` for each item, in steps. */
+export function* eachInSteps<Item>(
+  items: Iterable<Item>,
+  visit: (item: Item, at: number) => void,
+): Steps<void> {
+  let at = 0;
+  for (const item of items) {
+    visit(item, at++);
+    if (at % ITEMS_PER_STEP === 0) yield;
+  }
+}
+
+/** `Array.map`, in steps. */
+export function* mapInSteps<Item, Mapped>(
+  items: Iterable<Item>,
+  map: (item: Item) => Mapped,
+): Steps<Mapped[]> {
+  const mapped: Mapped[] = [];
+  yield* eachInSteps(items, (item) => mapped.push(map(item)));
+  return mapped;
+}

@@ -1,0 +1,52 @@
+import { expect, it } from 'vitest';
+import { atOnce, inSlices, mapInSteps, type Steps } from '../../src/lib/index.ts';
+
+/** Steps that each take longer than a slice. */
+function* slowSteps(count: number, onStep: () => void): Steps<void> {
+  for (let at = 0; at < count; at++) {
+    onStep();
+    for (const endMs = performance.now() + 3; performance.now() < endMs; );
+    yield;
+  }
+}
+
+it('steps give the same result at once and in slices', async () => {
+  const items = Array.from({ length: 100 }, (_, at) => at);
+  const doubled = () => mapInSteps(items, (item) => item * 2);
+  expect(atOnce(doubled())).toEqual(items.map((item) => item * 2));
+  expect(await inSlices(doubled())).toEqual(atOnce(doubled()));
+});
+
+it('work without a pause costs no promise', () => {
+  expect(inSlices(mapInSteps([1], String))).toEqual(['1']);
+});
+
+it('all long work together gets one slice in each turn of the event loop, in rotation', async () => {
+  let order = '';
+  const markTurn = () => {
+    order += ' ';
+    marking = setImmediate(markTurn);
+  };
+  let marking = setImmediate(markTurn);
+  const work = async (name: string) =>
+    await inSlices(
+      slowSteps(3, () => {
+        order += name;
+      }),
+    );
+  await Promise.all(['a', 'b', 'c'].map(work));
+  clearImmediate(marking);
+  expect(order.trim().split(/ +/)).toEqual(['abc', 'a', 'b', 'c', 'a', 'b', 'c']);
+});
+
+it('an error after a pause reaches the caller, and other work goes on', async () => {
+  let count = 0;
+  const failing = inSlices(
+    slowSteps(3, () => {
+      if (++count === 2) throw new Error('broken');
+    }),
+  );
+  const other = inSlices(slowSteps(3, () => {}));
+  await expect(failing).rejects.toThrow('broken');
+  await expect(other).resolves.toBeUndefined();
+});
