@@ -5,13 +5,16 @@ const mayImport = {
   'lib/wire': ['lib'],
   'lib/telemetry': ['lib'],
   'lib/jobs': ['lib', 'lib/telemetry'],
-  'outbound/egress': ['lib'],
+  // Makes the permission to connect. Plug-ins may not import it, so they have only the one that their mount gives them.
+  'outbound/reach': ['lib'],
+  'outbound/egress': ['outbound/reach', 'lib'],
   'outbound/ldap': ['lib'],
-  'outbound/aws': ['outbound/egress', 'lib'],
-  'outbound/google': ['outbound/egress', 'lib'],
-  'outbound/azure': ['outbound/egress', 'lib'],
+  'outbound/aws': ['outbound/egress', 'outbound/reach', 'lib'],
+  'outbound/google': ['outbound/egress', 'outbound/reach', 'lib'],
+  'outbound/azure': ['outbound/egress', 'outbound/reach', 'lib'],
   // Only for the command line and the agent, because the providers' libraries are large.
   'outbound/cloud-tools': [
+    'outbound/reach',
     'outbound/aws',
     'outbound/azure',
     'outbound/google',
@@ -27,6 +30,7 @@ const mayImport = {
   // The broker knows nothing of the vault: it is handed its access to it.
   'delivery/sandbox': ['lib'],
   'delivery/broker': [
+    'outbound/reach',
     'outbound/aws',
     'formats/broker-rules',
     'outbound/egress',
@@ -41,6 +45,7 @@ const mayImport = {
   'client/local-proxy': ['client/vault-http', 'lib'],
   // Small and quick to load, because a function waits for it at each cold start.
   'client/functions': [
+    'outbound/reach',
     'outbound/aws',
     'client/local-proxy',
     'client/own-identity',
@@ -56,7 +61,14 @@ const mayImport = {
   'formats/cms': ['formats/key-pairs', 'formats/x509', 'lib'],
   hsm: ['formats/key-pairs', 'lib', 'lib/telemetry'],
   barrier: ['lib'],
-  'seal/kms': ['outbound/aws', 'outbound/azure', 'outbound/google', 'outbound/egress', 'lib'],
+  'seal/kms': [
+    'outbound/reach',
+    'outbound/aws',
+    'outbound/azure',
+    'outbound/google',
+    'outbound/egress',
+    'lib',
+  ],
   seal: ['hsm', 'seal/kms', 'barrier', 'lib', 'lib/telemetry'],
   // The auditor's part: nothing but this is needed to check a transcript.
   'seal/ceremony/transcript': ['formats/x509', 'lib'],
@@ -83,7 +95,7 @@ const mayImport = {
     'lib/telemetry',
   ],
   vault: [
-    'outbound/egress',
+    'outbound/reach',
     'replication/regions',
     'store',
     'barrier',
@@ -163,7 +175,14 @@ const mayImport = {
   'formats/line-diff': [],
   'formats/reports': [],
   // A door of its own: `strongroom run` starts without the agent.
-  'delivery/run': ['delivery', 'outbound/egress', 'delivery/masking', 'lib', 'lib/wire'],
+  'delivery/run': [
+    'outbound/reach',
+    'delivery',
+    'outbound/egress',
+    'delivery/masking',
+    'lib',
+    'lib/wire',
+  ],
   // What a broker may use, as the vault decides.
   'delivery/broker-access': ['formats/broker-rules', 'client', 'lib', 'lib/wire'],
   delivery: [
@@ -242,6 +261,7 @@ const mayImport = {
   'server/config': ['lib'],
   'server/cluster/certificates': ['formats/x509', 'formats/key-pairs', 'lib'],
   server: [
+    'outbound/reach',
     'api',
     'plugins/audit-sinks',
     'plugins/auth',

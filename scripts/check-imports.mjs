@@ -1,10 +1,11 @@
-// Checks import rules, cycles, and which files use cryptography. The cruiser also succeeds when it could read no
-// files at all, so a small count is a failure here.
+// Checks import rules, cycles, and which files use cryptography or open sockets. The cruiser also succeeds when it could
+// read no files at all, so a small count is a failure here.
 import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cryptographyProblems, SECURITY_MODEL } from './cryptography-list.ts';
 import { importCycles } from './import-cycles.ts';
+import { otherWaysOut } from './ways-out.ts';
 
 const result = spawnSync(
   process.execPath,
@@ -45,10 +46,13 @@ const product = globSync('{src,console}/**/*.{ts,tsx}', { exclude: ['**/node_mod
 const sources = new Map(product.map((path) => [path, read(path)]));
 const unlisted = cryptographyProblems(sources, read(SECURITY_MODEL));
 for (const problem of unlisted) process.stdout.write(`cryptography: ${problem}\n`);
+const waysOut = otherWaysOut(sources);
+for (const problem of waysOut) process.stdout.write(`egress: ${problem}\n`);
 const MODULES_MIN = 40;
 if (totalCruised < MODULES_MIN) {
   process.stdout.write(
     `Only ${totalCruised} modules were read: the TypeScript reader is missing\n`,
   );
 }
-process.exit(errors.length + unlisted.length > 0 || totalCruised < MODULES_MIN ? 1 : 0);
+const problems = errors.length + unlisted.length + waysOut.length;
+process.exit(problems > 0 || totalCruised < MODULES_MIN ? 1 : 0);

@@ -17,6 +17,7 @@ const PERMANENT: readonly (readonly [RegExp, string])[] = [
     /^EPERM$/,
     'it has an address that this node may not connect to: check the firewall and, for an engine or auth method, rotation.allowAddresses',
   ],
+  [/^EPERM_PROFILE$/, "its address is not among the networks of the tenant's profile"],
   [/wrong.version.number|packet length|NO_SSL_SUPPORT/i, 'it does not speak TLS'],
 ];
 const PASSING: readonly (readonly [RegExp, string])[] = [

@@ -96,7 +96,7 @@ export {
   nativeFault,
 } from './native-code.ts';
 export { nearestWord, unknownWord } from './nearest-word.ts';
-export { addressOfPeer, isNetwork, Networks, type Reach } from './networks.ts';
+export { addressOfPeer, isNetwork, Networks, type OwnIdentity, type Reach } from './networks.ts';
 export { type Notice, noticeIn, type OnNotice, outageAgeMs, reportNotice } from './notice.ts';
 export { NumberMap } from './number-map.ts';
 export { oldestKeys } from './oldest-keys.ts';

@@ -23,12 +23,29 @@ export class Networks {
   }
 }
 
-/** The addresses that connections may use. */
+/** Where a program's own identity counts. */
+export type OwnIdentity = 'aws' | 'azure' | 'gcp' | 'kubernetes';
+
+/**
+ * The addresses that connections may use, and whether they may act as this program. Every client for other servers
+ * needs one. A refused address is an Error whose code begins with `EPERM`.
+ */
 export interface Reach {
-  /** Checks that a host may be connected to. @throws Error with the code `EPERM` if not. */
-  require(host: string): void;
-  /** Resolves a name to permitted addresses only. */
-  readonly lookup: LookupFunction;
+  /** The same for equal rules, so that open connections and cached responses are reused only under them. */
+  readonly id: string;
+  readonly isUnlimited: boolean;
+  /** Whether this IP address or path of a socket is allowed. */
+  allows(address: string): boolean;
+  /** The options for a socket to a host. A name is checked in the lookup, so the socket uses a checked address. */
+  to(host: string): { readonly host: string; readonly lookup: LookupFunction };
+  /** An allowed IP address of a host, for clients that take no lookup. */
+  resolve(host: string): Promise<string>;
+  /** Checks a host, and returns the name or address to which a proxy is asked to connect. */
+  behindProxy(host: string): Promise<string>;
+  /** The same, with only the IP addresses that a further rule allows. It keeps the `id`. */
+  within(isAllowed: (address: string) => boolean): Reach;
+  /** @throws StrongroomError */
+  requireIdentity(identity: OwnIdentity): void;
 }
 
 export function isNetwork(text: string): boolean {

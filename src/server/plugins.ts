@@ -1,4 +1,4 @@
-import { Networks, StrongroomError } from '../lib/index.ts';
+import { StrongroomError } from '../lib/index.ts';
 import {
   approle,
   aws,
@@ -84,8 +84,6 @@ import { certificateReader } from './cluster/certificates/index.ts';
 
 /** The configuration for changing secrets and passwords. */
 export interface RotationOptions extends KvOptions {
-  /** Networks that may be contacted although they belong to this machine or its link. */
-  readonly allowAddresses: Networks;
   /** Counts each attempt to change a password in another system. */
   readonly countAccount: (engine: 'database' | 'directory', result: RotationResult) => void;
 }
@@ -108,11 +106,9 @@ export function plugins(
   external = new ExternalPlugins(),
 ): readonly Plugin[] {
   const order = rotationOrder();
-  const allowAddresses = rotation?.allowAddresses ?? new Networks([]);
   const prepareUse = rotation?.prepareUse;
   const passwords = (engine: 'database' | 'directory') => ({
     order,
-    allowAddresses,
     prepareUse,
     countRotation: (result: RotationResult) => rotation?.countAccount(engine, result),
   });
@@ -128,27 +124,27 @@ export function plugins(
     sshEngine(managedKeys(hsms)),
     totpEngine(),
     databaseEngine({ ...passwords('database'), external }),
-    rabbitmqEngine({ allowAddresses }),
+    rabbitmqEngine(),
     directoryEngine({ isLenient, otherLogins: [ldapLogins], ...passwords('directory') }),
-    serviceAccountEngine(allowAddresses),
-    awsEngine({ allowAddresses }),
-    githubEngine({ allowAddresses }),
+    serviceAccountEngine(),
+    awsEngine(),
+    githubEngine(),
     googleEngine(),
     azureEngine(),
-    acmeEngine({ allowAddresses, prepareUse }),
+    acmeEngine({ prepareUse }),
     kmipEngine(prepareUse),
     approle(),
     userpass(),
-    cert(certificateReader, { allowAddresses }),
+    cert(certificateReader),
     scep(),
-    jwt('jwt', isLenient, allowAddresses),
-    jwt('oidc', isLenient, allowAddresses),
-    kubernetes(isLenient, allowAddresses),
+    jwt('jwt', isLenient),
+    jwt('oidc', isLenient),
+    kubernetes(isLenient),
     aws(),
     gcp(),
     azure(),
-    ldap(isLenient, allowAddresses),
-    github(allowAddresses),
+    ldap(isLenient),
+    github(),
     emergency(outlet),
     managedKeyPlugin(hsms),
     ...hostingPlugins(external),
@@ -157,17 +153,13 @@ export function plugins(
 
 export type Features = FeatureDeps & VaultFeatures;
 
-/**
- * The features above the core of a vault, for `createVault`.
- * @param allowAddresses networks that may be contacted although they belong to this machine or its link.
- */
+/** The features above the core of a vault, for `createVault`. */
 export function features(
   core: VaultCore,
-  allowAddresses = new Networks([]),
   exportControls?: ExportControls,
   sources?: RestoreSources,
 ): Features {
-  const deps = openFeatureParts(core, allowAddresses);
+  const deps = openFeatureParts(core);
   const exports = exportsOf(deps, exportControls);
   const restores = restorePlugin({ ...deps, exported, sources });
   return {

@@ -24,6 +24,7 @@ import type { Plugin } from './plugin/plugin.ts';
 import { learnErrors } from './plugin/plugin-errors.ts';
 import { settingKinds } from './plugin/settings/setting-kinds.ts';
 import { AclSource } from './policy-store/acl-source.ts';
+import { EgressSource } from './records/egress.ts';
 import { Auditor } from './request/audit-records/auditor.ts';
 import { recordDelivery } from './request/audit-records/record-delivery.ts';
 import { FreshnessRules } from './request/freshness-rules.ts';
@@ -96,10 +97,12 @@ function createState(options: VaultOptions, late: LateParts) {
   const backend = withoutWritesToLeaving(node, namespaces);
   const keyWatch = new KeyWatch(deletedItems, options, () => late.goingBack.get());
   const storage = storageAccess(node.store, records, damagedNames(log, metrics), keyWatch);
-  const mounts = new MountTable(records, engines);
+  const egress = new EgressSource(namespaces, options.allowAddresses);
+  const mounts = new MountTable(records, engines, egress);
   const base = { backend, records, storage, namespaces, mounts, clock, random, log, metrics };
   return {
     ...base,
+    egress,
     deletedItems,
     barrier: () => records.barrier(),
     runner: new TransactionRunner(storage, (tx, signal) => backend.commit(tx, signal)),
@@ -138,7 +141,7 @@ function createCore(options: VaultOptions, state: State, late: LateParts) {
 function createAuthenticator({ signedTokens: verifier, tokenForm }: VaultOptions, state: State) {
   const profiles = new OAuthProfiles(state.records);
   const callers = new SignedCallers({ ...state, profiles });
-  const tokens = verifier && new SignedTokens({ profiles, callers, verifier, log: state.log });
+  const tokens = verifier && new SignedTokens({ ...state, profiles, callers, verifier });
   const local = {
     tokens: new LocalTokens(state),
     reports: new LoginReports(state),
@@ -188,7 +191,7 @@ function leaseDeps(core: Core): OwnParts['leases'] {
     name: 'strongroom_lease_overdue',
     help: 'Expired leases that have not been revoked yet, so their credentials may still work',
   });
-  return { ...core, deferral, overdue, ender: new LeaseEnder(core.engines, deferral) };
+  return { ...core, deferral, overdue, ender: new LeaseEnder(core.engines, deferral, core.egress) };
 }
 
 function tokenDeps({ authenticator, paths, wake, metrics }: Core): OwnParts['tokens'] {

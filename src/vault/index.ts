@@ -226,6 +226,7 @@ export {
   MountRecords,
   type ReadsMount,
   storeOf,
+  type UsesMount,
   type WritesMount,
 } from './plugin/records/mount-records.ts';
 export { eachAlone } from './plugin/records/record-store.ts';
@@ -272,11 +273,7 @@ export {
   settingKinds,
   valuesOf,
 } from './plugin/settings/setting-kinds.ts';
-export {
-  isOutsideOnlyAfter,
-  mayUseNodeIdentity,
-  requireNodeIdentity,
-} from './plugin/settings/tenant-guards.ts';
+export { isOutsideOnlyAfter } from './plugin/settings/tenant-guards.ts';
 export { filledTemplate } from './policy/fill-templates.ts';
 export { importedPolicy } from './policy/imported-policy.ts';
 export {
@@ -295,6 +292,7 @@ export {
   waitingItem,
   waitingItems,
 } from './records/deleted-item.ts';
+export type { Egress } from './records/egress.ts';
 export {
   areLoginsClosed,
   isRestoredCopy,

@@ -19,7 +19,14 @@ const LOGINS_MAX = 1_000;
 
 type Deps = Pick<
   VaultCore,
-  'storage' | 'runner' | 'namespaces' | 'authenticator' | 'clock' | 'log' | 'recordDelivery'
+  | 'storage'
+  | 'egress'
+  | 'runner'
+  | 'namespaces'
+  | 'authenticator'
+  | 'clock'
+  | 'log'
+  | 'recordDelivery'
 > & {
   readonly deletedItems: Pick<DeletionKeeper, 'waitingMs'>;
 };
@@ -138,7 +145,7 @@ export class Restores {
     report: RestoreReport,
     cancelled: Cancellation,
   ): Promise<boolean> {
-    const { namespaces, clock, log, recordDelivery } = this.#deps;
+    const { namespaces, egress, clock, log, recordDelivery } = this.#deps;
     const { namespace, mount, path, noun, name, works } = password;
     const place = { namespace, mount: mount.path, path };
     let why = 'its server offers no way to try it';
@@ -147,7 +154,7 @@ export class Restores {
       const { uuid } = namespaces.resolve(namespace);
       const context = {
         namespace: uuid,
-        mount,
+        mount: egress.open(mount),
         nowMs: clock.wallMs(),
         signal,
         log,

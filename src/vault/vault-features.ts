@@ -17,6 +17,7 @@ import type { RecordsDeliveries } from './plugin/hooks/outlet.ts';
 import { withCheck } from './plugin/logins/wrong-credentials.ts';
 import type { Plugin } from './plugin/plugin.ts';
 import type { AclSource } from './policy-store/acl-source.ts';
+import type { EgressSource } from './records/egress.ts';
 import type { RecordCache } from './storage/record-cache.ts';
 import type { StorageAccess } from './storage/storage-access.ts';
 import type { TransactionRunner } from './storage/transaction-runner.ts';
@@ -30,6 +31,7 @@ export interface VaultCore extends RecordsDeliveries {
   readonly storage: StorageAccess;
   readonly runner: TransactionRunner;
   readonly namespaces: NamespaceRegistry;
+  readonly egress: EgressSource;
   readonly authenticator: Authenticator;
   readonly tenants: Tenants;
   readonly deletedItems: DeletedDeps['deletedItems'];

@@ -1,4 +1,4 @@
-import type { Clock, Random } from '../lib/index.ts';
+import { type Clock, type Networks, type Random } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import type { Custodians } from './consents/consents.ts';
 import type { AuditSink } from './contract/audit-sink.ts';
@@ -42,6 +42,8 @@ export interface VaultOptions<Features extends VaultFeatures = VaultFeatures> {
   readonly approvalOutlet?: StepListener;
   /** Limit on namespaces below each top-level namespace, at all depths. If absent, there is none. */
   readonly namespacesBelowMax?: number;
+  /** Networks of this machine or its link that hooks and tenants may contact. Default: none. */
+  readonly allowAddresses?: Networks | undefined;
   /** Creates a new vault without the engine `secret/`. */
   readonly emptyAtFirst?: boolean;
   /** The first token of a new vault, for development only. By default, it is random. */

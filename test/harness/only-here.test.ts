@@ -2,9 +2,10 @@ import { lookup } from 'node:dns';
 import { lookup as lookUp } from 'node:dns/promises';
 import { expect, it } from 'vitest';
 import { sendOutside } from '../../src/outbound/egress/index.ts';
+import { anywhere } from '../../src/outbound/reach/index.ts';
 
 const codeOf = async (url: string) =>
-  await sendOutside(new URL(url), { signal: AbortSignal.timeout(5_000) }).then(
+  await sendOutside(new URL(url), { reach: anywhere, signal: AbortSignal.timeout(5_000) }).then(
     () => 'answered',
     (error: { readonly code?: string }) => error.code,
   );

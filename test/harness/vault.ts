@@ -84,6 +84,7 @@ type Call<Name extends string> = [
 
 export interface VaultFixture extends AsyncDisposable {
   readonly vault: RunningVault;
+  readonly core: Features['core'];
   /** A second vault on the same store, with its own latches and caches, as after a failover. */
   readonly other: FullVault<Features>;
   readonly callOther: VaultFixture['call'];
@@ -163,10 +164,10 @@ export async function startVault(
     /** Engines of the other vault, such as those of the next version; by default, the same ones. */
     readonly otherEngines?: readonly Plugin[];
     readonly kv?: KvOptions;
-    /** Networks of this machine that its features may contact. */
+    /** Networks of this machine that hooks, syncs and tenants may contact. */
     readonly allowAddresses?: Networks;
     readonly custodians?: Custodians;
-    readonly exportControls?: Parameters<typeof features>[2];
+    readonly exportControls?: Parameters<typeof features>[1];
     /** Additional plugins besides KV. */
     readonly plugins?: readonly Plugin[];
     readonly external?: ExternalPlugins;
@@ -326,9 +327,10 @@ export async function startVault(
     engines: [kvEngine(options.kv), ...(options.plugins ?? [])],
     features(core) {
       options.external?.attach(core);
-      return features(core, options.allowAddresses, options.exportControls, backups);
+      return features(core, options.exportControls, backups);
     },
-    signedTokens: signedTokenVerifier(options.allowAddresses),
+    signedTokens: signedTokenVerifier(),
+    allowAddresses: options.allowAddresses,
     ...(options.namespacesBelowMax === undefined
       ? {}
       : { namespacesBelowMax: options.namespacesBelowMax }),
@@ -389,6 +391,7 @@ export async function startVault(
     backend,
     backups,
     deliveries,
+    core: own.features.core,
     inventory: own.features.inventory,
     due: own.features.due,
     clock,

@@ -1,8 +1,9 @@
 // No store may report a copy as written or removed, and no engine a credential as revoked, unless the service has done it.
 // A new store, kind of lease or database needs a row here.
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Networks, SystemRandom, systemClock } from '../../src/lib/index.ts';
-import { outsideReach } from '../../src/outbound/egress/index.ts';
+import { SystemRandom, systemClock } from '../../src/lib/index.ts';
+import { anywhere } from '../../src/outbound/reach/index.ts';
 import {
   awsEngine,
   azureEngine,
@@ -168,7 +169,7 @@ describe('a copy', () => {
         undefined,
         new SystemRandom(),
       );
-      const reach = outsideReach(new Networks(['127.0.0.1']));
+      const reach = anywhere;
       const store = openStore(
         { reach, clock, signal: new AbortController().signal },
         type,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { hex } from '../../src/lib/index.ts';
 import { callJsonService } from '../../src/outbound/aws/index.ts';
+import { anywhere } from '../../src/outbound/reach/index.ts';
 import type { KmsSlotConfig, Seal, SealOptions, SlotConfig } from '../../src/seal/index.ts';
 import { type KeyServices, startKeyServices } from '../harness/key-services.ts';
 import { nodeSeal } from '../harness/seal.ts';
@@ -50,6 +51,7 @@ async function aws(): Promise<Cloud> {
       { ...fields },
       {
         credentials: admin,
+        reach: anywhere,
         endpoint: { url: moto.url, region: REGION },
         signal: AbortSignal.timeout(10_000),
       },

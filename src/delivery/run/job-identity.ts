@@ -1,5 +1,6 @@
 import { StrongroomError, sleep, waitingClock } from '../../lib/index.ts';
 import { sendOutside } from '../../outbound/egress/index.ts';
+import { anywhere } from '../../outbound/reach/index.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -54,6 +55,7 @@ async function fromGitHub(env: Environment, audience: string): Promise<string> {
     await sleep(waitingClock, tries * PAUSE_MS);
     try {
       const { status, bytes } = await sendOutside(url, {
+        reach: anywhere,
         headers: { authorization, accept: 'application/json' },
         signal: AbortSignal.timeout(RESPONSE_MS),
       });

@@ -1,4 +1,4 @@
-import { StrongroomError } from '../../lib/index.ts';
+import { type Reach, StrongroomError } from '../../lib/index.ts';
 import { containerAddress, containerCredentials } from './container-credentials.ts';
 import { instanceAddress, instanceCredentials } from './instance-credentials.ts';
 import type { Environment } from './metadata-service.ts';
@@ -32,6 +32,16 @@ export async function awsCredentials(
     'cli.usage',
     'Cannot log in with AWS: there are no credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or on an EC2 instance credential_source=Ec2InstanceMetadata',
   );
+}
+
+/** Like `awsCredentials`, for a mount. A refusal of the node's identity is thrown at once, not as a rejection. */
+export function nodeCredentials(
+  reach: Reach,
+  environment: Environment,
+  source: CredentialSource | undefined,
+): Promise<AwsCredentials> {
+  reach.requireIdentity('aws');
+  return awsCredentials(environment, source);
 }
 
 /** Whether the environment gives this program a role of its own, as in a container or pod. */

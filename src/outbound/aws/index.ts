@@ -6,6 +6,7 @@ export {
   CREDENTIAL_SOURCES,
   type CredentialSource,
   hasOwnRole,
+  nodeCredentials,
 } from './credentials.ts';
 export { type QueryResponse, readQueryResponse } from './query-response.ts';
 export {

@@ -1,5 +1,6 @@
 import { StrongroomError, utf8Text, whyNoResponse } from '../../lib/index.ts';
 import type { OutsideRequest } from '../egress/index.ts';
+import { anywhere } from '../reach/index.ts';
 import type { AwsCredentials } from './signed-request.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -19,6 +20,7 @@ export async function callMetadataService(
     const { status, bytes } = await sendOutside(url, {
       ...request,
       answerBytesMax: RESPONSE_BYTES_MAX,
+      reach: anywhere,
       mayUseProxy: false,
       signal: AbortSignal.timeout(RESPONSE_MS_MAX),
     });

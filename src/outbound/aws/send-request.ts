@@ -26,8 +26,7 @@ export interface SendOptions {
   readonly isRepeatable?: boolean | undefined;
   /** The clock for signatures and for pauses between retries. Default: the system clock. */
   readonly clock?: Clock | undefined;
-  /** The network addresses that the request may connect to. Default: all. */
-  readonly reach?: Reach | undefined;
+  readonly reach: Reach;
   readonly answerBytesMax?: number | undefined;
 }
 

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { StrongroomError } from '../../lib/index.ts';
+import { anywhere } from '../reach/index.ts';
 import type { Environment } from './metadata-service.ts';
 import { GLOBAL_STS, stsOrDefault } from './regions.ts';
 import type { SendOptions } from './send-request.ts';
@@ -41,7 +42,7 @@ export async function webIdentityCredentials(
   const found = await assumeWithToken(
     url,
     { role, token: token.trim(), sessionName },
-    { signal: AbortSignal.timeout(RESPONSE_MS_MAX) },
+    { reach: anywhere, signal: AbortSignal.timeout(RESPONSE_MS_MAX) },
   );
   if (typeof found !== 'string') return found;
   throw new StrongroomError(

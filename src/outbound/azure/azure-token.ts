@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { invalidRequest, StrongroomError } from '../../lib/index.ts';
+import { invalidRequest, type Reach, StrongroomError } from '../../lib/index.ts';
 import {
   type AccessToken,
   AccessTokens,
@@ -8,6 +8,7 @@ import {
   requireUnreserved,
   safeAddress,
 } from '../egress/index.ts';
+import { anywhere } from '../reach/index.ts';
 
 interface Application {
   readonly tenantId: string;
@@ -58,22 +59,24 @@ export async function azureToken(
   resource: string,
   options: {
     readonly nowMs: number;
+    readonly reach: Reach;
     readonly environment?: Environment;
     readonly isNew?: boolean;
     readonly isForNode?: boolean;
   },
 ): Promise<AccessToken> {
-  const { nowMs, environment = process.env } = options;
+  const { nowMs, reach, environment = process.env } = options;
   const wanted = resource.replace(/\/\.default$/, '');
+  if (credentials.kind !== 'client-secret') reach.requireIdentity('azure');
   if (credentials.kind === 'managed-identity') {
     if (options.isForNode !== true) requireUnreserved('Azure');
     const { url, headers } = identityService(credentials, wanted, environment);
     return await tokens.tokenFor([url.href, headers], nowMs, () =>
-      requestAccessToken(url, { headers, mayUseProxy: false }, nowMs),
+      requestAccessToken(url, { headers, reach: anywhere, mayUseProxy: false }, nowMs),
     );
   }
   const cache = options.isNew === true ? new AccessTokens() : tokens;
-  return await cache.tokenFor([credentials, wanted], nowMs, async () => {
+  return await cache.tokenFor([credentials, wanted, reach.id], nowMs, async () => {
     const { tenantId, clientId, authority } = credentials;
     const url = safeAddress(`${authority}/${encodeURIComponent(tenantId)}/oauth2/v2.0/token`);
     if (url === undefined)
@@ -86,7 +89,7 @@ export async function azureToken(
       scope: `${wanted}/.default`,
       ...(await proofOf(credentials)),
     }).toString();
-    return await requestAccessToken(url, { method: 'POST', headers: FORM, body }, nowMs);
+    return await requestAccessToken(url, { method: 'POST', headers: FORM, body, reach }, nowMs);
   });
 }
 

@@ -1,4 +1,5 @@
 import { StrongroomError } from '../../lib/index.ts';
+import { anywhere } from '../reach/index.ts';
 import { azureToken } from './azure-token.ts';
 import { azureCredentialsIn } from './own-credentials.ts';
 
@@ -37,5 +38,5 @@ export async function azureIdentity(
       'cli.usage',
       'Cannot log in with Azure: there are no credentials. Set AZURE_TENANT_ID, AZURE_CLIENT_ID and AZURE_CLIENT_SECRET, or on a virtual machine credential_source=ManagedIdentity',
     );
-  return (await azureToken(credentials, resource, options)).token;
+  return (await azureToken(credentials, resource, { ...options, reach: anywhere })).token;
 }

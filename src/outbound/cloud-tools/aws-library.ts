@@ -3,6 +3,7 @@ import { parseKnownFiles } from '@smithy/core/config';
 import { StrongroomError } from '../../lib/index.ts';
 import { type AwsCredentials, GLOBAL_STS } from '../aws/index.ts';
 import { sendOutside } from '../egress/index.ts';
+import { anywhere } from '../reach/index.ts';
 import { callLibrary, REQUEST_MS_MAX } from './call-library.ts';
 import type { Environment } from './tool-files.ts';
 
@@ -111,7 +112,13 @@ async function handle({
   const url = new URL(`${protocol}//${hostname}${port === undefined ? '' : `:${port}`}${path}`);
   url.search = new URLSearchParams(query).toString();
   const signal = AbortSignal.timeout(REQUEST_MS_MAX);
-  const response = await sendOutside(url, { method, headers, ...(body ? { body } : {}), signal });
+  const response = await sendOutside(url, {
+    method,
+    headers,
+    ...(body ? { body } : {}),
+    reach: anywhere,
+    signal,
+  });
   return {
     response: { statusCode: response.status, headers: response.headers, body: response.bytes },
   };

@@ -9,6 +9,7 @@ import {
 import { jsonObjectIn, StrongroomError, utf8Text } from '../../lib/index.ts';
 import { type AzureIdentityOptions, azureCloud } from '../azure/index.ts';
 import { safeAddress, sendOutside } from '../egress/index.ts';
+import { anywhere } from '../reach/index.ts';
 import { callLibrary, REQUEST_MS_MAX } from './call-library.ts';
 import type { Environment } from './tool-files.ts';
 
@@ -123,6 +124,7 @@ function onlyTo(server: URL, { mayUseProxy }: { readonly mayUseProxy: boolean })
         );
       const signal = AbortSignal.timeout(REQUEST_MS_MAX);
       const response = await sendOutside(url, {
+        reach: anywhere,
         method,
         headers,
         ...(body ? { body } : {}),

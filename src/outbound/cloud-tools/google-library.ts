@@ -9,6 +9,7 @@ import {
 import { type Payload, StrongroomError } from '../../lib/index.ts';
 import { safeAddress } from '../egress/index.ts';
 import { googleKeyIn, googleToken } from '../google/index.ts';
+import { anywhere } from '../reach/index.ts';
 import { callLibrary, REQUEST_MS_MAX } from './call-library.ts';
 
 const SCOPES = ['https://www.googleapis.com/auth/cloud-platform'];
@@ -27,6 +28,7 @@ const FAILURE = {
 export async function googleHeaders(file: Payload): Promise<Readonly<Record<string, string>>> {
   if (file['type'] === 'service_account') {
     const { token } = await googleToken(googleKeyIn(JSON.stringify(file)), SCOPES, {
+      reach: anywhere,
       nowMs: Date.now(),
     });
     return { authorization: `Bearer ${token}` };

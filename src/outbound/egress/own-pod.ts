@@ -6,7 +6,7 @@ const SERVICE_NAME = /^kubernetes(?:\.default(?:\.svc(?:\.cluster\.local)?)?)?$/
 
 /**
  * Whether an address is the API server of this pod's own cluster. Only that server may get the pod's token.
- * @param isTrusted whether the mount may act as the node. For others, the host alone is not enough: another port may
+ * @param isTrusted whether the mount is in the root namespace. For others, the host alone is not enough: another port may
  *   belong to another program, and a path or query would choose what is requested with the token.
  */
 export function isOwnCluster(address: string, isTrusted: boolean): boolean {

@@ -1,6 +1,6 @@
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { isIP, type LookupFunction } from 'node:net';
+import { isIP } from 'node:net';
 import type { Reach } from '../../lib/index.ts';
 import { egressAgent } from './egress-agent.ts';
 
@@ -13,15 +13,9 @@ export interface OutsideRequest {
   /** The CA certificates (PEM) to trust instead of the system's. */
   readonly ca?: string | undefined;
   readonly answerBytesMax?: number;
-  /** Looks up host names. It can reject forbidden addresses. */
-  readonly lookup?: LookupFunction;
-  /**
-   * Whether to use a proxy together with `lookup`. Default: no, because a proxy looks up names itself and so ignores
-   * `lookup`.
-   */
+  /** Whether to use the proxy in `HTTPS_PROXY`, if it applies. Default: yes. */
   readonly mayUseProxy?: boolean;
-  /** The addresses that the request may reach, in place of `lookup`. Uses a proxy if there is one. Default: all. */
-  readonly reach?: Reach | undefined;
+  readonly reach: Reach;
   readonly signal: AbortSignal;
 }
 
@@ -39,27 +33,29 @@ export interface HttpResponse {
  * @throws Error if the request fails or the response is incomplete.
  */
 export async function sendOutside(url: URL, query: OutsideRequest): Promise<HttpResponse> {
-  const { method = 'GET', headers = {}, body, ca, reach, lookup = reach?.lookup, signal } = query;
-  const { answerBytesMax = RESPONSE_BYTES_MAX, mayUseProxy = query.lookup === undefined } = query;
-  const host = url.hostname.replace(/^\[|\]$/g, '');
-  reach?.require(host);
+  const { method = 'GET', headers = {}, body, ca, reach, signal } = query;
+  const { answerBytesMax = RESPONSE_BYTES_MAX, mayUseProxy = true } = query;
+  const { host, lookup } = reach.to(url.hostname);
   const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
   const agent = (mayUseProxy ? await egressAgent(url) : undefined) ?? false;
+  const hostname = agent === false ? host : await reach.behindProxy(host);
   return await new Promise((resolve, reject) => {
     const request = send(
       url,
       {
+        hostname,
+        lookup,
         method,
         signal,
         agent,
         // Node would otherwise check the certificate for the name in a `host` header, if there is one.
         servername: isIP(host) === 0 ? host : '',
         headers: {
+          ...(hostname === host ? {} : { host: url.host }),
           ...headers,
           ...(body === undefined ? {} : { 'content-length': Buffer.byteLength(body) }),
         },
         ...(ca === undefined || ca === '' ? {} : { ca }),
-        ...(lookup === undefined || agent !== false ? {} : { lookup }),
       },
       (response) => {
         const pieces: Buffer[] = [];

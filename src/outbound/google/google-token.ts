@@ -1,11 +1,12 @@
 import { readFile } from 'node:fs/promises';
-import { StrongroomError, signedClaims } from '../../lib/index.ts';
+import { type Reach, StrongroomError, signedClaims } from '../../lib/index.ts';
 import {
   type AccessToken,
   AccessTokens,
   requestAccessToken,
   requireUnreserved,
 } from '../egress/index.ts';
+import { anywhere } from '../reach/index.ts';
 import type { GoogleCredentials, GoogleFederation, GoogleKey } from './credentials.ts';
 import { impersonatedToken } from './impersonated-token.ts';
 import { instanceAccount, METADATA_HEADERS } from './metadata.ts';
@@ -28,23 +29,29 @@ export async function googleToken(
   scopes: readonly string[],
   options: {
     readonly nowMs: number;
+    readonly reach: Reach;
     readonly isForNode?: boolean;
     readonly environment?: Readonly<Record<string, string | undefined>>;
   },
 ): Promise<AccessToken> {
-  const { nowMs, environment = process.env } = options;
+  const { nowMs, reach, environment = process.env } = options;
   const scope = scopes.join(' ');
+  if (credentials.kind !== 'key') reach.requireIdentity('gcp');
   switch (credentials.kind) {
     case 'key':
-      return await tokens.tokenFor([credentials, scope], nowMs, () =>
-        tokenOfKey(credentials, scope, nowMs),
+      return await tokens.tokenFor([credentials, scope, reach.id], nowMs, () =>
+        newGoogleToken(credentials, scopes, options),
       );
     case 'instance': {
       if (options.isForNode !== true) requireUnreserved('Google');
       const url = instanceAccount('token', environment);
       url.searchParams.set('scopes', scopes.join(','));
       return await tokens.tokenFor([url.href], nowMs, () =>
-        requestAccessToken(url, { headers: METADATA_HEADERS, mayUseProxy: false }, nowMs),
+        requestAccessToken(
+          url,
+          { headers: METADATA_HEADERS, reach: anywhere, mayUseProxy: false },
+          nowMs,
+        ),
       );
     }
     case 'federation':
@@ -54,21 +61,16 @@ export async function googleToken(
   }
 }
 
-/** Gets a new access token without the cache, for a caller who needs one that lasts the whole hour. */
+/** Exchanges a service account's key for a new access token, by Google's JWT bearer grant (RFC 7523 2.1). */
 export async function newGoogleToken(
   key: GoogleKey,
   scopes: readonly string[],
-  nowMs: number,
+  { nowMs, reach }: { readonly nowMs: number; readonly reach: Reach },
 ): Promise<AccessToken> {
-  return await tokenOfKey(key, scopes.join(' '), nowMs);
-}
-
-/** Exchanges a service account's key for an access token, by Google's JWT bearer grant (RFC 7523 2.1). */
-async function tokenOfKey(key: GoogleKey, scope: string, nowMs: number): Promise<AccessToken> {
   const issuedAt = Math.floor(nowMs / 1000);
   const claims = {
     iss: key.email,
-    scope,
+    scope: scopes.join(' '),
     aud: key.tokenUri,
     iat: issuedAt,
     exp: issuedAt + LIFE_SECONDS,
@@ -78,7 +80,7 @@ async function tokenOfKey(key: GoogleKey, scope: string, nowMs: number): Promise
     grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer',
     assertion,
   }).toString();
-  const request = { method: 'POST', headers: FORM, body } as const;
+  const request = { method: 'POST', headers: FORM, body, reach } as const;
   return await requestAccessToken(new URL(key.tokenUri), request, nowMs);
 }
 
@@ -91,7 +93,7 @@ async function federatedToken(
   const { impersonationUrl } = federation;
   return impersonationUrl === ''
     ? own
-    : await impersonatedToken(new URL(impersonationUrl), own, scopes);
+    : await impersonatedToken(new URL(impersonationUrl), own, scopes, { reach: anywhere });
 }
 
 /**
@@ -113,7 +115,7 @@ export async function exchangedToken(
     subject_token_type: federation.tokenType,
     subject_token: await subjectToken(federation),
   }).toString();
-  const request = { method: 'POST', headers: FORM, body } as const;
+  const request = { method: 'POST', headers: FORM, body, reach: anywhere } as const;
   return await requestAccessToken(new URL(federation.tokenUrl), request, nowMs);
 }
 

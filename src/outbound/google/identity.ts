@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { StrongroomError, signedClaims, utf8Text, whyNoResponse } from '../../lib/index.ts';
 import { type OutsideRequest, sendOutside } from '../egress/index.ts';
+import { anywhere } from '../reach/index.ts';
 import { type GoogleFederation, googleCredentialsIn } from './credentials.ts';
 import { exchangedToken } from './google-token.ts';
 import { instanceAccount, METADATA_HEADERS } from './metadata.ts';
@@ -133,11 +134,12 @@ export async function accountIdentity(
 
 async function send(
   url: URL,
-  request: Omit<OutsideRequest, 'signal' | 'answerBytesMax'>,
+  request: Omit<OutsideRequest, 'signal' | 'answerBytesMax' | 'reach'>,
 ): Promise<string> {
   let why: string;
   try {
     const { status, bytes } = await sendOutside(url, {
+      reach: anywhere,
       ...request,
       answerBytesMax: RESPONSE_BYTES_MAX,
       signal: AbortSignal.timeout(RESPONSE_MS_MAX),

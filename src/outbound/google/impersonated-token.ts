@@ -1,4 +1,4 @@
-import { StrongroomError, utf8Text, whyNoResponse } from '../../lib/index.ts';
+import { type Reach, StrongroomError, utf8Text, whyNoResponse } from '../../lib/index.ts';
 import { type AccessToken, sendOutside } from '../egress/index.ts';
 
 const RESPONSE_MS_MAX = 10_000;
@@ -15,7 +15,7 @@ export async function impersonatedToken(
   url: URL,
   own: AccessToken,
   scopes: readonly string[],
-  lifeSeconds = 3600,
+  { reach, lifeSeconds = 3600 }: { readonly reach: Reach; readonly lifeSeconds?: number },
 ): Promise<AccessToken> {
   let status: number;
   let text: string;
@@ -24,6 +24,7 @@ export async function impersonatedToken(
       method: 'POST',
       headers: { authorization: `Bearer ${own.token}`, 'content-type': 'application/json' },
       body: JSON.stringify({ scope: scopes, lifetime: `${lifeSeconds}s` }),
+      reach,
       answerBytesMax: RESPONSE_BYTES_MAX,
       signal: AbortSignal.timeout(RESPONSE_MS_MAX),
     });

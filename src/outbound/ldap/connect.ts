@@ -1,7 +1,13 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import type { Client } from 'ldapts';
-import { type Cancellation, deferred, RecentCache, systemClock } from '../../lib/index.ts';
+import {
+  type Cancellation,
+  deferred,
+  type Reach,
+  RecentCache,
+  systemClock,
+} from '../../lib/index.ts';
 import { type DirectorySettings, hostOf, urlsOf } from './directory-settings.ts';
 import { resultCodeOf, resultCodes } from './result-codes.ts';
 
@@ -17,6 +23,8 @@ const VERSIONS = { tls12: 'TLSv1.2', tls13: 'TLSv1.3' } as const;
 const silentAtMs = new RecentCache<string, number>({ sizeMax: SILENT_MAX });
 const serverOf = new WeakMap<Client, string>();
 
+export type ReachedDirectory = DirectorySettings & { readonly reach: Reach };
+
 interface Attempt {
   readonly client: Client;
   /** Resolves when the server has responded, and accepted the account if there is one. */
@@ -30,7 +38,7 @@ interface Attempt {
  * @throws Error whose cause is the refusal of a directory if there was one, otherwise the last error.
  */
 export async function connectDirectory(
-  settings: DirectorySettings,
+  settings: ReachedDirectory,
   signal: Pick<Cancellation, 'throwIfAborted'>,
 ): Promise<Client> {
   // The LDAP library is loaded on demand, so that a node starts without it.
@@ -111,9 +119,9 @@ async function untilAny(promises: readonly Promise<unknown>[], ms: number): Prom
   }
 }
 
-function open(Connection: typeof Client, settings: DirectorySettings, url: string): Attempt {
+function open(Connection: typeof Client, settings: ReachedDirectory, url: string): Attempt {
   const tls = tlsOptions(settings);
-  const lookup = settings.reach && { lookup: settings.reach.lookup };
+  const { reach } = settings;
   const host = hostOf(url);
   let socket: Socket | undefined;
   const client = new Connection({
@@ -123,18 +131,18 @@ function open(Connection: typeof Client, settings: DirectorySettings, url: strin
     strictDN: false,
     // TLS options are only passed for ldaps://, because with any of them the library uses TLS from the first byte.
     ...(url.startsWith('ldaps:') && {
-      tlsOptions: { ...tls, ...lookup, host },
-      createSecureConnection: ((port: number, name: string, options: ConnectionOptions) =>
-        (socket = connectTls(port, name, options))) as typeof connectTls,
+      tlsOptions: { ...tls, host },
+      createSecureConnection: ((port: number, _: string, options: ConnectionOptions) =>
+        (socket = connectTls({ ...options, port, ...reach.to(host) }))) as typeof connectTls,
     }),
     // Only one connection is allowed, because the library would reconnect by itself, and then continue without TLS.
     createConnection: ((port: number) => {
       if (socket !== undefined) throw new Error('The directory has closed the connection');
-      return (socket = connectTcp({ port, host, ...lookup }));
+      return (socket = connectTcp({ port, ...reach.to(host) }));
     }) as typeof connectTcp,
   });
   const begin = async () => {
-    settings.reach?.require(host);
+    reach.to(host);
     if (settings.starttls && url.startsWith('ldap:')) {
       // The library has no timeout for this handshake.
       const timeoutMs = bounded(settings.connectionTimeoutMs);

@@ -3,9 +3,12 @@ const flag = (about: string) => ({ type: 'bool', about }) as const;
 
 /** Descriptions of the fields for a directory's address and connection, shared by all operations that have them. */
 export const connectionTexts = {
-  url: text(
-    'Address, such as "ldaps://directory.example"; with several, separated by commas, the first that responds is used',
-  ),
+  url: {
+    ...text(
+      'Address, such as "ldaps://directory.example"; with several, separated by commas, the first that responds is used',
+    ),
+    address: 'url',
+  },
   certificate: text("CA certificate of the directory in PEM, instead of the system's CAs", 65_536),
   tlsMinVersion: text('The oldest TLS version: "tls12" or "tls13"'),
   tlsMaxVersion: text('The newest TLS version: "tls12" or "tls13"'),

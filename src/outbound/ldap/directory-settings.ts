@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { invalidRequest, type Reach } from '../../lib/index.ts';
+import { invalidRequest } from '../../lib/index.ts';
 
 /** The address of a directory, how to connect to it, and the account to use. */
 export interface DirectorySettings {
@@ -19,8 +19,6 @@ export interface DirectorySettings {
   readonly bindpass: string;
   readonly connectionTimeoutMs: number;
   readonly requestTimeoutMs: number;
-  /** The network addresses that the client may connect to; undefined: all. */
-  readonly reach?: Reach | undefined;
 }
 
 export function urlsOf({ url }: Pick<DirectorySettings, 'url'>): readonly string[] {

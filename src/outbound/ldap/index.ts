@@ -1,4 +1,4 @@
-export { connectDirectory, noteSilent } from './connect.ts';
+export { connectDirectory, noteSilent, type ReachedDirectory } from './connect.ts';
 export {
   connectionFlags,
   connectionTexts,

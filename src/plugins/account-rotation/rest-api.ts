@@ -19,8 +19,7 @@ export interface RestOptions {
   /** The name of the service for messages, such as "GitHub". */
   readonly service: string;
   readonly clock: Clock;
-  /** The network addresses that the client may connect to; undefined: all. */
-  readonly reach: Reach | undefined;
+  readonly reach: Reach;
   /** Advice to add to the error when the server refuses a request, by HTTP status. */
   readonly hints: Readonly<Record<number, string>>;
   /** The error code with which the service rejects a change because of a concurrent one. Such requests are retried. */

@@ -23,6 +23,8 @@ interface Outage {
   failures: number;
   untilMs: number;
   readonly why: string;
+  /** The settings under which it happened. Others may work, such as the networks of a lease that is revoked. */
+  readonly version: string;
 }
 
 /**
@@ -51,7 +53,8 @@ export class ServerConnections<Server extends AsyncDisposable> {
     open: () => Promise<Server>,
     work: (server: Server) => Promise<T>,
   ): Promise<T> {
-    const outage = this.#outages.get(id);
+    const last = this.#outages.get(id);
+    const outage = last?.version === version ? last : undefined;
     if (outage !== undefined && outage.untilMs > this.#clock.monotonicMs())
       throw new StrongroomError('account.server-unreachable', outage.why);
     // Only this request tries the server again; the others are rejected until its result is known.
@@ -66,7 +69,7 @@ export class ServerConnections<Server extends AsyncDisposable> {
       if (hasCode(error, 'account.server-unreachable') && !stored.isDropped) {
         // The connection is dropped, because a new one may find the server at another of its addresses.
         this.drop(id);
-        this.#recordOutage(id, error.message, outage?.failures);
+        this.#recordOutage(id, { why: error.message, version }, outage?.failures);
       } else if (!hasCode(error, 'account.server-unreachable')) this.#outages.delete(id);
       throw error;
     } finally {
@@ -122,9 +125,9 @@ export class ServerConnections<Server extends AsyncDisposable> {
     server.then((one) => one[Symbol.asyncDispose]()).catch(() => {});
   }
 
-  #recordOutage(id: string, why: string, before = 0): void {
+  #recordOutage(id: string, cause: Pick<Outage, 'why' | 'version'>, before = 0): void {
     const failures = before + 1;
     const untilMs = this.#clock.monotonicMs() + backoffMs(PAUSE, failures);
-    this.#outages.set(id, { failures, untilMs, why });
+    this.#outages.set(id, { ...cause, failures, untilMs });
   }
 }

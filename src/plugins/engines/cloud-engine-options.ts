@@ -1,10 +1,8 @@
-import type { Clock, Networks, Random } from '../../lib/index.ts';
+import type { Clock, Random } from '../../lib/index.ts';
 
 /** Settings of the node that engines for clouds need. */
 export interface CloudEngineOptions {
   readonly random?: Random;
-  /** Loopback and link-local networks that tenants' settings may name. */
-  readonly allowAddresses?: Networks | undefined;
   /** The clock for pauses between retries. */
   readonly clock?: Clock;
   /** The environment variables in which the node's own cloud identity is found. */

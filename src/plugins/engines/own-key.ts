@@ -6,9 +6,9 @@ import {
   type MountRecords,
   type MountRef,
   type Operation,
-  type ReadsMount,
   type RecordKind,
   revision,
+  type UsesMount,
 } from '../../vault/index.ts';
 import {
   cloudKeyInRestore,
@@ -60,7 +60,7 @@ interface OwnKeyOptions<Known> {
   readonly rotator: KeyRotator;
   readonly keys: MountRecords<RotatingKey>;
   /** Reads the mount's configuration and key. @throws StrongroomError if the mount is not configured. */
-  readonly known: (c: ReadsMount) => Known;
+  readonly known: (c: UsesMount) => Known;
   /** Describes the key to rotate: its name, server and schedule. @throws StrongroomError if there is no key. */
   readonly rotated: (
     known: Known,

@@ -1,12 +1,10 @@
-import type { Networks, Random } from '../../lib/index.ts';
+import type { Random } from '../../lib/index.ts';
 import type { RotationOrder, RotationResult } from '../account-rotation/index.ts';
 import type { PrepareUse } from './first-use.ts';
 
 /** The options of an engine that changes passwords at other servers. */
 export interface PasswordEngineOptions {
   readonly random?: Random;
-  /** Loopback and link-local networks that canary checks and tenants' servers may use. */
-  readonly allowAddresses?: Networks | undefined;
   /** Called after each attempt to change a password. */
   readonly countRotation?: (result: RotationResult) => void;
   /** The order of rotations, which may include other engines. */

@@ -1,5 +1,3 @@
-import type { Networks } from '../../lib/index.ts';
-import { outsideReach } from '../../outbound/egress/index.ts';
 import type { VaultCore, VaultFeatures } from '../../vault/index.ts';
 import { corsInForce } from './cors/cors-record.ts';
 import { lagJob } from './drift/deliveries.ts';
@@ -32,13 +30,13 @@ export interface FeatureDeps extends Omit<VaultFeatures, 'plugins'> {
 }
 
 /** @param allowAddresses networks of this machine or its link that may be contacted nevertheless. */
-export function openFeatureParts(core: VaultCore, allowAddresses: Networks): FeatureDeps {
+export function openFeatureParts(core: VaultCore): FeatureDeps {
   const { backend, engines, random, hash, records } = core;
   const due = new DueNamespaces(core, [inventoryJob, lagJob, leakJob, syncJob]);
   const pace = new SearchPace(core);
   const values = new KnownValues(core);
   const leakRegistry = new LeakRegistry({ ...core, due });
-  const copier = new Syncer(core, outsideReach(allowAddresses), due);
+  const copier = new Syncer(core, due);
   const noted = new Set(backend.deliveries?.delivering.map(({ engine }) => engine));
   let stopReporting: (() => void) | undefined;
   return {

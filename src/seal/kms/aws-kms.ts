@@ -6,6 +6,7 @@ import {
   callJsonService,
   endpointOf,
 } from '../../outbound/aws/index.ts';
+import { anywhere } from '../../outbound/reach/index.ts';
 import {
   type Environment,
   type Identity,
@@ -53,6 +54,7 @@ export function awsKmsKey(
     const requested = { ...fields, ...bound };
     try {
       return await callJsonService('kms', action, requested, {
+        reach: anywhere,
         endpoint,
         credentials,
         signal,

@@ -4,6 +4,7 @@ import {
   azureCredentialsIn,
   azureToken,
 } from '../../outbound/azure/index.ts';
+import { anywhere } from '../../outbound/reach/index.ts';
 import {
   type Environment,
   type Identity,
@@ -33,6 +34,7 @@ export function azureKmsKey(
   const call = async (key: string, action: string, value: string, signal: AbortSignal) => {
     const url = new URL(`${key}/${action}`);
     const { token } = await azureToken(credentialsIn(environment, identity), resourceOf(url), {
+      reach: anywhere,
       nowMs: clock.wallMs(),
       environment,
       isForNode: true,

@@ -5,6 +5,7 @@ import {
   googleCredentialsIn,
   googleToken,
 } from '../../outbound/google/index.ts';
+import { anywhere } from '../../outbound/reach/index.ts';
 import { type Environment, type Identity, type KmsKey, noCredentials } from './kms-key.ts';
 import { postJson } from './post-json.ts';
 
@@ -28,6 +29,7 @@ export function googleKmsKey(
 ): KmsKey {
   const call = async (action: string, fields: object, signal: AbortSignal) => {
     const { token } = await googleToken(await credentialsIn(environment, identity), SCOPES, {
+      reach: anywhere,
       nowMs: clock.wallMs(),
       environment,
       isForNode: true,

@@ -7,6 +7,7 @@ import {
   whyNoResponse,
 } from '../../lib/index.ts';
 import { sendOutside } from '../../outbound/egress/index.ts';
+import { anywhere } from '../../outbound/reach/index.ts';
 import { keyDisabled, kmsFailure } from './kms-key.ts';
 
 const RESPONSE_BYTES_MAX = 64 * 1024;
@@ -26,6 +27,7 @@ export async function postJson(
   let bytes: Uint8Array;
   try {
     ({ status, bytes } = await sendOutside(url, {
+      reach: anywhere,
       method: 'POST',
       headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
       body: JSON.stringify(fields),

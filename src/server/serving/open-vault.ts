@@ -1,3 +1,4 @@
+import { Networks } from '../../lib/index.ts';
 import { learnOperations } from '../../lib/wire/index.ts';
 import { signedTokenVerifier } from '../../plugins/auth/index.ts';
 import { handedOut, type PrepareUse } from '../../plugins/engines/index.ts';
@@ -77,9 +78,10 @@ export async function openVault(
     engines,
     features(core) {
       external.attach(core);
-      return features(core, rotation.allowAddresses, exports, restoreSources);
+      return features(core, exports, restoreSources);
     },
-    signedTokens: signedTokenVerifier(rotation.allowAddresses),
+    signedTokens: signedTokenVerifier(),
+    allowAddresses: new Networks(config.rotation.allowAddresses),
     approvalOutlet: outlets.approval,
     namespacesBelowMax: config.limits.namespacesBelowMax,
     emptyAtFirst: config.emptyAtFirst,

@@ -1,5 +1,5 @@
 import { access, constants, stat } from 'node:fs/promises';
-import { Networks, StrongroomError } from '../../lib/index.ts';
+import { StrongroomError } from '../../lib/index.ts';
 import type { Metrics } from '../../lib/telemetry/index.ts';
 import { RotationHooks } from '../../plugins/engines/index.ts';
 import type { RotationOptions } from '../plugins.ts';
@@ -32,7 +32,6 @@ export async function secretRotation(
     for (const result of ['done', 'failed']) rotations.add(0, { result, engine });
   return {
     hooks: new RotationHooks(config),
-    allowAddresses: new Networks(config.allowAddresses),
     countRotation: (result) => rotations.add(1, { result, engine: 'kv' }),
     countAccount: (engine, result) => rotations.add(1, { result, engine }),
   };

@@ -18,6 +18,7 @@ import type { EndedContext } from '../plugin/hooks/duty-context.ts';
 import type { RecordsDeliveries } from '../plugin/hooks/outlet.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { waitingItem } from '../records/deleted-item.ts';
+import type { EgressSource } from '../records/egress.ts';
 import { isHeld, postpone } from '../records/hold.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
@@ -37,6 +38,7 @@ export interface DutyDeps extends RecordsDeliveries {
   readonly runner: TransactionRunner;
   readonly plugins: readonly Plugin[];
   readonly namespaces: Pick<NamespaceRegistry, 'byUuid'>;
+  readonly egress: EgressSource;
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
@@ -44,15 +46,16 @@ export interface DutyDeps extends RecordsDeliveries {
 
 /** Lets the plug-in that stores an expired record end it. */
 export async function runDuty(
-  { backend, clock, log, storage, namespaces, plugins, recordDelivery }: DutyDeps,
+  { backend, clock, log, storage, namespaces, egress, plugins, recordDelivery }: DutyDeps,
   key: Uint8Array,
-  { mount, kind, name }: FoundKind,
+  { mount: found, kind, name }: FoundKind,
   {
     stopping,
     transact,
     dueAtMs,
   }: { readonly stopping: Cancellation; readonly transact: Transact; readonly dueAtMs: number },
 ): Promise<Outcome> {
+  const mount = egress.open(found);
   using signal = new LinkedCancel(stopping);
   const limit = clock.after(RECORD_MS, () =>
     signal.abort(new StrongroomError('request.deadline-exceeded', 'Timed out')),

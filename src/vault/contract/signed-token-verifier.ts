@@ -1,3 +1,4 @@
+import type { Egress } from '../records/egress.ts';
 import type { TrustedIssuer } from '../records/oauth-profile.ts';
 
 /** The claims of a token whose signature was verified. */
@@ -12,5 +13,10 @@ export interface SignedTokenVerifier {
    * @throws StrongroomError `auth.wrong-credentials`, whose check says what is wrong. Anything else means that the keys
    *   can't be fetched.
    */
-  verify(token: string, issuer: TrustedIssuer, nowMs: number): Promise<SignedClaims>;
+  verify(
+    token: string,
+    issuer: TrustedIssuer,
+    nowMs: number,
+    egress: Egress,
+  ): Promise<SignedClaims>;
 }

@@ -147,6 +147,7 @@ export async function holdLease<Made>(
     maxTtlMs: NEVER_MS - nowMs,
     renewable: false,
     renewedAtMs: 0,
+    networks: mount.egress.networks,
   };
   await c.transact((storage) => {
     requireServed(storage, c);
@@ -196,6 +197,7 @@ function decideLease(c: ProcedureContext, grant: LeaseGrant): LeaseRecord {
     maxTtlMs,
     renewable: grant.renewable ?? true,
     renewedAtMs: 0,
+    networks: mount.egress.networks,
     region: c.region,
     ...(holder === undefined ? ownerOf(caller) : { token: holder }),
   };

@@ -2,6 +2,7 @@ import { backoffMs, hasCode, hex, StrongroomError } from '../../lib/index.ts';
 import type { LeaseDeferral } from '../../replication/regions/index.ts';
 import type { LeaseContext, LeaseKind } from '../plugin/hooks/lease-kind.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import type { EgressSource } from '../records/egress.ts';
 import { isHeld, requireNotHeld } from '../records/hold.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { encodeRecord } from '../records/record-areas.ts';
@@ -39,10 +40,12 @@ export type How = 'when-due' | 'now' | 'by-force' | 'with-engine';
 export class LeaseEnder {
   readonly #plugins: readonly Plugin[];
   readonly #deferral: LeaseDeferral;
+  readonly #egress: EgressSource;
   /** Revocations in progress, so that a request and the worker don't both call the engine. */
   readonly #running = new Map<string, Promise<Ended>>();
 
-  constructor(plugins: readonly Plugin[], deferral: LeaseDeferral) {
+  constructor(plugins: readonly Plugin[], deferral: LeaseDeferral, egress: EgressSource) {
+    this.#egress = egress;
     this.#deferral = deferral;
     this.#plugins = plugins;
   }
@@ -90,8 +93,9 @@ export class LeaseEnder {
     if (record === DAMAGED) return await this.#setAside(c, at, how);
     const lease = { id: idOf(at), data: record.data, endsAtMs: record.endsAtMs };
     const kind = this.kindOf(c.mount.type, record.kind);
+    const egress = this.#egress.toRevoke(c.mount.area(0).namespace, record.networks);
     try {
-      if (isOfOldVault !== true) await kind.revoke(c, lease);
+      if (isOfOldVault !== true) await kind.revoke({ ...c, mount: { ...c.mount, egress } }, lease);
     } catch (error) {
       if (how !== 'by-force') return await this.#again(c, at, record, error);
       c.log.warn(

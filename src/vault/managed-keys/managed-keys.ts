@@ -24,17 +24,19 @@ export function managedKeys(hsms: HsmKeys): ManagedKeys {
         );
       }
       const names = key.names.includes(name) ? [name] : key.names;
-      const allowed = names.find(
+      const usable = names.filter(
         (candidate) =>
           allowsKey(mount, candidate) ||
           readNamedKey(storage, namespace, candidate)?.isForAnyMount === true,
       );
+      const allowed = usable.find((one) => mount.egress.isListed('hsmKeys', one)) ?? usable[0];
       if (allowed === undefined) {
         throw new StrongroomError(
           'hsm.key-not-allowed',
           `Cannot use managed key "${names.join('" or "')}" here: the mount does not name it in allowed_managed_keys`,
         );
       }
+      mount.egress.requireListed('hsmKeys', allowed);
       return { ...hsms.use(key.hsm, pairOf(key), signal), id, name: allowed, uses: key.uses };
     },
   };

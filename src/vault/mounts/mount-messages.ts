@@ -59,6 +59,7 @@ export const listNames = [
   'allowedManagedKeys',
 ] as const;
 const allowedManagedKeys = {
+  listedIn: 'hsmKeys',
   type: { message: textList },
   optional: true,
   about: 'Names of the managed keys that the engine may use',

@@ -1,5 +1,6 @@
 import { hasCode, hex, StrongroomError } from '../../lib/index.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import { closedEgress, type EgressSource } from '../records/egress.ts';
 import { withManagedKeys } from '../records/managed-keys.ts';
 import {
   isAmongPaths,
@@ -19,9 +20,11 @@ import { lifeTimesKind, withCeiling, withLifeTimes } from './life-times.ts';
 export class MountTable {
   readonly #records: RecordCache;
   readonly #engines: readonly Plugin[];
+  readonly #egress: EgressSource;
   readonly #kinds = new WeakMap<NamespaceRef, RecordKind<MountRef>>();
 
-  constructor(records: RecordCache, engines: readonly Plugin[] = []) {
+  constructor(records: RecordCache, engines: readonly Plugin[] = [], egress = closedEgress) {
+    this.#egress = egress;
     this.#records = records;
     this.#engines = engines;
   }
@@ -94,11 +97,11 @@ export class MountTable {
     return kind;
   }
 
-  /** Adds the effective lifetimes to each decoded mount. */
+  /** Adds the effective lifetimes and the way out to each decoded mount. */
   #decoding(namespace: NamespaceRef): RecordKind<MountRef> {
     const kind = kindOf(namespace);
     const decode = (bytes: Uint8Array, path: string): MountRef => {
-      const found = withManagedKeys(kind.decode(bytes, path), this.#engines);
+      const found = withManagedKeys(this.#egress.open(kind.decode(bytes, path)), this.#engines);
       const all = this.#records.read(lifeTimesKind, '');
       const tuning = withCeiling(withLifeTimes(found.tuning ?? {}, all), namespace.profile);
       return tuning === found.tuning ? found : { ...found, tuning };

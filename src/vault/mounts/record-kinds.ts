@@ -2,6 +2,7 @@ import type { Location } from '../../barrier/index.ts';
 import { equalBytes, hex } from '../../lib/index.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
 import { waitingItem } from '../records/deleted-item.ts';
+import { closedEgress } from '../records/egress.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { withManagedKeys } from '../records/managed-keys.ts';
 import { type MountRef, mountRef, storedMounts } from '../records/mount-record.ts';
@@ -68,6 +69,7 @@ export function systemMount(namespace: Uint8Array): MountRef {
     path: '',
     type: 'system',
     options: {},
+    egress: closedEgress.of(namespace),
     area: (kind) => ({ namespace, mount: SYSTEM_MOUNT, kind }),
   };
 }

@@ -54,6 +54,8 @@ export interface LeaseRecord {
   readonly token?: { readonly namespace: string; readonly hash: string };
   /** The region of the node at which the holder obtained or last renewed the lease. */
   readonly region?: string | undefined;
+  /** The networks of the tenant's profile when the lease was issued. Its revocation may still use them. */
+  readonly networks?: readonly string[] | undefined;
   /** For an expired lease that waits for its region: when it is checked again. */
   readonly deferredUntilMs?: number;
   /** The server that didn't respond when the lease was revoked. */

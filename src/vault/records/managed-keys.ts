@@ -28,6 +28,8 @@ export function withManagedKeys(
   if (keys === undefined) return mount;
   return {
     ...mount,
-    managedKey: (storage, named, signal) => keys.find(storage, mount, named, signal),
+    managedKey(this: MountRef, storage, named, signal) {
+      return keys.find(storage, this, named, signal);
+    },
   };
 }

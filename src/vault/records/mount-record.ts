@@ -1,6 +1,7 @@
 import type { Uuid } from '../../barrier/index.ts';
 import { type Cancellation, hex } from '../../lib/index.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
+import { closedEgress, type Egress } from './egress.ts';
 import type { ManagedKey } from './managed-key.ts';
 import { NamespaceRecords } from './namespace-records.ts';
 import { systemKind } from './record-areas.ts';
@@ -92,6 +93,8 @@ export interface MountRef {
   readonly tuning?: TuningInForce;
   readonly plugin?: ExternalRef | undefined;
   readonly incarnation?: string | undefined;
+  /** The mount's only way to other servers, and to the node's identities, HSM keys and programs. */
+  readonly egress: Egress;
   /** Finds an HSM key that the mount may use, by name or id. Only for engines that declare managed keys. */
   managedKey?(storage: Pick<StorageView, 'get'>, named: string, signal?: Cancellation): ManagedKey;
   /** The area of one kind of the engine's records. */
@@ -108,6 +111,7 @@ export interface MountOfPath {
 
 const AUTH = /^auth\//;
 
+/** A mount as storage has it. Before its plug-in runs, `EgressSource.open` gives it its way out. */
 export function mountRef(namespace: Uuid, path: string, record: MountRecord): MountRef {
   const uuid = new Uint8Array(Buffer.from(record.uuid, 'hex'));
   const areas: RecordArea[] = [];
@@ -120,6 +124,7 @@ export function mountRef(namespace: Uuid, path: string, record: MountRecord): Mo
     tuning: record.tuning ?? {},
     plugin: record.plugin,
     incarnation: record.incarnation,
+    egress: closedEgress.of(namespace),
     area(kind) {
       areas[kind] ??= { namespace, mount: uuid, kind, owner: { type: record.type, path } };
       return areas[kind];

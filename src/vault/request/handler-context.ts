@@ -5,6 +5,7 @@ import { notMounted } from '../mounts/mount-table.ts';
 import { requireUnlocked } from '../namespaces/namespace-registry.ts';
 import type { SecretGuard } from '../plugin/operations/secret-guard.ts';
 import type { Caller } from '../records/caller.ts';
+import type { Egress } from '../records/egress.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { EarlierReleases } from '../storage/earlier-releases.ts';
@@ -87,6 +88,10 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
   get consumer(): string {
     const { request, caller } = this.#allowed;
     return request.consumer ?? (caller === undefined ? '' : knownName(caller));
+  }
+
+  get egress(): Egress {
+    return this.#deps.egress.of(this.#allowed.namespace.uuid);
   }
 
   get mount(): MountRef {

@@ -11,6 +11,7 @@ import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { SettingKind } from '../plugin/settings/setting-kinds.ts';
 import type { AclSource } from '../policy-store/acl-source.ts';
 import type { DeletionKeeper } from '../records/deleted-item.ts';
+import type { EgressSource } from '../records/egress.ts';
 import { isProtected } from '../records/protection.ts';
 import type { RecordCache } from '../storage/record-cache.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
@@ -21,6 +22,7 @@ import type { FreshnessRules } from './freshness-rules.ts';
 
 export interface RequestDeps extends RecordsDeliveries {
   readonly operations: ReadonlyMap<string, Operation>;
+  readonly egress: EgressSource;
   readonly settings: readonly SettingKind[];
   readonly deletedItems: DeletionKeeper;
   readonly backend: VaultBackend;

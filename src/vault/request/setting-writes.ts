@@ -28,6 +28,7 @@ import { retainSetting } from '../deleted-items/deleted-settings.ts';
 import type { ReadContext, WriteContext } from '../plugin/operations/contexts.ts';
 import type { IdentityTies } from '../plugin/settings/setting.ts';
 import type { SettingKind } from '../plugin/settings/setting-kinds.ts';
+import { admitFields } from '../plugin/settings/tenant-guards.ts';
 import type { RequestDeps } from './request-deps.ts';
 import type { AllowedRequest } from './resolved-request.ts';
 import { SettingProtection } from './setting-protection.ts';
@@ -85,7 +86,8 @@ export class SettingWrite {
    * @throws StrongroomError
    */
   async admit(c: ReadContext): Promise<Payload> {
-    const { payload } = this.#request;
+    const { operation, payload } = this.#request;
+    admitFields(c.egress, operation.request, payload);
     for (const kind of this.#kinds.filter((one) => this.#hasCas(one))) {
       const setting = await settingOf(c, kind, payload);
       this.#requireVersion(c, setting, setting && (await readValues(c, setting)));

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { Client } from 'ldapts';
 import { callQueryService } from '../../../src/outbound/aws/index.ts';
+import { anywhere } from '../../../src/outbound/reach/index.ts';
 import { base64, mount } from '../everything/thing.ts';
 import type { Json, VaultApi } from '../everything/vault-api.ts';
 import {
@@ -76,6 +77,7 @@ const signs: Works = ({ access_key: accessKey, secret_key: secretKey }, { aws })
       {},
       {
         credentials: { accessKey, secretKey },
+        reach: anywhere,
         endpoint: { url: aws.url, region: 'us-east-1' },
         signal: AbortSignal.timeout(60_000),
       },

@@ -6,6 +6,7 @@ import {
   callQueryService,
   type QueryResponse,
 } from '../../../src/outbound/aws/index.ts';
+import { anywhere } from '../../../src/outbound/reach/index.ts';
 import { requirement } from '../requirements.ts';
 import { ended, untilAnswering } from './own-server.ts';
 
@@ -55,6 +56,7 @@ export async function startMoto(): Promise<Moto> {
     try {
       return await callQueryService(service, action, fields, {
         credentials,
+        reach: anywhere,
         endpoint: { url, region: 'us-east-1' },
         signal: AbortSignal.timeout(60_000),
       });

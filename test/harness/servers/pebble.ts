@@ -2,6 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { sendOutside } from '../../../src/outbound/egress/index.ts';
+import { anywhere } from '../../../src/outbound/reach/index.ts';
 import { freePort } from '../free-port.ts';
 import { requirement } from '../requirements.ts';
 import { systemFile } from '../system-files.ts';
@@ -53,7 +54,7 @@ export async function startPebble(
   const get = async (url: string) => {
     const signal = AbortSignal.timeout(60_000);
     return Buffer.from(
-      (await sendOutside(new URL(url), { ca: identity.ca, signal })).bytes,
+      (await sendOutside(new URL(url), { ca: identity.ca, reach: anywhere, signal })).bytes,
     ).toString();
   };
   const directory = `https://${address}/dir`;

@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../src/lib/index.ts';
 import { AwsError, callJsonService, callQueryService } from '../../../src/outbound/aws/index.ts';
+import { anywhere } from '../../../src/outbound/reach/index.ts';
 import { hasMoto, type Moto, startMoto } from '../../harness/servers/moto.ts';
 
 const { signal } = new AbortController();
@@ -30,7 +31,12 @@ describe.runIf(hasMoto())('the services of AWS', () => {
       'ssm:PutParameter',
       'kms:CreateKey',
     ]);
-    const asking = { credentials, signal, endpoint: { url: moto.url, region: 'eu-west-1' } };
+    const asking = {
+      credentials,
+      signal,
+      reach: anywhere,
+      endpoint: { url: moto.url, region: 'eu-west-1' },
+    };
     const user = await callQueryService('iam', 'GetUser', { UserName: 'ana' }, asking);
     expect(user.textAt('GetUserResponse/GetUserResult/User/Arn')).toContain(':user/ana');
     const secret = { Name: 'shop/db', SecretString: 'pässword "1"' };
@@ -86,7 +92,13 @@ describe('a service of AWS in trouble', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
     const credentials = { accessKey: 'AKIA', secretKey: 'canary' };
-    asking = { credentials, signal, clock, endpoint: { url, region: 'eu-west-1' } };
+    asking = {
+      credentials,
+      signal,
+      clock,
+      reach: anywhere,
+      endpoint: { url, region: 'eu-west-1' },
+    };
   });
   afterAll(() => server.close());
   const put = (options: object, ...given: readonly (readonly [number, string])[]) => {

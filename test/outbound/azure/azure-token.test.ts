@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { azureCloud, azureIdentity, azureToken } from '../../../src/outbound/azure/index.ts';
+import { anywhere } from '../../../src/outbound/reach/index.ts';
 import { type AzureApi, startAzureApi } from '../../harness/azure-api.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
@@ -22,9 +23,11 @@ describe('an access token for Azure', () => {
   it('is issued for the secret of an application, and cached', async () => {
     const credentials = { kind: 'client-secret', clientSecret: 'right', ...application() } as const;
     const nowMs = Date.now();
-    const first = await azureToken(credentials, MANAGEMENT, { nowMs });
+    const first = await azureToken(credentials, MANAGEMENT, { reach: anywhere, nowMs });
     expect(first.token).toBe(`vault ${MANAGEMENT}/.default`);
-    expect(await azureToken(credentials, `${MANAGEMENT}/.default`, { nowMs })).toEqual(first);
+    expect(
+      await azureToken(credentials, `${MANAGEMENT}/.default`, { reach: anywhere, nowMs }),
+    ).toEqual(first);
     expect(cloud.requests).toHaveLength(1);
   });
 
@@ -34,7 +37,10 @@ describe('an access token for Azure', () => {
       clientSecret: 'canary',
       ...application(),
     } as const;
-    const failure = await azureToken(credentials, MANAGEMENT, { nowMs: Date.now() }).catch(String);
+    const failure = await azureToken(credentials, MANAGEMENT, {
+      reach: anywhere,
+      nowMs: Date.now(),
+    }).catch(String);
     expect(failure).toMatch(/invalid_client \(AADSTS7000215\)$/);
   });
 
@@ -42,14 +48,18 @@ describe('an access token for Azure', () => {
     const tokenFile = join(temporaryFolder(), 'token');
     writeFileSync(tokenFile, 'of-the-pod\n');
     const credentials = { kind: 'federation', tokenFile, ...application() } as const;
-    const { token } = await azureToken(credentials, MANAGEMENT, { nowMs: Date.now() });
+    const { token } = await azureToken(credentials, MANAGEMENT, {
+      reach: anywhere,
+      nowMs: Date.now(),
+    });
     expect(token).toContain('vault');
   });
 
   it('comes from the service for managed identities that the environment names', async () => {
     const identity = { kind: 'managed-identity', clientId: '' } as const;
     const tokenIn = async (environment: Readonly<Record<string, string>>) =>
-      (await azureToken(identity, MANAGEMENT, { nowMs: Date.now(), environment })).token;
+      (await azureToken(identity, MANAGEMENT, { reach: anywhere, nowMs: Date.now(), environment }))
+        .token;
     expect(await tokenIn({ AZURE_POD_IDENTITY_AUTHORITY_HOST: cloud.url })).toBe(
       `machine ${MANAGEMENT}`,
     );

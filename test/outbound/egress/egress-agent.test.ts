@@ -3,9 +3,10 @@ import { createServer as createHttpServer } from 'node:http';
 import { createServer as createTlsServer, request } from 'node:https';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { CancelSource } from '../../../src/lib/index.ts';
 import { egressAgent } from '../../../src/outbound/egress/index.ts';
+import { anywhere, LimitedReach } from '../../../src/outbound/reach/index.ts';
 import { sendByPost } from '../../../src/plugins/audit-sinks/ship/http-receiver.ts';
 import { requestJson } from '../../../src/plugins/auth/outside/request-json.ts';
 import { S3Client } from '../../../src/server/backups/storage/s3-client.ts';
@@ -58,7 +59,11 @@ it('issuers, S3 stores and HTTP targets are called through the proxy that HTTPS_
   vi.stubEnv('HTTPS_PROXY', `http://me:pass@127.0.0.1:${port}`);
   vi.stubEnv('NO_PROXY', 'elsewhere.example.org');
   const url = new URL(`https://${HOST}/json`);
-  const shown = await requestJson(url, { ca, signal: AbortSignal.timeout(120_000) });
+  const shown = await requestJson(url, {
+    ca,
+    reach: anywhere,
+    signal: AbortSignal.timeout(120_000),
+  });
   expect(shown).toEqual({ status: 200, json: { is: 'here' } });
   await sendByPost({ to: url.href, ca }, 'application/json', Buffer.from('{}'));
   using client = new S3Client({
@@ -74,6 +79,43 @@ it('issuers, S3 stores and HTTP targets are called through the proxy that HTTPS_
   expect((await client.request('look', { method: 'GET' }, signal)).texts.size).toBe(1);
   const basic = `Basic ${Buffer.from('me:pass').toString('base64')}`;
   expect(tunnels).toEqual(Array(3).fill(`${HOST}:443 ${basic}`));
+});
+
+describe('behind a proxy, a limited request', () => {
+  /** Only the proxy connects to these addresses, and it leads all of them to the test's site. */
+  const send = (isStrict: boolean, address: string | undefined) => {
+    vi.stubEnv('HTTPS_PROXY', `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+    tunnels.length = 0;
+    const reach = new LimitedReach({
+      id: '',
+      isStrict,
+      isAllowed: (one) => one === '127.0.0.5',
+      source: (_, __, done) =>
+        address ? done(null, [{ address, family: 4 }]) : done(new Error('No such name'), ''),
+    });
+    const signal = AbortSignal.timeout(120_000);
+    return requestJson(new URL(`https://${HOST}/json`), { ca, reach, signal });
+  };
+
+  it.each([true, false])(
+    'is refused if its name has a forbidden address (strict: %s)',
+    async (isStrict) => {
+      await expect(send(isStrict, '127.0.0.6')).rejects.toMatchObject({ code: 'EPERM' });
+      expect(tunnels).toEqual([]);
+    },
+  );
+
+  it("names the checked address if it is strict, and still checks the certificate for the server's name", async () => {
+    await expect(send(true, undefined)).rejects.toThrow('No such name');
+    expect(tunnels).toEqual([]);
+    expect((await send(true, '127.0.0.5')).status).toBe(200);
+    expect(tunnels).toEqual(['127.0.0.5:443 undefined']);
+  });
+
+  it('otherwise leaves a name that the node cannot resolve to the proxy', async () => {
+    expect((await send(false, undefined)).status).toBe(200);
+    expect(tunnels).toEqual([`${HOST}:443 undefined`]);
+  });
 });
 
 it('a request through a proxy works even if the server is faster than this process', async () => {

@@ -6,6 +6,7 @@ import {
   googleKeyIn,
   googleToken,
 } from '../../../src/outbound/google/index.ts';
+import { anywhere } from '../../../src/outbound/reach/index.ts';
 import { type GoogleApi, startGoogleApi } from '../../harness/google-api.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
@@ -25,34 +26,38 @@ describe('an access token for Google', () => {
   it('is issued for the key of a service account, and used until shortly before it ends', async () => {
     const key = googleKeyIn(cloud.keyFile('vault@shop.example'));
     const nowMs = Date.now();
-    const first = await googleToken(key, SCOPES, { nowMs });
+    const first = await googleToken(key, SCOPES, { reach: anywhere, nowMs });
     expect(first).toEqual({
       token: `vault@shop.example ${SCOPES.join()}`,
       expiresAtMs: nowMs + 3_599_000,
     });
-    await googleToken(key, SCOPES, { nowMs: nowMs + 50 * 60_000 });
+    await googleToken(key, SCOPES, { reach: anywhere, nowMs: nowMs + 50 * 60_000 });
     expect(cloud.requests).toHaveLength(1);
-    await googleToken(key, SCOPES, { nowMs: nowMs + 57 * 60_000 });
-    await googleToken(key, ['another'], { nowMs });
+    await googleToken(key, SCOPES, { reach: anywhere, nowMs: nowMs + 57 * 60_000 });
+    await googleToken(key, ['another'], { reach: anywhere, nowMs });
     expect(cloud.requests).toHaveLength(3);
   });
 
   it('is requested once by callers that come at the same time', async () => {
     const key = googleKeyIn(cloud.keyFile('busy@shop.example'));
     const nowMs = Date.now();
-    await Promise.all([1, 2, 3].map(() => googleToken(key, SCOPES, { nowMs })));
+    await Promise.all([1, 2, 3].map(() => googleToken(key, SCOPES, { reach: anywhere, nowMs })));
     expect(cloud.requests).toHaveLength(1);
   });
 
   it('comes from the metadata server that the environment names', async () => {
     const environment = { GCE_METADATA_HOST: new URL(cloud.url).host };
-    const asked = { nowMs: Date.now(), environment };
+    const asked = { reach: anywhere, nowMs: Date.now(), environment };
     const { token } = await googleToken({ kind: 'instance' }, SCOPES, asked);
     expect(token).toBe('of-the-instance');
   });
 
   it('is not requested from the usual metadata server if that is switched off', async () => {
-    const asked = { nowMs: Date.now(), environment: { METADATA_SERVER_DETECTION: 'none' } };
+    const asked = {
+      reach: anywhere,
+      nowMs: Date.now(),
+      environment: { METADATA_SERVER_DETECTION: 'none' },
+    };
     await expect(googleToken({ kind: 'instance' }, SCOPES, asked)).rejects.toThrow(
       'GCE_METADATA_HOST',
     );
@@ -74,17 +79,24 @@ describe('an access token for Google', () => {
         },
       }),
     );
-    const { token } = await googleToken(credentials, SCOPES, { nowMs: Date.now() });
+    const { token } = await googleToken(credentials, SCOPES, {
+      reach: anywhere,
+      nowMs: Date.now(),
+    });
     expect(token).toBe('of-web@shop.example');
   });
 
   it("is refused with Google's reason, which quotes nothing that was sent", async () => {
     const key = { ...googleKeyIn(cloud.keyFile('old@shop.example')), keyId: 'deleted' };
-    const failure = await googleToken(key, SCOPES, { nowMs: Date.now() }).catch((error) => error);
+    const failure = await googleToken(key, SCOPES, { reach: anywhere, nowMs: Date.now() }).catch(
+      (error) => error,
+    );
     expect(failure).toMatchObject({ code: 'account.refused' });
     expect(String(failure)).toMatch(/invalid_grant$/);
     cloud.broken = { status: 503, body: '' };
-    await expect(googleToken(key, SCOPES, { nowMs: Date.now() })).rejects.toMatchObject({
+    await expect(
+      googleToken(key, SCOPES, { reach: anywhere, nowMs: Date.now() }),
+    ).rejects.toMatchObject({
       code: 'account.server-unreachable',
     });
   });

@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { Networks } from '../../../src/lib/index.ts';
 import {
   databaseEngine,
   directoryEngine,
-  RotationHooks,
   rotationOrder,
 } from '../../../src/plugins/engines/index.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
@@ -82,12 +82,12 @@ beforeAll(async () => {
   site.listen(0, '127.0.0.1');
   await once(site, 'listening');
   const order = rotationOrder();
-  const hooks = new RotationHooks({ programs: [], allowAddresses: ['127.0.0.1'] });
   [redis, ldap, http] = await Promise.all([
     startRedis(),
     startDirectory(),
     startHttpVault([databaseEngine({ order }), directoryEngine({ order })], undefined, {
-      kv: { hooks, order },
+      kv: { order },
+      allowAddresses: new Networks(['127.0.0.1']),
     }),
   ]);
   http.vault.clock.nowMs = Date.now();

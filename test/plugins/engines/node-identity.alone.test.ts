@@ -3,18 +3,10 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { Networks, type Payload, POD_ACCOUNT } from '../../../src/lib/index.ts';
 import { isOwnCluster } from '../../../src/outbound/egress/index.ts';
 import { kubernetes } from '../../../src/plugins/auth/index.ts';
-import { knownRoot, knownRootToRevoke } from '../../../src/plugins/engines/aws/accounts.ts';
+import { knownRoot } from '../../../src/plugins/engines/aws/accounts.ts';
 import { kinds as awsKinds } from '../../../src/plugins/engines/aws/records.ts';
-import {
-  kinds as azureKinds,
-  knownAzure,
-  knownAzureToRevoke,
-} from '../../../src/plugins/engines/azure/config.ts';
-import {
-  kinds as googleKinds,
-  knownGoogle,
-  knownGoogleToRevoke,
-} from '../../../src/plugins/engines/google/config.ts';
+import { kinds as azureKinds, knownAzure } from '../../../src/plugins/engines/azure/config.ts';
+import { kinds as googleKinds, knownGoogle } from '../../../src/plugins/engines/google/config.ts';
 import {
   awsEngine,
   azureEngine,
@@ -22,6 +14,7 @@ import {
   serviceAccountEngine,
 } from '../../../src/plugins/engines/index.ts';
 import { defineOperation, MountRecords, revision } from '../../../src/vault/index.ts';
+import { closedEgress } from '../../../src/vault/records/egress.ts';
 import { type ApiServer, startApiServer } from '../../harness/kubernetes/api-server.ts';
 import { tenant, tenantOf } from '../../harness/tenant-of.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
@@ -57,7 +50,10 @@ describe('in a pod', () => {
     vi.stubEnv('KUBERNETES_SERVICE_HOST', new URL(cluster.host).hostname);
     vi.stubEnv('KUBERNETES_SERVICE_PORT', new URL(cluster.host).port);
     const allowed = new Networks(['127.0.0.1/32']);
-    v = await startVault({ plugins: [serviceAccountEngine(allowed), kubernetes(false, allowed)] });
+    v = await startVault({
+      allowAddresses: allowed,
+      plugins: [serviceAccountEngine(), kubernetes()],
+    });
     asTenant = { ...tenant, token: await tenantOf(v, [[mount, 'kubernetes']]) };
     await v.call('serviceaccount.putRole', role, asTenant);
   });
@@ -78,6 +74,20 @@ describe('in a pod', () => {
     await v.call('namespace.mount', { path: mount, type: 'kubernetes' });
     await v.call('serviceaccount.putRole', role);
     expect((await makeToken({})).serviceAccountToken).not.toBe('');
+  });
+
+  it("a profile grants the pod's account, and its leases are revoked after the grant has ended", async () => {
+    const grant = (...items: readonly string[]) =>
+      v.call('tenant.putProfile', { name: 'own', nodeIdentities: { items } });
+    await grant('kubernetes');
+    await v.call('tenant.putAssignment', { name: tenant.namespace, profile: 'own' });
+    const { leaseId, serviceAccountName } = await makeToken(asTenant);
+    await grant();
+    await expect(makeToken(asTenant)).rejects.toThrow('node_identities');
+    const account = `/api/v1/namespaces/shop/serviceaccounts/${serviceAccountName}`;
+    expect(cluster.get(account)).toBeDefined();
+    await v.call('lease.revoke', { leaseId }, asTenant);
+    expect(cluster.get(account)).toBeUndefined();
   });
 
   it("a tenant's lease is revoked with the tenant's token, never with the pod's", async () => {
@@ -131,26 +141,23 @@ describe.each([
     put: 'putRoot',
     config: {},
     kind: awsKinds.root,
-    toIssue: knownRoot,
-    toRevoke: knownRootToRevoke,
+    known: knownRoot,
   },
   {
     engine: googleEngine(),
     put: 'configure',
     config: { useInstanceIdentity: true },
     kind: googleKinds.config,
-    toIssue: knownGoogle,
-    toRevoke: knownGoogleToRevoke,
+    known: knownGoogle,
   },
   {
     engine: azureEngine(),
     put: 'configure',
     config: { useManagedIdentity: true },
     kind: azureKinds.config,
-    toIssue: knownAzure,
-    toRevoke: knownAzureToRevoke,
+    known: knownAzure,
   },
-])("a tenant's mount of $engine.type", ({ engine, put, config, kind, toIssue, toRevoke }) => {
+])("a tenant's mount of $engine.type", ({ engine, put, config, kind, known }) => {
   it("gets the node's identity from nobody", async () => {
     const v = await startVault({ plugins: [engine] });
     onTestFinished(async () => await v[Symbol.asyncDispose]());
@@ -174,8 +181,10 @@ describe.each([
         kind: 'write',
         handle(c) {
           new MountRecords(kind).write(c, ['config'], { ...config, isOutsideOnly: false });
-          expect(() => toIssue(c)).toThrow(REFUSAL);
-          expect(toRevoke(c)).toBeDefined();
+          expect(() => known(c)).toThrow(REFUSAL);
+          const egress = closedEgress.toRevoke(c.namespace.uuid);
+          const mount = { ...c.mount, egress };
+          expect(known({ storage: c.storage, mount })).toBeDefined();
           return {};
         },
       },

@@ -157,12 +157,7 @@ describe.each([
     const allowAddresses = new Networks(networks);
     v = await startVault({
       allowAddresses,
-      plugins: [
-        jwt('jwt', false, allowAddresses),
-        kubernetes(false, allowAddresses),
-        cert(certificateReader, { allowAddresses }),
-        serviceAccountEngine(allowAddresses),
-      ],
+      plugins: [jwt('jwt'), kubernetes(), cert(certificateReader), serviceAccountEngine()],
     });
     v.clock.nowMs = nowMs;
     token = await tenantOf(v, [['cluster', 'kubernetes']]);
@@ -316,7 +311,7 @@ describe('an administrator of a tenant', () => {
   it.runIf(hasPostgres)('uses a server here once the node allows its address', async () => {
     await using db = await startPostgres();
     const allowAddresses = new Networks(['127.0.0.1/32']);
-    await using own = await startVault({ plugins: [databaseEngine({ allowAddresses })] });
+    await using own = await startVault({ allowAddresses, plugins: [databaseEngine()] });
     const made = await tenantOf(own, [['database', 'database']]);
     const connectionUrl = `postgresql://{{username}}:{{password}}@127.0.0.1:${db.port}/postgres?sslmode=disable`;
     const { username, password } = db;

@@ -9,10 +9,7 @@ it('a node starts only with programs that it can run, and that nobody else can c
   const folder = temporaryFolder();
   const path = (name: string) => join(folder, name);
   const whyNot = (name: string) =>
-    secretRotation(
-      { programs: [{ name, path: path(name) }], allowAddresses: [] },
-      quietMetrics,
-    ).then(
+    secretRotation({ programs: [{ name, path: path(name) }] }, quietMetrics).then(
       () => 'ok',
       ({ message }: Error) => message,
     );

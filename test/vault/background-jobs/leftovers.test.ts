@@ -6,6 +6,7 @@ import { Pace, promptly } from '../../../src/vault/background-jobs/duty-pacing.t
 import type { Lane } from '../../../src/vault/background-jobs/lane.ts';
 import { LeftoverKinds, Leftovers } from '../../../src/vault/background-jobs/leftovers.ts';
 import { type Plugin, ROOT_NAMESPACE } from '../../../src/vault/index.ts';
+import { closedEgress } from '../../../src/vault/records/egress.ts';
 import { systemArea, systemKind } from '../../../src/vault/records/record-areas.ts';
 import { storageAccess } from '../../../src/vault/storage/storage-access.ts';
 import { TransactionRunner } from '../../../src/vault/storage/transaction-runner.ts';
@@ -129,6 +130,7 @@ describe('the dependents of tokens that wait for their removal', () => {
       clock: v.clock,
       log: quietLogger,
       metrics: quietMetrics,
+      egress: closedEgress,
       recordDelivery: async () => {},
     };
     const lead = new CancelSource();

@@ -85,6 +85,34 @@ describe.skipIf(!softHsmInstalled)('a managed key', () => {
     await node.call('hsm.deleteKey', { name: 'named' });
   });
 
+  it('is used by a tenant only while its profile lists it, even if it is for any mount', async () => {
+    const inside = { namespace: 'team' };
+    const list = (...items: readonly string[]) =>
+      node.call('tenant.putProfile', { name: 'team', hsmKeys: { items } });
+    await node.call('hsm.putKey', made('listed', { anyMount: true }));
+    const { id } = await node.call('hsm.getKey', { name: 'listed' });
+    await node.call('namespace.create', { path: 'team' });
+    await node.call('namespace.mount', { path: 'signer', type: 'signer' }, inside);
+    const sign = (key: unknown) =>
+      node.codeOf('signer.sign', { mount: 'signer', key, input: Buffer.from('a') }, inside);
+    await list('Listed');
+    await node.call('tenant.putAssignment', { name: 'team', profile: 'team' });
+    expect(await sign(id)).toBe('ok');
+    await list();
+    const allowedManagedKeys = { items: ['listed'] };
+    const codes = [
+      await sign('listed'),
+      await sign(id),
+      await node.codeOf('namespace.tuneMount', { path: 'signer', allowedManagedKeys }, inside),
+      await node.codeOf(
+        'namespace.mount',
+        { path: 'other', type: 'signer', allowedManagedKeys },
+        inside,
+      ),
+    ];
+    expect(codes).toEqual(Array(4).fill('namespace.over-limit'));
+  });
+
   it('keeps its id while it is the same key, and replaces another only on request', async () => {
     await node.call('hsm.putKey', made('kept'));
     const before = await node.call('hsm.getKey', { name: 'kept' });

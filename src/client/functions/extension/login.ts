@@ -1,3 +1,4 @@
+import { anywhere } from '../../../outbound/reach/index.ts';
 import type { Environment } from '../connection.ts';
 import type { LoginCall } from '../vault-session.ts';
 
@@ -26,6 +27,7 @@ export function functionLogin(
         { role: assumed, session: SESSION },
         {
           credentials,
+          reach: anywhere,
           endpoint: { url, region: known.region },
           signal: AbortSignal.timeout(RESPONSE_MS_MAX),
         },

@@ -6,8 +6,9 @@ import {
 } from 'node:https';
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import * as tls from 'node:tls';
-import { Networks, type Reach as Outside, RecentCache } from '../../../lib/index.ts';
-import { connectThroughProxy, egressAgent, outsideReach } from '../../../outbound/egress/index.ts';
+import { Networks, RecentCache } from '../../../lib/index.ts';
+import { connectThroughProxy, egressAgent } from '../../../outbound/egress/index.ts';
+import { type LimitedReach, outsideReach } from '../../../outbound/reach/index.ts';
 import type { BrokerOptions } from '../broker.ts';
 import { CONNECT_MS, SERVER_CONNECTIONS_MAX, SERVER_KEEP_ALIVE_MS } from './limits.ts';
 import { authorityOf, type Origin } from './request-address.ts';
@@ -35,7 +36,7 @@ export interface Reach {
 export class OutsideServers {
   readonly #extraCa: string;
   readonly #lookup: LookupFunction | undefined;
-  readonly #outside: Outside;
+  readonly #outside: LimitedReach;
   /** Connection pools. A pool is only shared by requests that verify the server in the same way. */
   readonly #agents = new Map<string, Agents>();
   readonly #proxies = new RecentCache<string, Promise<PlainAgent | undefined>>({
@@ -51,7 +52,7 @@ export class OutsideServers {
   /** @throws Error with the code `EPERM` for an address of this machine. */
   async request(origin: Origin, reach: Reach, options: RequestOptions): Promise<ClientRequest> {
     // An IP address skips the DNS lookup, which checks the others, so it is checked here.
-    if (!reach.isNamed) this.#outside.require(bare(origin.host));
+    if (!reach.isNamed) this.#outside.to(origin.host);
     const { isSecure, host, port } = origin;
     const to = { ...options, host: bare(host), port };
     const agents = this.#agentsFor(reach);
@@ -70,7 +71,7 @@ export class OutsideServers {
   /** Opens a plain TCP connection. */
   async connect(origin: Origin, reach: Pick<Reach, 'isNamed'>): Promise<Socket> {
     // An IP address skips the DNS lookup, which checks the others, so it is checked here.
-    if (!reach.isNamed) this.#outside.require(bare(origin.host));
+    if (!reach.isNamed) this.#outside.to(origin.host);
     const url = new URL(`https://${authorityOf(origin)}`);
     const proxied = await connectThroughProxy(url, AbortSignal.timeout(CONNECT_MS));
     return proxied ?? (await this.connectStraight(origin, reach));

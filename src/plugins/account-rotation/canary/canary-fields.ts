@@ -27,6 +27,7 @@ export const canaryFields = {
     max: 2048,
     about:
       'URL of a health check during the trial; a status of 200 to 299 means healthy; "": no check',
+    address: 'url',
   },
   canaryQuery: {
     type: 'string',

@@ -1,5 +1,5 @@
-import type { Networks } from '../../../lib/index.ts';
-import { isOutsideAddress, lookUpOnly, sendOutside } from '../../../outbound/egress/index.ts';
+import { type Reach, whyNoResponse } from '../../../lib/index.ts';
+import { sendOutside } from '../../../outbound/egress/index.ts';
 import { isWithin } from './canary-bound.ts';
 import type { CanarySettings } from './canary-fields.ts';
 
@@ -17,21 +17,16 @@ export type HealthGate = () => Promise<string | undefined>;
 export function healthGate(
   { canaryUrl, canaryQuery, canaryBound }: CanarySettings,
   ca: string,
-  allowAddresses: Networks,
+  reach: Reach,
 ): HealthGate | undefined {
   if (canaryUrl === '') return undefined;
-  const mayConnect = (address: string) => isOutsideAddress(address) || allowAddresses.has(address);
-  const get = async (url: URL) => {
-    if (!mayConnect(url.hostname.replace(/^\[(.*)\]$/, '$1')))
-      throw Object.assign(new Error('The address is not allowed'), { code: 'EPERM' });
-    return await sendOutside(url, {
+  const get = (url: URL) =>
+    sendOutside(url, {
       ca,
       answerBytesMax: RESPONSE_BYTES_MAX,
-      lookup: lookUpOnly(mayConnect),
-      mayUseProxy: true,
+      reach,
       signal: AbortSignal.timeout(CHECK_TIMEOUT_MS),
     });
-  };
   const address = new URL(canaryUrl);
   return async () => {
     try {
@@ -49,6 +44,8 @@ export function healthGate(
       const { code } = error as { readonly code?: unknown };
       if (code === 'EPERM')
         return 'this node may not connect to canary_url: allow it with rotation.allowAddresses in the node configuration';
+      if (code === 'EPERM_PROFILE')
+        return `the health check is unreachable: ${whyNoResponse(error)}`;
       return `the health check is unreachable: ${typeof code === 'string' ? code : 'no response'}`;
     }
   };

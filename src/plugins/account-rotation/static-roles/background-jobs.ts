@@ -15,7 +15,7 @@ const atOnce = { all: 32, inFolder: 32 };
 export function backgroundJobs<Settings extends StaticRoleSettings, Role extends Settings>(
   engine: StaticRoleEngine<Settings, Role>,
 ) {
-  const { roles, rotator, allowAddresses } = engine;
+  const { roles, rotator } = engine;
   const find = (
     { mount, namespace, transact }: Parameters<Job>[0],
     [key = '']: readonly string[],
@@ -32,7 +32,11 @@ export function backgroundJobs<Settings extends StaticRoleSettings, Role extends
     const managed = await find(c, path);
     const trial = managed && trialOf(roles.trials, managed);
     if (trial === undefined) return;
-    const gate = healthGate(trial.settings, managed?.canary?.canaryCa ?? '', allowAddresses);
+    const gate = healthGate(
+      trial.settings,
+      managed?.canary?.canaryCa ?? '',
+      c.mount.egress.outside(),
+    );
     await watchTrial(c, trial, rotator, gate);
   };
   const { kinds } = roles.options;

@@ -1,4 +1,3 @@
-import type { Networks } from '../../../lib/index.ts';
 import type {
   FieldSpec,
   MessageOf,
@@ -36,8 +35,6 @@ export interface StaticRoleEngine<
   readonly rotator: PasswordRotator;
   readonly order: RotationOrder;
   readonly use: AccountUse;
-  /** Loopback and link-local networks that the health check of a canary may call. */
-  readonly allowAddresses: Networks;
   /** The descriptions of operations and fields in the API. */
   readonly help: Readonly<Record<'delete' | 'rotate' | 'endsFormer', string>>;
   /** The error messages for reading and for rotating a role that doesn't exist. Vault words them differently. */

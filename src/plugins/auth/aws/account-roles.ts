@@ -66,7 +66,7 @@ export async function assumed(
   config: ClientConfig,
   credentials: AwsCredentials,
   { stsRole, externalId }: AccountRole,
-  { signal, log, nowMs }: Omit<AwsCallOptions, 'retries'> & { readonly nowMs: number },
+  { signal, log, reach, nowMs }: Omit<AwsCallOptions, 'retries'> & { readonly nowMs: number },
 ): Promise<AwsCredentials | undefined> {
   const request = { role: stsRole, session: SESSION, seconds: SESSION_SECONDS, externalId };
   try {
@@ -74,6 +74,7 @@ export async function assumed(
       credentials,
       endpoint: configuredSts(config),
       signal,
+      reach,
       retries: retriesOf(config),
       clock: { ...systemClock, wallMs: () => nowMs },
     });

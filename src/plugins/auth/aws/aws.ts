@@ -18,6 +18,7 @@ import {
   clientConfig,
   clientOperations,
   kinds,
+  reachOf,
   retriesOf,
 } from './client-config.ts';
 import { lookUp } from './iam.ts';
@@ -101,7 +102,11 @@ function login(): Operation {
         if (input.role !== '') roleOf(c, input.role);
         const config = clientConfig.current(c);
         const request = callerRequest(config, input, c.nowMs);
-        const caller = await callerOf(request, { ...c, retries: retriesOf(config) });
+        const caller = await callerOf(request, {
+          ...c,
+          reach: reachOf(c.mount.egress, config),
+          retries: retriesOf(config),
+        });
         const name = (input.role || caller.name).toLowerCase();
         const role = roleOf(c, name);
         const fullArn = await requireBound(c, config, role, caller);
@@ -150,7 +155,10 @@ async function requireBound(
   const bound = boundOf(role);
   if (isBound(bound, caller)) return undefined;
   if (!needsPath(bound, caller)) throw notBound();
-  const found = await lookUp(config, caller, accountRoles.read(c, caller.account), c);
+  const found = await lookUp(config, caller, accountRoles.read(c, caller.account), {
+    ...c,
+    reach: reachOf(c.mount.egress, config),
+  });
   if (found.kind === 'failed')
     throw wrongCredentials(
       `The role is bound to a path, and the caller's path is unknown: ${found.why}`,

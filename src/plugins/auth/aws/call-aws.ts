@@ -1,3 +1,4 @@
+import type { Reach } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import {
   AwsError,
@@ -21,6 +22,7 @@ export interface AwsCallOptions {
   readonly signal: AbortSignal;
   readonly log: Logger;
   readonly retries: number;
+  readonly reach: Reach;
 }
 
 /**
@@ -30,10 +32,10 @@ export interface AwsCallOptions {
 export async function callAws(
   url: string,
   request: { readonly headers: Readonly<Record<string, string>>; readonly body: string },
-  { signal, log, retries }: AwsCallOptions,
+  { signal, log, retries, reach }: AwsCallOptions,
 ): Promise<AwsResponse> {
   try {
-    const limits = { signal, retries, answerBytesMax: RESPONSE_BYTES_MAX };
+    const limits = { signal, retries, reach, answerBytesMax: RESPONSE_BYTES_MAX };
     const { status, code, content } = await sendRequest(url, request, readAnything, limits);
     return { status, refusal: code, textAt: (path) => content?.textAt(path) };
   } catch (error) {

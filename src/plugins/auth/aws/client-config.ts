@@ -1,4 +1,4 @@
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, type Reach } from '../../../lib/index.ts';
 import {
   type AwsEndpoint,
   everyStsOf,
@@ -8,6 +8,7 @@ import {
 } from '../../../outbound/aws/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
+  type Egress,
   type MessageOf,
   type MessageSpec,
   MountSetting,
@@ -36,14 +37,14 @@ export const clientFields = {
   nodeIdentity: text(
     'Instead of a key, the role of the node: "environment" (pod, container) or "instance" (EC2)',
   ),
-  stsEndpoint: text('STS endpoint; "": AWS\'s own'),
+  stsEndpoint: { ...text('STS endpoint; "": AWS\'s own'), address: 'url' },
   stsRegion: text('Region of STS; "": the global one, in us-east-1'),
   useStsRegionFromClient: {
     type: 'bool',
     about:
       'Call STS in the region that the client has signed for, regardless of the settings above',
   },
-  iamEndpoint: text('IAM endpoint; "": AWS\'s own'),
+  iamEndpoint: { ...text('IAM endpoint; "": AWS\'s own'), address: 'url' },
   iamServerIdHeaderValue: text(
     'Required value of the signed header X-Vault-AWS-IAM-Server-ID; "": not checked',
   ),
@@ -87,9 +88,9 @@ export const clientOperations = [
   clientConfig.configure({
     name: 'configure',
     summary: 'Configures how the vault calls AWS to check logins',
-    checked(input, { c: { namespace, caller } }) {
-      if (input.nodeIdentity !== '' && namespace.path !== '')
-        throw invalidRequest('Only the root namespace may use the identity of the node');
+    checked(input, { c: { mount, caller } }) {
+      if (input.nodeIdentity !== '')
+        mount.egress.requireIdentity('aws', { servers: [input.stsEndpoint, input.iamEndpoint] });
       return validConfig(input, { caller });
     },
   }),
@@ -128,6 +129,10 @@ export function validConfig(
   if (maxRetries > RETRIES_MAX && maxRetries !== RETRIES_BY_DEFAULT)
     throw invalidRequest(`maxRetries must be at most ${RETRIES_MAX}`);
   return input;
+}
+
+export function reachOf(egress: Egress, { stsEndpoint, iamEndpoint }: ClientConfig): Reach {
+  return egress.reachOfCloud([stsEndpoint, iamEndpoint]);
 }
 
 export function retriesOf({ maxRetries }: ClientConfig): number {

@@ -3,8 +3,8 @@ import {
   type AwsCredentials,
   type AwsEndpoint,
   AwsError,
-  awsCredentials,
   iamOf,
+  nodeCredentials,
   partitionOf,
   queryRequest,
 } from '../../../outbound/aws/index.ts';
@@ -80,13 +80,14 @@ export async function lookUp(
  */
 async function ownCredentials(
   config: ClientConfig,
-  { log }: Pick<AwsCallOptions, 'log'>,
+  { log, reach }: Pick<AwsCallOptions, 'log' | 'reach'>,
 ): Promise<AwsCredentials | undefined> {
   if (config.nodeIdentity === '') return config;
   const source = config.nodeIdentity === 'instance' ? 'Ec2InstanceMetadata' : undefined;
   try {
-    return await awsCredentials(process.env, source);
+    return await nodeCredentials(reach, process.env, source);
   } catch (error) {
+    if (hasCode(error, 'namespace.over-limit')) throw error;
     if (!(error instanceof StrongroomError || error instanceof AwsError)) throw error;
     log.warn({ error: error.message }, 'Cannot get the credentials of this node for AWS');
     if (error instanceof AwsError || hasCode(error, 'client.unreachable')) throw unavailable();

@@ -18,7 +18,7 @@ import {
   tokenSettings,
 } from '../token-settings.ts';
 import { accountRoles } from './account-roles.ts';
-import { type ClientConfig, clientConfig, kinds } from './client-config.ts';
+import { type ClientConfig, clientConfig, kinds, reachOf } from './client-config.ts';
 import { lookUp } from './iam.ts';
 import { type Bound, isPattern, pathless, principalOf } from './principal.ts';
 
@@ -174,7 +174,12 @@ async function uniqueIdsOf(
 ): Promise<AwsRole['uniqueIds']> {
   const ids: Record<string, string> = {};
   if (!role.resolveAwsUniqueIds) return ids;
-  const callOptions = { signal: AbortSignal.timeout(LOOK_UPS_MS_MAX), log: c.log, nowMs: c.nowMs };
+  const callOptions = {
+    signal: AbortSignal.timeout(LOOK_UPS_MS_MAX),
+    log: c.log,
+    nowMs: c.nowMs,
+    reach: reachOf(c.mount.egress, config),
+  };
   for (const arn of role.boundIamPrincipalArn) {
     const principal = principalOf(arn);
     // A pattern with "*" names no single principal, so it has no id.

@@ -37,6 +37,7 @@ import {
   clientConfig,
   configuredSts,
   kinds,
+  reachOf,
   retriesOf,
 } from './client-config.ts';
 import { iamEndpoint } from './iam.ts';
@@ -116,10 +117,10 @@ export class OwnKey {
           material: (_, value) => [clientConfig.decode(value).secretKey].filter(Boolean),
           describe: () => describedAs(['access key', 'config/client'], []),
           repair: (mount) => `strongroom write ${mount}/config/client access_key=ID secret_key=-`,
-          works: (_, __, value) => {
+          works: (c, _, value) => {
             const config = clientConfig.decode(value);
             const key = { id: config.accessKey, secret: config.secretKey };
-            return keyServer(config, config, this.#clock).isAccepted(
+            return keyServer(c.mount, config, config, this.#clock).isAccepted(
               key,
               AbortSignal.timeout(TRY_MS),
             );
@@ -149,7 +150,7 @@ export class OwnKey {
   }
 
   #rotation(mount: MountRef, config: ClientConfig): KeyRotation {
-    const server = keyServer(config, config, this.#clock);
+    const server = keyServer(mount, config, config, this.#clock);
     const rotation: KeyRotation = {
       id: `aws login ${hex(mount.uuid)}`,
       what: "the vault's own IAM user",
@@ -160,7 +161,7 @@ export class OwnKey {
         remove: (id, signal, current) =>
           current === undefined
             ? server.remove(id, signal)
-            : keyServer(config, credentialsOf(current), this.#clock).remove(id, signal),
+            : keyServer(mount, config, credentialsOf(current), this.#clock).remove(id, signal),
       },
       read(storage) {
         const { accessKey: id, secretKey: secret } = clientConfig.current({ storage, mount });
@@ -201,7 +202,12 @@ function credentialsOf({ id, secret }: IssuedKey): AwsCredentials {
 }
 
 /** Manages the access keys of the IAM user that the credentials belong to. */
-function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clock): KeyServer {
+function keyServer(
+  { egress }: MountRef,
+  config: ClientConfig,
+  credentials: AwsCredentials,
+  clock: Clock,
+): KeyServer {
   const send = async (
     service: 'iam' | 'sts',
     action: string,
@@ -214,6 +220,7 @@ function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clo
       return await callQueryService(service, action, fields, {
         credentials: own,
         endpoint,
+        reach: reachOf(egress, config),
         signal,
         clock,
         retries: retriesOf(config),

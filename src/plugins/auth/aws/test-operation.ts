@@ -4,7 +4,7 @@ import { changeOf, defineOperation, type Operation, revision } from '../../../va
 import { wrongSetting } from '../outside/wrong-setting.ts';
 import { type AwsCallOptions, callAws } from './call-aws.ts';
 import { callerOf } from './caller.ts';
-import { clientConfig, clientFields, validConfig } from './client-config.ts';
+import { clientConfig, clientFields, reachOf, validConfig } from './client-config.ts';
 
 const RESPONSE_MS_MAX = 10_000;
 const FIELDS = { Action: 'GetCallerIdentity', Version: '2011-06-15' };
@@ -31,7 +31,12 @@ export function testOperation(): Operation {
         // No default STS is used here, so the test only contacts a server that the request names.
         const sts = { url: config.stsEndpoint, region: config.stsRegion || GLOBAL_STS.region };
         const signal = AbortSignal.timeout(RESPONSE_MS_MAX);
-        const callOptions: AwsCallOptions = { signal, log: c.log, retries: 0 };
+        const callOptions: AwsCallOptions = {
+          signal,
+          log: c.log,
+          retries: 0,
+          reach: reachOf(c.egress, config),
+        };
         const body = new URLSearchParams(FIELDS).toString();
         try {
           if (config.accessKey === '') {

@@ -18,7 +18,7 @@ const azure: Cloud = { name: 'Azure', principal: 'identity', unavailable };
 /** Returns a client for Azure Resource Manager with the vault's own identity; undefined if none is configured. */
 export function azureClient(
   config: AzureConfig,
-  { nowMs, signal, log }: Pick<ProofContext, 'nowMs' | 'signal' | 'log'>,
+  { nowMs, mount, signal, log }: Pick<ProofContext, 'nowMs' | 'mount' | 'signal' | 'log'>,
 ): AzureClient | undefined {
   const { tenantId, clientId, clientSecret, useManagedIdentity } = config;
   if (clientSecret === '' && !useManagedIdentity) return undefined;
@@ -28,18 +28,21 @@ export function azureClient(
     : { kind: 'client-secret', tenantId, clientId, clientSecret, authority };
   // Tokens are for the cloud's own address, even if it is reached at another one.
   const resource = cloudOf({ ...config, customEndpoint: {} }).management;
+  const reach = mount.egress.reachOfCloud(Object.values(config.customEndpoint));
   const read: AzureClient = async (path, permission) => {
-    const { token } = await azureToken(credentials, resource, { nowMs }).catch((error: unknown) => {
-      log.warn(
-        { error: String(error) },
-        "Cannot get an access token for the vault's own Azure identity",
-      );
-      throw hasCode(error, 'account.refused')
-        ? wrongCredentials("Azure rejected the credentials in the method's configuration")
-        : unavailable();
-    });
+    const { token } = await azureToken(credentials, resource, { nowMs, reach }).catch(
+      (error: unknown) => {
+        log.warn(
+          { error: String(error) },
+          "Cannot get an access token for the vault's own Azure identity",
+        );
+        throw hasCode(error, 'account.refused')
+          ? wrongCredentials("Azure rejected the credentials in the method's configuration")
+          : unavailable();
+      },
+    );
     const url = new URL(`${management}${path}`);
-    const request = { headers: { authorization: `Bearer ${token}` }, permission };
+    const request = { headers: { authorization: `Bearer ${token}` }, permission, reach };
     return await requestCloud(azure, url, request, { signal, log });
   };
   return async (path, permission) => {

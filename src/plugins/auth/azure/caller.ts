@@ -50,10 +50,12 @@ export async function callerOf(
     throw wrongCredentials('The token is not a valid JWT');
   }
   const keysOf = (isMissing: boolean) =>
-    tenants.keysOf(config, version === '2.0', nowMs, isMissing).catch((error: unknown) => {
-      log.warn({ mount: mount.path, error: String(error) }, 'Azure publishes no usable keys');
-      throw unavailable();
-    });
+    tenants
+      .keysOf(mount.egress, config, version === '2.0', nowMs, isMissing)
+      .catch((error: unknown) => {
+        log.warn({ mount: mount.path, error: String(error) }, 'Azure publishes no usable keys');
+        throw unavailable();
+      });
   const { claims } = await verifiedClaims(jwt, keysOf, (keys) => ({
     algorithms: ['RS256'],
     requiredClaims: ['exp'],

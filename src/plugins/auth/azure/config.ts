@@ -46,6 +46,7 @@ const fields = {
     type: 'map',
     httpUnset: 'left-out',
     about: `Custom Azure endpoints: ${SERVERS.join(', ')}`,
+    address: 'url',
   },
   maxRetries: {
     type: 'uint32',
@@ -129,7 +130,7 @@ export function pauseAfter(
 /** @throws StrongroomError `request.invalid` */
 function validConfig(
   input: AzureConfig,
-  { namespace, caller }: Pick<WriteContext, 'namespace' | 'caller'>,
+  { mount, caller }: Pick<WriteContext, 'mount' | 'caller'>,
 ): AzureConfig {
   const { tenantId, resource, clientId, clientSecret, useManagedIdentity, customEndpoint } = input;
   if (!/^[\w.-]{1,128}$/.test(tenantId) || ANY_TENANT.test(tenantId))
@@ -139,8 +140,8 @@ function validConfig(
   if (resource === '') throw invalidRequest('resource is required');
   if (clientSecret !== '' && useManagedIdentity)
     throw invalidRequest('Set either client_secret or use_managed_identity, not both');
-  if (useManagedIdentity && namespace.path !== '')
-    throw invalidRequest('Only the root namespace may use the identity of the node');
+  if (useManagedIdentity)
+    mount.egress.requireIdentity('azure', { servers: Object.values(customEndpoint) });
   if (clientSecret !== '' && clientId === '')
     throw invalidRequest('client_secret requires client_id');
   // A tenant of the vault has no rights on the node, so its settings must not lead to the node's machine.

@@ -1,3 +1,5 @@
+import type { Reach } from '../../../lib/index.ts';
+import type { Egress } from '../../../vault/index.ts';
 import { type JwtConfig, jwtConfig } from '../jwt/config.ts';
 import { KeyRing, type Keys, readKeysOf, readObject } from '../jwt/keys.ts';
 import { type AzureConfig, cloudOf } from './config.ts';
@@ -6,10 +8,11 @@ const FETCH_MS_MAX = 10_000;
 
 /** Caches the keys and the issuer of tenants. Both differ between the two versions of tokens. */
 export class TenantKeys {
-  readonly #ring = new KeyRing(undefined, readWithIssuer);
+  readonly #ring = new KeyRing(readWithIssuer);
 
   /** @throws Error if there are no usable keys. */
   async keysOf(
+    egress: Egress,
     config: AzureConfig,
     isNew: boolean,
     nowMs: number,
@@ -25,7 +28,7 @@ export class TenantKeys {
       jwksUrl: `${authority}/${tenant}/discovery${version}/keys`,
       oidcDiscoveryUrl: isDomain ? `${authority}/${tenant}${version}` : '',
     };
-    const keys = await this.#ring.keysOf(source, nowMs, isMissing);
+    const keys = await this.#ring.keysOf(egress, source, nowMs, isMissing);
     if (isDomain) return keys;
     return {
       ...keys,
@@ -35,10 +38,14 @@ export class TenantKeys {
 }
 
 /** Unlike the standard requires, the issuer in Azure's metadata is not the address of that metadata. */
-async function readWithIssuer({ oidcDiscoveryUrl, jwksUrl }: JwtConfig): Promise<Keys> {
-  const keys = await readKeysOf({ ...jwtConfig.defaults, jwksUrl }, undefined);
+async function readWithIssuer(
+  { oidcDiscoveryUrl, jwksUrl }: JwtConfig,
+  reach: Reach,
+): Promise<Keys> {
+  const keys = await readKeysOf({ ...jwtConfig.defaults, jwksUrl }, reach);
   if (oidcDiscoveryUrl === '') return keys;
   const { issuer } = await readObject(`${oidcDiscoveryUrl}/.well-known/openid-configuration`, {
+    reach,
     signal: AbortSignal.timeout(FETCH_MS_MAX),
   });
   if (typeof issuer !== 'string' || issuer === '')

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import { equalBytes, hex, Networks, requireSeen } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
+import { equalBytes, hex, requireSeen } from '../../../lib/index.ts';
 import {
   authResponse,
   defineOperation,
@@ -38,18 +37,14 @@ interface CertConfig {
  * Logs clients in with their TLS certificate.
  * @param allowsLoopback whether certificates may name OCSP responders on this machine, which real ones never do.
  */
-export function cert(
-  reader: CertificateReader,
-  { allowsLoopback = false, allowAddresses = new Networks([]) } = {},
-): Plugin {
-  const outside = outsideReach(allowAddresses);
-  const revoked = new RevokedCertificates(reader, outside);
+export function cert(reader: CertificateReader, { allowsLoopback = false } = {}): Plugin {
+  const revoked = new RevokedCertificates(reader);
   return {
     kind: 'auth',
     type: auth,
     about: 'Logs clients in with their TLS certificate.',
     operations: [
-      login(new CertificateChecker(reader, revoked, { allowsLoopback, outside })),
+      login(new CertificateChecker(reader, revoked, { allowsLoopback })),
       ...roleOperations(reader),
       ...revoked.operations(),
       config.configure({ name: 'configure', summary: 'Sets how certificates are checked' }),

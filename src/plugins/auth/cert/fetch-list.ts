@@ -12,11 +12,7 @@ const SEQUENCE = 0x30;
  * Downloads a revocation list, and returns it in PEM or base64. Plain HTTP is safe, because the list is signed.
  * @throws Error
  */
-export async function fetchList(
-  url: string,
-  bytesMax: number,
-  reach: Reach | undefined,
-): Promise<string> {
+export async function fetchList(url: string, bytesMax: number, reach: Reach): Promise<string> {
   const address = responderAt(url);
   if (address === undefined) throw new Error('it is not an HTTP URL');
   const signal = AbortSignal.timeout(FETCH_MS);

@@ -51,6 +51,7 @@ const crl = {
 } as const;
 
 const url = {
+  address: 'url',
   type: 'string',
   max: 2048,
   about: 'URL from which the list is fetched, now and before it expires, instead of its text',
@@ -101,13 +102,11 @@ export const listImporter: Importer<Pick<StoredList, 'serials' | 'url'>> = {
 /** Certificate revocation lists. Every login checks all of them. */
 export class RevokedCertificates {
   readonly #reader: CertificateReader;
-  readonly #outside: Reach;
   /** Parsed lists, by their text. */
   readonly #read = new Map<string, Promise<Revocations>>();
 
-  constructor(reader: CertificateReader, outside: Reach) {
+  constructor(reader: CertificateReader) {
     this.#reader = reader;
-    this.#outside = outside;
   }
 
   operations(): readonly Operation[] {
@@ -138,7 +137,7 @@ export class RevokedCertificates {
             const stored: StoredList =
               request.url === ''
                 ? { crl: request.crl }
-                : await this.#fetch(request.url, isOutsideOnly, nowMs);
+                : await this.#fetch(mount, request.url, isOutsideOnly, nowMs);
             const storeIn = (storage: StorageTransaction) =>
               this.#store(storage, mount, name, stored);
             await c.transact(storeIn, { answer: () => ({}) });
@@ -157,12 +156,17 @@ export class RevokedCertificates {
   async fetchAgain(...[{ mount, nowMs, transact }, [name = ''], value]: Ending): Promise<void> {
     const { url: from, isOutsideOnly = false } = lists.decode(value);
     if (from === undefined) return;
-    const stored = await this.#fetch(from, isOutsideOnly, nowMs);
+    const stored = await this.#fetch(mount, from, isOutsideOnly, nowMs);
     await transact((storage) => this.#store(storage, mount, name, stored));
   }
 
-  async #fetch(from: string, isOutsideOnly: boolean, nowMs: number): Promise<StoredList> {
-    const text = await fetched(from, isOutsideOnly ? this.#outside : undefined);
+  async #fetch(
+    { egress }: MountRef,
+    from: string,
+    isOutsideOnly: boolean,
+    nowMs: number,
+  ): Promise<StoredList> {
+    const text = await fetched(from, egress.reach({ isOutsideOnly }, [from]));
     return { crl: text, url: from, fetchedAtMs: nowMs, isOutsideOnly };
   }
 
@@ -255,7 +259,7 @@ export class RevokedCertificates {
 }
 
 /** @throws StrongroomError `request.invalid` */
-async function fetched(from: string, reach: Reach | undefined): Promise<string> {
+async function fetched(from: string, reach: Reach): Promise<string> {
   try {
     // Base64 makes a list a third longer.
     return await fetchList(from, (LIST_BYTES_MAX * 3) / 4, reach);

@@ -43,7 +43,10 @@ const fields = {
   displayName: { type: 'string', max: 128, about: 'Display name of its tokens' },
   ...lists,
   ocspEnabled: { type: 'bool', about: "Query OCSP servers for a certificate's revocation status" },
-  ocspServersOverride: texts('OCSP servers to query instead of those named in the certificate'),
+  ocspServersOverride: {
+    ...texts('OCSP servers to query instead of those named in the certificate'),
+    address: 'url',
+  },
   ocspFailOpen: { type: 'bool', about: 'Accept the certificate if no OCSP server responds' },
   ocspQueryAllServers: { type: 'bool', about: 'Query all OCSP servers, which must agree' },
   ocspThisUpdateMaxAgeMs: {

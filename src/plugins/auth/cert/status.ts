@@ -1,8 +1,7 @@
-import { errorMessage, type Reach } from '../../../lib/index.ts';
+import { errorMessage } from '../../../lib/index.ts';
 import {
   type HttpResponse,
   isOutsideAddress,
-  lookUpOutside,
   type OutsideRequest,
   sendOutside,
 } from '../../../outbound/egress/index.ts';
@@ -36,8 +35,6 @@ export interface OcspSettings {
 export interface ResponderRules {
   /** Whether certificates may name responders on this machine. */
   readonly allowsLoopback: boolean;
-  /** The addresses that a tenant's role may name. */
-  readonly outside: Reach;
 }
 
 /** `silent`: no trustworthy response. An attacker who can forge a response can also block the real one. */
@@ -127,15 +124,14 @@ export class OcspQueries {
   }
 
   async #query(
-    { ocspThisUpdateMaxAgeMs: ageMsMax = 0, isOutsideOnly }: OcspSettings,
+    { ocspThisUpdateMaxAgeMs: ageMsMax = 0, isOutsideOnly = false }: OcspSettings,
     { address, isChosen, ...request }: RequestedResponder,
   ): Promise<Status> {
-    const { signal, nowMs } = this.#c;
+    const { signal, nowMs, mount } = this.#c;
     const url = responderAt(address);
     if (url === undefined) throw new Error('It is not an HTTP URL');
     const isBound = !isChosen && !this.#rules.allowsLoopback;
-    if (isBound && !isOutsideAddress(url.hostname))
-      throw new Error('It is not a valid responder address');
+    const reach = mount.egress.reach({ isOutsideOnly }, [address]);
     const query: OutsideRequest = {
       method: 'POST',
       headers: {
@@ -144,8 +140,8 @@ export class OcspQueries {
       },
       body: await this.#reader.statusQuestion(request),
       answerBytesMax: RESPONSE_BYTES_MAX,
-      ...(isBound ? { lookup: lookUpOutside } : {}),
-      reach: isOutsideOnly === true ? this.#rules.outside : undefined,
+      reach: isBound ? reach.within(isOutsideAddress) : reach,
+      mayUseProxy: !isBound,
       signal: AbortSignal.any([signal, AbortSignal.timeout(QUESTION_MS)]),
     };
     const response: HttpResponse = await sendOutside(url, query);

@@ -56,7 +56,7 @@ export async function callerOf(
   const source = { ...jwtConfig.defaults, jwksUrl: `${serverOf(config, 'api')}/${path}` };
   const keysOf = (isMissing: boolean) =>
     (isOfGoogle ? rings.google : rings.accounts)
-      .keysOf(source, nowMs, isMissing)
+      .keysOf(mount.egress, source, nowMs, isMissing)
       .catch((error: unknown) => {
         if (!isOfGoogle && error instanceof UnexpectedResponse && error.status === 404)
           throw wrongCredentials('Google has no keys for this service account');

@@ -64,6 +64,7 @@ const fields = {
     type: 'map',
     httpUnset: 'left-out',
     about: `Custom Google endpoints: ${Object.keys(SERVERS).join(', ')}`,
+    address: 'url',
   },
 } as const satisfies MessageSpec;
 
@@ -128,7 +129,7 @@ export function serverOf({ customEndpoint }: GcpConfig, name: keyof typeof SERVE
 /** @throws StrongroomError `request.invalid` */
 function validConfig(
   input: GcpConfig,
-  { namespace, caller }: Pick<WriteContext, 'namespace' | 'caller'>,
+  { mount, caller }: Pick<WriteContext, 'mount' | 'caller'>,
 ): GcpConfig {
   const { credentials, useInstanceIdentity, customEndpoint } = input;
   const key = credentials === '' ? undefined : googleKeyIn(credentials);
@@ -136,8 +137,8 @@ function validConfig(
   if (caller.namespace.path !== '') requireGoogleAlone(key, customEndpoint);
   if (credentials !== '' && useInstanceIdentity)
     throw invalidRequest('Set either credentials or use_instance_identity, not both');
-  if (useInstanceIdentity && namespace.path !== '')
-    throw invalidRequest('Only the root namespace may use the identity of the node');
+  if (useInstanceIdentity)
+    mount.egress.requireIdentity('gcp', { servers: Object.values(customEndpoint) });
   for (const [name, address] of Object.entries(customEndpoint)) {
     if (!Object.hasOwn(SERVERS, name))
       throw invalidRequest(`custom_endpoint may contain only ${Object.keys(SERVERS).join(', ')}`);

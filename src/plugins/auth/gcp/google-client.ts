@@ -1,4 +1,4 @@
-import { hasCode, type Payload } from '../../../lib/index.ts';
+import { hasCode, type Payload, type Reach } from '../../../lib/index.ts';
 import {
   type GoogleCredentials,
   googleKeyIn,
@@ -28,19 +28,22 @@ const google: Cloud = { name: 'Google', principal: 'account', unavailable };
 /** Returns a client for Google's APIs with the vault's own account; undefined if none is configured. */
 export function googleClient(
   config: GcpConfig,
-  { nowMs, signal, log }: Pick<ProofContext, 'nowMs' | 'signal' | 'log'>,
+  { nowMs, mount, signal, log }: Pick<ProofContext, 'nowMs' | 'mount' | 'signal' | 'log'>,
 ): GoogleClient | undefined {
   const { credentials: json, useInstanceIdentity } = config;
   if (json === '' && !useInstanceIdentity) return undefined;
   const credentials: GoogleCredentials = json === '' ? { kind: 'instance' } : googleKeyIn(json);
+  const issuer = credentials.kind === 'key' ? [credentials.tokenUri] : [];
+  const reach = mount.egress.reachOfCloud([...issuer, ...Object.values(config.customEndpoint)]);
   return async ({ server, path, body, permission }) => {
-    const { token } = await tokenFor(credentials, { nowMs, log });
+    const { token } = await tokenFor(credentials, { nowMs, reach, log });
     const url = new URL(`${serverOf(config, server)}${path}`);
     const request = {
       method: body === undefined ? 'GET' : 'POST',
       headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       permission,
+      reach,
     } as const;
     return await requestCloud(google, url, request, { signal, log });
   };
@@ -48,10 +51,10 @@ export function googleClient(
 
 async function tokenFor(
   credentials: GoogleCredentials,
-  { nowMs, log }: Pick<ProofContext, 'nowMs' | 'log'>,
+  { nowMs, reach, log }: Pick<ProofContext, 'nowMs' | 'log'> & { readonly reach: Reach },
 ) {
   try {
-    return await googleToken(credentials, SCOPES, { nowMs });
+    return await googleToken(credentials, SCOPES, { nowMs, reach });
   } catch (error) {
     log.warn(
       { error: String(error) },

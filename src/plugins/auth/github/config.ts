@@ -1,9 +1,10 @@
-import { asAbortSignal, invalidRequest, type Reach } from '../../../lib/index.ts';
+import { asAbortSignal, invalidRequest } from '../../../lib/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
   absentPolicies,
   changedFields,
   changeOf,
+  type Egress,
   isOutsideOnlyAfter,
   type MessageOf,
   type MessageSpec,
@@ -31,6 +32,7 @@ const fields = {
     type: 'string',
     max: 2048,
     about: 'Address of the API, such as "https://github.example.com/api/v3"; "": api.github.com',
+    address: 'url',
   },
 } as const satisfies MessageSpec;
 
@@ -50,12 +52,11 @@ export const loginConfig = new MountSetting<LoginConfig>({
   readableFields: readableTokenSettings,
 });
 
-/** @param outside the addresses that a tenant's server may have. */
-export function serverOf({ baseUrl, isOutsideOnly }: LoginConfig, outside: Reach): GithubServer {
-  return { baseUrl, reach: isOutsideOnly ? outside : undefined };
+export function serverOf({ baseUrl, isOutsideOnly }: LoginConfig, egress: Egress): GithubServer {
+  return { baseUrl, reach: egress.reach({ isOutsideOnly }, [baseUrl]) };
 }
 
-export function configOperations(outside: Reach): readonly Operation[] {
+export function configOperations(): readonly Operation[] {
   return [
     loginConfig.putOutside({
       name: 'configureLogin',
@@ -69,7 +70,7 @@ export function configOperations(outside: Reach): readonly Operation[] {
         const { result: first } = await c.transact(wantedIn);
         const api = new GithubApi(
           { log: c.log, signal: asAbortSignal(c.signal) },
-          serverOf(first, outside),
+          serverOf(first, c.mount.egress),
           '',
         );
         const organizationId =

@@ -12,7 +12,7 @@ export interface GithubServer {
   /** Ends with "/"; "" for github.com. */
   readonly baseUrl: string;
   /** The addresses that it may have; undefined: all. */
-  readonly reach: Reach | undefined;
+  readonly reach: Reach;
 }
 
 export interface Organization {

@@ -1,5 +1,3 @@
-import { Networks, type Reach } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
 import {
   authResponse,
   defineOperation,
@@ -20,15 +18,13 @@ import { mappedPolicies, mappingOperations } from './mappings.ts';
 /**
  * Logs members of an organization on GitHub in with a personal access token. The engine for GitHub has the same type, so
  * the operations of both have different names.
- * @param allowAddresses loopback and link-local networks that tenants may use.
  */
-export function github(allowAddresses = new Networks([])): Plugin {
-  const outside = outsideReach(allowAddresses);
+export function github(): Plugin {
   return {
     kind: 'auth',
     type: 'github',
     about: 'Logs members of an organization on GitHub in with a personal access token.',
-    operations: [login(outside), ...configOperations(outside), ...mappingOperations()],
+    operations: [login(), ...configOperations(), ...mappingOperations()],
     errors: {
       'github.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'github.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
@@ -41,7 +37,7 @@ export function github(allowAddresses = new Networks([])): Plugin {
   };
 }
 
-function login(outside: Reach): Operation {
+function login(): Operation {
   return defineOperation({
     name: 'github.login',
     summary: 'Exchanges a personal access token of GitHub for a token',
@@ -57,11 +53,11 @@ function login(outside: Reach): Operation {
       kind: 'login',
       onAnyNode: 'in-outage',
       async prove(c, { token }) {
-        const grant = await grantFor(c, token.trim(), outside);
+        const grant = await grantFor(c, token.trim());
         return (login) => login.issueToken(grant);
       },
       async renew(c, { meta, subject, policies }) {
-        const grant = await grantFor(c, subject, outside);
+        const grant = await grantFor(c, subject);
         if (grant.alias.name !== meta['username'])
           throw wrongCredentials(
             'Cannot renew the token, because the GitHub user was renamed: log in again',
@@ -74,11 +70,11 @@ function login(outside: Reach): Operation {
 }
 
 /** Asks GitHub whose token this is. @throws StrongroomError `auth.wrong-credentials`, `github.unavailable` */
-async function grantFor(c: ProofContext, token: string, outside: Reach) {
+async function grantFor(c: ProofContext, token: string) {
   const config = loginConfig.read(c);
   if (config === undefined) throw wrongCredentials('The auth method is not configured');
   if (!/^[\x21-\x7e]+$/.test(token)) throw wrongCredentials('No token of GitHub was sent');
-  const api = new GithubApi(c, serverOf(config, outside), token);
+  const api = new GithubApi(c, serverOf(config, c.mount.egress), token);
   const member = await api.member({ id: config.organizationId, login: config.organization });
   const policies = [...new Set([...config.tokenPolicies, ...mappedPolicies(c, member)])];
   return {

@@ -24,10 +24,13 @@ export interface JwtConfig extends MessageOf<typeof fields> {
 
 const text = (about: string, max = 4096) => ({ type: 'string', max, about }) as const;
 export const fields = {
-  oidcDiscoveryUrl: text('URL of the issuer, from which its configuration and keys are read'),
+  oidcDiscoveryUrl: {
+    ...text('URL of the issuer, from which its configuration and keys are read'),
+    address: 'url',
+  },
   oidcDiscoveryCaPem: text("CA certificate for the issuer's address, in PEM", 65_536),
   oidcClientId: text('The client id of this vault at the issuer'),
-  jwksUrl: text('URL of the key set (JWKS), instead of discovery'),
+  jwksUrl: { ...text('URL of the key set (JWKS), instead of discovery'), address: 'url' },
   jwksCaPem: text('CA certificate for that address, in PEM', 65_536),
   boundIssuer: text('The required issuer (claim "iss")'),
   defaultRole: text('The role for logins that name none', 128),

@@ -1,4 +1,3 @@
-import type { Networks } from '../../../lib/index.ts';
 import {
   authResponse,
   defineOperation,
@@ -20,12 +19,8 @@ import { testOperation } from './test-operation.ts';
  * Logins with the signed tokens of an identity provider (RFC 7519). Programs send a token, and people get one with
  * their browser (OpenID Connect). Clients know the method under both names.
  */
-export function jwt(
-  type: 'jwt' | 'oidc' = 'jwt',
-  isLenient = false,
-  allowAddresses?: Networks,
-): Plugin {
-  const ring = new KeyRing(allowAddresses);
+export function jwt(type: 'jwt' | 'oidc' = 'jwt', isLenient = false): Plugin {
+  const ring = new KeyRing();
   const roles = new JwtRoles(type, isLenient);
   return {
     kind: 'auth',
@@ -39,7 +34,7 @@ export function jwt(
       login(type, ring, roles),
       ...browserOperations(type, ring, roles),
       ...configOperations(type),
-      testOperation(type, ring),
+      testOperation(type),
       ...roles.operations(),
     ],
     errors: {

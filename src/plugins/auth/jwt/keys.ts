@@ -1,6 +1,7 @@
 import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose';
-import { Networks, type Reach } from '../../../lib/index.ts';
-import { type OutsideRequest, outsideReach, safeAddress } from '../../../outbound/egress/index.ts';
+import type { Reach } from '../../../lib/index.ts';
+import { type OutsideRequest, safeAddress } from '../../../outbound/egress/index.ts';
+import type { Egress } from '../../../vault/index.ts';
 import { addressNamedBy, requestJson } from '../outside/request-json.ts';
 import type { JwtConfig } from './config.ts';
 
@@ -50,40 +51,29 @@ interface Source {
 export class KeyRing {
   /** The cached keys, by all settings that affect them. */
   readonly #sources = new Map<string, Source>();
-  readonly #outside: Reach;
   readonly #read: typeof readKeysOf;
 
-  /**
-   * @param allowAddresses networks that tenants may use although they belong to this machine or its link.
-   * @param read fetches the keys of an issuer that does not follow the standard.
-   */
-  constructor(allowAddresses = new Networks([]), read = readKeysOf) {
+  /** @param read fetches the keys of an issuer that does not follow the standard. */
+  constructor(read = readKeysOf) {
     this.#read = read;
-    this.#outside = outsideReach(allowAddresses);
-  }
-
-  /** The addresses that an issuer may have, including those that its metadata names; undefined: all. */
-  reachOf({ isOutsideOnly }: JwtConfig): Reach | undefined {
-    return isOutsideOnly ? this.#outside : undefined;
   }
 
   /**
    * @param isMissing whether a token names a key that is not in the cache.
    * @throws Error if there are no usable keys.
    */
-  async keysOf(config: JwtConfig, nowMs: number, isMissing = false): Promise<Keys> {
+  async keysOf(egress: Egress, config: JwtConfig, nowMs: number, isMissing = false): Promise<Keys> {
     if (config.jwtValidationPubkeys.length > 0)
       return await configuredKeys(config.jwtValidationPubkeys);
-    const source = this.#sourceOf(config);
+    const reach = reachOf(egress, config);
+    const source = this.#sourceOf(config, reach);
     const age = nowMs - source.readAtMs;
     const isPaused = nowMs - source.fetchedAtMs < PAUSE_MS;
     if (source.keys !== undefined && (isPaused || (age < FRESH_MS && !isMissing)))
       return source.keys;
     if (source.underWay === undefined) {
       source.fetchedAtMs = nowMs;
-      source.underWay = this.#read(config, this.reachOf(config)).finally(
-        () => delete source.underWay,
-      );
+      source.underWay = this.#read(config, reach).finally(() => delete source.underWay);
     }
     try {
       source.keys = await source.underWay;
@@ -94,14 +84,14 @@ export class KeyRing {
     return source.keys;
   }
 
-  #sourceOf(config: JwtConfig): Source {
-    const { oidcDiscoveryUrl, oidcDiscoveryCaPem, jwksUrl, jwksCaPem, isOutsideOnly } = config;
+  #sourceOf(config: JwtConfig, reach: Reach): Source {
+    const { oidcDiscoveryUrl, oidcDiscoveryCaPem, jwksUrl, jwksCaPem } = config;
     const name = JSON.stringify([
       oidcDiscoveryUrl,
       oidcDiscoveryCaPem,
       jwksUrl,
       jwksCaPem,
-      isOutsideOnly,
+      reach.id,
     ]);
     let source = this.#sources.get(name);
     if (source === undefined) {
@@ -113,11 +103,16 @@ export class KeyRing {
   }
 }
 
+/** The way to an issuer, and to the addresses that its metadata names. */
+export function reachOf(egress: Egress, config: JwtConfig): Reach {
+  return egress.reach(config, [config.oidcDiscoveryUrl, config.jwksUrl]);
+}
+
 /**
  * Fetches an issuer's keys. This is not cancelled with the first login, because others may wait for the same keys.
  * @throws Error
  */
-export async function readKeysOf(config: JwtConfig, reach: Reach | undefined): Promise<Keys> {
+export async function readKeysOf(config: JwtConfig, reach: Reach): Promise<Keys> {
   const signal = AbortSignal.timeout(FETCH_MS_MAX);
   const { oidcDiscoveryUrl, jwksUrl } = config;
   if (oidcDiscoveryUrl === '')

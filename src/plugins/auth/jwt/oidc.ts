@@ -16,7 +16,7 @@ import { addressNamedBy, requestJson } from '../outside/request-json.ts';
 import type { Claims } from './claims.ts';
 import { type JwtConfig, jwtConfig, kinds } from './config.ts';
 import { grantTo, renewal } from './grant.ts';
-import type { Issuer, KeyRing } from './keys.ts';
+import { type Issuer, type KeyRing, reachOf } from './keys.ts';
 import { redeemCode } from './redeem-code.ts';
 import { type JwtRole, type JwtRoles, skewOf } from './roles.ts';
 import { LOGIN_MS_MAX, type LoginState } from './state-terms.ts';
@@ -183,7 +183,7 @@ function settingsOf(c: ProofContext, roles: JwtRoles, requested: string) {
 
 async function issuerOf(ring: KeyRing, c: ProofContext, config: JwtConfig): Promise<Issuer> {
   try {
-    const { issuer } = await ring.keysOf(config, c.nowMs);
+    const { issuer } = await ring.keysOf(c.mount.egress, config, c.nowMs);
     if (issuer !== undefined) return issuer;
   } catch (error) {
     c.log.warn({ mount: c.mount.path, error: String(error) }, 'An issuer is unreachable');
@@ -204,7 +204,12 @@ async function redeem(
 ): Promise<Claims> {
   const { config, role, state, code } = request;
   const issuer = await issuerOf(ring, c, config);
-  const callOptions = { log: c.log, mount: c.mount, signal: c.signal, reach: ring.reachOf(config) };
+  const callOptions = {
+    log: c.log,
+    mount: c.mount,
+    signal: c.signal,
+    reach: reachOf(c.mount.egress, config),
+  };
   const { idToken, accessToken } = await tokensFor(callOptions, issuer, config, state, code);
   const { claimsOf } = await import('./verify.ts');
   const { claims } = await claimsOf(ring, c, { config, role, jwt: idToken });

@@ -3,7 +3,7 @@ import type { Reach } from '../../../lib/index.ts';
 import { changeOf, defineOperation, type Operation, revision } from '../../../vault/index.ts';
 import { noServerAt, wrongSetting } from '../outside/wrong-setting.ts';
 import { fields, type JwtConfig, jwtConfig, requireValid } from './config.ts';
-import { type Issuer, type KeyRing, readKeysOf } from './keys.ts';
+import { type Issuer, reachOf, readKeysOf } from './keys.ts';
 import { redeemCode } from './redeem-code.ts';
 
 const RESPONSE_MS_MAX = 10_000;
@@ -11,7 +11,7 @@ const RESPONSE_MS_MAX = 10_000;
 const REFUSED: readonly unknown[] = ['invalid_client', 'unauthorized_client'];
 
 /** `oidc.test`: a form can try its settings before it saves them. Nothing is stored, and nobody is logged in. */
-export function testOperation(type: string, ring: KeyRing): Operation {
+export function testOperation(type: string): Operation {
   return defineOperation({
     name: `${type}.test`,
     summary: 'Connects to an identity provider with settings that are not saved yet',
@@ -29,10 +29,10 @@ export function testOperation(type: string, ring: KeyRing): Operation {
     },
     run: {
       kind: 'procedure',
-      async handle({ caller }, { redirectUri, ...request }) {
+      async handle({ caller, egress }, { redirectUri, ...request }) {
         const config = jwtConfig.draft(request);
         requireValid(config);
-        const reach = ring.reachOf({ ...config, isOutsideOnly: caller.namespace.path !== '' });
+        const reach = reachOf(egress, { ...config, isOutsideOnly: caller.namespace.path !== '' });
         const address = config.oidcDiscoveryUrl || config.jwksUrl;
         const field = config.oidcDiscoveryUrl === '' ? 'jwksUrl' : 'oidcDiscoveryUrl';
         const { issuer } = await readKeysOf(config, reach).catch((error: unknown) => {
@@ -59,7 +59,7 @@ async function requireClient(
   issuer: Issuer,
   config: JwtConfig,
   redirectUri: string,
-  reach: Reach | undefined,
+  reach: Reach,
 ): Promise<void> {
   const signal = AbortSignal.timeout(RESPONSE_MS_MAX);
   const madeUp = { code: randomUUID(), verifier: randomUUID().repeat(2), redirectUri };

@@ -31,7 +31,7 @@ export async function claimsOf(
   { config, role, jwt }: TokenToCheck,
 ): Promise<{ readonly claims: Claims; readonly keys: Keys }> {
   const keysOf = (isMissing: boolean) =>
-    ring.keysOf(config, nowMs, isMissing).catch((error: unknown) => {
+    ring.keysOf(mount.egress, config, nowMs, isMissing).catch((error: unknown) => {
       log.warn({ mount: mount.path, error: String(error) }, 'Cannot fetch the keys of an issuer');
       throw unavailable(mount.type);
     });

@@ -20,7 +20,10 @@ export interface KubernetesConfig extends MessageOf<typeof fields> {
 
 const text = (about: string) => ({ type: 'string', max: 65_536, about }) as const;
 export const fields = {
-  kubernetesHost: text('Address of the API server; "" if only keys are used'),
+  kubernetesHost: {
+    ...text('Address of the API server; "" if only keys are used'),
+    address: 'url',
+  },
   kubernetesCaCert: text("CA certificate for that address in PEM; in a pod, by default the pod's"),
   issuer: text('Required issuer of the tokens (claim "iss"); "": not checked'),
   disableLocalCaJwt: { type: 'bool', about: "Don't use the token and CA of the vault's own pod" },

@@ -1,5 +1,4 @@
-import { invalidRequest, isLike, Networks, type Reach } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
+import { invalidRequest, isLike } from '../../../lib/index.ts';
 import {
   authResponse,
   changedFields,
@@ -52,8 +51,6 @@ type Role = TokenSettings &
 
 interface LoginRules {
   readonly isLenient: boolean;
-  /** The addresses that a tenant's API server may have. */
-  readonly outside: Reach;
 }
 
 const roles = loginRoles<Role>(auth, kinds.role, {
@@ -64,21 +61,20 @@ const roles = loginRoles<Role>(auth, kinds.role, {
  * Logs pods in with the token of their service account.
  * @param isLenient accepts tokens for any audience if a role names none, as in the profile `vault-compat`.
  */
-export function kubernetes(isLenient = false, allowAddresses = new Networks([])): Plugin {
-  const outside = outsideReach(allowAddresses);
+export function kubernetes(isLenient = false): Plugin {
   return {
     kind: 'auth',
     type: auth,
     about: 'Logs pods in with the token of their service account.',
     actions: ['test'],
     operations: [
-      login({ isLenient, outside }),
+      login({ isLenient }),
       putRole(isLenient),
       ...roles.others({
         describe: (role) => ({ boundServiceAccountNamespaceSelector: '', ...role }),
       }),
       ...configOperations,
-      testOperation(outside),
+      testOperation(),
     ],
     errors: {
       'kubernetes.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
@@ -98,7 +94,7 @@ async function admit(
   c: ProofContext,
   name: string,
   token: string,
-  { isLenient, outside }: LoginRules,
+  { isLenient }: LoginRules,
 ): Promise<{ readonly role: Role; readonly account: ServiceAccount }> {
   const role = roles.read(c, name);
   const config = kubernetesConfig.read(c);
@@ -110,18 +106,11 @@ async function admit(
   const { accountOf, audiencesOf, hasLabels } = await import('./service-account.ts');
   const isForAny = role.audience === '' && isLenient;
   const audiences = isForAny ? audiencesOf(token) : role.audience === '' ? [] : [role.audience];
-  const account = await accountOf(c, outside, config, token, audiences);
+  const account = await accountOf(c, config, token, audiences);
   const { boundServiceAccountNamespaceSelector: selector = '' } = role;
   const isSelected = async () =>
     selector !== '' &&
-    (await hasLabels(
-      c,
-      outside,
-      config,
-      token,
-      account.namespace,
-      await labelsOfSelector(selector),
-    ));
+    (await hasLabels(c, config, token, account.namespace, await labelsOfSelector(selector)));
   const isBound =
     role.boundServiceAccountNames.some((pattern) => isLike(pattern, account.name)) &&
     (role.boundServiceAccountNamespaces.some((namespace) => isLike(namespace, account.namespace)) ||

@@ -1,8 +1,8 @@
 import { decodeJwt, jwtVerify } from 'jose';
-import type { Payload, Reach } from '../../../lib/index.ts';
+import type { Payload } from '../../../lib/index.ts';
 import { isOwnCluster, ofPod, safeAddress } from '../../../outbound/egress/index.ts';
 import {
-  mayUseNodeIdentity,
+  type Egress,
   type ProofContext,
   pluginError,
   wrongCredentials,
@@ -28,13 +28,11 @@ export interface ServiceAccount {
  * Verifies a token with the cluster, and returns its service account. The API server rejects tokens of deleted accounts
  * and pods. If only the cluster's keys are configured, a token is valid until it expires.
  *
- * @param outside the addresses that a tenant's API server may have.
  * @param audiences the token must name one of them; none: that of the API server.
  * @throws StrongroomError `auth.wrong-credentials`, `kubernetes.unavailable`
  */
 export async function accountOf(
   c: Pick<ProofContext, 'nowMs' | 'signal' | 'log' | 'mount'>,
-  outside: Reach,
   config: KubernetesConfig,
   token: string,
   audiences: readonly string[],
@@ -47,7 +45,7 @@ export async function accountOf(
       'The auth method has neither keys nor an API server to verify the token with',
     );
   }
-  const account = await reviewed(c, outside, config, token, audiences);
+  const account = await reviewed(c, config, token, audiences);
   if (signed !== undefined && signed.uid !== account.uid)
     throw wrongCredentials('The account was created again after the token was signed');
   return account;
@@ -113,7 +111,6 @@ async function verifyWithKeys(
 /** Whether a namespace has all of these labels now. @throws StrongroomError `kubernetes.unavailable` */
 export async function hasLabels(
   c: Pick<ProofContext, 'signal' | 'log' | 'mount'>,
-  outside: Reach,
   config: KubernetesConfig,
   token: string,
   namespace: string,
@@ -124,9 +121,9 @@ export async function hasLabels(
   const request = {
     path: `api/v1/namespaces/${namespace}`,
     signal: c.signal,
-    isTrusted: mayUseNodeIdentity(c.mount),
+    egress: c.mount.egress,
   };
-  const found = await requestApi(outside, config, token, request).catch(() => undefined);
+  const found = await requestApi(config, token, request).catch(() => undefined);
   const status = found?.answer.status;
   if (status === 404) return false;
   if (status === 401 || status === 403)
@@ -143,8 +140,7 @@ interface ApiRequest {
   readonly path: string;
   readonly body?: string;
   readonly signal: AbortSignal;
-  /** Whether the mount may act as the node. */
-  readonly isTrusted: boolean;
+  readonly egress: Egress;
 }
 
 interface ApiResponse {
@@ -156,11 +152,10 @@ interface ApiResponse {
 
 /** Sends a token to the API server (TokenReview). @throws Error without a response */
 export function requestReview(
-  outside: Reach,
   config: KubernetesConfig,
   token: string,
   audiences: readonly string[],
-  sender: Pick<ApiRequest, 'signal' | 'isTrusted'>,
+  sender: Pick<ApiRequest, 'signal' | 'egress'>,
 ): Promise<ApiResponse> {
   const body = JSON.stringify({
     apiVersion: 'authentication.k8s.io/v1',
@@ -168,20 +163,20 @@ export function requestReview(
     spec: { token, ...(audiences.length === 0 ? {} : { audiences }) },
   });
   const path = 'apis/authentication.k8s.io/v1/tokenreviews';
-  return requestApi(outside, config, token, { path, body, ...sender });
+  return requestApi(config, token, { path, body, ...sender });
 }
 
 /** Calls the API server as the reviewer, or else with the token that logs in. @throws Error without a response */
 async function requestApi(
-  outside: Reach,
   config: KubernetesConfig,
   token: string,
-  { path, body, signal, isTrusted }: ApiRequest,
+  { path, body, signal, egress }: ApiRequest,
 ): Promise<ApiResponse> {
   const address = safeAddress(`${config.kubernetesHost.replace(/\/$/, '')}/${path}`);
   if (address === undefined) throw new Error('The address does not use TLS');
+  const reach = egress.reach(config, [config.kubernetesHost]);
   // The node's own token only goes to its own cluster, or whoever writes the configuration could steal it.
-  const isOwn = !config.disableLocalCaJwt && isOwnCluster(config.kubernetesHost, isTrusted);
+  const isOwn = !config.disableLocalCaJwt && isOwnCluster(config.kubernetesHost, reach.isUnlimited);
   const [ca, own] = isOwn ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file))) : [];
   const askAs = async (reviewer: string) => ({
     isOwnReviewer: reviewer === token,
@@ -190,7 +185,7 @@ async function requestApi(
       ...(body === undefined ? {} : { method: 'POST', body }),
       headers: { authorization: `Bearer ${reviewer}`, 'content-type': 'application/json' },
       ca: config.kubernetesCaCert || ca,
-      reach: config.isOutsideOnly ? outside : undefined,
+      reach,
       signal,
     }),
   });
@@ -203,18 +198,14 @@ async function requestApi(
 /** Verifies a token with the API server. The result is never cached. */
 async function reviewed(
   c: Pick<ProofContext, 'signal' | 'log' | 'mount'>,
-  outside: Reach,
   config: KubernetesConfig,
   token: string,
   audiences: readonly string[],
 ): Promise<ServiceAccount> {
-  const { answer, isOwnReviewer, isFallback } = await requestReview(
-    outside,
-    config,
-    token,
-    audiences,
-    { signal: c.signal, isTrusted: mayUseNodeIdentity(c.mount) },
-  ).catch((error: unknown) => {
+  const { answer, isOwnReviewer, isFallback } = await requestReview(config, token, audiences, {
+    signal: c.signal,
+    egress: c.mount.egress,
+  }).catch((error: unknown) => {
     c.log.warn({ mount: c.mount.path, error: String(error) }, 'The API server is unreachable');
     throw unavailable();
   });

@@ -1,4 +1,3 @@
-import type { Reach } from '../../../lib/index.ts';
 import { changeOf, defineOperation, type Operation, revision } from '../../../vault/index.ts';
 import { noServerAt, wrongSetting } from '../outside/wrong-setting.ts';
 import { fields, kubernetesConfig, validConfig } from './config.ts';
@@ -8,7 +7,7 @@ const RESPONSE_MS_MAX = 10_000;
 const NO_TOKEN = 'strongroom-tests-its-settings';
 
 /** `kubernetes.test`: a form can try its settings before it saves them. Nothing is stored. */
-export function testOperation(outside: Reach): Operation {
+export function testOperation(): Operation {
   return defineOperation({
     name: 'kubernetes.test',
     summary: 'Calls the API server of a cluster with settings that are not saved yet',
@@ -29,8 +28,7 @@ export function testOperation(outside: Reach): Operation {
         // Imported on demand, so a node starts without this library.
         const { requestReview } = await import('./service-account.ts');
         const signal = AbortSignal.timeout(RESPONSE_MS_MAX);
-        const isTrusted = c.namespace.path === '';
-        const review = requestReview(outside, config, NO_TOKEN, [], { signal, isTrusted });
+        const review = requestReview(config, NO_TOKEN, [], { signal, egress: c.egress });
         const { answer, isOwnReviewer } = await review.catch((error: unknown) => {
           throw noServerAt('kubernetesHost', host, error);
         });

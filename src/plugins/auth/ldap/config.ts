@@ -1,4 +1,4 @@
-import { invalidRequest, type Payload, type Reach } from '../../../lib/index.ts';
+import { invalidRequest, type Payload } from '../../../lib/index.ts';
 import {
   checkSettings,
   connectionFlags,
@@ -7,11 +7,13 @@ import {
   type DirectorySettings,
   directoryCredentials,
   hostOf,
+  type ReachedDirectory,
   serverTrustOf,
   urlsOf,
   warningsOfSettings,
 } from '../../../outbound/ldap/index.ts';
 import {
+  type Egress,
   isSameSecret,
   type MessageSpec,
   MountSetting,
@@ -112,8 +114,12 @@ const fixed = {
 export interface DirectoryRules {
   /** Accepts a directory without verified TLS. */
   readonly isLenient: boolean;
-  /** The addresses that tenants may use. */
-  readonly outside: Reach;
+}
+
+export type ReachedLdap = LdapConfig & ReachedDirectory;
+
+export function reached(egress: Egress, config: LdapConfig): ReachedLdap {
+  return { ...config, reach: egress.reach(config, urlsOf(config)) };
 }
 
 export const ldapConfig = new MountSetting<LdapConfig>({
@@ -140,7 +146,7 @@ export const ldapConfig = new MountSetting<LdapConfig>({
   },
 });
 
-export function configOperations({ isLenient, outside }: DirectoryRules): readonly Operation[] {
+export function configOperations({ isLenient }: DirectoryRules): readonly Operation[] {
   const put = ldapConfig.configure({
     name: 'configure',
     summary: 'Configures the directory and how users and groups are found in it',
@@ -165,9 +171,9 @@ export function configOperations({ isLenient, outside }: DirectoryRules): readon
       await requireValid(stored, isLenient);
       return stored;
     },
-    warnings: (config, _, request) => [
+    warnings: (config, c, request) => [
       ...warningsOf(config, request),
-      ...reachWarnings(config, outside),
+      ...reachWarnings(reached(c.mount.egress, config)),
     ],
   });
   return [put, ldapConfig.show('Shows the configuration, but never the password')];
@@ -194,11 +200,10 @@ function withRotatedPassword(wanted: LdapConfig, before: LdapConfig | undefined)
 }
 
 /** Warns about addresses that the node will not connect to, because nobody could log in. */
-function reachWarnings(config: LdapConfig, outside: Reach): readonly string[] {
-  if (!config.isOutsideOnly) return [];
+function reachWarnings(config: ReachedLdap): readonly string[] {
   return urlsOf(config).flatMap((url) => {
     try {
-      outside.require(hostOf(url));
+      config.reach.to(hostOf(url));
       return [];
     } catch {
       return [

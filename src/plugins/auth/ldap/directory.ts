@@ -17,7 +17,7 @@ import {
   wrongCredentials,
 } from '../../../vault/index.ts';
 import { closingAttributes, isClosed } from './closed-accounts.ts';
-import type { LdapConfig } from './config.ts';
+import { type LdapConfig, type ReachedLdap } from './config.ts';
 import { filled } from './filter.ts';
 import { groupsOf } from './groups.ts';
 import { comparisons, nameTyped, PRINCIPAL, textsOf } from './typed-name.ts';
@@ -50,7 +50,7 @@ interface LookupContext extends Pick<ProofContext, 'log' | 'nowMs'> {
  */
 export async function userOf(
   c: LookupContext,
-  config: LdapConfig,
+  config: ReachedLdap,
   username: string,
   password: string | undefined,
 ): Promise<DirectoryUser> {
@@ -93,7 +93,7 @@ export async function userOf(
 
 /** Tries `binddn` and `bindpass`. @throws StrongroomError `ldap.unavailable` */
 export async function acceptsOwnLogin(
-  config: LdapConfig,
+  config: ReachedLdap,
   signal: LookupContext['signal'],
 ): Promise<boolean> {
   try {

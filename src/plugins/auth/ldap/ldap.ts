@@ -1,5 +1,3 @@
-import { Networks } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
 import { isOpenToOthers } from '../../../outbound/ldap/index.ts';
 import {
   authResponse,
@@ -36,6 +34,8 @@ import {
   kinds,
   type LdapConfig,
   ldapConfig,
+  type ReachedLdap,
+  reached,
 } from './config.ts';
 import type * as directory from './directory.ts';
 import { testOperation } from './test-operation.ts';
@@ -79,10 +79,9 @@ const groups = records('Group', 'groups', { policies: rights.policies });
 /**
  * Logins of people who are in a directory (RFC 4511).
  * @param isLenient accepts a directory without verified TLS.
- * @param allowAddresses loopback and link-local networks that tenants may use.
  */
-export function ldap(isLenient = false, allowAddresses = new Networks([])): Plugin {
-  const rules = { isLenient, outside: outsideReach(allowAddresses) };
+export function ldap(isLenient = false): Plugin {
+  const rules = { isLenient };
   return {
     kind: 'auth',
     type: auth,
@@ -179,8 +178,8 @@ function login(rules: DirectoryRules): Operation {
 /** @throws StrongroomError `auth.wrong-credentials` before anything is sent to a directory. */
 function configForLogin(
   { storage, mount }: Pick<ProofContext, 'storage' | 'mount'>,
-  { isLenient, outside }: DirectoryRules,
-): LdapConfig {
+  { isLenient }: DirectoryRules,
+): ReachedLdap {
   const config = ldapConfig.read({ storage, mount });
   if (config === undefined) throw wrongCredentials('The auth method is not configured');
   // The setting may have been accepted by another node, or by this one with another configuration.
@@ -188,7 +187,7 @@ function configForLogin(
     throw wrongCredentials(
       'The directory is contacted without TLS, or with insecure_tls: that requires the profile vault-compat',
     );
-  return config.isOutsideOnly ? { ...config, reach: outside } : config;
+  return reached(mount.egress, config);
 }
 
 /** Combines the policies of the mount, the person and the person's groups. */

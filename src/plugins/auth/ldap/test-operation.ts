@@ -1,5 +1,5 @@
 import { changeOf, defineOperation, type Operation, revision } from '../../../vault/index.ts';
-import { type DirectoryRules, fields, ldapConfig, requireValid } from './config.ts';
+import { type DirectoryRules, fields, ldapConfig, reached, requireValid } from './config.ts';
 
 /** `ldap.test`: a form can try its settings before it saves them. Nothing is stored, here or in the directory. */
 export function testOperation(rules: DirectoryRules): Operation {
@@ -32,8 +32,8 @@ export function testOperation(rules: DirectoryRules): Operation {
         await requireValid(config, rules.isLenient);
         // Imported on demand, so a node starts without this library.
         const { trySettings } = await import('./try-settings.ts');
-        const reach = c.namespace.path === '' ? {} : { reach: rules.outside };
-        return (await trySettings(c, { ...config, ...reach }, user.trim(), password)) ?? {};
+        const tried = reached(c.egress, { ...config, isOutsideOnly: c.namespace.path !== '' });
+        return (await trySettings(c, tried, user.trim(), password)) ?? {};
       },
     },
   });

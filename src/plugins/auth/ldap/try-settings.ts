@@ -3,7 +3,7 @@ import { hasCode } from '../../../lib/index.ts';
 import { connectDirectory, resultCodeOf, resultCodes } from '../../../outbound/ldap/index.ts';
 import { failedCheck, type ProcedureContext } from '../../../vault/index.ts';
 import { noServerAt, wrongSetting } from '../outside/wrong-setting.ts';
-import type { LdapConfig } from './config.ts';
+import { type LdapConfig, type ReachedLdap } from './config.ts';
 import { type DirectoryUser, userOf } from './directory.ts';
 
 const TESTED = { path: 'test' };
@@ -15,7 +15,7 @@ const TESTED = { path: 'test' };
  */
 export async function trySettings(
   c: Pick<ProcedureContext, 'signal' | 'log' | 'nowMs'>,
-  config: LdapConfig,
+  config: ReachedLdap,
   user: string,
   password: string,
 ): Promise<DirectoryUser | undefined> {

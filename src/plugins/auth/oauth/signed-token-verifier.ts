@@ -1,5 +1,5 @@
 import { createPublicKey } from 'node:crypto';
-import { invalidRequest, type Networks } from '../../../lib/index.ts';
+import { invalidRequest } from '../../../lib/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
   type SignedClaims,
@@ -11,16 +11,17 @@ import { ALGORITHMS, jwtConfig } from '../jwt/config.ts';
 import { KeyRing, type Keys } from '../jwt/keys.ts';
 
 /** Verifies signed tokens that are used without a login, with the keys that their issuers publish. */
-export function signedTokenVerifier(allowAddresses?: Networks): SignedTokenVerifier {
-  const ring = new KeyRing(allowAddresses);
+export function signedTokenVerifier(): SignedTokenVerifier {
+  const ring = new KeyRing();
   return {
     check: checkIssuer,
-    async verify(token, issuer, nowMs) {
+    async verify(token, issuer, nowMs, egress) {
       const { jwksUri: jwksUrl, jwksCaPem, isOutsideOnly } = issuer;
       const keysOf = (isMissing: boolean) =>
         jwksUrl === ''
           ? keysByName(issuer)
           : ring.keysOf(
+              egress,
               { ...jwtConfig.defaults, jwksUrl, jwksCaPem, isOutsideOnly },
               nowMs,
               isMissing,

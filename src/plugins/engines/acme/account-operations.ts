@@ -67,7 +67,11 @@ export function accountOperations(deps: AcmeDeps): readonly Operation[] {
           const { mount } = c;
           const { result } = await c.transact((storage) => requireAccount({ storage, mount }));
           const { Authority } = await import('./authority.ts');
-          await new Authority(deps, result, asAbortSignal(c.signal)).revoke(found.der);
+          await new Authority(
+            { ...deps, egress: mount.egress },
+            result,
+            asAbortSignal(c.signal),
+          ).revoke(found.der);
           return {};
         },
       },
@@ -110,7 +114,7 @@ async function configure(
   await deps.prepareUse('acme', c.signal);
   const { openAccount } = await import('./authority.ts');
   const account = await openAccount(
-    deps,
+    { ...deps, egress: mount.egress },
     { ...config, isOutsideOnly },
     {
       known: isSameCa && id === '' ? before : undefined,

@@ -7,8 +7,7 @@
  * with their first use.
  */
 
-import { Networks, systemClock } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
+import { systemClock } from '../../../lib/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { latestRule, namedKeyRule } from '../../../vault/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
@@ -26,12 +25,11 @@ const atOnce = { all: 4, inFolder: 4 };
 const oneInZone = { all: 4, inFolder: 1 };
 
 export function acmeEngine({
-  allowAddresses = new Networks([]),
   clock = systemClock,
   environment = process.env,
   prepareUse = alwaysPrepared,
 }: CloudEngineOptions & { readonly prepareUse?: PrepareUse | undefined } = {}): Plugin {
-  const deps: AcmeDeps = { clock, environment, prepareUse, outside: outsideReach(allowAddresses) };
+  const deps: AcmeDeps = { clock, environment, prepareUse };
   const jobs = () => import('./renewal.ts');
   return {
     kind: 'secrets',

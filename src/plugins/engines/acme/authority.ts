@@ -18,7 +18,7 @@ import {
   sendOutside,
 } from '../../../outbound/egress/index.ts';
 import { isRefusal, serverUnreachable } from '../../account-rotation/index.ts';
-import type { Account, AcmeDeps } from './records.ts';
+import type { Account, MountDeps } from './records.ts';
 
 const REQUEST_MS_MAX = 15_000;
 /** A server may reject any nonce, and then sends a new one (6.5). */
@@ -75,7 +75,7 @@ const digestOf = (text: string) => createHash('sha256').update(text).digest('bas
  * @throws StrongroomError `request.invalid`, `account.refused`, `account.server-unreachable`
  */
 export async function openAccount(
-  deps: AcmeDeps,
+  deps: MountDeps,
   settings: Omit<Account, 'key' | 'accountUrl'>,
   {
     known,
@@ -94,7 +94,7 @@ export async function openAccount(
 
 /** Each method throws StrongroomError `account.refused` or, if waiting may help, `account.server-unreachable`. */
 export class Authority {
-  readonly #deps: AcmeDeps;
+  readonly #deps: MountDeps;
   readonly #account: Account;
   readonly #signal: AbortSignal;
   readonly #key: KeyObject;
@@ -103,7 +103,7 @@ export class Authority {
   #known: z.infer<typeof directory> | undefined;
   #nonce = '';
 
-  constructor(deps: AcmeDeps, account: Account, signal: AbortSignal) {
+  constructor(deps: MountDeps, account: Account, signal: AbortSignal) {
     this.#deps = deps;
     this.#account = account;
     this.#signal = signal;
@@ -239,11 +239,12 @@ export class Authority {
     to: string,
     request: Pick<OutsideRequest, 'method' | 'body'> = {},
   ): Promise<HttpResponse> {
-    const { directoryUrl, caCert, isOutsideOnly } = this.#account;
+    const { directoryUrl, caCert } = this.#account;
+    const { egress } = this.#deps;
     const url = safeAddress(to);
     if (url === undefined) throw serverUnreachable(what, 'the CA named no address with https://');
     // The CA chooses all addresses but the first, so it must not be able to name the node's own machine.
-    const isChosen = !isOutsideOnly && url.origin === new URL(directoryUrl).origin;
+    const isChosen = url.origin === new URL(directoryUrl).origin;
     const response = await sendOutside(url, {
       ...request,
       headers: {
@@ -251,7 +252,7 @@ export class Authority {
         ...(request.body === undefined ? {} : { 'content-type': 'application/jose+json' }),
       },
       ca: caCert,
-      reach: isChosen ? undefined : this.#deps.outside,
+      reach: isChosen ? egress.reach(this.#account, [directoryUrl]) : egress.outside(),
       signal: AbortSignal.any([this.#signal, AbortSignal.timeout(REQUEST_MS_MAX)]),
     }).catch((error: unknown) => {
       throw serverUnreachable(what, `${url.host}: ${whyNoResponse(error)}`);

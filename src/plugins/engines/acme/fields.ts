@@ -6,7 +6,7 @@ const secret = (about: string) =>
   ({ type: 'string', max: 16_384, sensitive: true, isTyped: true, about }) as const;
 
 export const configFields = {
-  directoryUrl: text("The CA's ACME directory"),
+  directoryUrl: { ...text("The CA's ACME directory"), address: 'url' },
   email: text('Where the CA may send notices; "": nowhere'),
   termsAgreed: flag("You agree to the CA's terms of service"),
   caCert: {
@@ -23,13 +23,14 @@ export const zoneFields = {
     max: 16,
     itemMax: 260,
     about: 'Servers that must have a record before the CA is asked; default: the NS records',
+    address: 'url',
   },
   propagationDelayMs: {
     type: 'uint64',
     max: 3_600_000,
     about: 'Time to wait after a record is written. Without `nameservers`, it replaces the check',
   },
-  server: text('The primary DNS server, as HOST or HOST:PORT (rfc2136)'),
+  server: { ...text('The primary DNS server, as HOST or HOST:PORT (rfc2136)'), address: 'url' },
   // It is hidden in the audit log, because other tools take the name and the key as one text.
   tsigName: { ...text('The name of the TSIG key (rfc2136)'), sensitive: true },
   tsigAlgorithm: text('hmac-sha256, hmac-sha384 or hmac-sha512; "": the first (rfc2136)'),
@@ -43,7 +44,11 @@ export const zoneFields = {
   clientId: text('The application, or one of several managed identities (azure)'),
   cloud: text('Such as AzureUSGovernmentCloud; "": the public one (azure)'),
   useNodeIdentity: flag("Use the node's own identity in the cloud; needs `sudo`"),
-  endpoint: { ...text('Another address of the cloud\'s API; "": its own'), sensitive: true },
+  endpoint: {
+    ...text('Another address of the cloud\'s API; "": its own'),
+    sensitive: true,
+    address: 'url',
+  },
 } as const satisfies MessageSpec;
 
 /** The settings of a zone that are stored, but never returned. */

@@ -1,6 +1,7 @@
 import type { KeyPairType } from '../../../formats/key-pairs/index.ts';
-import { type Clock, invalidRequest, type Reach } from '../../../lib/index.ts';
+import { type Clock, invalidRequest } from '../../../lib/index.ts';
 import {
+  type Egress,
   type MessageOf,
   MountRecords,
   MountSetting,
@@ -29,11 +30,14 @@ export const kinds = {
 
 export interface AcmeDeps {
   readonly clock: Clock;
-  /** The network addresses that tenants' settings may lead to. */
-  readonly outside: Reach;
   /** The environment variables in which the node's own cloud identity is found. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly prepareUse: PrepareUse;
+}
+
+/** The same for one mount. */
+export interface MountDeps extends AcmeDeps {
+  readonly egress: Egress;
 }
 
 /** Whether a tenant chose the addresses. They may then not lead to the node's own machine. */

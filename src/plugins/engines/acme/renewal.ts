@@ -87,12 +87,12 @@ async function stepOf(
     return {
       cert,
       accountUrl: account.accountUrl,
-      authority: new Authority(deps, account, signal),
+      authority: new Authority({ ...deps, egress: c.mount.egress }, account, signal),
       zoneNames,
       zone(zone) {
         const settings = found.get(zone);
         if (settings === undefined) throw new OrderFailed(`The zone ${zone} was deleted`);
-        return dnsZone({ ...deps, name: zone, zone: settings, signal });
+        return dnsZone({ ...deps, egress: c.mount.egress, name: zone, zone: settings, signal });
       },
       nowMs,
       signal,
@@ -163,6 +163,13 @@ export async function cleanUp(deps: AcmeDeps, ...[c, path, value]: Due): Promise
   const zone = await c.transact((storage) => zones.read({ storage, mount }, record.zone));
   if (zone === undefined || c.earliestMs > record.dueAtMs + CLEAN_UP_MS_MAX)
     c.log.warn({ name: record.name }, 'Could not remove a TXT record: remove it yourself');
-  else await dnsZone({ ...deps, name: record.zone, zone, signal: limited(c) }).remove(record);
+  else
+    await dnsZone({
+      ...deps,
+      egress: c.mount.egress,
+      name: record.zone,
+      zone,
+      signal: limited(c),
+    }).remove(record);
   await c.settle((storage) => txtRecords.delete({ storage, mount }, ...path));
 }

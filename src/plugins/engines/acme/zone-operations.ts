@@ -46,8 +46,8 @@ export function zoneOperations({ prepareUse }: AcmeDeps): readonly Operation[] {
         checkZone({ ...zone, isOutsideOnly: c.caller.namespace.path !== '' });
         // The node's rights in its cloud are not those of the caller.
         if (zone.useNodeIdentity) {
-          if (c.namespace.path !== '')
-            throw invalidRequest('Only the root namespace may use the identity of the node');
+          const cloud = zone.provider === 'google' ? 'gcp' : (zone.provider as 'aws' | 'azure');
+          c.mount.egress.requireIdentity(cloud, { servers: [zone.endpoint] });
           new CallerRights(c).demand(`${c.mount.path}/zones/${name}`, 'update', true);
         }
         await prepareUse('acme', c.signal);

@@ -1,6 +1,6 @@
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, type Reach } from '../../../lib/index.ts';
 import type { AwsCredentials } from '../../../outbound/aws/index.ts';
-import { MountRecords, type ReadsMount, requireNodeIdentity } from '../../../vault/index.ts';
+import { type Egress, MountRecords, type UsesMount } from '../../../vault/index.ts';
 import type { KeyRotator, RotatingKey } from '../../account-rotation/index.ts';
 import { mountTokens } from '../../features/index.ts';
 import { ownKey } from '../own-key.ts';
@@ -9,11 +9,14 @@ import { AwsAccount, type AwsDeps, type MountTokens } from './aws-account.ts';
 import { type AwsRoot, kinds, ONLY, rootOf } from './records.ts';
 import { rootFields } from './root-fields.ts';
 
+export const OWN_KEY = 'access_key and secret_key';
+
 export const rootKeys = new MountRecords<RotatingKey>(kinds.rootKey);
 
 /** The AWS settings of a mount, with the vault's own access key. */
 export interface KnownRoot {
   readonly root: AwsRoot;
+  readonly reach: Reach;
   /** The vault's access key; undefined if it uses the identity of the node. */
   readonly key: AwsCredentials | undefined;
   /** Signs identity tokens of this mount, if the vault uses a role that trusts them. */
@@ -21,24 +24,24 @@ export interface KnownRoot {
 }
 
 /** @throws StrongroomError `request.invalid` */
-export function knownRoot(c: ReadsMount): KnownRoot {
-  const known = knownRootToRevoke(c);
-  if (known.key === undefined && known.tokens === undefined)
-    requireNodeIdentity(c.mount, 'access_key and secret_key');
-  return known;
-}
-
-/** Allows the node's identity in any namespace, so that leases which an earlier release issued with it are revoked. */
-export function knownRootToRevoke(c: ReadsMount): KnownRoot {
+export function knownRoot(c: UsesMount): KnownRoot {
   const root = rootOf(c);
   if (root === undefined)
     throw invalidRequest('AWS is not configured: write config/root of this mount first');
   const tokens = root.identity && mountTokens(c, root.identity);
-  return { root, key: credentialsOf(rootKeys.read(c, ONLY)?.key), tokens };
+  const key = credentialsOf(rootKeys.read(c, ONLY)?.key);
+  const { egress } = c.mount;
+  if (key === undefined && tokens === undefined)
+    egress.requireIdentity('aws', { instead: OWN_KEY });
+  return { root, reach: reachOf(egress, root), key, tokens };
 }
 
-export function accountOf(deps: AwsDeps, { root, key, tokens }: KnownRoot): AwsAccount {
-  return new AwsAccount(deps, root, key, tokens);
+export function reachOf(egress: Egress, root: AwsRoot): Reach {
+  return egress.reach(root, [root.iamEndpoint, root.stsEndpoint]);
+}
+
+export function accountOf(deps: AwsDeps, { root, reach, key, tokens }: KnownRoot): AwsAccount {
+  return new AwsAccount({ ...deps, reach }, root, key, tokens);
 }
 
 export function credentialsOf(key: RotatingKey['key']): AwsCredentials | undefined {

@@ -4,12 +4,12 @@ import {
   type AwsEndpoint,
   AwsError,
   assumeWithToken,
-  awsCredentials,
   CREDENTIAL_SOURCES,
   callQueryService,
   endpointOf,
   GLOBAL_STS,
   iamOf,
+  nodeCredentials,
   partitionOf,
   type QueryResponse,
 } from '../../../outbound/aws/index.ts';
@@ -25,11 +25,11 @@ type Fields = Readonly<Record<string, string>>;
 /** The dependencies that the clients of all AWS accounts share. */
 export interface AwsDeps {
   readonly clock: Clock;
-  /** The network addresses that tenants' settings may lead to. */
-  readonly outside: Reach;
   /** The environment variables in which the node's AWS identity is found. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
+
+type AccountDeps = AwsDeps & { readonly reach: Reach };
 
 /** The error codes with which AWS rejects an access key itself, as opposed to the requested action. */
 const UNKNOWN_KEY: ReadonlySet<string> = new Set([
@@ -48,12 +48,17 @@ const ASSUME_MS_MAX = 10_000;
 
 /** A client for IAM and STS of one AWS account, with the rights of the vault's user. */
 export class AwsAccount {
-  readonly #deps: AwsDeps;
+  readonly #deps: AccountDeps;
   readonly #root: AwsRoot;
   readonly #own: () => Promise<AwsCredentials>;
 
   /** Without an access key, the client assumes the role that trusts `tokens`, or uses the node's identity. */
-  constructor(deps: AwsDeps, root: AwsRoot, key: AwsCredentials | undefined, tokens?: MountTokens) {
+  constructor(
+    deps: AccountDeps,
+    root: AwsRoot,
+    key: AwsCredentials | undefined,
+    tokens?: MountTokens,
+  ) {
     this.#deps = deps;
     this.#root = root;
     let session: Promise<AwsCredentials> | undefined;
@@ -72,10 +77,9 @@ export class AwsAccount {
       identityTokenAudience: audience,
       identityTokenTtlMs: ttlMs,
     } = this.#root;
-    const { clock, outside } = this.#deps;
+    const { clock, reach } = this.#deps;
     const token = await tokens(audience, ttlMs || TOKEN_MS, clock.wallMs());
     const what = 'Cannot call sts:AssumeRoleWithWebIdentity in AWS';
-    const reach = this.#root.isOutsideOnly ? outside : undefined;
     const found = await assumeWithToken(
       stsAt(this.#root).url,
       { role, token, sessionName: 'strongroom' },
@@ -94,7 +98,7 @@ export class AwsAccount {
       (candidate) => candidate === this.#root.credentialSource,
     );
     try {
-      return await awsCredentials(this.#deps.environment, source);
+      return await nodeCredentials(this.#deps.reach, this.#deps.environment, source);
     } catch (cause) {
       throw new StrongroomError(
         'account.refused',
@@ -171,7 +175,7 @@ export class AwsAccount {
     credentials: AwsCredentials,
     isOnce = false,
   ): Promise<QueryResponse> {
-    const { maxRetries, isOutsideOnly } = this.#root;
+    const { maxRetries } = this.#root;
     const parameters = Object.fromEntries(
       Object.entries(fields).filter(([, value]) => value !== ''),
     );
@@ -183,7 +187,7 @@ export class AwsAccount {
         clock: this.#deps.clock,
         retries: maxRetries === RETRIES_BY_DEFAULT ? undefined : maxRetries,
         isRepeatable: !isOnce,
-        reach: isOutsideOnly ? this.#deps.outside : undefined,
+        reach: this.#deps.reach,
       });
     } catch (error) {
       if (!(error instanceof AwsError)) throw error;

@@ -1,5 +1,4 @@
-import { Networks, SystemRandom, systemClock } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
+import { SystemRandom, systemClock } from '../../../lib/index.ts';
 import { decodePair, type Plugin, settingItem } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
@@ -18,11 +17,10 @@ import { sweepUsers } from './sweep.ts';
 /** Issues credentials for AWS that expire. */
 export function awsEngine({
   random = new SystemRandom(),
-  allowAddresses = new Networks([]),
   clock = systemClock,
   environment = process.env,
 }: CloudEngineOptions = {}): Plugin {
-  const deps: AwsDeps = { clock, environment, outside: outsideReach(allowAddresses) };
+  const deps: AwsDeps = { clock, environment };
   const rotator = new KeyRotator(clock);
   const { records: rootKeyRecords, rotateRoot } = ownUserKey(deps, rotator);
   return {

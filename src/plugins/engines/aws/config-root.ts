@@ -9,12 +9,11 @@ import {
   MountSetting,
   type Operation,
   type ProcedureContext,
-  requireNodeIdentity,
 } from '../../../vault/index.ts';
 import { checkPlan, orphanedKeyWarnings, planOf, wakeOfKey } from '../../account-rotation/index.ts';
 import { mountIdentity, mountTokens } from '../../features/index.ts';
 import { ownKeyDueMs } from '../own-key.ts';
-import { accountOf, rootKeys } from './accounts.ts';
+import { accountOf, OWN_KEY, reachOf, rootKeys } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
 import { DEFAULT_TEMPLATE, namesOf } from './names.ts';
 import { type AwsRoot, kinds, ONLY, rootOf, roots, userLeases } from './records.ts';
@@ -103,7 +102,10 @@ async function putRoot(
     throw invalidRequest('Set either role_arn or access_key, not both');
   const key = accessKey === '' ? undefined : { id: accessKey, secret };
   if (key === undefined && settings.roleArn === '')
-    requireNodeIdentity(mount, 'access_key and secret_key');
+    mount.egress.requireIdentity('aws', {
+      instead: OWN_KEY,
+      servers: [settings.iamEndpoint, settings.stsEndpoint],
+    });
   const federation =
     settings.roleArn === ''
       ? undefined
@@ -131,6 +133,7 @@ async function putRoot(
   const credentials = key && { accessKey: key.id, secretKey: key.secret };
   const { account, warnings } = await accountNumber(deps, {
     root,
+    reach: reachOf(mount.egress, root),
     key: credentials,
     tokens: federation?.tokens,
   });

@@ -14,7 +14,7 @@ import {
 import { nameTaken, requireSettled } from '../../account-rotation/index.ts';
 import { mountField, roleField } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
-import { accountOf, knownRoot, knownRootToRevoke } from './accounts.ts';
+import { accountOf, knownRoot } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
 import { times } from './config-lease.ts';
 import { dropUser, hasUser, makeUser } from './iam-users.ts';
@@ -50,7 +50,7 @@ export function userLease(deps: AwsDeps): TypedLeaseKind<UserLease> {
     async revoke(c, { data }) {
       const { username, madeAtMs } = data;
       const { mount } = c;
-      const known = await c.transact((storage) => knownRootToRevoke({ storage, mount }));
+      const known = await c.transact((storage) => knownRoot({ storage, mount }));
       const wasThere = await dropUser(
         accountOf(deps, known),
         username,

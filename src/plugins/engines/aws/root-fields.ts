@@ -23,8 +23,8 @@ export const rootFields = {
   identityTokenAudience: text('The audience of this token, as AWS expects it'),
   identityTokenTtlMs: { type: 'uint64', about: 'How long it is valid; 0: an hour' },
   region: text('Region of STS if no other is set; "": the global one, in us-east-1'),
-  iamEndpoint: text('IAM endpoint; "": AWS\'s own'),
-  stsEndpoint: text('STS endpoint; "": AWS\'s own'),
+  iamEndpoint: { ...text('IAM endpoint; "": AWS\'s own'), address: 'url' },
+  stsEndpoint: { ...text('STS endpoint; "": AWS\'s own'), address: 'url' },
   stsRegion: text('Region of STS; "": as in region'),
   maxRetries: {
     type: 'uint32',

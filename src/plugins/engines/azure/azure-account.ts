@@ -1,4 +1,10 @@
-import { type Clock, hasCode, type KeyedMutex, type Payload } from '../../../lib/index.ts';
+import {
+  type Clock,
+  hasCode,
+  type KeyedMutex,
+  type Payload,
+  type Reach,
+} from '../../../lib/index.ts';
 import { type AzureCredentials, azureCloud, azureToken } from '../../../outbound/azure/index.ts';
 import {
   type Accepted,
@@ -50,14 +56,16 @@ export class AzureDirectory {
   readonly #deps: AzureDeps;
   readonly #config: AzureConfig;
   readonly #own: AzureCredentials;
+  readonly #reach: Reach;
   readonly #api: RestApi;
   readonly #manager: RestApi;
 
-  constructor(deps: AzureDeps, { config, secret }: KnownAzure) {
+  constructor(deps: AzureDeps, { config, secret, reach }: KnownAzure) {
+    this.#reach = reach;
     this.#deps = deps;
     this.#config = config;
     this.#own = credentialsOf(config, secret?.secret ?? '');
-    const service = { service: 'Azure', clock: deps.clock, reach: undefined };
+    const service = { service: 'Azure', clock: deps.clock, reach };
     this.#manager = new RestApi({
       ...service,
       hints: {
@@ -148,7 +156,7 @@ export class AzureDirectory {
   async isAccepted(clientId: string, secret: string): Promise<boolean> {
     try {
       const credentials = credentialsOf({ ...this.#config, clientId }, secret);
-      const options = { nowMs: this.#deps.clock.wallMs(), isNew: true };
+      const options = { nowMs: this.#deps.clock.wallMs(), reach: this.#reach, isNew: true };
       await azureToken(credentials, this.#resource('graph'), options);
       return true;
     } catch (error) {
@@ -226,7 +234,11 @@ export class AzureDirectory {
   ): Promise<Payload> {
     const { clock, environment } = this.#deps;
     const nowMs = clock.wallMs();
-    const { token } = await azureToken(this.#own, this.#resource(server), { nowMs, environment });
+    const { token } = await azureToken(this.#own, this.#resource(server), {
+      nowMs,
+      reach: this.#reach,
+      environment,
+    });
     const url = new URL(`${cloudOf(this.#config)[server]}${path}`);
     for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
     const all = { ...headers, authorization: `Bearer ${token}` };

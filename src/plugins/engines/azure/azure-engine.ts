@@ -50,13 +50,13 @@ function ownSecret(deps: AzureDeps) {
     rotator: new KeyRotator(deps.clock),
     keys: ownSecrets,
     known: knownAzure,
-    rotated({ config, secret }) {
+    rotated({ config, secret, reach }) {
       if (secret === undefined)
         throw invalidRequest(
           'There is no secret to rotate: the vault uses the identity of its node',
         );
       const secretsWith = (key: KnownAzure['secret']) =>
-        new AzureDirectory(deps, { config, secret: key }).ownSecrets();
+        new AzureDirectory(deps, { config, secret: key, reach }).ownSecrets();
       const server = {
         ...secretsWith(secret),
         // Deleting the previous secret with the new one proves that Azure accepts the new one.

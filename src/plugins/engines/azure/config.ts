@@ -1,4 +1,4 @@
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, type Reach } from '../../../lib/index.ts';
 import {
   AZURE_CLOUDS,
   type AzureCloud,
@@ -13,7 +13,7 @@ import {
   MountSetting,
   type Operation,
   type ReadsMount,
-  requireNodeIdentity,
+  type UsesMount,
 } from '../../../vault/index.ts';
 import {
   checkPlan,
@@ -56,6 +56,7 @@ const fields = {
     type: 'map',
     httpUnset: 'left-out',
     about: `Custom Azure endpoints: ${SERVERS.join(', ')}`,
+    address: 'url',
   },
   rootPasswordTtlMs: {
     type: 'uint64',
@@ -110,22 +111,18 @@ const azureConfig = new MountSetting<AzureConfig>({
 export interface KnownAzure {
   readonly config: AzureConfig;
   readonly secret: RotatingKey['key'];
+  readonly reach: Reach;
 }
 
 /** @throws StrongroomError `request.invalid` */
-export function knownAzure(c: ReadsMount): KnownAzure {
-  const known = knownAzureToRevoke(c);
-  if (known.secret === undefined) requireNodeIdentity(c.mount, 'client_secret');
-  return known;
-}
-
-/** Allows the node's identity in any namespace, so that leases which an earlier release issued with it are revoked. */
-export function knownAzureToRevoke(c: ReadsMount): KnownAzure {
+export function knownAzure(c: UsesMount): KnownAzure {
   const config = azureConfig.read(c);
   const secret = ownSecretAt(c)?.key;
   if (config === undefined || (secret === undefined && !config.useManagedIdentity))
     throw invalidRequest('Azure is not configured: write config of this mount with client_secret');
-  return { config, secret };
+  const { egress } = c.mount;
+  if (secret === undefined) egress.requireIdentity('azure', { instead: 'client_secret' });
+  return { config, secret, reach: egress.reachOfCloud(Object.values(config.customEndpoint)) };
 }
 
 /** The addresses of the configured cloud, without "/" at the end. @throws StrongroomError `request.invalid` */
@@ -176,7 +173,10 @@ export function configOperations(): readonly Operation[] {
             : { id: `hint:${clientSecret.slice(0, 3)}`, secret: clientSecret };
         const key = providedKey ?? stored?.key;
         if (config.useManagedIdentity)
-          requireNodeIdentity(c.mount, 'client_secret instead of use_managed_identity');
+          c.mount.egress.requireIdentity('azure', {
+            instead: 'client_secret instead of use_managed_identity',
+            servers: Object.values(config.customEndpoint),
+          });
         check(config, key !== undefined, c.caller.namespace.path !== '');
         const isUnusable = key === undefined && !config.useManagedIdentity;
         // After a rotation only the vault knows its secret, and leases need it, so it is never dropped without another.

@@ -10,6 +10,7 @@ import {
   type ProcedureContext,
   revision,
   type StorageTransaction,
+  type UsesMount,
   type WritesMount,
 } from '../../../vault/index.ts';
 import {
@@ -21,7 +22,7 @@ import {
 import { issueForRole, slowCloud } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { type AzureDeps, AzureDirectory } from './azure-account.ts';
-import { kinds, knownAzure, knownAzureToRevoke, secretIds } from './config.ts';
+import { kinds, knownAzure, secretIds } from './config.ts';
 import {
   makePrincipal,
   type NewPrincipal,
@@ -72,7 +73,7 @@ export function principalLease(deps: AzureDeps): LeaseKind {
 
 /** The name in an imported lease is Azure's id of the secret or application, because it has no name of ours. */
 export function azureImporters(deps: AzureDeps) {
-  const dataOf = (c: WritesMount, data: SecretLease | PrincipalLease) => {
+  const dataOf = (c: WritesMount & UsesMount, data: SecretLease | PrincipalLease) => {
     knownAzure(c);
     secretIds.write(c, [data.name], { id: data.name });
     return data;
@@ -100,7 +101,7 @@ function leaseOf<Data extends { readonly name: string }>(
     },
     async revoke({ mount, nowMs, transact }, { data }) {
       const { known, assigned } = await transact((storage) => ({
-        known: knownAzureToRevoke({ storage, mount }),
+        known: knownAzure({ storage, mount }),
         assigned: secretIds.read({ storage, mount }, data.name)?.id ?? '',
       }));
       const signal = AbortSignal.timeout(TIMEOUT_MS);

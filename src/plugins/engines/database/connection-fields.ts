@@ -11,10 +11,16 @@ export const NO_IDLE = 0xff_ff_ff_ff;
 
 /** Where a database is and how to reach it. Each kind of database supports some of these fields. */
 export const detailFields = {
-  connectionUrl: text(
-    'Address, such as "postgresql://{{username}}:{{password}}@db.example:5432/app" or "{{username}}:{{password}}@tcp(db.example:3306)/"',
-  ),
-  host: text('Hosts of all servers, separated by commas: "a.example,b.example:6380" (Redis)'),
+  connectionUrl: {
+    ...text(
+      'Address, such as "postgresql://{{username}}:{{password}}@db.example:5432/app" or "{{username}}:{{password}}@tcp(db.example:3306)/"',
+    ),
+    address: 'driver',
+  },
+  host: {
+    ...text('Hosts of all servers, separated by commas: "a.example,b.example:6380" (Redis)'),
+    address: 'driver',
+  },
   port: count('Port of the servers (Redis)'),
   tls: flag('Use TLS (Redis)'),
   insecureTls: flag("Use TLS, but don't verify the certificate (Redis)"),

@@ -1,5 +1,4 @@
-import { Networks, SystemRandom } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
+import { SystemRandom } from '../../../lib/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { PasswordRotator, RotationOrder } from '../../account-rotation/index.ts';
 import { ExternalPlugins } from '../../external/index.ts';
@@ -33,7 +32,6 @@ export function databaseEngine({
   databaseKinds = defaultKinds,
   prepareUse,
   random = new SystemRandom(),
-  allowAddresses = new Networks([]),
   countRotation,
   order = new RotationOrder([staticRoles.ordered()]),
   external = new ExternalPlugins(),
@@ -41,14 +39,13 @@ export function databaseEngine({
   readonly databaseKinds?: readonly DatabaseKind[];
   readonly external?: ExternalPlugins;
 } = {}): Plugin {
-  const databases = new Databases(databaseKinds, outsideReach(allowAddresses), external);
+  const databases = new Databases(databaseKinds, external);
   const rotator = new PasswordRotator(countRotation);
   const root = databaseRootRotation(databases, rotator, random);
   const { operations, jobs, inventory, inForce, watching } = databaseStaticRoles({
     databases,
     rotator,
     random,
-    allowAddresses,
     order,
   });
   return {

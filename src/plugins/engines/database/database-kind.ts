@@ -63,8 +63,7 @@ export interface DatabaseSettings {
   readonly details: Details;
   /** The account with which the vault manages others. */
   readonly login: Login;
-  /** The network addresses that the client may connect to; undefined: all. */
-  readonly reach?: Reach | undefined;
+  readonly reach: Reach;
 }
 
 /**

@@ -6,7 +6,7 @@ import {
   type Reach,
   systemClock,
 } from '../../../lib/index.ts';
-import type { MountRef, StorageView } from '../../../vault/index.ts';
+import { type Egress, type MountRef, type StorageView } from '../../../vault/index.ts';
 import {
   type Login,
   loginVersion,
@@ -21,22 +21,20 @@ import { externalKind, pluginTextOf } from './external-kind.ts';
 
 const CHECK_MS = 10_000;
 
+type Reached = Pick<Connection, 'plugin' | 'details' | 'isOutsideOnly'>;
+
 /** The connections of this node to databases. */
 export class Databases {
   readonly #kinds: ReadonlyMap<string, DatabaseKind>;
   readonly #open: ServerConnections<Database>;
-  readonly #outside: Reach;
   readonly #external: ExternalPlugins;
 
-  /** @param outside the network addresses that tenants' connections may lead to. */
   constructor(
     kinds: readonly DatabaseKind[],
-    outside: Reach,
     external: ExternalPlugins,
     clock: Clock = systemClock,
   ) {
     this.#external = external;
-    this.#outside = outside;
     this.#kinds = new Map(
       kinds.flatMap((kind) => kind.plugins.map((name) => [name, kind] as const)),
     );
@@ -76,16 +74,16 @@ export class Databases {
    * @throws StrongroomError `account.server-unreachable`, and what `work` throws.
    */
   async use<T>(
-    at: { readonly mount: Pick<MountRef, 'uuid'>; readonly name: string },
+    at: { readonly mount: Pick<MountRef, 'uuid' | 'egress'>; readonly name: string },
     connection: Connection,
     root: RotatingAccount,
     work: (database: Database) => Promise<T>,
   ): Promise<T> {
     const kind = this.kindOf(connection.plugin);
     const { name } = at;
-    const version = `${connection.version} ${loginVersion(root)}`;
+    const reach = this.#reachOf(at.mount.egress, connection);
+    const version = `${connection.version} ${loginVersion(root)} ${reach.id}`;
     const open = async () => {
-      const reach = this.#reachOf(connection);
       const settings = { name, details: connection.details, reach };
       return await kind.open({
         ...settings,
@@ -113,14 +111,19 @@ export class Databases {
    * @throws StrongroomError `request.invalid` with the reason.
    */
   async check(
-    kind: DatabaseKind,
+    egress: Egress,
     name: string,
-    connection: Pick<Connection, 'details' | 'isOutsideOnly'>,
+    connection: Reached,
     login: Login,
   ): Promise<readonly string[]> {
     const { details } = connection;
-    const reach = this.#reachOf(connection);
-    await using database = await kind.open({ name, details, login, reach });
+    const reach = this.#reachOf(egress, connection);
+    await using database = await this.kindOf(connection.plugin).open({
+      name,
+      details,
+      login,
+      reach,
+    });
     try {
       return await database.check(AbortSignal.timeout(CHECK_MS));
     } catch (error) {
@@ -130,8 +133,16 @@ export class Databases {
     }
   }
 
-  #reachOf({ isOutsideOnly }: Pick<Connection, 'isOutsideOnly'>): Reach | undefined {
-    return isOutsideOnly === true ? this.#outside : undefined;
+  /** The servers of a connection as "host:port", or "/" for a socket. An external plug-in may use any socket. */
+  addressesOf({ plugin, details }: Reached): readonly string[] {
+    const endpoints = this.kindOf(plugin).endpoints(details);
+    return endpoints.map((one) => (/:\d+$/.test(one) ? one : '/'));
+  }
+
+  #reachOf(egress: Egress, connection: Reached): Reach {
+    const { plugin, isOutsideOnly = false } = connection;
+    if (!this.isBuiltIn(plugin)) egress.requireAnyNetwork();
+    return egress.reach({ isOutsideOnly }, this.addressesOf(connection));
   }
 
   /** Finds out whether the vault's old or new password works, which is unknown after an interrupted rotation. */

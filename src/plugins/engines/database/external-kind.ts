@@ -75,7 +75,8 @@ async function open(
       name: plugin,
       version,
       connection: name,
-      isOfTenant: reach !== undefined,
+      // A plug-in could open any socket of this machine.
+      isOfTenant: !reach.allows('/'),
       settings: { ...settings, ...(username && { username }), ...(password && { password }) },
     });
   const database = connect(own);

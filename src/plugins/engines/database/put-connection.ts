@@ -139,6 +139,8 @@ async function put(
   });
   if (external === undefined) checkTemplate(c, kind, read.details.usernameTemplate);
   const target = { plugin: wanted.pluginName, details: read.details };
+  const addresses = databases.addressesOf(target);
+  if (request.connectionUrl || request.host) mount.egress.admit(addresses);
   const requestedLogin = loginOf(request, read.login, known.root?.login);
   const isLeftOut = before === undefined && requestedLogin.password === '';
   const wantedLogin = isLeftOut
@@ -150,16 +152,14 @@ async function put(
   const isOutsideOnly = isOutsideOnlyAfter(c, {
     addresses: ['connectionUrl', 'host', 'port'],
     boundTo: ['plugin', 'external', 'username'],
-    // An endpoint without a port is a socket, or that of an external plug-in, which connects by itself.
-    isLocal: () =>
-      kind.endpoints(read.details).some((one) => !/:\d+$/.test(one) || namesOwnMachine(one)),
+    isLocal: () => addresses.some(namesOwnMachine),
     request,
     before: before && { ...before, ...before.details, username: known.root?.login.username },
     after: { ...target, ...read.details, username: wantedLogin.username },
   });
   const check = (one: Login) => {
     c.admitCredentials(heldBy(databases, target, { login: one }, request));
-    return databases.check(kind, name, { details: read.details, isOutsideOnly }, one);
+    return databases.check(mount.egress, name, { ...target, isOutsideOnly }, one);
   };
   checkNames(wanted.rootRotationStatements);
   const { login, warnings } = verifyConnection

@@ -1,4 +1,4 @@
-import type { Networks, Random } from '../../../lib/index.ts';
+import type { Random } from '../../../lib/index.ts';
 import type { ReadsMount, WriteContext } from '../../../vault/index.ts';
 import {
   type Login,
@@ -34,7 +34,6 @@ export interface StaticDeps {
   readonly rotator: PasswordRotator;
   readonly order: RotationOrder;
   readonly random: Random;
-  readonly allowAddresses: Networks;
 }
 
 /** The connection of a static role, and the vault's own login there. */

@@ -1,4 +1,4 @@
-import type { Networks, Random } from '../../../lib/index.ts';
+import type { Random } from '../../../lib/index.ts';
 import type { PasswordRotator, RotationOrder } from '../../account-rotation/index.ts';
 import type { Directories } from './directories.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
@@ -12,6 +12,4 @@ export interface Parts {
   /** The order of rotations, which may include other engines. */
   readonly order: RotationOrder;
   readonly random: Random;
-  /** Loopback and link-local networks that health checks of a canary may call. */
-  readonly allowAddresses: Networks;
 }

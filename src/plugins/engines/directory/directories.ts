@@ -6,8 +6,8 @@ import {
   type Reach,
   systemClock,
 } from '../../../lib/index.ts';
-import { isOpenToOthers } from '../../../outbound/ldap/index.ts';
-import type { MountRef } from '../../../vault/index.ts';
+import { isOpenToOthers, urlsOf } from '../../../outbound/ldap/index.ts';
+import { type Egress, type MountRef } from '../../../vault/index.ts';
 import {
   type Login,
   loginVersion,
@@ -25,19 +25,16 @@ export class Directories {
   readonly isLenient: boolean;
   readonly #random: Random;
   readonly #open: ServerConnections<Directory>;
-  readonly #outside: Reach;
 
-  /** @param outside the network addresses that tenants' configurations may lead to. */
-  constructor(random: Random, isLenient: boolean, outside: Reach, clock: Clock = systemClock) {
+  constructor(random: Random, isLenient: boolean, clock: Clock = systemClock) {
     this.#random = random;
-    this.#outside = outside;
     this.isLenient = isLenient;
     this.#open = new ServerConnections(clock);
   }
 
   /** Runs `work` with the directory of a mount. @throws StrongroomError `account.server-unreachable` */
   async use<T>(
-    mount: Pick<MountRef, 'uuid'>,
+    mount: Pick<MountRef, 'uuid' | 'egress'>,
     { config, root }: DirectoryAccess,
     work: (directory: Directory) => Promise<T>,
   ): Promise<T> {
@@ -47,8 +44,10 @@ export class Directories {
       throw invalidRequest(
         'the directory is reached without TLS, or with insecure_tls: that needs the profile vault-compat',
       );
-    const version = `${config.version} ${loginVersion(root)}`;
-    const open = async () => this.#directory(config, await this.#workingLogin(config, root));
+    const { egress } = mount;
+    const version = `${config.version} ${loginVersion(root)} ${reachOf(egress, config).id}`;
+    const open = async () =>
+      this.#directory(egress, config, await this.#workingLogin(egress, config, root));
     return await this.#open.use(hex(mount.uuid), version, open, work);
   }
 
@@ -57,29 +56,37 @@ export class Directories {
   }
 
   /** Tests the vault's own login. @throws StrongroomError `account.refused`, `account.server-unreachable` */
-  async check(config: ReachedConfig, login: Login): Promise<void> {
-    await using directory = this.#directory(config, login);
+  async check(egress: Egress, config: ReachedConfig, login: Login): Promise<void> {
+    await using directory = this.#directory(egress, config, login);
     await directory.check(AbortSignal.timeout(CHECK_MS));
   }
 
   /** Returns the first of some entries that exists in the directory of a configuration that is not stored yet. */
-  async taken(config: ReachedConfig, login: Login, dns: readonly string[]) {
-    await using directory = this.#directory(config, login);
+  async taken(egress: Egress, config: ReachedConfig, login: Login, dns: readonly string[]) {
+    await using directory = this.#directory(egress, config, login);
     return await directory.taken(dns, AbortSignal.timeout(CHECK_MS));
   }
 
   /** Finds out whether the vault's old or new password works, which is unknown after an interrupted rotation. */
-  async #workingLogin(config: ReachedConfig, { login, next }: RotatingAccount): Promise<Login> {
+  async #workingLogin(
+    egress: Egress,
+    config: ReachedConfig,
+    { login, next }: RotatingAccount,
+  ): Promise<Login> {
     if (next === undefined) return login;
-    const isSet = await this.check(config, next).then(
+    const isSet = await this.check(egress, config, next).then(
       () => true,
       () => false,
     );
     return isSet ? next : login;
   }
 
-  #directory(config: ReachedConfig, login: Login): Directory {
-    const reach = config.isOutsideOnly === true ? this.#outside : undefined;
+  #directory(egress: Egress, config: ReachedConfig, login: Login): Directory {
+    const reach = reachOf(egress, config);
     return new Directory({ ...settingsOf(config, login), reach }, formOf(config), this.#random);
   }
+}
+
+function reachOf(egress: Egress, config: ReachedConfig): Reach {
+  return egress.reach({ isOutsideOnly: false, ...config }, urlsOf(config));
 }

@@ -1,5 +1,4 @@
-import { Networks, SystemRandom } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
+import { SystemRandom } from '../../../lib/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import { latestRule } from '../../../vault/index.ts';
 import { PasswordRotator, passwordImporter, RotationOrder } from '../../account-rotation/index.ts';
@@ -35,14 +34,13 @@ export function directoryEngine({
   isLenient = false,
   otherLogins = [],
   random = new SystemRandom(),
-  allowAddresses = new Networks([]),
   countRotation,
   order = new RotationOrder([staticRoles.ordered()]),
 }: DirectoryEngineOptions = {}): Plugin {
-  const directories = new Directories(random, isLenient, outsideReach(allowAddresses));
+  const directories = new Directories(random, isLenient);
   const rotator = new PasswordRotator(countRotation);
   const logins = [engineLogins, ...otherLogins];
-  const parts = { directories, logins, rotator, random, allowAddresses, order };
+  const parts = { directories, logins, rotator, random, order };
   const root = directoryRootRotation(parts);
   const { operations, jobs, inventory, inForce, watching } = directoryStaticRoles(parts);
   return {

@@ -28,6 +28,7 @@ const fields = {
     type: 'string',
     max: 2048,
     about: 'Address of the API, such as "https://github.example.com/api/v3"; "": api.github.com',
+    address: 'url',
   },
   privateKey: { type: 'string', max: 16_384, sensitive: true, about: 'Its private key in PEM' },
 } as const satisfies MessageSpec;

@@ -1,5 +1,4 @@
-import { Networks, systemClock } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
+import { systemClock } from '../../../lib/index.ts';
 import type { Plugin } from '../../../vault/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
@@ -8,11 +7,8 @@ import { roleOperations } from './roles.ts';
 import { type GithubDeps, issueToken, tokenLease } from './tokens.ts';
 
 /** Issues tokens of a GitHub App. */
-export function githubEngine({
-  allowAddresses = new Networks([]),
-  clock = systemClock,
-}: CloudEngineOptions = {}): Plugin {
-  const deps: GithubDeps = { clock, outside: outsideReach(allowAddresses) };
+export function githubEngine({ clock = systemClock }: CloudEngineOptions = {}): Plugin {
+  const deps: GithubDeps = { clock };
   return {
     kind: 'secrets',
     type: 'github',

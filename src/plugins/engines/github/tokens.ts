@@ -1,12 +1,7 @@
-import {
-  type Clock,
-  invalidRequest,
-  type Reach,
-  randomLetters,
-  signedClaims,
-} from '../../../lib/index.ts';
+import { type Clock, invalidRequest, randomLetters, signedClaims } from '../../../lib/index.ts';
 import {
   defineOperation,
+  type Egress,
   issueLease,
   leaseResponse,
   MountRecords,
@@ -26,8 +21,6 @@ import { roles } from './roles.ts';
 
 export interface GithubDeps {
   readonly clock: Clock;
-  /** The network addresses that tenants' configurations may lead to. */
-  readonly outside: Reach;
 }
 
 const TIMEOUT_MS = 20_000;
@@ -70,7 +63,9 @@ export function tokenLease(deps: GithubDeps): TypedLeaseKind<TokenLease> {
         const headers = { authorization: `Bearer ${stored.token}` };
         const url = `${addressOf(config)}/installation/${path}`;
         const request = { method, url, headers, accepts: isUnknownToken };
-        return (await apiOf(deps, config).send(what, request, signal)).status !== 401;
+        return (
+          (await apiOf(deps, c.mount.egress, config).send(what, request, signal)).status !== 401
+        );
       };
       if (await isValid('DELETE', 'token'))
         await requireGone(what, () => isValid('GET', 'repositories?per_page=1'), {
@@ -128,7 +123,7 @@ export function issueToken(deps: GithubDeps): Operation {
         } as const;
         return await issueLease(c, grant, async (_, signal) => {
           const what = 'Cannot issue a token';
-          const { answer } = await apiOf(deps, config).send(what, request, signal);
+          const { answer } = await apiOf(deps, c.mount.egress, config).send(what, request, signal);
           const { token, expires_at: end } = answer;
           if (typeof token !== 'string' || token === '')
             throw serverUnreachable(what, "GitHub's response contains no token");
@@ -150,11 +145,11 @@ function addressOf({ baseUrl }: GithubConfig): string {
   return (baseUrl || 'https://api.github.com').replace(/\/+$/, '');
 }
 
-function apiOf({ clock, outside }: GithubDeps, { isOutsideOnly }: GithubConfig): RestApi {
+function apiOf({ clock }: GithubDeps, egress: Egress, config: GithubConfig): RestApi {
   return new RestApi({
     service: 'GitHub',
     clock,
-    reach: isOutsideOnly ? outside : undefined,
+    reach: egress.reach(config, [config.baseUrl]),
     hints: {
       401: 'app_id and private_key do not belong to the same App, or the clock of this machine is wrong',
       403: 'the installation is suspended',

@@ -1,4 +1,4 @@
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, type Reach } from '../../../lib/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
   type GoogleKey,
@@ -14,7 +14,7 @@ import {
   MountSetting,
   type Operation,
   type ReadsMount,
-  requireNodeIdentity,
+  type UsesMount,
 } from '../../../vault/index.ts';
 import {
   checkPlan,
@@ -59,6 +59,7 @@ const fields = {
     type: 'map',
     httpUnset: 'left-out',
     about: `Custom Google endpoints: ${SERVERS.join(', ')}`,
+    address: 'url',
   },
   ...ownKeyFields,
 } as const satisfies MessageSpec;
@@ -100,22 +101,20 @@ export interface KnownGoogle {
   readonly config: GoogleConfig;
   /** The vault's service account key; undefined if it uses the identity of the node. */
   readonly key: GoogleKey | undefined;
+  readonly reach: Reach;
 }
 
 /** @throws StrongroomError `request.invalid` */
-export function knownGoogle(c: ReadsMount): KnownGoogle {
-  const known = knownGoogleToRevoke(c);
-  if (known.key === undefined) requireNodeIdentity(c.mount, 'credentials');
-  return known;
-}
-
-/** Allows the node's identity in any namespace, so that leases which an earlier release issued with it are revoked. */
-export function knownGoogleToRevoke(c: ReadsMount): KnownGoogle {
+export function knownGoogle(c: UsesMount): KnownGoogle {
   const config = googleConfig.read(c);
   const key = ownKeyAt(c)?.key;
   if (config === undefined || (key === undefined && !config.useInstanceIdentity))
     throw invalidRequest('Google is not configured: write config of this mount with credentials');
-  return { config, key: key === undefined ? undefined : googleKeyIn(key.secret) };
+  const { egress } = c.mount;
+  if (key === undefined) egress.requireIdentity('gcp', { instead: 'credentials' });
+  const file = key && googleKeyIn(key.secret);
+  const endpoints = [file?.tokenUri ?? '', ...Object.values(config.customEndpoint)];
+  return { config, key: file, reach: egress.reachOfCloud(endpoints) };
 }
 
 /** The address of one of Google's servers, without "/" at the end. */
@@ -141,7 +140,10 @@ export function configOperations(): readonly Operation[] {
         const stored = ownKeyAt(c);
         const key = credentials === '' ? stored?.key : issuedKeyIn(credentials);
         if (config.useInstanceIdentity)
-          requireNodeIdentity(c.mount, 'credentials instead of use_instance_identity');
+          c.mount.egress.requireIdentity('gcp', {
+            instead: 'credentials instead of use_instance_identity',
+            servers: Object.values(config.customEndpoint),
+          });
         check(config, key, c.caller.namespace.path !== '');
         await checkPlan(planOf(config));
         const dueAtMs = key === undefined ? 0 : await ownKeyDueMs(config, c.nowMs);

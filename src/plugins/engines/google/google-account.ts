@@ -46,7 +46,7 @@ export class GoogleAccounts {
   constructor(deps: GoogleDeps, known: KnownGoogle) {
     this.#deps = deps;
     this.#known = known;
-    const service = { service: 'Google', clock: deps.clock, reach: undefined };
+    const service = { service: 'Google', clock: deps.clock, reach: known.reach };
     this.#others = new RestApi({
       ...service,
       hints: {
@@ -72,7 +72,10 @@ export class GoogleAccounts {
     const server = serverOf(this.#known.config, 'iamcredentials');
     const name = `projects/-/serviceAccounts/${encodeURIComponent(email)}`;
     const url = new URL(`${server}/v1/${name}:generateAccessToken`);
-    return await impersonatedToken(url, await this.#own(), scopes, lifeSeconds);
+    return await impersonatedToken(url, await this.#own(), scopes, {
+      reach: this.#known.reach,
+      lifeSeconds,
+    });
   }
 
   /** Creates a service account. Succeeds if an earlier attempt created it and its response was lost. */
@@ -148,7 +151,10 @@ export class GoogleAccounts {
   /** Whether Google issues tokens for a key, given as its JSON file. It is asked each time, without the cache. */
   async isAccepted(json: string): Promise<boolean> {
     try {
-      await newGoogleToken(googleKeyIn(json), SCOPES, this.#deps.clock.wallMs());
+      await newGoogleToken(googleKeyIn(json), SCOPES, {
+        nowMs: this.#deps.clock.wallMs(),
+        reach: this.#known.reach,
+      });
       return true;
     } catch (error) {
       if (hasCode(error, 'account.refused')) return false;
@@ -180,9 +186,9 @@ export class GoogleAccounts {
   }
 
   async #own(): Promise<AccessToken> {
-    const { key = { kind: 'instance' } as const } = this.#known;
+    const { key = { kind: 'instance' } as const, reach } = this.#known;
     const { clock, environment } = this.#deps;
-    return await googleToken(key, SCOPES, { nowMs: clock.wallMs(), environment });
+    return await googleToken(key, SCOPES, { nowMs: clock.wallMs(), reach, environment });
   }
 
   async #send(

@@ -21,7 +21,7 @@ import { requireSettled, serverUnreachable, waitForKey } from '../../account-rot
 import { mountField, slowCloud } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { nameField, staticAccounts } from './accounts.ts';
-import { type KnownGoogle, kinds, knownGoogle, knownGoogleToRevoke } from './config.ts';
+import { type KnownGoogle, kinds, knownGoogle } from './config.ts';
 import { GoogleAccounts, type GoogleDeps, isAbsent } from './google-account.ts';
 
 const TIMEOUT_MS = 20_000;
@@ -58,7 +58,7 @@ export function keyLease(
       const { mount } = c;
       const { email, fingerprint } = data;
       const { known, stored } = await c.transact((storage) => ({
-        known: knownGoogleToRevoke({ storage, mount }),
+        known: knownGoogle({ storage, mount }),
         stored: ids.read({ storage, mount }, fingerprint),
       }));
       const accounts = new GoogleAccounts(deps, known);

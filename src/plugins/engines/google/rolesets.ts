@@ -20,7 +20,7 @@ import { mountField, slowCloud, warningsField } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { nameField } from './accounts.ts';
 import { type Bindings, bindingsIn } from './bindings.ts';
-import { kinds, knownGoogle, knownGoogleToRevoke } from './config.ts';
+import { kinds, knownGoogle } from './config.ts';
 import { GoogleAccounts, type GoogleDeps } from './google-account.ts';
 import { issuingKeys, newKeyFile } from './keys.ts';
 import { addMember, checkResource, removeMember } from './policies.ts';
@@ -104,7 +104,7 @@ export function accountLease(deps: GoogleDeps): TypedLeaseKind<AccountLease> {
     needs: [kinds.config, kinds.ownKey, kinds.account],
     async revoke({ mount, nowMs, transact }, { data }) {
       const { email, resources } = data;
-      const known = await transact((storage) => knownGoogleToRevoke({ storage, mount }));
+      const known = await transact((storage) => knownGoogle({ storage, mount }));
       const wasThere = await removeAccount(new GoogleAccounts(deps, known), email, resources, {
         clock: deps.clock,
         signal: AbortSignal.timeout(TIMEOUT_MS),

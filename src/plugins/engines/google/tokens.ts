@@ -98,7 +98,10 @@ export function issuingTokens(
             const { token, expiresAtMs } =
               account.file === undefined
                 ? await accounts.tokenOf(email, scopes, seconds)
-                : await newGoogleToken(googleKeyIn(account.file), scopes, deps.clock.wallMs());
+                : await newGoogleToken(googleKeyIn(account.file), scopes, {
+                    nowMs: deps.clock.wallMs(),
+                    reach: found.known.reach,
+                  });
             return {
               token,
               expiresAtSeconds: Math.floor(expiresAtMs / 1000),

@@ -1,5 +1,5 @@
 import { hasCode, hex, invalidRequest, type Random, type Reach } from '../../../lib/index.ts';
-import type { MountRef } from '../../../vault/index.ts';
+import { type Egress, type MountRef } from '../../../vault/index.ts';
 import { type Login, loginVersion, ServerConnections } from '../../account-rotation/index.ts';
 import { Management } from './management.ts';
 import type { Broker, KnownBroker } from './records.ts';
@@ -10,28 +10,26 @@ const CHECK_MS = 10_000;
 export class Brokers {
   readonly #random: Random;
   readonly #open = new ServerConnections<Management>();
-  readonly #outside: Reach;
 
-  /** @param outside the network addresses that tenants' brokers may have. */
-  constructor(random: Random, outside: Reach) {
+  constructor(random: Random) {
     this.#random = random;
-    this.#outside = outside;
   }
 
   /** Runs `work` with the management API of a broker. @throws StrongroomError `account.server-unreachable` */
   async use<T>(
-    mount: Pick<MountRef, 'uuid'>,
+    mount: Pick<MountRef, 'uuid' | 'egress'>,
     { broker, root }: KnownBroker,
     work: (management: Management) => Promise<T>,
   ): Promise<T> {
-    const version = `${broker.version} ${loginVersion(root)}`;
+    const reach = reachOf(mount.egress, broker);
+    const version = `${broker.version} ${loginVersion(root)} ${reach.id}`;
     const open = async () => {
-      const management = this.#management(broker, root.login);
+      const management = new Management(broker, root.login, this.#random, reach);
       if (root.next === undefined) return management;
       // After an interrupted change of the vault's own password, either the old or the new one works.
       const response = await management.tryLogin(root.next, AbortSignal.timeout(CHECK_MS));
       if (response !== 'accepted') return management;
-      return this.#management(broker, root.next);
+      return new Management(broker, root.next, this.#random, reach);
     };
     return await this.#open.use(`${hex(mount.uuid)}/${broker.id}`, version, open, work);
   }
@@ -41,8 +39,8 @@ export class Brokers {
   }
 
   /** Tests a connection before it is stored. @throws StrongroomError `request.invalid` with the reason. */
-  async check(broker: Broker, login: Login): Promise<void> {
-    const management = this.#management(broker, login);
+  async check(egress: Egress, broker: Broker, login: Login): Promise<void> {
+    const management = new Management(broker, login, this.#random, reachOf(egress, broker));
     try {
       await management.check(AbortSignal.timeout(CHECK_MS));
     } catch (error) {
@@ -50,9 +48,8 @@ export class Brokers {
       throw invalidRequest(`failed to validate the connection: ${error.message}`);
     }
   }
+}
 
-  #management(broker: Broker, login: Login): Management {
-    const reach = broker.isOutsideOnly === true ? this.#outside : undefined;
-    return new Management(broker, login, this.#random, reach);
-  }
+function reachOf(egress: Egress, { isOutsideOnly = false, uri }: Broker): Reach {
+  return egress.reach({ isOutsideOnly }, [uri]);
 }

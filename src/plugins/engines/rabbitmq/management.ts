@@ -59,10 +59,10 @@ export class Management implements PasswordServer, AsyncDisposable {
   readonly #broker: Pick<Broker, 'uri' | 'tlsCa'>;
   readonly #login: Login;
   readonly #random: Random;
-  readonly #reach: Reach | undefined;
+  readonly #reach: Reach;
 
   /** @param reach the network addresses that the client may connect to; undefined: all. */
-  constructor(broker: Pick<Broker, 'uri' | 'tlsCa'>, login: Login, random: Random, reach?: Reach) {
+  constructor(broker: Pick<Broker, 'uri' | 'tlsCa'>, login: Login, random: Random, reach: Reach) {
     this.#reach = reach;
     this.#broker = broker;
     this.#login = login;

@@ -42,6 +42,7 @@ const connectionFields = {
     type: 'string',
     max: 2048,
     about: 'Address of the management API, such as "https://mq.example:15671"',
+    address: 'url',
   },
   tlsCa: { type: 'string', max: 65_536, about: 'CA of the broker in PEM; "": the system\'s CAs' },
   username: { type: 'string', max: 255, about: 'The account of the vault, an administrator' },
@@ -160,7 +161,7 @@ async function put(connected: Brokers, c: ProcedureContext, input: MessageOf<typ
   const own = isSame ? before.root : undefined;
   const check = (login: Login) => {
     c.admitCredentials({ ...broker, password: login.password });
-    return connected.check(broker, login);
+    return connected.check(mount.egress, broker, login);
   };
   const { login, warnings } = broker.verifyConnection
     ? await workingLogin(check, wanted, own)

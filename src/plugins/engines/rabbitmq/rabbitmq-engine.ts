@@ -1,5 +1,4 @@
-import { Networks, SystemRandom } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
+import { SystemRandom } from '../../../lib/index.ts';
 import { lifeTimeWarnings, type Plugin } from '../../../vault/index.ts';
 import { lifetimeFields } from '../common-fields.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
@@ -15,9 +14,8 @@ import { brokerRootRotation } from './root-login.ts';
 /** Issues RabbitMQ logins that expire. */
 export function rabbitmqEngine({
   random = new SystemRandom(),
-  allowAddresses = new Networks([]),
-}: Pick<PasswordEngineOptions, 'random' | 'allowAddresses'> = {}): Plugin {
-  const brokers = new Brokers(random, outsideReach(allowAddresses));
+}: Pick<PasswordEngineOptions, 'random'> = {}): Plugin {
+  const brokers = new Brokers(random);
   const root = brokerRootRotation(brokers, random);
   return {
     kind: 'secrets',

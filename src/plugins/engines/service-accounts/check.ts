@@ -1,11 +1,6 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { ofPod } from '../../../outbound/egress/index.ts';
-import {
-  defineOperation,
-  type Operation,
-  requireNodeIdentity,
-  revision,
-} from '../../../vault/index.ts';
+import { defineOperation, type Operation, revision } from '../../../vault/index.ts';
 import { mountField } from '../common-fields.ts';
 
 const HOST = 'KUBERNETES_SERVICE_HOST';
@@ -27,7 +22,7 @@ export function checkEnvironment(): Operation {
     run: {
       kind: 'procedure',
       async handle({ mount }) {
-        requireNodeIdentity(mount, 'service_account_jwt');
+        mount.egress.requireIdentity('kubernetes', { instead: 'service_account_jwt' });
         const fault = await faultOfPod(process.env);
         if (fault !== undefined) throw invalidRequest(fault);
         return {};

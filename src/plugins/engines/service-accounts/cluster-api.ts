@@ -7,6 +7,7 @@ import {
   whyNoResponse,
 } from '../../../lib/index.ts';
 import { isOwnCluster, ofPod, sendOutside } from '../../../outbound/egress/index.ts';
+import type { Egress } from '../../../vault/index.ts';
 import { serverRefused, serverUnreachable } from '../../account-rotation/index.ts';
 import type { ClusterConfig } from './clusters.ts';
 
@@ -23,9 +24,9 @@ export class ClusterApi {
   readonly #host: string;
   readonly #ca: string | undefined;
   readonly #token: string;
-  readonly #reach: Reach | undefined;
+  readonly #reach: Reach;
 
-  private constructor(host: string, ca: string | undefined, token: string, reach?: Reach) {
+  private constructor(host: string, ca: string | undefined, token: string, reach: Reach) {
     this.#host = host;
     this.#ca = ca;
     this.#token = token;
@@ -34,26 +35,27 @@ export class ClusterApi {
 
   /**
    * Creates a client for a configured cluster.
-   * @param outside the addresses that a tenant's cluster may have.
-   * @param isTrusted whether the mount may act as the node.
    * @throws StrongroomError `request.invalid` if no address is configured and the vault does not run in a pod.
    */
-  static async of(config: ClusterConfig, outside: Reach, isTrusted: boolean): Promise<ClusterApi> {
+  static async of(config: ClusterConfig, egress: Egress): Promise<ClusterApi> {
+    const { isOutsideOnly = false, serviceAccountJwt } = config;
+    if (serviceAccountJwt === '')
+      egress.requireIdentity('kubernetes', { instead: 'service_account_jwt' });
     const host = config.kubernetesHost || podApiServer();
     if (host === undefined)
       throw invalidRequest(
         'kubernetes_host is not set, and the vault does not run in a cluster that it could use instead',
       );
+    const reach = egress.reach({ isOutsideOnly }, [host]);
     // The pod's own token is only sent to its own cluster, because a user with the right to configure the mount could
     // otherwise steal it.
-    const isOwn = !config.disableLocalCaJwt && isOwnCluster(host, isTrusted);
+    const isOwn = !config.disableLocalCaJwt && isOwnCluster(host, reach.isUnlimited);
     const [ca, token] = isOwn
       ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file)))
       : [];
-    const bearer = config.serviceAccountJwt || token;
+    const bearer = serviceAccountJwt || token;
     if (bearer === undefined)
       throw invalidRequest('service_account_jwt is not set, and the pod has none for this address');
-    const reach = config.isOutsideOnly === true ? outside : undefined;
     return new ClusterApi(
       host.replace(/\/$/, ''),
       config.kubernetesCaCert || ca,

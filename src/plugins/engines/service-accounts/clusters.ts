@@ -5,7 +5,6 @@ import {
   MountRecords,
   MountSetting,
   type ReadsMount,
-  requireNodeIdentity,
   type WritesMount,
 } from '../../../vault/index.ts';
 import type { CreatedObjects } from './cluster-objects.ts';
@@ -46,11 +45,6 @@ export function clusterOf(c: ReadsMount, id?: string): ClusterConfig {
   const current = clusterConfig.current(c);
   if (id === undefined || idOf(current) === id) return current;
   return clusters.read(c, id) ?? current;
-}
-
-/** Checks that a mount has a token of its own, or may use the pod's. @throws StrongroomError `request.invalid` */
-export function requireToken(mount: ReadsMount['mount'], config: ClusterConfig): void {
-  if (config.serviceAccountJwt === '') requireNodeIdentity(mount, 'service_account_jwt');
 }
 
 /** Retains the configuration that `next` replaces, while its cluster has objects to delete. */

@@ -1,5 +1,4 @@
-import { Networks, SystemRandom } from '../../../lib/index.ts';
-import { outsideReach } from '../../../outbound/egress/index.ts';
+import { SystemRandom } from '../../../lib/index.ts';
 import { type Plugin, settingItem } from '../../../vault/index.ts';
 import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { checkEnvironment } from './check.ts';
@@ -15,9 +14,8 @@ const configItem = settingItem<ClusterConfig>(['setting config', 'config'], {
 });
 
 /** Issues tokens for Kubernetes clusters, with temporary service accounts and roles. */
-export function serviceAccountEngine(allowAddresses = new Networks([])): Plugin {
+export function serviceAccountEngine(): Plugin {
   const random = new SystemRandom();
-  const outside = outsideReach(allowAddresses);
   return {
     kind: 'secrets',
     // The type is not "kubernetes", because an auth method has that name and operations that begin with it.
@@ -30,14 +28,14 @@ export function serviceAccountEngine(allowAddresses = new Networks([])): Plugin 
       { all: ['config', 'role', 'made'] },
     ),
     errors: { 'serviceaccount.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
-    importers: { lease: tokenImporter(outside) },
-    leases: { token: tokenLease(outside) },
+    importers: { lease: tokenImporter },
+    leases: { token: tokenLease },
     actions: ['check', 'makeToken'],
     operations: [
       ...configOperations(),
       checkEnvironment(),
       ...roleOperations(random),
-      makeToken(random, outside),
+      makeToken(random),
     ],
   };
 }

@@ -1,4 +1,4 @@
-import type { Payload, Random, Reach } from '../../../lib/index.ts';
+import type { Payload, Random } from '../../../lib/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
@@ -6,7 +6,6 @@ import {
   leaseImporter,
   leaseResponse,
   lifeTimes,
-  mayUseNodeIdentity,
   type Operation,
   type ProcedureContext,
   revision,
@@ -16,15 +15,7 @@ import { mountField, warningsField } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { ClusterApi } from './cluster-api.ts';
 import { type CreatedObjects, folderOf, type ObjectKind, objectOf } from './cluster-objects.ts';
-import {
-  clusterConfig,
-  clusterOf,
-  forgetObjects,
-  idOf,
-  recordObjects,
-  requireToken,
-  taken,
-} from './clusters.ts';
+import { clusterConfig, clusterOf, forgetObjects, idOf, recordObjects, taken } from './clusters.ts';
 import { roleField } from './names.ts';
 import { kinds as recordKinds } from './records.ts';
 import { namesOf, type Role, roles, rulesOf } from './roles.ts';
@@ -35,7 +26,7 @@ const TIMEOUT_MS = 20_000;
 const TOKEN_MIN_MS = 600_000;
 
 /** The lease of a Kubernetes token. Revoking it deletes its own service account, which invalidates the token. */
-export const tokenLease = (outside: Reach): TypedLeaseKind<CreatedObjects> => ({
+export const tokenLease: TypedLeaseKind<CreatedObjects> = {
   expiresByItself: 'service account tokens',
   server: (data) => data.cluster ?? 'cluster',
   needs: [recordKinds.config, recordKinds.made],
@@ -44,8 +35,16 @@ export const tokenLease = (outside: Reach): TypedLeaseKind<CreatedObjects> => ({
     if (kinds.length === 0) return;
     const { mount } = c;
     const config = await c.transact((storage) => clusterOf({ storage, mount }, cluster));
-    if (data.isOfTenant === true) requireToken(mount, config);
-    const api = await ClusterApi.of(config, outside, mayUseNodeIdentity(mount));
+    // The pod's account must not delete objects that a tenant has named.
+    if (
+      data.isOfTenant === true &&
+      config.serviceAccountJwt === '' &&
+      !mount.egress.isGranted('kubernetes')
+    )
+      throw invalidRequest(
+        'Set service_account_jwt: the lease was not issued with the identity of the node',
+      );
+    const api = await ClusterApi.of(config, mount.egress);
     const remove = (kind: ObjectKind) => {
       const path = `${folderOf(kind, namespace)}/${encodeURIComponent(name)}`;
       return api.remove(`Cannot remove the ${kind}`, path, AbortSignal.timeout(TIMEOUT_MS));
@@ -58,20 +57,22 @@ export const tokenLease = (outside: Reach): TypedLeaseKind<CreatedObjects> => ({
   async forgotten(storage, mount, { data: objects }) {
     if (objects.kinds.length > 0) await forgetObjects({ storage, mount }, objects);
   },
+};
+
+export const tokenImporter = leaseImporter('token', tokenLease, (c, old: CreatedObjects) => {
+  const config = clusterConfig.read(c);
+  // The default is the node's own cluster, where missing objects would count as revoked.
+  if (config === undefined) throw invalidRequest('the Kubernetes cluster is not configured');
+  const objects = {
+    ...old,
+    cluster: idOf(config),
+    isOfTenant: !c.mount.egress.isGranted('kubernetes'),
+  };
+  recordObjects(c, objects);
+  return objects;
 });
 
-export function tokenImporter(outside: Reach) {
-  return leaseImporter('token', tokenLease(outside), (c, old: CreatedObjects) => {
-    const config = clusterConfig.read(c);
-    // The default is the node's own cluster, where missing objects would count as revoked.
-    if (config === undefined) throw invalidRequest('the Kubernetes cluster is not configured');
-    const objects = { ...old, cluster: idOf(config), isOfTenant: !mayUseNodeIdentity(c.mount) };
-    recordObjects(c, objects);
-    return objects;
-  });
-}
-
-export function makeToken(random: Random, outside: Reach): Operation {
+export function makeToken(random: Random): Operation {
   return defineOperation({
     name: 'serviceaccount.makeToken',
     summary: 'Creates a token for a Kubernetes cluster, with the account and role that it needs',
@@ -112,13 +113,12 @@ export function makeToken(random: Random, outside: Reach): Operation {
           throw invalidRequest('kubernetes_namespace is not a valid name for a namespace');
         if (request.clusterRoleBinding && role.kubernetesRoleRefType === 'Role')
           throw invalidRequest('a ClusterRoleBinding cannot ref a Role');
-        requireToken(mount, config);
-        const api = await ClusterApi.of(config, outside, mayUseNodeIdentity(mount));
+        const api = await ClusterApi.of(config, mount.egress);
         await requireAllowed(api, role, namespace);
         const { displayName } = c.caller.record;
         const objects: CreatedObjects = {
           cluster: idOf(config),
-          isOfTenant: !mayUseNodeIdentity(mount),
+          isOfTenant: !mount.egress.isGranted('kubernetes'),
           namespace,
           name:
             role.serviceAccountName ||

@@ -68,6 +68,7 @@ export class Host implements Supervisor {
     signal: Cancellation,
     work: (backend: Backend) => Promise<T>,
   ): Promise<T> {
+    mount.egress.requireAnyNetwork();
     await this.core.backend.freshen({ kind: 'linearizable' }, signal);
     const id = hex(mount.uuid);
     let known = this.#mounts.get(id);
@@ -83,7 +84,10 @@ export class Host implements Supervisor {
   /** A remembered mount with the version and options that it has now, because it may have been tuned since. */
   currentMount(mount: MountRef): MountRef {
     using storage = this.core.storage.view();
-    const known = this.#mounts.get(hex(mount.uuid))?.job.mount ?? mount;
+    const known = {
+      ...(this.#mounts.get(hex(mount.uuid))?.job.mount ?? mount),
+      egress: mount.egress,
+    };
     const stored = mountAt(storage, known.area(kinds.tick).namespace, known.path)?.mount;
     if (stored === undefined || !equalBytes(stored.uuid, mount.uuid)) return known;
     return { ...known, plugin: stored.plugin, options: stored.options };

@@ -78,6 +78,7 @@ function readContext(job: RestoreJob, storage: StorageView, at: MountIn): ReadCo
   const { log, random, remoteAddress, consumer, earlierReleases } = job.context;
   return {
     ...job.secretContext(storage, at),
+    egress: at.mount.egress,
     log,
     random,
     remoteAddress,

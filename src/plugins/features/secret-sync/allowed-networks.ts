@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { isNetwork, Networks, type Reach } from '../../../lib/index.ts';
-import { egressAgent, lookUpOnly } from '../../../outbound/egress/index.ts';
+import { egressAgent } from '../../../outbound/egress/index.ts';
 import { StoreFailure } from './store-requests.ts';
 import type { Connection, ConnectionField } from './sync-store.ts';
 
@@ -35,14 +35,7 @@ export function allowedReach(connection: Connection, reach: Reach): Reach {
   const listed = networksOf(connection);
   if (listed.length === 0) return reach;
   const networks = new Networks(listed);
-  return {
-    require(host) {
-      reach.require(host);
-      if (isIP(host) !== 0 && !networks.has(host))
-        throw Object.assign(new Error('The address is not allowed'), { code: 'EPERM' });
-    },
-    lookup: lookUpOnly((address) => networks.has(address), reach.lookup),
-  };
+  return reach.within((address) => networks.has(address));
 }
 
 /** @throws StoreFailure if a proxy would look up the store's address, which the node then could not check. */

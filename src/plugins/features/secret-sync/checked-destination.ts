@@ -16,6 +16,7 @@ import { checkTemplate } from './wanted-syncs.ts';
 const DIGEST_KEY_BYTES = 32;
 /** The settings with addresses that get credentials, or tokens for them. */
 const ADDRESSES = ['endpoint', 'enterpriseUrl', 'keyVaultUri', 'stsEndpoint'] as const;
+const KEY_VAULT = /^https:\/\/[\w-]+\.vault\.(?:azure\.net|azure\.cn|usgovcloudapi\.net)\/*$/;
 const UNSET = changedFields(connectionFields, {}, undefined);
 
 type Fields = MessageOf<typeof connectionFields> & MessageOf<typeof optionFields>;
@@ -79,16 +80,15 @@ export function changedDestination(
  * @throws StrongroomError `request.invalid`, `auth.permission-denied`
  */
 export function requireOperator(
-  c: Pick<ProcedureContext, 'caller' | 'namespace' | 'wrapMs'>,
+  c: Pick<ProcedureContext, 'caller' | 'egress' | 'namespace' | 'wrapMs'>,
   kind: StoreKind,
   destinationId: string,
   destination: Destination,
 ): void {
-  if (kind.usesNode?.(destination) !== true) return;
-  if (c.namespace.path !== '')
-    throw refused(
-      'it needs credentials, because only the root namespace may use the identity of the node',
-    );
+  const identity = kind.usesNode?.(destination);
+  if (identity === undefined) return;
+  const servers = ADDRESSES.map((name) => destination[name]).filter((one) => !KEY_VAULT.test(one));
+  c.egress.requireIdentity(identity, { instead: 'credentials', servers });
   new CallerRights(c).demand(`sys/sync/destinations/${destinationId}`, 'update', true);
 }
 

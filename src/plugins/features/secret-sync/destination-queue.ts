@@ -28,7 +28,8 @@ interface Waiting {
 }
 
 export interface QueueDeps extends SyncDeps, JobDeps {
-  readonly reach: Reach;
+  /** Called for each attempt, because the tenant's profile can change. */
+  readonly reach: () => Reach;
   readonly settings: () => { readonly isDisabled: boolean; readonly queueCapacity: number };
   /** Called after each attempt. */
   readonly attempted: (location: SecretLocation, result: Attempt) => void;
@@ -176,9 +177,15 @@ export class DestinationQueue {
   }
 
   #open(kind: StoreKind, destination: Destination): SyncStore {
-    const settings = JSON.stringify(destination);
+    const reach = this.#deps.reach();
+    const settings = JSON.stringify([destination, reach.id]);
     if (this.#store?.settings === settings) return this.#store.open;
-    const open = openStore(this.#deps, this.#destination.split('/')[0] ?? '', kind, destination);
+    const open = openStore(
+      { ...this.#deps, reach },
+      this.#destination.split('/')[0] ?? '',
+      kind,
+      destination,
+    );
     this.#store = { settings, open };
     return open;
   }

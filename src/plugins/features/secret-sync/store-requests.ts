@@ -90,7 +90,6 @@ export class StoreRequests {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_MS_MAX)]);
     let response: Awaited<ReturnType<typeof sendOutside>>;
     try {
-      reach.require(to.hostname.replace(/^\[(.*)\]$/, '$1'));
       response = await sendOutside(to, {
         method,
         headers: {
@@ -102,8 +101,7 @@ export class StoreRequests {
         ...(body === undefined ? {} : { body }),
         ca,
         answerBytesMax: RESPONSE_BYTES_MAX,
-        lookup: reach.lookup,
-        mayUseProxy: true,
+        reach,
         signal: limit,
       });
     } catch (error) {

@@ -14,7 +14,8 @@ export async function tokenOf(
   request: () => Promise<AccessToken>,
 ): Promise<string> {
   try {
-    if (issuer !== undefined) reach.require(new URL(issuer).hostname.replace(/^\[(.*)\]$/, '$1'));
+    // The request checks this, too, but reports only that the server is unreachable.
+    if (issuer !== undefined) reach.to(new URL(issuer).hostname);
     return (await request()).token;
   } catch (error) {
     if ((error as { readonly code?: unknown }).code === 'EPERM')
@@ -26,7 +27,10 @@ export async function tokenOf(
       throw new StoreFailure('unavailable', `Cannot get an access token: ${cloud} is unreachable`);
     if (hasCode(error, 'account.refused', 'request.invalid'))
       throw new StoreFailure('refused', `${cloud} did not issue a token for these credentials`);
-    if (hasCode(error, 'config.invalid')) throw new StoreFailure('refused', error.message);
+    if ((error as { readonly code?: unknown }).code === 'EPERM_PROFILE')
+      throw new StoreFailure('refused', (error as Error).message);
+    if (hasCode(error, 'config.invalid', 'namespace.over-limit'))
+      throw new StoreFailure('refused', error.message);
     throw error;
   }
 }

@@ -15,6 +15,7 @@ export const connectionFields = {
     ),
     // The field is sensitive, because people may write a password into it.
     sensitive: true,
+    address: 'url',
   },
   caCert: text('CA certificates (PEM) for that address; default: those of the system', 65_536),
   accessToken: credential('gh, gitlab, vercel-project, k8s: the token for the destination'),
@@ -27,7 +28,10 @@ export const connectionFields = {
   ),
   roleArn: text('aws-sm, aws-ssm: a role to assume, which then writes the secrets', 2048),
   externalId: text('aws-sm, aws-ssm: the external id that the role requires', 1224),
-  stsEndpoint: text("aws-sm, aws-ssm: the address of STS, for role_arn; default: the region's"),
+  stsEndpoint: {
+    ...text("aws-sm, aws-ssm: the address of STS, for role_arn; default: the region's"),
+    address: 'url',
+  },
   kmsKeyId: text('aws-sm, aws-ssm: the KMS key that encrypts the secrets', 2048),
   credentials: credential('gcp-sm: the JSON file with the key of a service account'),
   useInstanceIdentity: flag("gcp-sm: use the service account of the vault's node, without a key"),
@@ -45,6 +49,7 @@ export const connectionFields = {
   keyVaultUri: {
     ...text('azure-kv: the key vault, such as https://shop.vault.azure.net'),
     httpName: 'key_vault_uri',
+    address: 'url',
   },
   tenantId: text('azure-kv: the tenant', 64),
   clientId: text('azure-kv: the application', 64),
@@ -54,7 +59,10 @@ export const connectionFields = {
   ),
   cloud: text('azure-kv: AzurePublicCloud, AzureUSGovernmentCloud or AzureChinaCloud', 64),
   kubernetesNamespace: text('k8s: the namespace of the secrets', 64),
-  enterpriseUrl: text('gh: a GitHub Enterprise Server, such as https://github.example.com'),
+  enterpriseUrl: {
+    ...text('gh: a GitHub Enterprise Server, such as https://github.example.com'),
+    address: 'url',
+  },
   repositoryOwner: text('gh: the user or organisation that owns the repository'),
   repositoryName: text('gh: the repository'),
   environmentName: text('gh: an environment of the repository; default: the repository itself'),

@@ -12,6 +12,7 @@ import {
   revision,
   settingItem,
   setUpAfter,
+  type VaultCore,
   type WriteContext,
   weakeningFields,
 } from '../../../vault/index.ts';
@@ -78,7 +79,13 @@ const setting: Operation['setting'] = {
 };
 
 /** `sync.*`: copies of secrets in other stores, as in Vault's API. */
-export function syncPlugin({ copier }: { readonly copier: Syncer }): Plugin {
+export function syncPlugin({
+  copier,
+  core,
+}: {
+  readonly copier: Syncer;
+  readonly core: Pick<VaultCore, 'clock'>;
+}): Plugin {
   return {
     kind: 'system',
     type: 'sync',
@@ -143,7 +150,7 @@ export function syncPlugin({ copier }: { readonly copier: Syncer }): Plugin {
       setOperation(copier),
       removeOperation(copier),
       statesOperation(),
-      testOperation(copier),
+      testOperation(core.clock),
       ...listOperations(copier),
       ...settingOperations(() => copier.settingsChanged()),
     ],

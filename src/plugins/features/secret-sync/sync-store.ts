@@ -1,4 +1,4 @@
-import type { Clock, Reach } from '../../../lib/index.ts';
+import { type Clock, type OwnIdentity, type Reach } from '../../../lib/index.ts';
 import type { MessageOf } from '../../../vault/index.ts';
 import type { StoreRequests } from './store-requests.ts';
 import type { connectionFields } from './sync-messages.ts';
@@ -94,7 +94,7 @@ export interface StoreKind {
   /** The URL to which the copies are sent. */
   addressOf(connection: Connection): string;
   /** Whether the store is called with the node's own identity at its cloud. */
-  usesNode?(connection: Connection): boolean;
+  usesNode?(connection: Connection): OwnIdentity | undefined;
   /** Reduces a name to the characters that the store accepts. */
   nameOf(text: string): string;
   open(connection: Connection, deps: StoreDeps): StoreClient;

@@ -1,13 +1,5 @@
 import { areaOfKey, sealedRange, type Uuid } from '../../../barrier/index.ts';
-import {
-  deferred,
-  fromHex,
-  hex,
-  latin1Text,
-  type Reach,
-  StrongroomError,
-  sleep,
-} from '../../../lib/index.ts';
+import { deferred, fromHex, hex, latin1Text, StrongroomError, sleep } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import type { Counter, Gauge } from '../../../lib/telemetry/index.ts';
 import {
@@ -21,11 +13,9 @@ import type { StorageView } from '../../../vault/storage/index.ts';
 import type { DueNamespaces } from '../indexing/due-namespaces.ts';
 import { opened } from '../indexing/followed-records.ts';
 import { type Attempt, DestinationQueue } from './destination-queue.ts';
-import { openStore } from './open-store.ts';
 import {
   type Association,
   copiedIn,
-  type Destination,
   destinationAt,
   destinationRecords,
   destinationsIn,
@@ -37,7 +27,6 @@ import {
   syncsOf,
 } from './sync-records.ts';
 import { syncSettings } from './sync-settings.ts';
-import type { StoreKind, SyncStore } from './sync-store.ts';
 
 const ROUND_MS = 1_000;
 /** Interval of the full scan, which finds what no record change shows, such as a version that has expired. */
@@ -66,7 +55,6 @@ interface Leadership {
  */
 export class Syncer implements Disposable {
   readonly #core: VaultCore;
-  readonly #reach: Reach;
   readonly #due: DueNamespaces;
   readonly #metrics: { readonly attempts: Counter; readonly troubled: Gauge };
   readonly #unsubscribe: () => void;
@@ -81,10 +69,9 @@ export class Syncer implements Disposable {
   #checkedMs = new Map<string, number>();
   readonly #waiting = new Map<string, Set<() => void>>();
 
-  constructor(core: VaultCore, reach: Reach, due: DueNamespaces) {
+  constructor(core: VaultCore, due: DueNamespaces) {
     this.#due = due;
     this.#core = core;
-    this.#reach = reach;
     this.#metrics = metricsOf(core);
     this.#unsubscribe = core.backend.store.onApplied((keys, _, ranges) => {
       // Most vaults copy nothing.
@@ -289,7 +276,7 @@ export class Syncer implements Disposable {
     const queue = new DestinationQueue(
       {
         ...this.#core,
-        reach: this.#reach,
+        reach: () => this.#core.egress.of(namespace).outside(),
         settings: () => syncSettings(this.#core.records),
         leadership: lead.id,
         signal: lead.stop.signal,
@@ -327,16 +314,6 @@ export class Syncer implements Disposable {
           destinationRecords.delete(tx, namespace, destination.split('/'));
       },
       { signal: this.#leading.stop.signal },
-    );
-  }
-
-  /** Opens the store of a destination that may not be saved yet. */
-  open(type: string, kind: StoreKind, destination: Destination, signal: AbortSignal): SyncStore {
-    return openStore(
-      { reach: this.#reach, clock: this.#core.clock, signal },
-      type,
-      kind,
-      destination,
     );
   }
 

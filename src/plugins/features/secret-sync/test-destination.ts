@@ -1,19 +1,19 @@
-import { hex, invalidRequest, type Payload } from '../../../lib/index.ts';
+import { type Clock, hex, invalidRequest, type Payload } from '../../../lib/index.ts';
 import { changeOf, defineOperation, type Operation, revision } from '../../../vault/index.ts';
 import { checkName } from '../../../vault/storage/index.ts';
 import { changedDestination, requireOperator } from './checked-destination.ts';
+import { openStore } from './open-store.ts';
 import { storeKind } from './store-kinds.ts';
 import { StoreFailure } from './store-requests.ts';
 import * as messages from './sync-messages.ts';
 import { destinationAt } from './sync-records.ts';
-import type { Syncer } from './syncer.ts';
 import { nameForTest } from './wanted-syncs.ts';
 
 const TEST_MS_MAX = 15_000;
 const SECRET = 'strongroom-test';
 
 /** `sync.testDestination`: a form can try its settings before it saves them. Nothing is stored, here or there. */
-export function testOperation(copier: Syncer): Operation {
+export function testOperation(clock: Clock): Operation {
   return defineOperation({
     name: 'sync.testDestination',
     summary:
@@ -50,7 +50,12 @@ export function testOperation(copier: Syncer): Operation {
           secretPath: SECRET,
         };
         const signal = AbortSignal.timeout(TEST_MS_MAX);
-        const store = copier.open(type, kind, destination, signal);
+        const store = openStore(
+          { reach: c.egress.outside(), clock, signal },
+          type,
+          kind,
+          destination,
+        );
         try {
           await store.find(nameForTest(destination, destinationId, naming, kind), '');
         } catch (error) {

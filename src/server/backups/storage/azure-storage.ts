@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { type Cancellation, hasCode, systemClock } from '../../../lib/index.ts';
 import { xmlTexts } from '../../../outbound/aws/index.ts';
 import { azureToken } from '../../../outbound/azure/index.ts';
+import { anywhere } from '../../../outbound/reach/index.ts';
 import type { AzureStorageSettings } from './azure-settings.ts';
 import type { BackupStorage, StoredFile } from './backup-storage.ts';
 import { storageFailed, unlessMissing } from './storage-failure.ts';
@@ -144,6 +145,7 @@ export class AzureStorage implements BackupStorage {
       prepare: async (request, headers) => {
         const { key = '' } = request;
         const { token } = await azureToken(credentials, RESOURCE, {
+          reach: anywhere,
           nowMs: systemClock.wallMs(),
           isForNode: true,
         });

@@ -1,5 +1,6 @@
 import { systemClock } from '../../../lib/index.ts';
 import { sha256, signedHeaders } from '../../../outbound/aws/index.ts';
+import { anywhere } from '../../../outbound/reach/index.ts';
 import type { S3Settings } from './s3-settings.ts';
 import { encodedPath, type SentRequest, StoreClient, type StoreRequest } from './store-client.ts';
 
@@ -42,6 +43,7 @@ async function prepared(
     // Imported on demand, because other stores don't need it.
     const { googleToken } = await import('../../../outbound/google/index.ts');
     const { token } = await googleToken(credentials, GOOGLE_SCOPES, {
+      reach: anywhere,
       isForNode: true,
       nowMs: systemClock.wallMs(),
     });

@@ -68,7 +68,8 @@ async function storeAll(attempt: Attempt): Promise<readonly Outcome[]> {
   if (batch.run !== 0) requireRun(storage, batch.run);
   const notes = new ImportNotes(storage, c.namespace, batch.mount);
   const counter = { writes: 0 };
-  const context = contextOf(attempt, counting(storage, counter), notes.mount);
+  const mount = notes.mount && { ...notes.mount, egress: c.egress };
+  const context = contextOf(attempt, counting(storage, counter), mount);
   const outcomes: Outcome[] = [];
   for (const item of batch.items) {
     if (outcomes.length % ITEMS_IN_TURN === ITEMS_IN_TURN - 1) await setImmediate();
@@ -149,6 +150,7 @@ function contextOf(
     namespace,
     caller,
     secrets: c.secrets,
+    egress: c.egress,
     earlierReleases: c.earlierReleases,
     wrapMs,
     remoteAddress,

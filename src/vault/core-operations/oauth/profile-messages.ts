@@ -17,7 +17,7 @@ export const settings = {
     type: 'bool',
     about: 'Whether the keys are fetched; otherwise, they are in publicKeys',
   },
-  jwksUri: text("Address of the issuer's keys (RFC 7517)", 4096),
+  jwksUri: { ...text("Address of the issuer's keys (RFC 7517)", 4096), address: 'url' },
   jwksCaPem: text('CA certificate for that address, in PEM', PEM_MAX),
   audiences: texts('Accepted audiences; none: any'),
   noDefaultPolicy: { type: 'bool', about: 'Whether callers lack the policy "default"' },

@@ -50,10 +50,16 @@ async function renew(
       c.nowMs,
       endOfLease(storage, { endOf: latestExpiryOf }, { ...found.record, endsAtMs: Infinity }),
     );
+    const opened = { ...found.at, mount: deps.egress.open(found.at.mount) };
     return {
-      at: found.at,
+      at: opened,
       engine: kind,
-      record: withCurrentLimits(storage, kind, found, c.namespace.profile?.maxTtlMs),
+      record: withCurrentLimits(
+        storage,
+        kind,
+        { ...found, at: opened },
+        c.namespace.profile?.maxTtlMs,
+      ),
       tokenEndsAtMs,
     };
   });

@@ -1,5 +1,5 @@
 import type { StorageTransaction } from '../../storage/storage.ts';
-import { type ReadsMount } from '../records/mount-records.ts';
+import type { UsesMount } from '../records/mount-records.ts';
 import type { DutyContext } from './duty-context.ts';
 
 /** A lease as its engine sees it. */
@@ -44,7 +44,7 @@ export interface LeaseKind {
    * no longer issue such a lease. Without this method, no lease of the kind can be renewed.
    * @param path the segments of `LeaseGrant.path`.
    */
-  currentLimits?(c: ReadsMount, path: readonly string[]): LeaseLimits | undefined;
+  currentLimits?(c: UsesMount, path: readonly string[]): LeaseLimits | undefined;
   /**
    * Extends the leased resource at the other server until `lease.endsAtMs`, before the vault confirms the renewal. To
    * refuse the renewal, throw. Absent if the resource doesn't expire there.

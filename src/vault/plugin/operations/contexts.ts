@@ -2,6 +2,7 @@ import type { Uuid } from '../../../barrier/index.ts';
 import type { Cancellation, Payload, Random } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { Caller } from '../../records/caller.ts';
+import type { Egress } from '../../records/egress.ts';
 import type { KnownIdentity } from '../../records/known-identity.ts';
 import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
@@ -73,6 +74,8 @@ interface AuthorisedContext<Storage extends StorageView> extends OperationContex
    */
   readonly consumer: string;
   readonly random: Random;
+  /** The way out of the request's namespace, for operations without a mount. */
+  readonly egress: Egress;
   /** The engine's own mount. @throws StrongroomError `mount.not-found` outside an engine. */
   readonly mount: MountRef;
 }

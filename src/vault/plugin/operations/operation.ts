@@ -43,6 +43,14 @@ export interface FieldSpec {
    * request, so policies, the audit log and handlers know one name. If both are given, the present name counts.
    */
   readonly olderNameFor?: string;
+  /**
+   * For a field of a setting that says where the node connects. A `url` may also be "host:port", or a list or map of
+   * them, and is checked against the tenant's networks before the write. If only a `driver` can read the field, the
+   * handler passes its addresses to `Egress.admit`.
+   */
+  readonly address?: 'url' | 'driver';
+  /** For a field of a setting with names that a tenant's profile must have in this list. */
+  readonly listedIn?: 'hsmKeys' | 'rotationPrograms';
   /** The default value can be distinguished from "not given" (proto3 `optional`). */
   readonly optional?: boolean;
   /** The field is secret, so the audit log contains only its keyed hash. */

@@ -1,3 +1,4 @@
+import type { MountRef } from '../../records/mount-record.ts';
 import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';
 import {
   eachAlone,
@@ -8,6 +9,8 @@ import {
 } from './record-store.ts';
 
 export type ReadsMount = ReadIn<'mount'>;
+/** For reading the settings of a server that is about to be used. */
+export type UsesMount = ReadsMount & { readonly mount: Pick<MountRef, 'egress'> };
 export type WritesMount = WriteIn<'mount'>;
 
 /** Records of one kind below a mount, for internal data. See `NamedRecords` for records that people name. */

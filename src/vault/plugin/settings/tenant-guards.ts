@@ -1,11 +1,11 @@
-/** Decides what the settings of a namespace below the root may use of the node: its machine, and its identity. */
+/** The checks of a tenant's settings when they are written. `Egress` decides about each use. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { equalBytes, invalidRequest } from '../../../lib/index.ts';
-import { namesOwnMachine } from '../../../outbound/egress/index.ts';
-import type { MountRef } from '../../records/mount-record.ts';
-import { ROOT_NAMESPACE } from '../../records/record-areas.ts';
+import { isPayload, type Payload } from '../../../lib/index.ts';
+import { namesOwnMachine } from '../../../outbound/reach/index.ts';
+import type { Egress } from '../../records/egress.ts';
 import type { WriteContext } from '../operations/contexts.ts';
+import type { MessageSpec } from '../operations/operation.ts';
 
 type Fields<Name extends string> = { readonly [Field in NoInfer<Name>]?: unknown };
 
@@ -36,7 +36,7 @@ export function isOutsideOnlyAfter<Address extends string, Bound extends string 
   const isSame = (name: Address | Bound) => isDeepStrictEqual(before?.[name], after[name]);
   const inUse = addresses.filter((name) => Boolean(after[name]));
   const needsException =
-    isLocal ?? (() => inUse.flatMap((name) => urlsIn(after[name])).some(namesOwnMachine));
+    isLocal ?? (() => inUse.flatMap((name) => textsIn(after[name])).some(namesOwnMachine));
   if (caller.namespace.path !== '') {
     if (before?.isOutsideOnly !== false) return true;
     return ![...addresses, ...boundTo].every(isSame) || !needsException();
@@ -50,25 +50,18 @@ export function isOutsideOnlyAfter<Address extends string, Bound extends string 
   return !needsException();
 }
 
-/** Only LDAP's settings have several URLs in one text. */
-function urlsIn(value: unknown): readonly string[] {
-  const texts = [value].flat().map(String);
+/** Checks the declared addresses, HSM keys and programs in the write of a setting. @throws StrongroomError */
+export function admitFields(egress: Egress, fields: MessageSpec, request: Payload): void {
+  for (const [name, { address, listedIn }] of Object.entries(fields)) {
+    if (address === 'url') egress.admit(textsIn(request[name]));
+    if (listedIn === undefined) continue;
+    for (const text of textsIn(request[name])) egress.requireListed(listedIn, text);
+  }
+}
+
+/** The texts in the value of a field. Only LDAP's settings have several URLs in one text. */
+function textsIn(value: unknown): readonly string[] {
+  if (isPayload(value) || Array.isArray(value)) return Object.values(value).flatMap(textsIn);
+  const texts = typeof value === 'string' && value !== '' ? [value] : [];
   return texts.flatMap((text) => (/^\s*ldap/i.test(text) ? text.split(',') : text));
-}
-
-/** Whether a mount may act as the node in its cloud or Kubernetes cluster, whoever has configured it. */
-export function mayUseNodeIdentity(mount: Pick<MountRef, 'area'>): boolean {
-  return equalBytes(mount.area(0).namespace, ROOT_NAMESPACE);
-}
-
-/**
- * Checks that a mount may act as the node. Call it at each use, too, because earlier releases stored such settings.
- * @param credentials the settings that the mount needs otherwise.
- * @throws StrongroomError `request.invalid`
- */
-export function requireNodeIdentity(mount: Pick<MountRef, 'area'>, credentials: string): void {
-  if (mayUseNodeIdentity(mount)) return;
-  throw invalidRequest(
-    `Set ${credentials}: only the root namespace may use the identity of the node`,
-  );
 }

@@ -6,6 +6,7 @@ import { failedCheck, wrongCredentials } from '../../plugin/logins/wrong-credent
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import { DEFAULT_POLICY_NAME } from '../../policy/default-policies.ts';
 import type { Caller } from '../../records/caller.ts';
+import type { EgressSource } from '../../records/egress.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import { type OAuthProfile, trustedIssuer } from '../../records/oauth-profile.ts';
 import { unstored } from '../../records/token-record.ts';
@@ -31,6 +32,7 @@ interface Parts {
   readonly profiles: OAuthProfiles;
   readonly callers: SignedCallers;
   readonly verifier: SignedTokenVerifier;
+  readonly egress: EgressSource;
   readonly log: Logger;
 }
 
@@ -110,7 +112,7 @@ export class SignedTokens {
     const { token, hash, namespace, nowMs } = presented;
     try {
       const profile = this.#profileOf(namespace, token);
-      const claims = await this.#claimsOf(profile, token, nowMs);
+      const claims = await this.#claimsOf(profile, presented);
       const record = this.#recordOf(namespace, profile, claims, nowMs);
       const found = this.#parts.callers.find(record, hash, namespace);
       if (typeof found === 'string') throw wrongCredentials(found);
@@ -132,7 +134,11 @@ export class SignedTokens {
     return profile;
   }
 
-  async #claimsOf(profile: OAuthProfile, token: string, nowMs: number): Promise<SignedClaims> {
+  async #claimsOf(
+    profile: OAuthProfile,
+    { token, namespace, nowMs }: Presented,
+  ): Promise<SignedClaims> {
+    const egress = this.#parts.egress.of(namespace.uuid);
     const leave = this.#limit.enter(profile.configId);
     if (leave === undefined)
       throw new StrongroomError(
@@ -140,7 +146,7 @@ export class SignedTokens {
         'Cannot verify the signed token: too many others are being verified, retry with backoff',
       );
     try {
-      return await this.#parts.verifier.verify(token, trustedIssuer(profile), nowMs);
+      return await this.#parts.verifier.verify(token, trustedIssuer(profile), nowMs, egress);
     } catch (error) {
       if (failedCheck(error) !== '') throw error;
       this.#parts.log.warn(

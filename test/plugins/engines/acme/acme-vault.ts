@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { Networks } from '../../../../src/lib/index.ts';
 import { acmeEngine } from '../../../../src/plugins/engines/index.ts';
 import { startHttpVault } from '../../../api/http/http-vault.ts';
 
@@ -17,8 +18,11 @@ export interface Status {
 export type AcmeVault = Awaited<ReturnType<typeof startAcmeVault>>;
 
 /** A vault with the mount "acme", whose time only passes from one step of an order to the next. */
-export async function startAcmeVault(options: Parameters<typeof acmeEngine>[0] = {}) {
-  const http = await startHttpVault([acmeEngine(options)]);
+export async function startAcmeVault({
+  allowAddresses = new Networks([]),
+  ...options
+}: Parameters<typeof acmeEngine>[0] & { readonly allowAddresses?: Networks } = {}) {
+  const http = await startHttpVault([acmeEngine(options)], undefined, { allowAddresses });
   const { clock, vault } = http.vault;
   clock.nowMs = Date.now();
   /** Sends a request that must succeed. */

@@ -2,10 +2,11 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { Networks, systemClock } from '../../../../src/lib/index.ts';
-import { outsideReach } from '../../../../src/outbound/egress/index.ts';
+import { systemClock } from '../../../../src/lib/index.ts';
 import { rfc2136 } from '../../../../src/plugins/engines/acme/dns/rfc2136.ts';
 import { type Zone, zones } from '../../../../src/plugins/engines/acme/records.ts';
+import { closedEgress } from '../../../../src/vault/records/egress.ts';
+import { ROOT_NAMESPACE } from '../../../../src/vault/records/record-areas.ts';
 import { type AcmeVault, startAcmeVault } from './acme-vault.ts';
 
 const own = { provider: 'rfc2136', server: '127.0.0.1:1', tsig_name: 'a', tsig_secret: 'AA==' };
@@ -128,7 +129,7 @@ it('an update of DNS never counts as done without a response that is signed for 
     name: 'example.com',
     zone: { server: `127.0.0.1:${port}`, tsigName: 'a', tsigSecret: 'AA==' } as Zone,
     clock: systemClock,
-    outside: outsideReach(new Networks([])),
+    egress: closedEgress.of(ROOT_NAMESPACE),
     environment: {},
     prepareUse: async () => {},
     signal: new AbortController().signal,

@@ -4,6 +4,7 @@ import { SecretCopies } from '../../../../src/client/index.ts';
 import { VaultAccess, type VaultAccessDeps } from '../../../../src/delivery/broker-access/index.ts';
 import { systemClock } from '../../../../src/lib/index.ts';
 import type { AwsCredentials } from '../../../../src/outbound/aws/index.ts';
+import { anywhere } from '../../../../src/outbound/reach/index.ts';
 import { awsEngine } from '../../../../src/plugins/engines/index.ts';
 import { type HttpVault, startHttpVault } from '../../../api/http/http-vault.ts';
 import { type FaultyFront, startFaultyFront } from '../../../harness/servers/faulty-front.ts';
@@ -76,6 +77,7 @@ describe.runIf(hasMoto())('credentials for AWS', () => {
     const { callQueryService } = await import('../../../../src/outbound/aws/index.ts');
     const asking = {
       credentials: { accessKey: id, secretKey: secret, sessionToken: token ?? undefined },
+      reach: anywhere,
       endpoint: { url: moto.url, region: 'us-east-1' },
       signal: AbortSignal.timeout(10_000),
     };

@@ -69,8 +69,10 @@ describe.runIf(hasPostgres && hasRedis)('a new password of a static role', () =>
   beforeAll(async () => {
     await new Promise<void>((resolve) => checked.listen(0, '127.0.0.1', resolve));
     [postgres, redis] = await Promise.all([startPostgres(), startRedis()]);
-    const engine = databaseEngine({ allowAddresses: new Networks(['127.0.0.1']) });
-    v = await startVault({ plugins: [engine] });
+    v = await startVault({
+      plugins: [databaseEngine()],
+      allowAddresses: new Networks(['127.0.0.1']),
+    });
     v.clock.nowMs = Date.now();
     v.vault.start();
     await v.call('namespace.mount', { path: mount, type: 'database' });

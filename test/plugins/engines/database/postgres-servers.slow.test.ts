@@ -1,5 +1,6 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { anywhere } from '../../../../src/outbound/reach/index.ts';
 import {
   type Details,
   NO_IDLE,
@@ -15,6 +16,7 @@ const creation = [`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`];
 const limit = () => AbortSignal.timeout(60_000);
 const open = (address: string, more: Partial<Details> = {}) =>
   postgresql.open({
+    reach: anywhere,
     name: 'app',
     details: {
       connectionUrl: `postgresql://{{username}}:{{password}}@${address}`,

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { anywhere } from '../../../../src/outbound/reach/index.ts';
 import type { Details } from '../../../../src/plugins/engines/database/connection-fields.ts';
 import { postgresql } from '../../../../src/plugins/engines/database/postgresql/postgresql.ts';
 import { databaseEngine } from '../../../../src/plugins/engines/index.ts';
@@ -222,7 +223,12 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(new Set(given.map(({ username }) => username)).size).toBe(5);
     const { maxOpenConnections } = narrow;
     const details = { connectionUrl: url(), maxOpenConnections } as Details;
-    await using database = await postgresql.open({ name: 'narrow', details, login: db });
+    await using database = await postgresql.open({
+      reach: anywhere,
+      name: 'narrow',
+      details,
+      login: db,
+    });
     const never = new AbortController().signal;
     const working = database.makeLogin(
       { username: 'slow', password: 'x', expiresAtMs: Date.now() },
@@ -499,7 +505,12 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     if (isThere) await db.query('ALTER ROLE tester SET scram_iterations = 500');
     const root = { username: 'tester', password: 'tester' };
     const details = { connectionUrl: url() } as Details;
-    await using database = await postgresql.open({ name: 'app', details, login: root });
+    await using database = await postgresql.open({
+      reach: anywhere,
+      name: 'app',
+      details,
+      login: root,
+    });
     const made = { username: 'counted', password: 'any', expiresAtMs: Date.now() + 60_000 };
     await database.makeLogin(made, { creation, rollback: [] }, AbortSignal.timeout(120_000));
     const [row] = await db.query("SELECT rolpassword FROM pg_authid WHERE rolname = 'counted'");

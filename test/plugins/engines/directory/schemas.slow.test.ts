@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { SystemRandom } from '../../../../src/lib/index.ts';
+import { anywhere } from '../../../../src/outbound/reach/index.ts';
 import { Directory } from '../../../../src/plugins/engines/directory/server/directory.ts';
 import { activeDirectory } from '../../../harness/active-directory.ts';
 import { hasDirectory, startDirectory } from '../../../harness/directory.ts';
@@ -32,7 +33,11 @@ it.runIf(hasDirectory)(
     const settings = { ...settingsOf(ldap), url: front.url };
     const form = { userdn: ldap.base, userattr: 'userPrincipalName', upndomain: 'corp.example' };
     const all = { ...form, schema: 'ad', credentialType: 'password' } as const;
-    await using directory = new Directory(settings, all, new SystemRandom());
+    await using directory = new Directory(
+      { ...settings, reach: anywhere },
+      all,
+      new SystemRandom(),
+    );
     for (const [data, answer] of Object.entries(codes)) {
       const place = { username: data, dn: `${data}@corp.example` };
       expect(await directory.tryLogin(place, 'any', AbortSignal.timeout(120_000))).toBe(answer);
@@ -55,7 +60,11 @@ it.runIf(hasDirectory)(
     const form = { userdn: ldap.base, userattr: 'userPrincipalName', upndomain: 'shop.example' };
     const set = async (schema: 'ad' | 'racf', credentialType: 'password' | 'phrase') => {
       const all = { ...form, schema, credentialType };
-      await using directory = new Directory(settings, all, new SystemRandom());
+      await using directory = new Directory(
+        { ...settings, reach: anywhere },
+        all,
+        new SystemRandom(),
+      );
       const place = { username: 'batch', dn: '' };
       await directory.setPassword(place, 'PÄSS1234', false, AbortSignal.timeout(120_000));
     };

@@ -1,6 +1,7 @@
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/index.ts';
 import { googleKeyIn, googleToken } from '../../../../src/outbound/google/index.ts';
+import { anywhere } from '../../../../src/outbound/reach/index.ts';
 import { bindingsIn } from '../../../../src/plugins/engines/google/bindings.ts';
 import { googleEngine } from '../../../../src/plugins/engines/index.ts';
 import { type HttpVault, startHttpVault } from '../../../api/http/http-vault.ts';
@@ -33,7 +34,7 @@ const untilDone = async (isDone: () => boolean) => {
   await expect.poll(() => (http.vault.clock.advance(60_000), isDone())).toBe(true);
 };
 const tokenWith = async (file: string) =>
-  (await googleToken(googleKeyIn(file), ['scope'], { nowMs: Date.now() })).token;
+  (await googleToken(googleKeyIn(file), ['scope'], { reach: anywhere, nowMs: Date.now() })).token;
 
 beforeAll(async () => {
   google = await startGoogleIam();

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { Networks } from '../../../../src/lib/index.ts';
 import { RotationHooks } from '../../../../src/plugins/engines/index.ts';
 import { hasPostgres, type Postgres, startPostgres } from '../../../harness/servers/postgres.ts';
 import { json, parsed, startVault, type VaultFixture } from '../../../harness/vault.ts';
@@ -79,9 +80,8 @@ describe.runIf(hasPostgres)(
       chmodSync(path, 0o700);
       const hooks = new RotationHooks({
         programs: [{ name: 'change-login', path }],
-        allowAddresses: ['127.0.0.1'],
       });
-      v = await startVault({ kv: { hooks } });
+      v = await startVault({ kv: { hooks }, allowAddresses: new Networks(['127.0.0.1']) });
     });
     afterAll(async () => {
       site?.close();

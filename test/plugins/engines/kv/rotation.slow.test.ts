@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { deferred } from '../../../../src/lib/index.ts';
+import { deferred, Networks } from '../../../../src/lib/index.ts';
 import { kvEngine, kvKinds, RotationHooks } from '../../../../src/plugins/engines/index.ts';
 import {
   decodeRecord,
@@ -82,12 +82,14 @@ async function start(allowAddresses: readonly string[] = ['127.0.0.1']) {
       program('flood', '#!/bin/sh\nexec yes\n'),
       program('leave', '#!/bin/sh\nsetsid sleep 20 &\nexit 0\n'),
     ],
-    allowAddresses,
   });
   asked = [];
   reply = () => ({});
   Object.assign(counts, { done: 0, failed: 0 });
-  v = await startVault({ kv: { hooks, countRotation: (result) => counts[result]++ } });
+  v = await startVault({
+    allowAddresses: new Networks(allowAddresses),
+    kv: { hooks, countRotation: (result) => counts[result]++ },
+  });
   await v.call('kv.put', { ...at, data: json({ user: 'app', password: 'first', port: 5432 }) });
 }
 beforeEach(() => start());
@@ -643,8 +645,12 @@ it('a read during the replacement of the old value waits for the new one', async
 
 it("a hook can recognise a replaced leader's requests by their order, and that leader stops once the next one continues", async () => {
   await v[Symbol.asyncDispose]();
-  const hooks = new RotationHooks({ programs: [], allowAddresses: ['127.0.0.1'] });
-  v = await startVault({ kv: { hooks }, otherEngines: [kvEngine({ hooks })] });
+  const hooks = new RotationHooks({ programs: [] });
+  v = await startVault({
+    allowAddresses: new Networks(['127.0.0.1']),
+    kv: { hooks },
+    otherEngines: [kvEngine({ hooks })],
+  });
   await v.call('kv.put', { ...at, data: json({ password: 'first' }) });
   await put({ hookUrl: origin });
   let isReplaced = false;

@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { SystemRandom } from '../../../../src/lib/index.ts';
+import { anywhere } from '../../../../src/outbound/reach/index.ts';
 import { Management } from '../../../../src/plugins/engines/rabbitmq/management.ts';
 
 const login = { username: 'app', password: 'any' };
@@ -16,7 +17,7 @@ async function refusedWith(reason: string) {
   broker.listen(0, '127.0.0.1');
   await once(broker, 'listening');
   const uri = `http://127.0.0.1:${(broker.address() as AddressInfo).port}`;
-  const management = new Management({ uri, tlsCa: '' }, login, new SystemRandom());
+  const management = new Management({ uri, tlsCa: '' }, login, new SystemRandom(), anywhere);
   const signal = AbortSignal.timeout(60_000);
   try {
     const answer = await management.tryLogin(login, signal);

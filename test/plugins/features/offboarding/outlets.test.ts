@@ -5,7 +5,6 @@ import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { outletsText } from '../../../../src/cli/offboarding/outlets-text.ts';
 import { userpass } from '../../../../src/plugins/auth/index.ts';
-import { RotationHooks } from '../../../../src/plugins/engines/index.ts';
 import { copiedIn, putSyncs } from '../../../../src/plugins/features/secret-sync/sync-records.ts';
 import { ROOT_NAMESPACE } from '../../../../src/vault/index.ts';
 import { changeStored } from '../../../harness/change-stored.ts';
@@ -26,8 +25,7 @@ let hooked: string[];
 let tokens: Record<'ana' | 'ben', string>;
 
 beforeEach(async () => {
-  const hooks = new RotationHooks({ programs: [], allowAddresses: ['127.0.0.1'] });
-  copying = await startCopyingVault([userpass()], { kv: { hooks } });
+  copying = await startCopyingVault([userpass()]);
   v = copying.http.vault;
   github = await startGithubSecrets(['ana', 'shop', 'ci'].map(place), () => v.clock.nowMs);
   hooked = [];

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { type AwsCallOptions, callJsonService } from '../../../../src/outbound/aws/index.ts';
+import { anywhere } from '../../../../src/outbound/reach/index.ts';
 import { startAzureApi } from '../../../harness/azure-api.ts';
 import { type CopyingVault, startCopyingVault } from '../../../harness/copies.ts';
 import { startGoogleApi } from '../../../harness/google-api.ts';
@@ -62,6 +63,7 @@ describe.runIf(hasMoto())('copies at AWS', () => {
     const all = ['secretsmanager:*', 'ssm:*'];
     asking = {
       credentials: await moto.addUser('ana', all),
+      reach: anywhere,
       endpoint: { url: moto.url, region },
       signal: AbortSignal.timeout(120_000),
     };

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import type { Reach } from '../../../../src/lib/index.ts';
+import { LimitedReach } from '../../../../src/outbound/reach/index.ts';
 import { allowedReach } from '../../../../src/plugins/features/secret-sync/allowed-networks.ts';
 import { destinationAt } from '../../../../src/plugins/features/secret-sync/sync-records.ts';
 import type { Connection } from '../../../../src/plugins/features/secret-sync/sync-store.ts';
@@ -105,22 +105,21 @@ describe('the allowed networks of a destination', () => {
   });
 
   it('apply to the addresses of a name, and never add to those of the node', () => {
-    const ofNode: Reach = {
-      require(host) {
-        if (host === '127.0.0.3') throw new Error('not for this node');
-      },
-      lookup: (_, __, done) =>
+    const ofNode = new LimitedReach({
+      id: '',
+      isAllowed: (address) => address !== '127.0.0.3',
+      source: (_, __, done) =>
         done(
           null,
           ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 })),
         ),
-    };
+    });
     const lists = { allowedIpv4Addresses: ['127.0.0.2/31'], allowedIpv6Addresses: [] };
     const reach = allowedReach(lists as unknown as Connection, ofNode);
-    const done = vi.fn<Parameters<Reach['lookup']>[2]>();
-    reach.lookup('store.localhost', { all: true }, done);
+    const done = vi.fn<Parameters<LimitedReach['lookup']>[2]>();
+    reach.to('store.localhost').lookup('store.localhost', { all: true }, done);
     expect(done).toHaveBeenCalledWith(null, [{ address: '127.0.0.2', family: 4 }]);
-    expect(() => reach.require('127.0.0.3')).toThrow('not for this node');
+    expect(() => reach.to('127.0.0.3')).toThrow('loopback');
   });
 
   it('stop all requests through a proxy, which would choose the address', async () => {

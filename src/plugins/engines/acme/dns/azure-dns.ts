@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { invariant } from '../../../../lib/index.ts';
 import { AZURE_CLOUDS, azureCloud, azureToken } from '../../../../outbound/azure/index.ts';
 import { errorIn, RestApi, serverUnreachable } from '../../../account-rotation/index.ts';
-import { cannotChange, changedValues, type Provider, TTL_SECONDS } from './provider.ts';
+import { cannotChange, changedValues, cloudReach, type Provider, TTL_SECONDS } from './provider.ts';
 
 const VERSION = 'api-version=2018-05-01';
 const hints = {
@@ -31,7 +31,9 @@ export const azureDns: Provider = {
     );
     return areNames ? undefined : 'subscription_id or resource_group is not a name of Azure';
   },
-  async change({ name, zone, clock, environment, signal }, record, isWanted): Promise<undefined> {
+  async change(c, record, isWanted): Promise<undefined> {
+    const { name, zone, clock, environment, signal } = c;
+    const reach = cloudReach(c);
     const { tenantId, clientId, clientSecret, endpoint } = zone;
     const cloud = azureCloud(zone.cloud);
     invariant(cloud !== undefined, 'the cloud was checked with the zone');
@@ -41,9 +43,9 @@ export const azureDns: Provider = {
         ? { kind: 'managed-identity', clientId }
         : { kind: 'client-secret', tenantId, clientId, clientSecret, authority },
       cloud.management,
-      { nowMs: clock.wallMs(), environment },
+      { nowMs: clock.wallMs(), reach, environment },
     );
-    const api = new RestApi({ service: 'Azure', clock, reach: undefined, hints });
+    const api = new RestApi({ service: 'Azure', clock, reach, hints });
     const group = `subscriptions/${zone.subscriptionId}/resourceGroups/${zone.resourceGroup}`;
     const relative = record.name.slice(0, -name.length - 1) || '@';
     const url = `${endpoint || cloud.management}/${group}/providers/Microsoft.Network/dnsZones/${name}/TXT/${relative}?${VERSION}`;

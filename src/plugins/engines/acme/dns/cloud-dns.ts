@@ -5,6 +5,7 @@ import type { Zone } from '../records.ts';
 import {
   cannotChange,
   changedValues,
+  cloudReach,
   type Provider,
   TTL_SECONDS,
   type ZoneContext,
@@ -71,15 +72,18 @@ export const cloudDns: Provider = {
   },
 };
 
-async function accessTo({ zone, clock, environment }: ZoneContext) {
+async function accessTo(c: ZoneContext) {
+  const { zone, clock, environment } = c;
   const key = keyOf(zone);
+  const reach = cloudReach(c, key?.tokenUri);
   const { token } = await googleToken(key ?? { kind: 'instance' }, SCOPES, {
     nowMs: clock.wallMs(),
+    reach,
     environment,
   });
   const project = zone.projectId || key?.projectId;
   return {
-    api: new RestApi({ service: 'Google', clock, reach: undefined, hints }),
+    api: new RestApi({ service: 'Google', clock, reach, hints }),
     base: `${zone.endpoint || ENDPOINT}/dns/v1/projects/${project}/managedZones/${zone.zoneId}`,
     headers: { authorization: `Bearer ${token}` },
   };

@@ -1,6 +1,5 @@
-import { lookup as systemLookup } from 'node:dns';
 import { Resolver } from 'node:dns/promises';
-import { isIP, type LookupFunction } from 'node:net';
+import { isIP } from 'node:net';
 import { whyNoResponse } from '../../../../lib/index.ts';
 import { serverUnreachable } from '../../../account-rotation/index.ts';
 import type { TxtRecord } from '../records.ts';
@@ -28,18 +27,12 @@ export function dnsAddress(text: string): DnsAddress | undefined {
 
 /** Resolves a DNS server to an IP address that the zone's settings may lead to. @throws the look-up's error. */
 export async function reachable(
-  { zone, outside }: ZoneContext,
+  { zone, egress }: ZoneContext,
   server: string,
 ): Promise<DnsAddress> {
   const { host, port } = dnsAddress(server) ?? { host: '.', port: PORT };
-  if (zone.isOutsideOnly) outside.require(host);
-  if (isIP(host) !== 0) return { host, port };
-  const lookup = zone.isOutsideOnly ? outside.lookup : (systemLookup as LookupFunction);
-  return await new Promise((resolve, reject) => {
-    lookup(host, {}, (error, found) =>
-      error ? reject(error) : resolve({ host: found as string, port }),
-    );
-  });
+  const reach = egress.reach(zone, [zone.server, ...zone.nameservers]);
+  return { host: await reach.resolve(host), port };
 }
 
 /**

@@ -1,13 +1,19 @@
-import type { AcmeDeps, TxtRecord, Zone, ZoneSettings } from '../records.ts';
+import type { Reach } from '../../../../lib/index.ts';
+import type { MountDeps, TxtRecord, Zone, ZoneSettings } from '../records.ts';
 
 /** The lifetime of a challenge's record in caches. */
 export const TTL_SECONDS = 30;
 
 /** One zone, for the time of one step. */
-export interface ZoneContext extends AcmeDeps {
+export interface ZoneContext extends MountDeps {
   readonly name: string;
   readonly zone: Zone;
   readonly signal: AbortSignal;
+}
+
+/** The way to a cloud's DNS service. @param issuer the address of tokens, if the credentials name one. */
+export function cloudReach({ egress, zone }: ZoneContext, issuer = ''): Reach {
+  return egress.reachOfCloud([zone.endpoint, issuer]);
 }
 
 /** A way to change a DNS zone. */

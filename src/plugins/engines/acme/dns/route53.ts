@@ -1,8 +1,8 @@
 import {
   type AwsCredentials,
   AwsError,
-  awsCredentials,
   CREDENTIAL_SOURCES,
+  nodeCredentials,
   type QueryResponse,
   readQueryResponse,
   sendRequest,
@@ -14,6 +14,7 @@ import type { TxtRecord, Zone } from '../records.ts';
 import {
   cannotChange,
   changedValues,
+  cloudReach,
   type Provider,
   TTL_SECONDS,
   type ZoneContext,
@@ -67,12 +68,10 @@ export const route53: Provider = {
 const sourceOf = ({ credentialSource }: Zone) =>
   CREDENTIAL_SOURCES.find((one) => one === credentialSource);
 
-async function credentialsOf(
-  { zone, environment }: ZoneContext,
-  record: TxtRecord,
-): Promise<AwsCredentials> {
+async function credentialsOf(c: ZoneContext, record: TxtRecord): Promise<AwsCredentials> {
+  const { zone, environment } = c;
   if (!zone.useNodeIdentity) return zone;
-  return await awsCredentials(environment, sourceOf(zone)).catch(() => {
+  return await nodeCredentials(cloudReach(c), environment, sourceOf(zone)).catch(() => {
     throw serverUnreachable(cannotChange(record), 'this node has no credentials for AWS');
   });
 }
@@ -88,12 +87,13 @@ function changeXml(action: string, name: string, ttl: number, values: readonly s
 }
 
 async function send(
-  { zone, clock, signal }: ZoneContext,
+  c: ZoneContext,
   record: TxtRecord,
   credentials: AwsCredentials,
   resource: string,
   body = '',
 ): Promise<QueryResponse> {
+  const { zone, clock, signal } = c;
   const url = `${zone.endpoint || ENDPOINT}/${VERSION}/${resource}`;
   const { host, pathname: path, search: query } = new URL(url);
   const method = body === '' ? 'GET' : 'POST';
@@ -110,7 +110,7 @@ async function send(
     credentials,
     clock.wallMs(),
   );
-  const options = { signal, clock, isRepeatable: method === 'GET' };
+  const options = { signal, clock, reach: cloudReach(c), isRepeatable: method === 'GET' };
   const { status, code, content } = await sendRequest(
     url,
     { method, headers, body },

@@ -3,11 +3,16 @@ import type { Login } from '../../../account-rotation/index.ts';
 import { decodeUrlPart, isLiteral, MASK } from '../addresses.ts';
 import type { Details } from '../connection-fields.ts';
 
+export interface MongoHost {
+  readonly host: string;
+  readonly port: number;
+}
+
 /** The parsed `connection_url`. */
 export interface MongoAddress {
   /** Whether the only host is a name whose SRV records list the servers. */
   readonly isSrv: boolean;
-  readonly hosts: readonly { readonly host: string; readonly port: number }[];
+  readonly hosts: readonly MongoHost[];
   /** The database in the path; "" for none. */
   readonly database: string;
   /** The options for the driver, by their names in lower case. */
@@ -17,7 +22,7 @@ export interface MongoAddress {
 }
 
 const PORT = 27_017;
-const HOSTS_MAX = 50;
+export const HOSTS_MAX = 50;
 const FLAG = /^(?:true|false)$/;
 const NAME = /^[^\0]{1,128}$/;
 /**
@@ -74,7 +79,7 @@ export function withoutPassword(text: string): string {
   return text.trim().replace(/^([^/]+\/\/[^:]*:)[^/?]*@/, `$1${MASK}@`);
 }
 
-export function endpointOf({ host, port }: MongoAddress['hosts'][number]): string {
+export function endpointOf({ host, port }: MongoHost): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
@@ -87,7 +92,7 @@ export function tlsOf({ tlsCa, tlsCertificateKey }: Details, { isSrv, options }:
   return isOn('tlsallowinvalidhostnames') ? 'verify-ca' : 'verify-full';
 }
 
-function hostOf(text: string) {
+export function hostOf(text: string): MongoHost {
   const [, host = '', port = ''] = /^(\[[\da-f:.]+\]|[\w.-]+)(?::(\d+))?$/i.exec(text) ?? refuse();
   const number = Number(port || PORT);
   // The driver takes a name that ends with ".sock" for a socket on the node's own machine.
@@ -95,7 +100,7 @@ function hostOf(text: string) {
   return { host: host.replace(/^\[|\]$/g, '').toLowerCase(), port: number };
 }
 
-function optionsIn(query: string): Readonly<Record<string, string>> {
+export function optionsIn(query: string): Readonly<Record<string, string>> {
   const options: Record<string, string> = {};
   for (const pair of query.split('&').filter((parameter) => parameter !== '')) {
     const [, written = '', value = ''] = /^(\w{1,64})=(.*)$/s.exec(pair) ?? refuse();

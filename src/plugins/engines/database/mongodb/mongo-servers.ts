@@ -1,12 +1,15 @@
+import type { LookupFunction } from 'node:net';
 import type { Document, MongoClient, MongoClientOptions } from 'mongodb';
-import { invalidRequest } from '../../../../lib/index.ts';
 import { type Login, serverUnreachable } from '../../../account-rotation/index.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
-import { endpointOf, type MongoAddress, tlsOf } from './address.ts';
+import { endpointOf, hostOf, type MongoAddress, type MongoHost, tlsOf } from './address.ts';
 import { codeOf } from './failures.ts';
+import { listedInDns } from './seed-list.ts';
 
 const CONNECT_MS = 5_000;
 const CONNECTIONS = 4;
+/** A server could name another primary each time. */
+const CLIENTS_MAX = 100;
 /** Options of the address that are applied in another way. */
 const NOT_IN_URL = new Set(['authmechanism', 'authsource', 'journal', 'tls', 'w', 'wtimeoutms']);
 
@@ -19,12 +22,13 @@ export interface MongoLogin extends Login {
  * The connections of one login to a server, a replica set or a sharded cluster.
  *
  * The driver connects to every member that a server names, and has no hook to refuse an IP address or a socket. So a
- * connection that is limited to some addresses gets one direct client for each listed server, and no discovery.
+ * connection that is limited to some addresses gets one direct client for each server, and finds the primary itself.
  */
 export class MongoServers implements AsyncDisposable {
   readonly #settings: DatabaseSettings;
   readonly #address: MongoAddress;
   readonly #login: MongoLogin;
+  #listed: Promise<MongoAddress> | undefined;
   readonly #clients = new Map<string, Promise<MongoClient>>();
 
   constructor(settings: DatabaseSettings, address: MongoAddress, login: MongoLogin) {
@@ -47,16 +51,20 @@ export class MongoServers implements AsyncDisposable {
 
   async #primary(signal: AbortSignal): Promise<MongoClient> {
     const { reach, name } = this.#settings;
-    const { hosts, isSrv } = this.#address;
-    if (reach === undefined)
+    const { hosts, isSrv, options } = this.#address;
+    if (reach.isUnlimited)
       return await this.#client(hosts.map((one) => (isSrv ? one.host : endpointOf(one))).join(','));
-    if (isSrv)
-      throw invalidRequest('In a namespace, connection_url must list the servers with mongodb://');
-    for (const { host } of hosts) reach.require(host);
-    const attempts = hosts.map(async (host) => {
-      const client = await this.#client(endpointOf(host));
-      const { ismaster } = await client.db('admin').command({ isMaster: 1 }, { signal });
-      if (ismaster === true) return client;
+    const greet = async (server: MongoHost) => {
+      const client = await this.#client(endpointOf(server), reach.to(server.host).lookup);
+      const { ismaster, primary } = await client.db('admin').command({ isMaster: 1 }, { signal });
+      return { client: ismaster === true ? client : undefined, primary };
+    };
+    const attempts = (await this.#seeds()).hosts.map(async (seed) => {
+      const first = await greet(seed);
+      const mayFollow = options['directconnection'] !== 'true' && this.#clients.size < CLIENTS_MAX;
+      const isNamed = mayFollow && typeof first.primary === 'string';
+      const client = first.client ?? (isNamed && (await greet(hostOf(first.primary))).client);
+      if (client) return client;
       throw serverUnreachable(
         `Cannot use database ${JSON.stringify(name)}`,
         'none of the servers in connection_url is the primary',
@@ -67,34 +75,45 @@ export class MongoServers implements AsyncDisposable {
     });
   }
 
+  /** The address with the servers and options that its DNS records name, unless the driver reads those itself. */
+  #seeds(): Promise<MongoAddress> {
+    const address = this.#address;
+    if (!address.isSrv || this.#settings.reach.isUnlimited) return Promise.resolve(address);
+    this.#listed ??= listedInDns(address).catch((error: unknown) => {
+      this.#listed = undefined;
+      throw error;
+    });
+    return this.#listed;
+  }
+
   /** A client that failed to connect is not cached, because it may stay closed. */
-  #client(hosts: string): Promise<MongoClient> {
+  #client(hosts: string, lookup?: LookupFunction): Promise<MongoClient> {
     let client = this.#clients.get(hosts);
     if (client === undefined) {
-      client = this.#connect(hosts);
+      client = this.#connect(hosts, lookup);
       this.#clients.set(hosts, client);
       client.catch(() => this.#clients.delete(hosts));
     }
     return client;
   }
 
-  async #connect(hosts: string): Promise<MongoClient> {
+  async #connect(hosts: string, lookup: LookupFunction | undefined): Promise<MongoClient> {
     const { default: driver } = await import('mongodb');
     const { details, reach } = this.#settings;
-    const { isSrv, options, database } = this.#address;
+    const { isSrv, options, database } = await this.#seeds();
     const query = new URLSearchParams(
       Object.entries(options).filter(([name]) => !NOT_IN_URL.has(name)),
     );
-    if (reach !== undefined && options['loadbalanced'] !== 'true')
+    if (!reach.isUnlimited && options['loadbalanced'] !== 'true')
       query.set('directconnection', 'true');
     const { tlsCa, tlsCertificateKey: pair } = details;
     const url = `mongodb${isSrv ? '+srv' : ''}://${hosts}/${encodeURIComponent(database)}?${query.toString()}`;
     const client = new driver.MongoClient(url, {
-      ...this.#credentials(),
+      ...this.#credentials(options),
       tls: tlsOf(details, this.#address) !== 'disable',
       ...(tlsCa === '' ? {} : { ca: tlsCa }),
       ...(pair === '' ? {} : { cert: pair, key: pair }),
-      ...(reach && { lookup: reach.lookup }),
+      ...(lookup && { lookup }),
       maxPoolSize: details.maxOpenConnections || CONNECTIONS,
       connectTimeoutMS: CONNECT_MS,
       serverSelectionTimeoutMS: CONNECT_MS,
@@ -108,9 +127,9 @@ export class MongoServers implements AsyncDisposable {
     }
   }
 
-  #credentials(): MongoClientOptions {
+  #credentials(options: MongoAddress['options']): MongoClientOptions {
     const { username, password, db } = this.#login;
-    const { authmechanism: mechanism, authsource } = this.#address.options;
+    const { authmechanism: mechanism, authsource } = options;
     const hasCertificate = this.#settings.details.tlsCertificateKey !== '';
     if (db === undefined && (mechanism === 'MONGODB-X509' || (hasCertificate && password === '')))
       return { authMechanism: 'MONGODB-X509', ...(username === '' ? {} : { auth: { username } }) };

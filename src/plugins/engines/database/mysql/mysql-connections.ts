@@ -1,7 +1,6 @@
 import { connect, isIP, type Socket } from 'node:net';
 import type { ConnectionOptions, Pool, PoolConnection, SslOptions } from 'mysql2/promise';
-import { Semaphore } from '../../../../lib/index.ts';
-import { notAllowed } from '../../../../outbound/egress/index.ts';
+import { type Reach, Semaphore } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import { firstWorking } from '../addresses.ts';
 import { busy } from '../busy.ts';
@@ -269,17 +268,17 @@ export class MysqlConnections implements AsyncDisposable {
     const { reach } = this.#settings;
     if ('socketPath' in target) {
       // Every spelling leads to this machine: a relative path does, and Node takes a number for a local port.
-      if (reach !== undefined) throw notAllowed();
+      reach.to('/');
       return { ...common, socketPath: target.socketPath };
     }
     const { host, port } = target;
-    reach?.require(host);
+    const allowed = reach.to(host);
     return {
       ...common,
       // The driver expects this name in the server's certificate.
       host: this.#settings.details.tlsServerName || host,
       port,
-      stream: () => socketTo(host, port, reach),
+      stream: () => socketTo(allowed, port),
     };
   }
 
@@ -320,13 +319,13 @@ async function requireWritable(options: ConnectionOptions): Promise<void> {
   }
 }
 
-function socketTo(host: string, port: number, reach: DatabaseSettings['reach']): Socket {
+function socketTo({ host, lookup }: ReturnType<Reach['to']>, port: number): Socket {
   const socket = connect({
     host,
     port,
     noDelay: true,
     keepAlive: true,
-    ...(reach && { lookup: reach.lookup }),
+    lookup,
   });
   // Node checks a certificate against the socket's host name, which it does not set for an IP address.
   return isIP(host) === 0 ? socket : Object.assign(socket, { _host: host });

@@ -1,6 +1,7 @@
 import { Socket, type SocketConnectOpts } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type pg from 'pg';
+import type { Reach } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
 import { type PostgresAddress, readAddress } from './address.ts';
@@ -30,7 +31,6 @@ export class ClientOpener {
   /** Connects to one server. Returns the client, and the options for a pool. @throws the driver's error. */
   async open(host: Target, login: Login, database?: string) {
     const { sslmode } = this.address;
-    this.#reach?.require(host.host);
     if (sslmode === 'disable') return await this.#openBy(host, login, false, database);
     try {
       return await this.#openBy(host, login, this.#tls(), database);
@@ -65,14 +65,16 @@ export class ClientOpener {
     }
   }
 
-  /** Loads the driver's client class, or a subclass that requires channel binding. */
+  /** Loads the driver's client class, with the checks that it has no options for. */
   async #driver(): Promise<typeof pg.Client> {
     const { default: driver } = await import('pg');
-    if (!this.address.isBoundToTls) return driver.Client;
+    const { isBoundToTls } = this.address;
+    const { isUnlimited } = this.#reach;
     return class extends driver.Client {
-      constructor(options?: pg.ClientConfig) {
+      constructor(options: pg.ClientConfig = {}) {
         super(options);
-        requireChannelBinding(this.connection);
+        if (!isUnlimited) dropEnvironment(this, options);
+        if (isBoundToTls) requireChannelBinding(this.connection);
       }
     };
   }
@@ -100,22 +102,9 @@ export class ClientOpener {
       application_name: applicationName,
       ...(all.length === 0 ? {} : { options: all.join(' ') }),
       ...(isBoundToTls ? { enableChannelBinding: true } : {}),
-      ...this.#socketOptions(),
-    };
-  }
-
-  /** Provides a socket that only reaches allowed addresses, because the driver has no option for name lookups. */
-  #socketOptions(): Pick<pg.ClientConfig, 'stream'> {
-    if (this.#reach === undefined) return {};
-    const { lookup } = this.#reach;
-    return {
-      stream: () => {
-        const socket = new Socket();
-        const connect = socket.connect.bind(socket) as (options: SocketConnectOpts) => Socket;
-        return Object.assign(socket, {
-          connect: (port: number, host: string) => connect({ port, host, lookup }),
-        });
-      },
+      // The driver would otherwise follow the node's `PGSSLNEGOTIATION`.
+      ...(this.#reach.isUnlimited ? {} : { sslnegotiation: 'postgres' }),
+      stream: socketTo(this.#reach.to(host)),
     };
   }
 
@@ -130,6 +119,25 @@ export class ClientOpener {
       ...(tlsCertificate === '' ? {} : { cert: tlsCertificate, key: privateKey }),
     };
   }
+}
+
+/** Makes sockets that only reach allowed addresses, because the driver has no option for name lookups. */
+function socketTo({ host, lookup }: ReturnType<Reach['to']>): () => Socket {
+  return () => {
+    const socket = new Socket();
+    if (host.startsWith('/')) return socket;
+    const connect = socket.connect.bind(socket) as (options: SocketConnectOpts) => Socket;
+    return Object.assign(socket, { connect: (port: number) => connect({ port, host, lookup }) });
+  };
+}
+
+/** The driver fills empty options from the node's environment, such as `PGUSER`, and would send them to the server. */
+function dropEnvironment(client: pg.Client, config: pg.ClientConfig): void {
+  const { user = '', options, application_name } = config;
+  const login = { user, database: config.database || user };
+  const sent = { ...login, options, application_name, replication: undefined };
+  Object.assign(Reflect.get(client, 'connectionParameters'), sent);
+  Object.assign(client, login);
 }
 
 /**

@@ -19,16 +19,10 @@ export class RedisServer implements Disposable {
   readonly #details: Details;
   readonly #isEncrypted: boolean;
   readonly #login: Login;
-  readonly #reach: Reach | undefined;
+  readonly #reach: Reach;
   #client: Promise<Client> | undefined;
 
-  constructor(
-    node: RedisNode,
-    isEncrypted: boolean,
-    details: Details,
-    login: Login,
-    reach?: Reach,
-  ) {
+  constructor(node: RedisNode, isEncrypted: boolean, details: Details, login: Login, reach: Reach) {
     this.#reach = reach;
     this.name = `${node.host}:${node.port}`;
     this.#node = node;
@@ -83,7 +77,6 @@ export class RedisServer implements Disposable {
   async #connect({ username, password }: Login): Promise<Client> {
     const { default: driver } = await import('@redis/client');
     const { host, port } = this.#node;
-    this.#reach?.require(host);
     const { caCert, tlsCa, insecureTls } = this.#details;
     // `tls_ca` is accepted as well as `ca_cert`, because other databases use that name.
     const ca = caCert || tlsCa;
@@ -100,11 +93,10 @@ export class RedisServer implements Disposable {
       disableOfflineQueue: true,
       disableClientInfo: true,
       socket: {
-        host,
+        ...this.#reach.to(host),
         port,
         connectTimeout: CONNECT_MS,
         reconnectStrategy: false,
-        ...(this.#reach && { lookup: this.#reach.lookup }),
         ...(this.#isEncrypted ? tls : {}),
       },
     });

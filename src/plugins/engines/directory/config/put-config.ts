@@ -122,7 +122,7 @@ async function put(directories: Directories, c: ProcedureContext, request: Confi
   await check(wanted, login, directories.isLenient);
   const test = (one: Login) => {
     c.admitCredentials({ ...wanted, ...serverTrustOf(wanted), bindpass: one.password });
-    return directories.check(wanted, one);
+    return directories.check(mount.egress, wanted, one);
   };
   const stored =
     request.verifyConnection === false
@@ -165,7 +165,7 @@ async function requireIssuedAccounts(
     return names.flatMap((name) => accountLeases.read({ storage, mount }, name)?.dn ?? []);
   });
   if (dns.length === 0) return;
-  const found = await directories.taken(wanted, login, dns).catch(() => undefined);
+  const found = await directories.taken(mount.egress, wanted, login, dns).catch(() => undefined);
   if (found === undefined)
     throw invalidRequest(
       `The accounts that the vault created cannot be found at the new address: first revoke their leases below ${mount.path}/creds`,

@@ -5,7 +5,7 @@ import {
   causeCodeOf,
   closedAccountCodes,
   connectDirectory,
-  type DirectorySettings,
+  type ReachedDirectory,
   resultCodes,
   urlsOf,
 } from '../../../../outbound/ldap/index.ts';
@@ -44,14 +44,14 @@ const RESTRICTED = /\bdata (?!0*(?:52e|525)\b)[\da-f]+\b/i;
  * `account.server-unreachable`.
  */
 export class Directory implements AsyncDisposable {
-  readonly #settings: DirectorySettings;
+  readonly #settings: ReachedDirectory;
   readonly #form: AccountForm;
   readonly #random: Random;
   #client: Promise<Client> | undefined;
   /** The distinguished name of the vault's own account, after the first lookup. */
   #ownDn = '';
 
-  constructor(settings: DirectorySettings, form: AccountForm, random: Random) {
+  constructor(settings: ReachedDirectory, form: AccountForm, random: Random) {
     this.#settings = settings;
     this.#form = form;
     this.#random = random;

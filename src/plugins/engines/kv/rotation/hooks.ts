@@ -1,4 +1,5 @@
-import { invalidRequest, Networks } from '../../../../lib/index.ts';
+import { invalidRequest } from '../../../../lib/index.ts';
+import type { Egress } from '../../../../vault/index.ts';
 import { type HealthGate, healthGate } from '../../../account-rotation/index.ts';
 import type { Hook } from './hook.ts';
 import { httpHook } from './http-hook.ts';
@@ -7,24 +8,20 @@ import type { Rotation } from './rotation-records.ts';
 
 const TIMEOUT_MS = 15_000;
 
-/** The programs and addresses that hooks may use. Only the node's own configuration sets them. */
+/** The programs that hooks may use. Only the node's own configuration sets them. */
 export interface HookOptions {
   /** The programs that hooks may run, with the names by which rotations refer to them. */
   readonly programs: readonly { readonly name: string; readonly path: string }[];
-  /** Networks that may be reached although they are loopback, link-local, or have a cloud's metadata service. */
-  readonly allowAddresses: readonly string[];
 }
 
-export const noHooks: HookOptions = { programs: [], allowAddresses: [] };
+export const noHooks: HookOptions = { programs: [] };
 
 /** Finds the hook that changes a secret in the system that uses it. */
 export class Hooks {
   readonly #programs: ReadonlyMap<string, string>;
-  readonly #allowAddresses: Networks;
 
-  constructor({ programs, allowAddresses }: HookOptions) {
+  constructor({ programs }: HookOptions) {
     this.#programs = new Map(programs.map(({ name, path }) => [name, path]));
-    this.#allowAddresses = new Networks(allowAddresses);
   }
 
   /**
@@ -40,21 +37,33 @@ export class Hooks {
   }
 
   /** The health check for the first consumers of a new value; undefined if there is none. */
-  gateOf(rotation: Rotation): HealthGate | undefined {
-    return healthGate(rotation, rotation.hookCa, this.#allowAddresses);
+  gateOf(egress: Egress, rotation: Rotation): HealthGate | undefined {
+    return healthGate(rotation, rotation.hookCa, egress.outside());
   }
 
   /** Returns the hook of a rotation; undefined if no other system has to know the value. */
-  of({ hookUrl, hookKey, hookCa, hookProgram, hookTimeoutMs }: Rotation): Hook | undefined {
+  of(
+    egress: Egress,
+    { hookUrl, hookKey, hookCa, hookProgram, hookTimeoutMs }: Rotation,
+  ): Hook | undefined {
     const timeoutMs = hookTimeoutMs || TIMEOUT_MS;
-    const allowAddresses = this.#allowAddresses;
     if (hookUrl !== '')
-      return httpHook({ url: hookUrl, key: hookKey, ca: hookCa, timeoutMs, allowAddresses });
+      return httpHook({
+        url: hookUrl,
+        key: hookKey,
+        ca: hookCa,
+        timeoutMs,
+        reach: egress.outside(),
+      });
     if (hookProgram === '') return undefined;
     const path = this.#programs.get(hookProgram);
-    if (path !== undefined) return programHook(path, timeoutMs);
+    const isListed = egress.isListed('rotationPrograms', hookProgram);
+    if (path !== undefined && isListed) return programHook(path, timeoutMs);
     // A missing program counts as no response, not as a refusal, because another node's configuration may have it.
-    const why = `the configuration of this node has no program ${JSON.stringify(hookProgram)}`;
+    const lacking = isListed
+      ? 'the configuration of this node'
+      : "rotation_programs of the tenant's profile";
+    const why = `${lacking} has no program ${JSON.stringify(hookProgram)}`;
     return () => Promise.resolve({ kind: 'silent', why });
   }
 }

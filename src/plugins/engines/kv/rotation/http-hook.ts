@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
-import { type Networks, sleep, systemClock, whyNoResponse } from '../../../../lib/index.ts';
-import { isOutsideAddress, lookUpOnly, sendOutside } from '../../../../outbound/egress/index.ts';
+import { type Reach, sleep, systemClock, whyNoResponse } from '../../../../lib/index.ts';
+import { sendOutside } from '../../../../outbound/egress/index.ts';
 import { type Hook, type HookResponse, RESPONSE_BYTES_MAX, readReply } from './hook.ts';
 
 /** Pauses between retries. */
@@ -21,8 +21,7 @@ export interface HttpHookOptions {
   readonly ca: string;
   /** Time limit for a request with all its retries. */
   readonly timeoutMs: number;
-  /** Loopback and link-local networks that may be called. */
-  readonly allowAddresses: Networks;
+  readonly reach: Reach;
 }
 
 /**
@@ -30,12 +29,9 @@ export interface HttpHookOptions {
  * set by users who are not administrators, so it can't lead to this machine or its link.
  */
 export function httpHook(options: HttpHookOptions): Hook {
-  const { timeoutMs, allowAddresses } = options;
-  const mayConnect = (address: string) => isOutsideAddress(address) || allowAddresses.has(address);
+  const { timeoutMs, reach } = options;
   const url = new URL(options.url);
-  const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   return async (request) => {
-    if (!mayConnect(host)) return { kind: 'silent', why: NOT_ALLOWED };
     const signal = AbortSignal.timeout(timeoutMs);
     const send = async (): Promise<HookResponse> => {
       try {
@@ -45,8 +41,7 @@ export function httpHook(options: HttpHookOptions): Hook {
           body: request.body,
           ca: options.ca,
           answerBytesMax: RESPONSE_BYTES_MAX,
-          lookup: lookUpOnly(mayConnect),
-          mayUseProxy: true,
+          reach,
           signal,
         });
         const reply = readReply(Buffer.from(bytes).toString(), request);

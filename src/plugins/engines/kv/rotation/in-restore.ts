@@ -31,7 +31,7 @@ export function rotatedInRestore(deps: RotationDeps): InRestore {
     repair: (mount, { name }) => `strongroom write ${mount}/rotate/${name}`,
     isKnownOutside(c, path) {
       const rotation = rotations.read(c, path.join('/'));
-      return rotation !== undefined && deps.hooks.of(rotation) !== undefined;
+      return rotation !== undefined && deps.hooks.of(c.mount.egress, rotation) !== undefined;
     },
     async works(c, segments) {
       const path = segments.join('/');

@@ -41,7 +41,7 @@ async function rotateWhenDue(
   const { rotation, state } = found;
   if (state.canary !== undefined && state.canary.why === undefined) {
     const came = await watchCanary(c, path, rotation, {
-      gate: deps.hooks.gateOf(rotation),
+      gate: deps.hooks.gateOf(c.mount.egress, rotation),
       random: deps.random,
       order: deps.order,
     });

@@ -49,7 +49,12 @@ export const rotationFields = {
     type: 'uint64',
     about: 'How late a scheduled rotation may start before it is skipped; 0: unlimited',
   },
-  hookUrl: { type: 'string', max: 2048, about: 'URL of the hook that changes the value' },
+  hookUrl: {
+    type: 'string',
+    max: 2048,
+    about: 'URL of the hook that changes the value',
+    address: 'url',
+  },
   hookCa: {
     type: 'string',
     max: 64 * 1024,
@@ -59,6 +64,7 @@ export const rotationFields = {
     type: 'string',
     max: 64,
     about: "A program as the hook, by its name in the node's configuration",
+    listedIn: 'rotationPrograms',
   },
   hookTimeoutMs: { type: 'uint64', max: TIMEOUT_MS_MAX, about: 'Timeout per step; 0: 15 s' },
   graceMs: {

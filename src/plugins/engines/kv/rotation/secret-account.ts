@@ -54,7 +54,7 @@ export class SecretAccount implements RotationOf {
   readonly #fields: readonly string[];
 
   constructor(deps: RotationDeps, c: SecretRotationContext, path: string, rotation: Rotation) {
-    const hook = deps.hooks.of(rotation);
+    const hook = deps.hooks.of(c.mount.egress, rotation);
     this.#hook = hook && new HookServer(c, path, rotation, { hook, random: deps.random });
     this.id = rotationId(c.mount, path);
     this.graceMs = Math.max(GRACE_MS_MIN, rotation.graceMs);

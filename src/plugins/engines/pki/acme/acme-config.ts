@@ -20,7 +20,10 @@ const fields = {
   defaultDirectoryPolicy: text(
     'The rules of directories without a role: "sign-verbatim" allows any name, "role:NAME" what that role does, "forbid" nothing',
   ),
-  dnsResolver: text("HOST:PORT of the DNS server, as an address; empty: the system's"),
+  dnsResolver: {
+    ...text("HOST:PORT of the DNS server, as an address; empty: the system's"),
+    address: 'url',
+  },
   maxTtlMs: {
     type: 'uint64',
     widenedBy: 'growth',
@@ -40,6 +43,8 @@ export type AcmeConfig = MessageOf<typeof fields>;
 /** The stored ACME configuration, with the key by which nodes verify each other's nonces. */
 interface StoredConfig extends AcmeConfig {
   readonly nonceKey: string;
+  /** Whether `dnsResolver` must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
+  readonly isOutsideOnly: boolean;
 }
 
 const MAX_TTL_MS = 90 * 86_400_000;
@@ -55,6 +60,7 @@ const setting = pkiSetting<StoredConfig>('acme', {
     defaultDirectoryPolicy: 'sign-verbatim',
     eabPolicy: 'not-required',
     nonceKey: '',
+    isOutsideOnly: false,
     maxTtlMs: MAX_TTL_MS,
   },
   describe: inForce,
@@ -69,6 +75,7 @@ export const acmeConfigOperations: readonly Operation[] = [
     responseFields: fields,
     answer: (_, config) => changedFields(fields, {}, config),
     warns: true,
+    reach: { addresses: ['dnsResolver'] },
     checked(config, { c, request }) {
       requireFitting(c, config);
       const nonceKey = config.nonceKey || Buffer.from(c.random.bytes(32)).toString('base64');

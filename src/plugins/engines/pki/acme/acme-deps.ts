@@ -10,7 +10,7 @@ import type { AccountKeyRecord, AccountRecord, OrderRecord } from './acme-record
 import { Allowances } from './allowances.ts';
 import { UsedNonces } from './nonces.ts';
 import { deleteOrder } from './orders.ts';
-import { Outside, type OutsideOptions, outsideDefaults } from './outside.ts';
+import { type OutsideOptions, outsideDefaults } from './outside.ts';
 import { validate } from './validation.ts';
 
 export interface AcmeOptions {
@@ -29,7 +29,6 @@ export function acmeParts({
   readonly records: NonNullable<Plugin['records']>;
   readonly duties: NonNullable<Plugin['duties']>;
 } {
-  const reached = new Outside(outside);
   const usedNonces = new UsedNonces();
   return {
     operations: acmeOperations({ usedNonces, allowances }),
@@ -87,7 +86,7 @@ export function acmeParts({
         inMerge: 'never',
         inRestore: 'data',
         atOnce: { all: 32, inFolder: 8 },
-        ended: (c, path, value) => validate(c, path, value, reached),
+        ended: (c, path, value) => validate(c, path, value, outside),
       },
       acmeBinding: {
         number: kinds.acmeBinding,

@@ -1,7 +1,7 @@
 import { lookup, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { type Cancellation, Networks } from '../../../../lib/index.ts';
-import { isOutsideAddress } from '../../../../outbound/egress/index.ts';
+import { addressOfPeer, type Cancellation, Networks, type Reach } from '../../../../lib/index.ts';
+import type { Egress } from '../../../../vault/index.ts';
 import { AcmeProblem } from './problem.ts';
 
 /** The limits on connections for validating ACME challenges. Only the node's own configuration sets them. */
@@ -14,16 +14,30 @@ export interface OutsideOptions {
 
 export const outsideDefaults: OutsideOptions = { allowAddresses: [], httpPort: 80, tlsPort: 443 };
 
+export interface ResolverConfig {
+  readonly dnsResolver: string;
+  readonly isOutsideOnly: boolean;
+}
+
 const LOOK_UP_MS = 5_000;
 
 /** Resolves names from unauthenticated clients, without connecting to internal addresses. */
 export class Outside {
   readonly httpPort: number;
   readonly tlsPort: number;
-  readonly #allowAddresses: Networks;
+  readonly #reach: Reach;
+  readonly #ofResolver: Reach;
+  readonly #setting: string;
 
-  constructor({ allowAddresses, httpPort, tlsPort }: OutsideOptions) {
-    this.#allowAddresses = new Networks(allowAddresses);
+  /** @param config the mount's, which may have an exception for its DNS server. */
+  constructor(
+    { allowAddresses, httpPort, tlsPort }: OutsideOptions,
+    egress: Egress,
+    config: ResolverConfig,
+  ) {
+    this.#reach = egress.outside(new Networks(allowAddresses));
+    this.#ofResolver = egress.reach(config, [config.dnsResolver]);
+    this.#setting = egress.networks ? "networks of the tenant's profile" : 'acme.allowAddresses';
     this.httpPort = httpPort;
     this.tlsPort = tlsPort;
   }
@@ -35,23 +49,35 @@ export class Outside {
    * @throws AcmeProblem
    */
   async addressOf(host: string, resolver: string, signal: Cancellation): Promise<string> {
-    const addresses = isIP(host) === 0 ? await addressesOf(host, resolver, signal) : [host];
-    const [first] = addresses.filter(
-      (address) => isOutsideAddress(address) || this.#allowAddresses.has(address),
-    );
+    const addresses =
+      isIP(host) === 0 ? await addressesOf(host, this.#allowed(resolver), signal) : [host];
+    const [first] = addresses.filter((address) => this.#reach.allows(address));
     if (first !== undefined) return first;
     throw addresses.length === 0
       ? new AcmeProblem('dns', `There is no address for ${host}`)
       : new AcmeProblem(
           'connection',
-          `This server may not connect to the address of ${host}: an operator can allow it with acme.allowAddresses`,
+          `This server may not connect to the address of ${host}: an operator can allow it with ${this.#setting}`,
         );
   }
 
   /** Looks up the TXT records of a name. @throws AcmeProblem */
   async textsOf(name: string, resolver: string, signal: Cancellation): Promise<readonly string[]> {
-    const records = await queryDns(resolver, signal, name, (server) => server.resolveTxt(name));
+    const records = await queryDns(this.#allowed(resolver), signal, name, (server) =>
+      server.resolveTxt(name),
+    );
     return records.map((parts) => parts.join(''));
+  }
+
+  /** @throws AcmeProblem */
+  #allowed(resolver: string): string {
+    const address = addressOfPeer(resolver);
+    if (resolver === '' || this.#ofResolver.allows(address) || this.#reach.allows(address))
+      return resolver;
+    throw new AcmeProblem(
+      'dns',
+      `This server may not connect to its dns_resolver: an operator can allow it with ${this.#setting}`,
+    );
   }
 }
 

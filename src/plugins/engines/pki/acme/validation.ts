@@ -11,7 +11,7 @@ import { acmeConfig } from './acme-config.ts';
 import type { AuthorizationRecord, ValidationRecord } from './acme-records.ts';
 import { writeValidation } from './authorizations.ts';
 import { checkChallenge } from './challenges/check-challenge.ts';
-import type { Outside } from './outside.ts';
+import { Outside, type OutsideOptions } from './outside.ts';
 import { AcmeProblem } from './problem.ts';
 
 type EndedContext = Parameters<NonNullable<NonNullable<Plugin['records']>[string]['ended']>>[0];
@@ -29,7 +29,8 @@ function findTask(at: ReadIn, [accountId = '', id = '']: readonly string[], nowM
   if (!isOpen || account?.status !== 'valid') return undefined;
   const { thumbprint } = storedKey(account.jwk);
   const keyAuthorization = `${found.token}.${thumbprint}`;
-  return { ...found, keyAuthorization, dnsResolver: acmeConfig(at).dnsResolver };
+  const { dnsResolver, isOutsideOnly } = acmeConfig(at);
+  return { ...found, keyAuthorization, dnsResolver, isOutsideOnly };
 }
 
 /**
@@ -40,13 +41,20 @@ export async function validate(
   c: EndedContext,
   path: readonly string[],
   value: Uint8Array,
-  outside: Outside,
+  options: OutsideOptions,
 ): Promise<void> {
   const { mount, nowMs, signal } = c;
   const { type, failures } = decodeRecord<ValidationRecord>(value);
   const task = await c.transact((storage) => findTask({ storage, mount }, path, nowMs));
   const problem =
-    task && (await problemOf(() => checkChallenge(type, task, { outside, signal, tryMs: TRY_MS })));
+    task &&
+    (await problemOf(() =>
+      checkChallenge(type, task, {
+        outside: new Outside(options, mount.egress, task),
+        signal,
+        tryMs: TRY_MS,
+      }),
+    ));
   await c.settle((storage) => {
     const at: WriteIn = { storage, mount };
     const pauseMs = PAUSES_MS[failures];

@@ -1,12 +1,13 @@
+import { hasCode } from '../../../../lib/index.ts';
 import {
   type AwsCallOptions,
   type AwsCredentials,
   AwsError,
   assumeRole,
-  awsCredentials,
   CREDENTIAL_SOURCES,
   callJsonService,
   endpointOf,
+  nodeCredentials,
 } from '../../../../outbound/aws/index.ts';
 import { StoreFailure } from '../store-requests.ts';
 import type { Connection, StoreDeps, StoreKind } from '../sync-store.ts';
@@ -28,7 +29,7 @@ export const awsFields = {
   ],
   location: ['region', 'kmsKeyId'],
   account: ['accessKeyId', 'credentialSource', 'roleArn', 'stsEndpoint'],
-  usesNode: ({ accessKeyId }) => accessKeyId === '',
+  usesNode: ({ accessKeyId }) => (accessKeyId === '' ? 'aws' : undefined),
 } as const satisfies Partial<StoreKind>;
 
 export function faultOfAws(connection: Connection): string | undefined {
@@ -87,6 +88,8 @@ export function awsStoreClient(
       };
       return await callJsonService(service, action, fields, callOptions);
     } catch (error) {
+      if (hasCode(error, 'namespace.over-limit', 'request.invalid'))
+        throw new StoreFailure('refused', error.message);
       if (!(error instanceof AwsError)) throw error;
       const { code, status, isRefusal, message } = error;
       if (absent.includes(code)) return undefined;
@@ -114,7 +117,7 @@ async function credentialsOf(
   const credentials =
     accessKeyId !== ''
       ? { accessKey: accessKeyId, secretKey: secretAccessKey }
-      : await awsCredentials(process.env, sourceOf(connection)).catch(() => {
+      : await nodeCredentials(reach, process.env, sourceOf(connection)).catch(() => {
           throw new StoreFailure(
             'refused',
             'This node has no credentials for AWS: run it with a role, or set access_key_id and secret_access_key',

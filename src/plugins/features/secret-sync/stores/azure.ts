@@ -53,7 +53,7 @@ export const azure: StoreKind = {
       : undefined;
   },
   addressOf: ({ keyVaultUri }) => keyVaultUri,
-  usesNode: ({ useManagedIdentity }) => useManagedIdentity,
+  usesNode: ({ useManagedIdentity }) => (useManagedIdentity ? 'azure' : undefined),
   nameOf: (text) => text.replace(/[^A-Za-z\d-]/g, '-'),
   open: openAzure,
 };
@@ -76,7 +76,7 @@ function openAzure(
     query = `?${VERSION}`,
   ) => {
     const token = await tokenOf('Azure', issuers, useManagedIdentity ? undefined : authority, () =>
-      azureToken(credentials, `https://${resource}`, { nowMs: clock.wallMs() }),
+      azureToken(credentials, `https://${resource}`, { nowMs: clock.wallMs(), reach: issuers }),
     );
     const headers = { authorization: `Bearer ${token}` };
     return await requests.request(`${vault}/${path}${query}`, {

@@ -68,7 +68,7 @@ export const google: StoreKind = {
     }
   },
   addressOf,
-  usesNode: ({ useInstanceIdentity }) => useInstanceIdentity,
+  usesNode: ({ useInstanceIdentity }) => (useInstanceIdentity ? 'gcp' : undefined),
   nameOf: (text) => text.replace(/[^\w-]/g, '-'),
   open: openGoogle,
 };
@@ -84,7 +84,7 @@ function openGoogle(connection: Connection, deps: StoreDeps): StoreClient {
     request: Partial<Omit<Parameters<typeof requests.request>[1], 'headers'>> = {},
   ) => {
     const token = await tokenOf('Google', issuers, key?.tokenUri, () =>
-      googleToken(key ?? { kind: 'instance' }, SCOPES, { nowMs: clock.wallMs() }),
+      googleToken(key ?? { kind: 'instance' }, SCOPES, { nowMs: clock.wallMs(), reach: issuers }),
     );
     const headers = { authorization: `Bearer ${token}` };
     return await requests.request(secrets + path, {

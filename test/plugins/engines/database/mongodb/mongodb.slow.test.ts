@@ -1,3 +1,4 @@
+import dns from 'node:dns';
 import type { Document } from 'mongodb';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Networks } from '../../../../../src/lib/index.ts';
@@ -51,7 +52,7 @@ describe.runIf(hasMongodb)('with MongoDB', () => {
     server = await startMongodb();
     await createUser(server, 'admin', own, 'userAdminAnyDatabase');
     const allowAddresses = new Networks(['127.0.0.1']);
-    v = await startVault({ plugins: [databaseEngine({ allowAddresses })] });
+    v = await startVault({ allowAddresses, plugins: [databaseEngine()] });
     v.clock.nowMs = Date.now();
     await v.call('namespace.mount', { path: mount, type: 'database' });
     await v.call('database.putConnection', connection(server.hosts));
@@ -225,7 +226,31 @@ describe.runIf(hasMongodb)('with MongoDB', () => {
     expect(await reads(await login('secure'), secure)).toBe('ok');
   });
 
-  it('logins follow the primary of a replica set, but a tenant only reaches the servers that they list', async () => {
+  it("a tenant's connection finds its server and options in DNS, but only in the same domain", async () => {
+    const user = { username: 'listed', password: 'of-the-tenant' };
+    await createUser(server, 'admin', user, 'userAdminAnyDatabase');
+    const port = Number(server.hosts.split(':')[1]);
+    const { lookup } = dns;
+    vi.spyOn(dns, 'lookup').mockImplementation((_: string, ...rest: unknown[]) =>
+      Reflect.apply(lookup, dns, ['127.0.0.1', ...rest]),
+    );
+    const texts = vi.spyOn(dns.promises, 'resolveTxt').mockResolvedValue([['authSource=admin']]);
+    const inside = { namespace: 'listed' };
+    await v.call('namespace.create', { path: inside.namespace });
+    await v.call('namespace.mount', { path: mount, type: 'database' }, inside);
+    const put = (name: string) => {
+      const records = [{ name, port, priority: 0, weight: 0 }];
+      vi.spyOn(dns.promises, 'resolveSrv').mockResolvedValue(records);
+      const connectionUrl = 'mongodb+srv://{{username}}:{{password}}@all.shop.test/?tls=false';
+      return v.call('database.putConnection', connection('', { connectionUrl, ...user }), inside);
+    };
+    await put('one.shop.test');
+    await expect(put('one.other.test')).rejects.toThrow('must name servers in shop.test');
+    texts.mockResolvedValue([['authSource=other']]);
+    await expect(put('one.shop.test')).rejects.toThrow('authSource is wrong');
+  });
+
+  it('logins follow the primary of a replica set, also those of a tenant', async () => {
     await using set = await startMongodb({ members: 2 });
     await createUser(set, 'admin', own, 'userAdminAnyDatabase');
     const hello = async () => await set.run('admin', { hello: 1 });
@@ -241,10 +266,7 @@ describe.runIf(hasMongodb)('with MongoDB', () => {
     await v.call('policy.put', { name: 'all', policy }, inside);
     const { token } = await v.call('token.create', { policies: ['all'] }, inside);
     const tenant = { ...inside, token };
-    await expect(v.call('database.putConnection', connection(secondary), tenant)).rejects.toThrow(
-      'none of the servers in connection_url is the primary',
-    );
-    await v.call('database.putConnection', connection(set.hosts), tenant);
+    await v.call('database.putConnection', connection(secondary), tenant);
     await v.call('database.putRole', role('reader'), tenant);
     const tenantLogin = () => v.call('database.login', { mount, name: 'reader' }, tenant);
     const before = [await login('set'), await tenantLogin()];

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import type { AddressInfo, Server } from 'node:net';
 import { createServer } from 'mysql2';
 import { expect, it } from 'vitest';
+import { anywhere } from '../../../../../src/outbound/reach/index.ts';
 import type { Details } from '../../../../../src/plugins/engines/database/connection-fields.ts';
 import { mysql } from '../../../../../src/plugins/engines/database/mysql/mysql.ts';
 
@@ -88,6 +89,7 @@ it.each([
     const connectionUrl = `{{username}}:{{password}}@tcp(127.0.0.1:${server.port})/?tls=false`;
     const empty = { tlsCa: '', tlsCertificateKey: '', tlsServerName: '' };
     await using database = await mysql.open({
+      reach: anywhere,
       name: 'shop',
       details: { ...empty, connectionUrl } as Details,
       login: { username: 'vault', password: 'any' },

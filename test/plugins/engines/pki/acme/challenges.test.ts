@@ -17,6 +17,8 @@ import type {
 import { checkChallenge } from '../../../../../src/plugins/engines/pki/acme/challenges/check-challenge.ts';
 import { Outside, outsideDefaults } from '../../../../../src/plugins/engines/pki/acme/outside.ts';
 import { AcmeProblem } from '../../../../../src/plugins/engines/pki/acme/problem.ts';
+import { closedEgress } from '../../../../../src/vault/records/egress.ts';
+import { ROOT_NAMESPACE } from '../../../../../src/vault/records/record-areas.ts';
 import { type DnsServer, startDnsServer } from '../../../../harness/dns-server.ts';
 
 const PROOF = 'token.thumbprint';
@@ -47,13 +49,16 @@ tls.on('tlsClientError', () => {});
 let dns: DnsServer;
 let outside: Outside;
 
+const ofRoot = (options: typeof outsideDefaults) =>
+  new Outside(options, closedEgress.of(ROOT_NAMESPACE), { dnsResolver: '', isOutsideOnly: false });
+
 beforeAll(async () => {
   await new Promise<void>((resolve) => web.listen(0, '127.0.0.1', resolve));
   await new Promise<void>((resolve) => slow.listen(0, '127.0.0.1', resolve));
   await new Promise<void>((resolve) => tls.listen(0, '127.0.0.1', resolve));
   dns = await startDnsServer();
   dns.records.set('A www.example.com', ['127.0.0.1']);
-  outside = new Outside({
+  outside = ofRoot({
     allowAddresses: ['127.0.0.0/8'],
     httpPort: (web.address() as AddressInfo).port,
     tlsPort: (tls.address() as AddressInfo).port,
@@ -114,7 +119,7 @@ describe('http-01', () => {
 
   it('gives a chain of slow redirects no more time than one answer', async () => {
     const { port } = slow.address() as AddressInfo;
-    const by = new Outside({ allowAddresses: ['127.0.0.0/8'], httpPort: port, tlsPort: port });
+    const by = ofRoot({ allowAddresses: ['127.0.0.0/8'], httpPort: port, tlsPort: port });
     expect(await shown('http-01', { by, tryMs: 20_000 })).toBe('');
     expect(await shown('http-01', { by, tryMs: 300 })).toBe('connection');
   });
@@ -122,7 +127,7 @@ describe('http-01', () => {
   it('never connects to loopback or link-local addresses, even after a redirect, nor to other ports', async () => {
     answers.set(path, [200, PROOF]);
     const { httpPort } = outside;
-    const usual = new Outside({ ...outsideDefaults, httpPort });
+    const usual = ofRoot({ ...outsideDefaults, httpPort });
     expect(await shown('http-01', { by: usual })).toBe('connection');
     for (const value of ['127.0.0.1', '::1', '169.254.169.254', '::ffff:127.0.0.1', '0.0.0.0'])
       expect(await shown('http-01', { identifier: { type: 'ip', value }, by: usual })).toBe(
@@ -191,7 +196,7 @@ describe('tls-alpn-01', () => {
 
   it('refuses a server that speaks another protocol', async () => {
     const { httpPort } = outside;
-    const plain = new Outside({ allowAddresses: ['127.0.0.0/8'], httpPort, tlsPort: httpPort });
+    const plain = ofRoot({ allowAddresses: ['127.0.0.0/8'], httpPort, tlsPort: httpPort });
     expect(await shown('tls-alpn-01', { by: plain })).toMatch(/^(?:tls|connection)$/);
   });
 });

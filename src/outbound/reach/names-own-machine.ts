@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { fixedAddressesOf, hostOf } from './host-of.ts';
 import { isOutsideAddress } from './outside-address.ts';
 
 /**
@@ -8,15 +9,9 @@ import { isOutsideAddress } from './outside-address.ts';
  * @param address a URL, "host:port", or the absolute path of a socket.
  */
 export function namesOwnMachine(address: string): boolean {
-  if (address.startsWith('/')) return true;
-  const authority = address.trim().replace(/^\w+:\/\//, '');
-  // Drivers write IPv6 addresses without brackets. The scheme makes the parser normalise "127.1".
-  const url = [`http://${authority}`, `http://[${authority.replace(/(?:%.*)?:\d+$/, '')}]`].find(
-    (one) => URL.canParse(one),
-  );
-  const host = url && new URL(url).hostname.replace(/\.$/, '');
+  const host = hostOf(address);
   if (host === undefined) return false;
-  if (!isOutsideAddress(host) || /(?:^|\.)localhost$/.test(host)) return true;
+  if (!fixedAddressesOf(host).every(isOutsideAddress) || host.endsWith('.localhost')) return true;
   return host === hostname().toLowerCase() || localNames().includes(host);
 }
 
