@@ -79,6 +79,8 @@ const NOT_TO_BE_DONE = new Set([
   ...['generate', 'import', 'update', 'delete'].map((verb) => `kmip.${verb}Ca`),
   // Nothing listens at the address of the store.
   'sync.testDestination',
+  // No secret is synced there.
+  'sync.getAssociation',
   'namespace.remounted',
   'namespace.unlock',
   'why.get',

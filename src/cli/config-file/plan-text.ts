@@ -34,6 +34,7 @@ const LOSSES = new Map([
   [kindNamed('provider.putClient'), 'DELETES ITS CLIENT ID AND SECRET'],
   [kindNamed('approle.putRole'), 'DELETES ITS SECRET IDS'],
   [kindNamed('registry.putAgentByName'), 'REVOKES THE TOKENS OF THIS AGENT'],
+  [kindNamed('sync.putAssociation'), 'DELETES THE COPIES OF THIS SECRET AT THE DESTINATION'],
   [kindNamed('kmip.putScope'), 'DELETES ITS ROLES, CREDENTIALS AND OBJECTS'],
   [kindNamed('kmip.putRole'), 'REVOKES ITS CREDENTIALS'],
   [kindNamed('awscredentials.putStaticRole'), 'DELETES ITS ACCESS KEYS AT AWS'],

@@ -3,7 +3,6 @@ export {
   BY_HAND,
   type ClientRecord,
   COUNTING_DEFAULTS,
-  type CountingSettings,
   clientArea,
   countingSetting,
   countingSettings,

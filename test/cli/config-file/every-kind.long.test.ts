@@ -66,7 +66,12 @@ it('an export of every kind, applied to an empty cluster, has no difference, and
     }
   }
   // These samples have only defaults.
-  expect(missing).toEqual(['sys/config/protection', 'pki/config/acme', 'kmip/config']);
+  expect(missing).toEqual([
+    'sys/config/protection',
+    'sys/tenants/config',
+    'pki/config/acme',
+    'kmip/config',
+  ]);
   const first = await config(target, 'apply --yes --create-missing', file, { env });
   expect(first.out + first.err).not.toContain(CREDENTIAL);
   expect(first).toMatchObject({ status: 0 });
@@ -85,6 +90,7 @@ it('an export of every kind, applied to an empty cluster, has no difference, and
   await source.call('config.putProtection', { enabled: true });
   const whole = `${file.replace('entity/name/sample: {}', 'entity/name/sample: { disabled: false }')}
 sys/config/protection: { enabled: true }
+sys/tenants/config: {}
 pki/config/acme: {}
 kmip/config: {}`;
   const undone = await config(source, 'apply --yes', whole, { env });

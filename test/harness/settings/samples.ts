@@ -107,6 +107,11 @@ function systemSamples(name: SampleName, servers: SampleServers): Samples {
       accessToken: CREDENTIAL,
       projectId: name,
     },
+    'sync.putAssociation': after('kv.put', secret, {
+      type: 'gitlab',
+      name: 'sample',
+      path: `kv/${name}`,
+    }),
     'hsm.putKey': newManagedKey(name),
     'catalog.register': {
       kind: 'secret',

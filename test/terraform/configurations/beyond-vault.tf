@@ -144,3 +144,13 @@ resource "vault_generic_endpoint" "agent" {
   data_json            = jsonencode({ entity_id = vault_identity_entity.agent.id, ceiling_policies = ["app"], description = "v${var.ttl}" })
   ignore_absent_fields = true
 }
+
+# The vault grants these in lower case, and must still return them as they are written.
+resource "vault_jwt_auth_backend_role" "capitals" {
+  backend         = vault_jwt_auth_backend.ci.path
+  role_name       = "capitals"
+  role_type       = "jwt"
+  user_claim      = "sub"
+  bound_audiences = ["vault"]
+  token_policies  = ["App"]
+}

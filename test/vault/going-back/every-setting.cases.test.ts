@@ -22,6 +22,7 @@ const NAMED_AS: readonly (readonly [RegExp, string])[] = [
   [/LinkPermissions/, 'kv/metadata/sample'],
   [/enableAuth/, 'sys/mounts/auth/sample/tune'],
   [/^pki.putIssuer$/, 'pki/issuer/'],
+  [/Association/, 'sys/sync/associations'],
   [/^audit/, 'sys/config/auditing/request-headers'],
   [/^catalog/, 'sys/plugins/catalog'],
   [/PageHeader/, 'sys/config/ui/headers'],

@@ -40,6 +40,20 @@ interface NamedSecret {
   readonly secretName: string;
 }
 
+export const setupFields = {
+  takeOver: {
+    type: 'bool',
+    about: 'Replace a secret of the same name at the destination that the vault did not create',
+  },
+  resume: resumeField,
+} as const;
+export const removalFields = {
+  keepCopies: {
+    type: 'bool',
+    about: 'Leave the synced secrets at the destination, and stop managing them',
+  },
+} as const;
+
 export function setOperation(copier: Syncer): Operation {
   return defineOperation({
     name: 'sync.setAssociation',
@@ -50,11 +64,7 @@ export function setOperation(copier: Syncer): Operation {
     request: {
       ...messages.destinationFields,
       ...messages.secretFields,
-      takeOver: {
-        type: 'bool',
-        about: 'Replace a secret of the same name at the destination that the vault did not create',
-      },
-      resume: resumeField,
+      ...setupFields,
     },
     response: messages.associatedResponse,
     run: {
@@ -130,10 +140,7 @@ export function removeOperation(copier: Syncer): Operation {
     request: {
       ...messages.destinationFields,
       ...messages.secretFields,
-      keepCopies: {
-        type: 'bool',
-        about: 'Leave the synced secrets at the destination, and stop managing them',
-      },
+      ...removalFields,
     },
     response: messages.associatedResponse,
     run: {
@@ -251,7 +258,7 @@ export function listOperations(copier: Syncer): readonly Operation[] {
   ];
 }
 
-function wholePath({ mount, secretName }: NamedSecret): string {
+export function wholePath({ mount, secretName }: NamedSecret): string {
   return `${mount.replace(/^\/|\/$/g, '')}/${secretName.replace(/^\//, '')}`;
 }
 

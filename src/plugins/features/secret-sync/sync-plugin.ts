@@ -19,6 +19,7 @@ import {
 import { warnings } from '../../../vault/plugin/index.ts';
 import { checkName, type StorageView } from '../../../vault/storage/index.ts';
 import { listOperations, removeOperation, setOperation } from './association-operations.ts';
+import { associationSetting } from './association-setting.ts';
 import {
   changedDestination,
   changesAccount,
@@ -90,7 +91,7 @@ export function syncPlugin({
     kind: 'system',
     type: 'sync',
     about: 'Secret sync: syncs secrets to external destinations, such as GitHub Actions secrets.',
-    actions: ['setAssociation', 'removeAssociation', 'testDestination'],
+    actions: ['testDestination'],
     errors: {
       'sync.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'sync.in-use': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
@@ -123,6 +124,7 @@ export function syncPlugin({
         },
       }),
       deleteOperation(copier),
+      ...associationSetting,
       defineOperation({
         name: 'sync.listDestinations',
         summary: 'Lists the sync destinations',

@@ -126,3 +126,22 @@ it('nothing is sent while copying is stopped, and the changes follow when it con
   const usual = { disabled: false, queue_capacity: 1_000_000 };
   expect((await v.ask('GET /v1/sys/sync/config')).json.data).toEqual(usual);
 });
+
+it("an association's own path syncs and removes a secret, within the rules for the actions", async () => {
+  await connect('shop');
+  const shop = 'sys/sync/destinations/gh/shop';
+  const own = `/v1/${shop}/secrets/secret/app`;
+  const token = await v.http.vault.tokenWith(`
+    path "*" { capabilities = ["read", "update", "delete", "list"] }
+    path "${shop}/associations*" { capabilities = ["deny"] }`);
+  const limited = (request: string) => v.http.ask(request, undefined, { 'x-vault-token': token });
+  expect((await limited(`POST ${own}`)).status).toBe(403);
+  await v.ask(`POST ${own}`, {});
+  await expect.poll(() => values(REPOSITORY)).toContain('APP_TOKEN=first');
+  expect((await v.ask(`GET /v1/${shop}/secrets?list=true`)).json.data.keys).toEqual(['secret/app']);
+  for (const request of [`GET ${own}`, `DELETE ${own}`, `GET /v1/${shop}/secrets?list=true`])
+    expect([request, (await limited(request)).status]).toEqual([request, 403]);
+  await v.ask(`DELETE ${own}`);
+  await expect.poll(() => values(REPOSITORY)).toEqual([]);
+  expect((await v.ask(`GET ${own}`)).status).toBe(404);
+});

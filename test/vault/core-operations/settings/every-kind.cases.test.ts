@@ -330,7 +330,7 @@ async function changeBy(
   variations: readonly Payload[],
 ): Promise<boolean> {
   const { kind, target } = setting;
-  const { id } = await http.vault.call(kind.get.name, target);
+  const { id } = 'id' in operation.request ? await http.vault.call(kind.get.name, target) : target;
   const special = OTHER_WRITES[`${kind.put.name} ${operation.name}`];
   for (const change of special ? [special] : variations) {
     const fields = { ...target, id, ...(special ?? requestOf(kind, change)) };

@@ -60,6 +60,8 @@ export const WITHOUT_VARIATIONS = [
   'pki.putCluster',
   'serviceaccount.configure',
   'cert.putCrl',
+  // It has no fields.
+  'sync.putAssociation',
 ];
 
 /** Changes that cannot be generated from the type of a field. */
@@ -98,6 +100,8 @@ export const OTHER_WRITES: Readonly<Record<string, Payload>> = {
   'identity.putGroupAlias identity.putGroupAliasById': { name: 'renamed' },
   'kv.putLinkPermissions kv.allowLink': { to: ['kv/other'] },
   'kv.putLinkPermissions kv.withdrawLink': { to: ['kv/linking'] },
+  'sync.putAssociation sync.removeAssociation': { mount: 'kv', secretName: 'sam' },
+  'sync.putAssociation sync.setAssociation': { mount: 'kv/', secretName: 'sam' },
   'approle.putRole approle.putRoleField': { field: 'secret-id-ttl', secretIdTtlMs: 60_000 },
   'approle.putRole approle.deleteRoleField': { field: 'secret-id-ttl' },
   'gcp.putRole gcp.editServiceAccounts': { add: ['another'] },
