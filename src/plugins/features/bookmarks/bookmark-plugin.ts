@@ -1,12 +1,6 @@
-import { identityArea, identityKind } from '../../../vault/identity/index.ts';
-import {
-  decodeRecord,
-  defineOperation,
-  encodeRecord,
-  type Plugin,
-  type ReadContext,
-  revision,
-} from '../../../vault/index.ts';
+import { identityKind } from '../../../vault/identity/index.ts';
+import { defineOperation, type Plugin, type ReadContext, revision } from '../../../vault/index.ts';
+import { NamespaceRecords } from '../../../vault/records/index.ts';
 
 const RECENT_MAX = 12;
 const FAVOURITES_MAX = 100;
@@ -89,8 +83,7 @@ export function bookmarkPlugin(): Plugin {
                     ),
                   };
             const expiresAtMs = c.nowMs + (c.caller.identity ? FORGOTTEN_MS : DAY_MS);
-            const [area, recordPath] = recordPathOf(c);
-            c.storage.put(area, recordPath, encodeRecord(changed), { expiresAtMs });
+            records.write(c.storage, c.namespace.uuid, recordPathOf(c), changed, expiresAtMs);
             return changed;
           },
         },
@@ -101,24 +94,22 @@ export function bookmarkPlugin(): Plugin {
         number: identityKind.bookmarks,
         inRestore: 'data',
         ended: ({ namespace, transact }, at) =>
-          transact((storage) =>
-            storage.delete(identityArea(namespace, identityKind.bookmarks), at),
-          ),
+          transact((storage) => records.delete(storage, namespace, at)),
       },
     },
   };
 }
 
+const records = new NamespaceRecords<Bookmarks>(identityKind.bookmarks);
+
 function bookmarksOf(c: ReadContext): Bookmarks {
-  const bytes = c.storage.get(...recordPathOf(c));
-  return bytes === undefined ? none : decodeRecord<Bookmarks>(bytes);
+  return records.read(c.storage, c.namespace.uuid, recordPathOf(c)) ?? none;
 }
 
 /**
  * Returns where a caller's bookmarks are stored. Tokens without an identity have their own, for a day. An agent that
  * acts for a person doesn't see that person's, because no policy limits this.
  */
-function recordPathOf({ namespace, caller }: ReadContext) {
-  const area = identityArea(namespace.uuid, identityKind.bookmarks);
-  return [area, [(caller.actor ?? caller.identity)?.id ?? caller.hash]] as const;
+function recordPathOf({ caller }: ReadContext): readonly string[] {
+  return [(caller.actor ?? caller.identity)?.id ?? caller.hash];
 }

@@ -5,6 +5,7 @@
  * The marks are ordinary data. A snapshot from after the marking brings them back together with what they mark. Any other
  * lacks a complete list for this compromise, so all of its content is marked.
  */
+
 import { createHmac } from 'node:crypto';
 import { systemKey } from '../../../barrier/index.ts';
 import { hex } from '../../../lib/index.ts';
@@ -12,18 +13,17 @@ import {
   COMPROMISE_RECORD,
   type Compromise,
   decodeRecord,
-  encodeRecord,
   ROOT_NAMESPACE,
   type StorageTransaction,
   type StorageView,
-  SYSTEM_MOUNT,
   type VaultCore,
 } from '../../../vault/index.ts';
+import { NamespaceRecords } from '../../../vault/records/index.ts';
 import { exposedIn, mountsOf, registerOf } from './exposed.ts';
 
 export const kinds = { list: 130, mark: 131 } as const;
-const listArea = { namespace: ROOT_NAMESPACE, mount: SYSTEM_MOUNT, kind: kinds.list };
-const markArea = { ...listArea, kind: kinds.mark };
+const lists = new NamespaceRecords<LeakList>(kinds.list);
+const markArea = { ...lists.area(ROOT_NAMESPACE), kind: kinds.mark };
 const LIST_PATH = ['list'];
 const MARKS_AN_ENTRY = 250;
 const WRITE_MS = 30_000;
@@ -37,12 +37,11 @@ export interface LeakList extends Compromise {
 }
 
 export function readList(storage: StorageView): LeakList | undefined {
-  const bytes = storage.get(listArea, LIST_PATH);
-  return bytes && decodeRecord<LeakList>(bytes);
+  return lists.read(storage, ROOT_NAMESPACE, LIST_PATH);
 }
 
 export function putList(storage: StorageTransaction, list: LeakList): void {
-  storage.put(listArea, LIST_PATH, encodeRecord(list));
+  lists.write(storage, ROOT_NAMESPACE, LIST_PATH, list);
 }
 
 export function isMarked(core: VaultCore, list: LeakList, material: string | Uint8Array): boolean {

@@ -2,15 +2,12 @@ import type { Uuid } from '../../../barrier/index.ts';
 import { type Cancellation, fromHex, hasCode } from '../../../lib/index.ts';
 import {
   type Delivering,
-  decodeRecord,
   deliveriesAt,
-  encodeRecord,
   type MountRef,
   pathSegments,
-  SYSTEM_MOUNT,
   systemKind,
 } from '../../../vault/index.ts';
-import { mountRef, storedMounts } from '../../../vault/records/index.ts';
+import { mountRef, NamespaceRecords, storedMounts } from '../../../vault/records/index.ts';
 import type {
   RecordArea,
   StorageTransaction,
@@ -54,13 +51,15 @@ interface Deliveries {
 
 /** A kind of the vault's own records. Paths start with the id of a mount. It is on disk, so never renumber it. */
 export const DELIVERIES = systemKind.deliveries;
+const records = new NamespaceRecords<Deliveries>(DELIVERIES);
 
 export function areaOf(mount: Pick<MountRef, 'area'>): RecordArea {
-  return deliveriesIn(mount.area(DELIVERIES).namespace);
+  return records.area(mount.area(DELIVERIES).namespace);
 }
 
-function deliveriesIn(namespace: Uuid): RecordArea {
-  return { namespace, mount: SYSTEM_MOUNT, kind: DELIVERIES };
+function deliveriesOf(storage: StorageView, mount: MountRef, path: string): Deliveries {
+  const [{ namespace }, recordPath] = deliveriesAt(mount, path);
+  return records.read(storage, namespace, recordPath) ?? { holdings: [] };
 }
 
 /** Maximum number of secrets in one transaction. */
@@ -87,8 +86,7 @@ export function holdingsOf(
   path: string,
   nowMs: number,
 ): readonly Holding[] {
-  const bytes = storage.get(...deliveriesAt(mount, path));
-  return bytes === undefined ? [] : livingIn(bytes, nowMs);
+  return living(deliveriesOf(storage, mount, path).holdings, nowMs);
 }
 
 /** Whether more programs have read the secret than are stored. */
@@ -98,13 +96,12 @@ export function hasOthers(
   path: string,
   nowMs: number,
 ): boolean {
-  const bytes = storage.get(...deliveriesAt(mount, path));
-  const { othersAtMs = 0 } = bytes === undefined ? {} : decodeRecord<Deliveries>(bytes);
+  const { othersAtMs = 0 } = deliveriesOf(storage, mount, path);
   return othersAtMs > nowMs - FORGOTTEN_MS;
 }
 
 export function livingIn(bytes: Uint8Array, nowMs: number): readonly Holding[] {
-  return living(decodeRecord<Deliveries>(bytes).holdings, nowMs);
+  return living(records.decode(bytes).holdings, nowMs);
 }
 
 function living<One extends Holding | SecretUser>(
@@ -116,7 +113,7 @@ function living<One extends Holding | SecretUser>(
 
 /** Returns when a secret was last read or used, accurate to a few hours. */
 export function lastReadMs(bytes: Uint8Array): number {
-  const { holdings, users = [], othersAtMs = 0 } = decodeRecord<Deliveries>(bytes);
+  const { holdings, users = [], othersAtMs = 0 } = records.decode(bytes);
   return [...holdings, ...users].reduce(
     (last, { seenAtMs }) => Math.max(last, seenAtMs),
     othersAtMs,
@@ -129,10 +126,7 @@ export function lastReaderOf(
   mount: MountRef,
   path: string,
 ): Holding | undefined {
-  const bytes = storage.get(...deliveriesAt(mount, path));
-  if (bytes === undefined) return undefined;
-  const { holdings } = decodeRecord<Deliveries>(bytes);
-  return holdings.reduce<Holding | undefined>(
+  return deliveriesOf(storage, mount, path).holdings.reduce<Holding | undefined>(
     (last, holding) => (last === undefined || holding.seenAtMs > last.seenAtMs ? holding : last),
     undefined,
   );
@@ -145,8 +139,7 @@ export function usersOf(
   path: string,
   nowMs: number,
 ): readonly SecretUser[] {
-  const bytes = storage.get(...deliveriesAt(mount, path));
-  return bytes === undefined ? [] : living(decodeRecord<Deliveries>(bytes).users ?? [], nowMs);
+  return living(deliveriesOf(storage, mount, path).users ?? [], nowMs);
 }
 
 /** Groups deliveries by secret, so that each secret's record is written once. */
@@ -205,12 +198,8 @@ function storeOne(
     if (storage.has(area, recordPath)) storage.delete(area, recordPath);
     return;
   }
-  const bytes = storage.get(area, recordPath);
-  const {
-    holdings: all,
-    users: allUsers = [],
-    othersAtMs = 0,
-  }: Deliveries = bytes === undefined ? { holdings: [] } : decodeRecord<Deliveries>(bytes);
+  const previous = deliveriesOf(storage, mount, path);
+  const { holdings: all, users: allUsers = [], othersAtMs = 0 } = previous;
   const before = living(all, nowMs);
   const after = deliveries.filter((delivery) => !isUse(delivery)).reduce(withDelivery, before);
   const usersBefore = living(allUsers, nowMs);
@@ -226,7 +215,7 @@ function storeOne(
     ...(lastMs === 0 ? {} : { othersAtMs: lastMs }),
     ...(users.length === 0 ? {} : { users }),
   };
-  storage.put(area, recordPath, encodeRecord(stored));
+  records.write(storage, area.namespace, recordPath, stored);
 }
 
 /** Returns the mount of a delivery, or undefined if something else is mounted there now. */
@@ -275,7 +264,7 @@ export async function forgetUnmounted(
   namespace: Uuid,
   signal: Cancellation,
 ): Promise<boolean> {
-  const area = deliveriesIn(namespace);
+  const area = records.area(namespace);
   const { names } = await view.list(area, [], { limit: MOUNTS_MAX });
   if (names.length === 0) return false;
   const mounted = new Set<string>();

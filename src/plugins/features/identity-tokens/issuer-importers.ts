@@ -1,7 +1,7 @@
 import type { JWK } from 'jose';
 import type { Importer } from '../../../vault/index.ts';
 import { checkAddress } from './discovery-operations.ts';
-import { configuredAddress, putAddress, putKey, readKey, signingKeys } from './issuer-records.ts';
+import { configuredAddress, putAddress, putKey, signingKeys } from './issuer-records.ts';
 import { algorithmOf, requireCapacity } from './key-operations.ts';
 import { newPair, type SigningKey } from './signing-key.ts';
 
@@ -13,10 +13,11 @@ interface ImportedKey extends Omit<SigningKey, 'algorithm' | 'current' | 'next'>
 }
 
 const key: Importer<ImportedKey> = {
-  exists: ({ storage, namespace }, name) => readKey(storage, namespace.uuid, name) !== undefined,
+  exists: ({ storage, namespace }, name) =>
+    signingKeys.read(storage, namespace.uuid, [name]) !== undefined,
   async put({ storage, namespace, random }, name, sent) {
     const algorithm = algorithmOf(sent.algorithm);
-    if (readKey(storage, namespace.uuid, name) === undefined)
+    if (signingKeys.read(storage, namespace.uuid, [name]) === undefined)
       await requireCapacity(storage, namespace.uuid);
     const pairOf = async (secret: JWK | undefined) =>
       secret === undefined

@@ -27,14 +27,6 @@ export const signingKeys = new NamespaceRecords<SigningKey>(identityKind.signing
 export const tokenRoles = new NamespaceRecords<TokenRole>(identityKind.tokenRole);
 const issuers = new NamespaceRecords<IssuerRecord>(identityKind.issuer);
 
-export function readKey(
-  storage: Pick<StorageView, 'get'>,
-  namespace: Uuid,
-  name: string,
-): SigningKey | undefined {
-  return signingKeys.read(storage, namespace, [name]);
-}
-
 /** Stores a key, which expires when it is time to rotate it. */
 export function putKey(
   storage: StorageTransaction,

@@ -16,7 +16,7 @@ import {
 import type { DutyContext } from '../../../vault/plugin/index.ts';
 import { checkName, type StorageTransaction } from '../../../vault/storage/index.ts';
 import * as messages from './issuer-messages.ts';
-import { KEYS_MAX, putKey, readKey, signingKeys } from './issuer-records.ts';
+import { KEYS_MAX, putKey, signingKeys } from './issuer-records.ts';
 import { usersOfKey } from './key-users.ts';
 import { newPair, retired, rotated, type SigningKey } from './signing-key.ts';
 
@@ -98,7 +98,9 @@ function rotateOperation(): Operation {
       async handle(c, { name, verificationTtlMs }) {
         const { storage, namespace, nowMs, random } = c;
         const key =
-          name === DEFAULT_KEY ? await requireKey(c, name) : readKey(storage, namespace.uuid, name);
+          name === DEFAULT_KEY
+            ? await requireKey(c, name)
+            : signingKeys.read(storage, namespace.uuid, [name]);
         if (key === undefined) throw keys.notFound();
         const next = await newPair(key.algorithm, random, requesterOf(c));
         const changed = rotated(key, next, nowMs, verificationTtlMs);
@@ -118,7 +120,7 @@ export function keyKind(random: Random): Pick<RecordKind, 'ended'> {
   return {
     async ended({ namespace, nowMs, transact }: DutyContext, [name = '']) {
       await transact(async (storage) => {
-        const key = readKey(storage, namespace, name);
+        const key = signingKeys.read(storage, namespace, [name]);
         if (key === undefined || key.rotatesAtMs > nowMs) return;
         putKey(storage, namespace, name, rotated(key, await newPair(key.algorithm, random), nowMs));
       });
@@ -130,7 +132,9 @@ async function changeKey(c: WriteContext, request: MessageOf<typeof messages.put
   const { storage, namespace, nowMs } = c;
   const name = checkName(request.name, 'name');
   const before =
-    name === DEFAULT_KEY ? await requireKey(c, name) : readKey(storage, namespace.uuid, name);
+    name === DEFAULT_KEY
+      ? await requireKey(c, name)
+      : signingKeys.read(storage, namespace.uuid, [name]);
   const algorithm = algorithmOf(request.algorithm || (before?.algorithm ?? DEFAULTS.algorithm));
   const settings = { ...changedFields(messages.key, request, before, DEFAULTS), algorithm };
   await checkTimes(storage, namespace.uuid, name, settings);
@@ -168,7 +172,7 @@ export async function requireKey(
   }: Pick<WriteContext, 'storage' | 'namespace' | 'nowMs' | 'random'>,
   name: string,
 ): Promise<SigningKey> {
-  const found = readKey(storage, namespace.uuid, checkName(name, 'key'));
+  const found = signingKeys.read(storage, namespace.uuid, [checkName(name, 'key')]);
   if (found !== undefined) return found;
   if (name !== DEFAULT_KEY) throw invalidRequest(`cannot find key "${name}"`);
   await requireCapacity(storage, namespace.uuid);

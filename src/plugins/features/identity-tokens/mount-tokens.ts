@@ -2,7 +2,7 @@ import { invalidRequest } from '../../../lib/index.ts';
 import { namespaceId } from '../../../vault/core-operations/index.ts';
 import type { ProcedureContext, ReadsMount } from '../../../vault/index.ts';
 import type { StorageTransaction } from '../../../vault/storage/index.ts';
-import { configuredAddress, issuerAt, readKey } from './issuer-records.ts';
+import { configuredAddress, issuerAt, signingKeys } from './issuer-records.ts';
 import { DEFAULT_KEY, requireKey } from './key-operations.ts';
 import { sign } from './signing-key.ts';
 
@@ -34,7 +34,7 @@ export async function mountIdentity(
 /** @returns signs a token with the present key. It can be called after the transaction. */
 export function mountTokens({ storage, mount }: ReadsMount, { issuer, subject }: MountIdentity) {
   // All kinds of records of a mount are in its namespace.
-  const key = readKey(storage, mount.area(0).namespace, DEFAULT_KEY);
+  const key = signingKeys.read(storage, mount.area(0).namespace, [DEFAULT_KEY]);
   return async (audience: string, ttlMs: number, nowMs: number): Promise<string> => {
     if (key === undefined) throw invalidRequest('The vault has no key for identity tokens');
     const iat = Math.floor(nowMs / 1000);

@@ -10,7 +10,7 @@ import {
 } from '../../../vault/index.ts';
 import { ClaimsTemplate, plainTemplate } from './claims-template.ts';
 import * as messages from './issuer-messages.ts';
-import { readKey, type TokenRole } from './issuer-records.ts';
+import { signingKeys, type TokenRole } from './issuer-records.ts';
 import { requireKey } from './key-operations.ts';
 import { signsFor } from './signing-key.ts';
 
@@ -70,7 +70,7 @@ async function changedRole(
 export function signingRole({ storage, namespace }: ReadContext, name: string) {
   const role = roles.read({ storage, namespace }, name);
   if (role === undefined) throw invalidRequest(`role "${name}" not found`);
-  const key = readKey(storage, namespace.uuid, role.key);
+  const key = signingKeys.read(storage, namespace.uuid, [role.key]);
   if (key === undefined) throw invalidRequest(`key "${role.key}" not found`);
   // The key may have changed since the role was written.
   if (!signsFor(key, role.clientId))

@@ -1,14 +1,16 @@
 import { createHash } from 'node:crypto';
 import type { Uuid } from '../../../barrier/index.ts';
-import { decodeRecord, encodeRecord, ROOT_NAMESPACE } from '../../../vault/index.ts';
+import { ROOT_NAMESPACE } from '../../../vault/index.ts';
+import { NamespaceRecords } from '../../../vault/records/index.ts';
 import type { StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
 import type { EndingSoon } from './ending-soon.ts';
-import { areaOf } from './stored-endings.ts';
+import { INVENTORY } from './stored-endings.ts';
 
 /** Records of the inventory, by the first part of their path. They are stored on disk, so never change these names. */
 const LEGACY_SENT = 'told';
 const SENT = 'told-of';
+const sentRecords = new NamespaceRecords<readonly string[]>(INVENTORY);
 const MARK_CHARS = 16;
 
 /** Returns the warnings that a receiver hasn't got yet. */
@@ -48,24 +50,21 @@ export function noteSentWarnings(
     const included = endings.filter(
       (ending) => isTaken.has(idOf(ending)) || before.has(markOf(ending)),
     );
-    const recordPath = [SENT, receiver];
-    tx.put(areaOf(namespaceId), recordPath, encodeRecord(included.map(markOf)));
+    sentRecords.write(tx, namespaceId, [SENT, receiver], included.map(markOf));
   }
   const previous = sentInLegacyFormat(tx, receiver);
   if (previous.size > 0 && !all.some((endingSoon) => previous.has(idOf(endingSoon))))
-    tx.delete(areaOf(ROOT_NAMESPACE), [LEGACY_SENT, receiver]);
+    sentRecords.delete(tx, ROOT_NAMESPACE, [LEGACY_SENT, receiver]);
 }
 
 /** Returns the marks of the warnings that a receiver has got. */
 function sentTo(storage: StorageView, namespace: Uuid, receiver: string): ReadonlySet<string> {
-  const bytes = storage.get(areaOf(namespace), [SENT, receiver]);
-  return new Set(bytes === undefined ? [] : decodeRecord<readonly string[]>(bytes));
+  return new Set(sentRecords.read(storage, namespace, [SENT, receiver]));
 }
 
 /** Reads a record of an earlier release with whole ids for all namespaces. All of them end within two weeks. */
 function sentInLegacyFormat(storage: StorageView, receiver: string): ReadonlySet<string> {
-  const bytes = storage.get(areaOf(ROOT_NAMESPACE), [LEGACY_SENT, receiver]);
-  return new Set(bytes === undefined ? [] : decodeRecord<readonly string[]>(bytes));
+  return new Set(sentRecords.read(storage, ROOT_NAMESPACE, [LEGACY_SENT, receiver]));
 }
 
 /** Identifies a warning, so that it is sent once, and again if the expiry changes. */

@@ -1,14 +1,9 @@
 import type { Uuid } from '../../../barrier/index.ts';
 import { equalBytes } from '../../../lib/index.ts';
-import {
-  decodeRecord,
-  encodeRecord,
-  ROOT_NAMESPACE,
-  SYSTEM_MOUNT,
-  systemKind,
-} from '../../../vault/index.ts';
+import { ROOT_NAMESPACE, systemKind } from '../../../vault/index.ts';
 import type { Ending } from '../../../vault/plugin/index.ts';
-import type { RecordArea, StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
+import { NamespaceRecords } from '../../../vault/records/index.ts';
+import type { StorageTransaction, StorageView } from '../../../vault/storage/index.ts';
 
 /** The record kind of the inventory. It is stored on disk, so never renumber it. */
 export const INVENTORY = systemKind.inventory;
@@ -20,22 +15,19 @@ const ENDINGS_IN_RECORD = 100;
 /** Maximum number of stored expiries in one namespace. The earliest are stored. */
 export const ENDINGS_MAX = 1000;
 
-export function areaOf(namespace: Uuid): RecordArea {
-  return { namespace, mount: SYSTEM_MOUNT, kind: INVENTORY };
-}
+const readsKnown = new NamespaceRecords<{ readonly sinceMs: number }>(INVENTORY);
+const heads = new NamespaceRecords<EndingsHead>(INVENTORY);
+const parts = new NamespaceRecords<readonly Ending[]>(INVENTORY);
 
 /** Returns since when the vault has recorded reads, or undefined if it hasn't started. */
 export function readsKnownSince(storage: StorageView): number | undefined {
-  const bytes = storage.get(areaOf(ROOT_NAMESPACE), [READS]);
-  return bytes === undefined
-    ? undefined
-    : decodeRecord<{ readonly sinceMs: number }>(bytes).sinceMs;
+  return readsKnown.read(storage, ROOT_NAMESPACE, [READS])?.sinceMs;
 }
 
 /** Records since when reads are tracked. Written once in the lifetime of a vault. */
 export function noteReadsKnown(storage: StorageTransaction, nowMs: number): void {
   if (readsKnownSince(storage) !== undefined) return;
-  storage.put(areaOf(ROOT_NAMESPACE), [READS], encodeRecord({ sinceMs: nowMs }));
+  readsKnown.write(storage, ROOT_NAMESPACE, [READS], { sinceMs: nowMs });
 }
 
 export interface StoredEndings {
@@ -53,22 +45,18 @@ interface EndingsHead {
 
 /** Returns what ends soon in a namespace, as the leader last found it. */
 export function endingsOf(storage: StorageView, namespace: Uuid): StoredEndings {
-  const area = areaOf(namespace);
-  const head = storage.get(area, [ENDINGS]);
+  const head = heads.read(storage, namespace, [ENDINGS]);
   if (head === undefined) return { endings: [], more: false, lookedAtMs: 0 };
-  const { records, more, lookedAtMs } = decodeRecord<EndingsHead>(head);
+  const { records, more, lookedAtMs } = head;
   const endings: Ending[] = [];
-  for (let at = 0; at < records; at++) {
-    const bytes = storage.get(area, [ENDINGS, String(at)]);
-    if (bytes !== undefined) endings.push(...decodeRecord<readonly Ending[]>(bytes));
-  }
+  for (let at = 0; at < records; at++)
+    endings.push(...(parts.read(storage, namespace, [ENDINGS, String(at)]) ?? []));
   return { endings, more, lookedAtMs };
 }
 
 /** When the lists of all namespaces were last known to be right. The root's list is stored after the others. */
 export function lastRoundMs(storage: StorageView): number {
-  const head = storage.get(areaOf(ROOT_NAMESPACE), [ENDINGS]);
-  return head === undefined ? 0 : decodeRecord<EndingsHead>(head).lookedAtMs;
+  return heads.read(storage, ROOT_NAMESPACE, [ENDINGS])?.lookedAtMs ?? 0;
 }
 
 /** If nothing else has changed, the time of the last search is updated only this often, and only in the root. */
@@ -80,18 +68,18 @@ export function storeEndings(
   namespace: Uuid,
   { endings, more, lookedAtMs }: StoredEndings,
 ): void {
-  const area = areaOf(namespace);
   const before = endingsOf(storage, namespace);
   const isSame = before.more === more && JSON.stringify(before.endings) === JSON.stringify(endings);
   const isRoot = equalBytes(namespace, ROOT_NAMESPACE);
   if (isSame && (!isRoot || lookedAtMs - before.lookedAtMs < LOOKED_AGAIN_MS)) return;
   const records = Math.ceil(endings.length / ENDINGS_IN_RECORD);
-  storage.put(area, [ENDINGS], encodeRecord({ records, more, lookedAtMs } satisfies EndingsHead));
+  heads.write(storage, namespace, [ENDINGS], { records, more, lookedAtMs });
   if (isSame) return;
   for (let at = 0; at < records; at++) {
     const some = endings.slice(at * ENDINGS_IN_RECORD, (at + 1) * ENDINGS_IN_RECORD);
-    storage.put(area, [ENDINGS, String(at)], encodeRecord(some));
+    parts.write(storage, namespace, [ENDINGS, String(at)], some);
   }
   const previousCount = Math.ceil(before.endings.length / ENDINGS_IN_RECORD);
-  for (let at = records; at < previousCount; at++) storage.delete(area, [ENDINGS, String(at)]);
+  for (let at = records; at < previousCount; at++)
+    parts.delete(storage, namespace, [ENDINGS, String(at)]);
 }

@@ -21,7 +21,7 @@ import type { StorageAccess, StorageView } from '../../../vault/storage/index.ts
 import { SearchPauses } from '../indexing/search-pauses.ts';
 import { mountsInOrder } from '../search/searched-mounts.ts';
 import { type KnownValue, type KnownValues, keyOf } from './known-values.ts';
-import { type Leak, type LeakSource, leakAt, leakSources, leaksIn } from './leak.ts';
+import { type Leak, type LeakSource, leakAt, leakRecords, leakSources } from './leak.ts';
 import type { LeakRegistry } from './leak-registry.ts';
 import { recognisedSetting } from './recognised-namespaces.ts';
 
@@ -200,7 +200,7 @@ export function leakOperations(deps: LeakDeps, engines: readonly Plugin[]): read
         kind: 'read',
         async handle(c, { open }) {
           const leaks: Leak[] = [];
-          for await (const one of leaksIn(c.storage, c.namespace.uuid)) {
+          for await (const [one] of leakRecords.walk(c.storage, c.namespace.uuid)) {
             if ((open && one.endedAtMs > 0) || !mayList(c, c.storage, one.path)) continue;
             if (leaks.length === PAGE_LIMIT_MAX) return { leaks, more: true };
             const { fields: _, place: __, ...rest } = one;

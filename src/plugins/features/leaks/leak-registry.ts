@@ -18,15 +18,7 @@ import type {
 } from '../../../vault/storage/index.ts';
 import type { DueNamespaces } from '../indexing/due-namespaces.ts';
 import type { DueJob } from '../indexing/due-records.ts';
-import {
-  type Leak,
-  leakAt,
-  leakRecords,
-  leakSources,
-  leaksIn,
-  putLeak,
-  recordPathOf,
-} from './leak.ts';
+import { type Leak, leakAt, leakRecords, leakSources, putLeak, recordPathOf } from './leak.ts';
 import { deleteLeakedValue } from './leaked-value.ts';
 import { LeakedValues } from './leaked-values.ts';
 import { recognisedSetting } from './recognised-namespaces.ts';
@@ -125,7 +117,7 @@ export class LeakRegistry implements Disposable {
     await this.#deps.due.visit(leakJob, this.#stopping.signal, async (view, namespace) => {
       const openBefore = open;
       let dueAtMs: number | undefined;
-      for await (const leak of leaksIn(view, namespace.uuid)) {
+      for await (const [leak] of leakRecords.walk(view, namespace.uuid)) {
         if (leak.endedAtMs > 0)
           dueAtMs = Math.min(dueAtMs ?? Infinity, leak.endedAtMs + RETENTION_MS + 1);
         if (await this.#isSettled(view, nowMs, namespace.uuid, leak)) continue;

@@ -35,11 +35,6 @@ export function leakAt(storage: StorageView, namespace: Uuid, of: Pick<Leak, 'pa
   return leakRecords.read(storage, namespace, recordPathOf(of));
 }
 
-/** Yields the leaks of a namespace, sorted by path. */
-export async function* leaksIn(storage: StorageView, namespace: Uuid): AsyncGenerator<Leak> {
-  for await (const [leak] of leakRecords.walk(storage, namespace)) yield leak;
-}
-
 export function recordPathOf({ path, version }: Pick<Leak, 'path' | 'version'>): readonly string[] {
   return [...path.split('/'), `v${version}`];
 }

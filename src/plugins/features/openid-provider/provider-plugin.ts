@@ -1,10 +1,9 @@
 import { identityKind } from '../../../vault/identity/index.ts';
-import type { Plugin } from '../../../vault/index.ts';
-import { grantRule } from '../../../vault/index.ts';
+import { grantRule, type Plugin } from '../../../vault/index.ts';
 import { authorizeOperation } from './authorize-operation.ts';
 import { loginOperation } from './login-operation.ts';
 import { providerImporters } from './provider-importers.ts';
-import { applicationRule, dropCode } from './provider-records.ts';
+import { applicationRule, codes } from './provider-records.ts';
 import { publicOperations } from './public-operations.ts';
 import { type ProviderDeps, redeemOperation } from './redeem-operation.ts';
 import { settingOperations } from './setting-operations.ts';
@@ -30,7 +29,7 @@ export function providerPlugin(deps: ProviderDeps): Plugin {
         number: identityKind.loginCode,
         inRestore: { revocation: grantRule(['OIDC authorization code', 'identity/oidc/provider']) },
         ended: ({ namespace, transact }, path) =>
-          transact((storage) => dropCode(storage, namespace, path)),
+          transact((storage) => codes.delete(storage, namespace, path)),
       },
     },
     errors: { 'provider.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },

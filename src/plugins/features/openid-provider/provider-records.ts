@@ -57,7 +57,7 @@ export const CODE_MS = 5 * 60_000;
 
 export const applicationRecords = new NamespaceRecords<Application>(identityKind.application);
 const clientIds = new NamespaceRecords<{ readonly name: string }>(identityKind.applicationId);
-const codes = new NamespaceRecords<LoginCode>(identityKind.loginCode);
+export const codes = new NamespaceRecords<LoginCode>(identityKind.loginCode);
 
 export function putCode(
   storage: StorageTransaction,
@@ -80,14 +80,6 @@ export function takeCode(
   if (code === undefined) return undefined;
   codes.delete(storage, namespace, at);
   return code.expiresAtMs > nowMs ? code : undefined;
-}
-
-export function dropCode(
-  storage: StorageTransaction,
-  namespace: Uuid,
-  path: readonly string[],
-): void {
-  codes.delete(storage, namespace, path);
 }
 
 /** The name of the application with this client id. */

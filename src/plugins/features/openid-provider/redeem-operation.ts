@@ -19,7 +19,7 @@ import type {
   StorageView,
   TransactionRunner,
 } from '../../../vault/storage/index.ts';
-import { configuredAddress, readKey } from '../identity-tokens/issuer-records.ts';
+import { configuredAddress, signingKeys } from '../identity-tokens/issuer-records.ts';
 import { type SigningKey, sign, signsFor } from '../identity-tokens/signing-key.ts';
 import type { ClusterAddress } from '../identity-tokens/token-operations.ts';
 import { applicationOf, claimsOf, mayLogIn, type Refusal, refusal } from './known-login.ts';
@@ -95,7 +95,7 @@ function exchange(
   const isSecret = application.clientType === 'confidential';
   if (isSecret && !isSameSecret(application.clientSecret, request.clientSecret))
     return refusal('invalid_client', NOT_KNOWN);
-  const key = readKey(storage, uuid, application.key);
+  const key = signingKeys.read(storage, uuid, [application.key]);
   if (key === undefined || !signsFor(key, application.clientId))
     return refusal('invalid_client', 'client is not authorized to use the key');
   if (request.grantType !== 'authorization_code')

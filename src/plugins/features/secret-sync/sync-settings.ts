@@ -1,4 +1,5 @@
 import {
+  ClusterSetting,
   changedFields,
   changeOf,
   defineOperation,
@@ -36,6 +37,7 @@ export function syncSettings(records: RecordCache): SyncSettings {
 /** @param changed called on the leader after each change. */
 export function settingOperations(changed: () => void): readonly Operation[] {
   const shared = { pathTemplate: PATH, rootNamespaceOnly: true } as const;
+  const config = new ClusterSetting(setting, { type: 'sync', what: 'Config', path: PATH });
   const change = (name: 'sync.configure' | 'sync.patchConfig', capability: 'update' | 'patch') =>
     defineOperation({
       ...shared,
@@ -58,15 +60,7 @@ export function settingOperations(changed: () => void): readonly Operation[] {
   return [
     change('sync.configure', 'update'),
     change('sync.patchConfig', 'patch'),
-    defineOperation({
-      ...shared,
-      name: 'sync.getConfig',
-      summary: 'Shows whether secret sync is enabled',
-      capability: 'read',
-      request: {},
-      response: { revision, ...fields },
-      run: { kind: 'read', handle: ({ storage }) => setting.read(storage) ?? USUAL },
-    }),
+    config.show('Shows whether secret sync is enabled', fields, (stored) => stored ?? USUAL),
     defineOperation({
       ...shared,
       name: 'sync.resetConfig',
