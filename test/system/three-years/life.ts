@@ -179,10 +179,17 @@ export class Life {
     await this.manual(`${PAGE}#Check it`, 'ceremony verify');
     // `doctor` has had an HSM open the backup. Today's shares must, too, in a program that shares no code with ours.
     const shares = await cluster.people.openShares();
-    const recovered = await cluster.terminal.type(
-      `${PYTHON} ${resolve('examples/recovery/recover.py')} ${this.latestBackup()} ${shares.join(' ')}`,
-    );
-    assert(recovered.includes(`"${this.#oldPassword}`), 'The latest backup is outdated');
+    let opened = '';
+    // `doctor` accepts a backup of yesterday, so today's may still be running, or wait for a node that was restarted.
+    await eventually(async () => {
+      const backup = this.latestBackup();
+      if (backup === opened) return false;
+      opened = backup;
+      const recovered = await cluster.terminal.type(
+        `${PYTHON} ${resolve('examples/recovery/recover.py')} ${backup} ${shares.join(' ')}`,
+      );
+      return recovered.includes(`"${this.#oldPassword}`);
+    }, "the latest backup has yesterday's password");
   }
 
   read(file: string): string {
