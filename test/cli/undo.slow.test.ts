@@ -140,6 +140,15 @@ it("an author's changes are undone once, and later changes of others stay", asyn
   expect(await policyOf('shared')).toContain('later');
 });
 
+it('tokens without an entity are told apart by their names', async () => {
+  const flags = fromNow().replace('ana', 'token-pipeline');
+  const { token } = await v.call('token.create', { policies: ['all'], displayName: 'pipeline' });
+  for (const name of ['theirs', 'roots']) await putPolicy(name, 'a', ana);
+  await v.call('policy.delete', { name: 'theirs' }, { token });
+  await v.call('policy.delete', { name: 'roots' });
+  expect(await undo(flags)).toEqual(['undone sys/policies/acl/theirs']);
+});
+
 it('a change during the undo is not overwritten', async () => {
   for (const path of ['right', 'wrong']) await putPolicy('app', path);
   const plan = async (request: Payload) => {

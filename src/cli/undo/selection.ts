@@ -41,7 +41,8 @@ export class Selection {
   isByAuthor({ writtenBy, entityId }: Change): boolean {
     const { author } = this;
     if (author === undefined) return true;
-    if (entityId !== undefined && author.entityId !== undefined)
+    // Tokens without an entity all have the same empty id, so their names decide.
+    if (entityId !== undefined && author.entityId !== undefined && (entityId || author.entityId))
       return entityId === author.entityId;
     return writtenBy === author.name;
   }
