@@ -104,7 +104,7 @@ async function* addLostPasswords(
   if (count > 0) yield [{ result: 'warning', path: pathIn(target), detail }];
 }
 
-/** Sets data back. Of other kinds, the settings that differ are named, and the rest is counted. */
+/** Sets data back. The differences of other kinds are counted, and warnings name the settings among them. */
 async function* mergeKind(
   job: RestoreJob,
   source: MountIn,
@@ -126,25 +126,20 @@ async function* mergeKind(
     storage.put(area, record.path, record.value, record.deadline);
     return { result: job.done, path, detail };
   };
-  let unnamed = 0;
+  let differing = 0;
   for await (const { records, damaged } of pagesOf(job, source.mount.area(kind.number))) {
     const all = await transactIn(
       job,
       target,
     )((storage) => records.map((one) => merge(storage, one)));
-    const named = all.filter((one) => one !== undefined);
-    unnamed += all.length - named.length;
+    differing += all.filter((one) => one?.result !== 'same').length;
+    const outcomes = all.filter((one) => one !== undefined);
     yield isData
-      ? [...named, ...damageReport(path, damaged)]
-      : named.filter(({ result }) => result === 'left');
+      ? [...outcomes, ...damageReport(path, damaged)]
+      : outcomes.filter(({ result }) => result === 'warning');
   }
-  const why = rulesOf(kind).revocation?.isUnspent
-    ? 'were used or revoked, so create new ones'
-    : 'restrict access or follow another server';
-  if (unnamed > 0)
-    yield [
-      { result: 'left', path, detail: `changed ${kind.name} records, which ${why}: ${unnamed}` },
-    ];
+  const detail = `changed ${kind.name} records, which restrict access or follow another server: ${differing}`;
+  if (!isData && differing > 0) yield [{ result: 'left', path, detail }];
 }
 
 /** Names a record with its way back, if it is a setting. */
@@ -163,5 +158,5 @@ function leftSetting(
   if (settingIn(job, target, policyPath) === undefined) return undefined;
   const flag = target.namespace.path && ` --namespace ${shellWord(target.namespace.path)}`;
   const detail = `${event} since; use "strongroom restore setting ${shellWord(`${target.mount.path}/${policyPath}`)}${flag}"`;
-  return { result: 'left', path: pathIn(target, policyPath), detail };
+  return { result: 'warning', path: pathIn(target, policyPath), detail };
 }

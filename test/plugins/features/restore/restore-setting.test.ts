@@ -28,11 +28,20 @@ test('a deleted AppRole is named with its way back, and returns with its role id
   const old = await v.call('approle.createSecretId', role);
   v.backups.take();
   await v.call('approle.deleteRole', role);
-  expect(await restore('approle', { kind: 'auth' })).toContainEqual({
-    result: 'left',
-    path: ROLE,
-    detail: `deleted since; use "strongroom restore setting ${ROLE}"`,
-  });
+  expect(await restore('approle', { kind: 'auth' })).toEqual(
+    expect.arrayContaining([
+      {
+        result: 'warning',
+        path: ROLE,
+        detail: `deleted since; use "strongroom restore setting ${ROLE}"`,
+      },
+      {
+        result: 'left',
+        path: 'auth/approle',
+        detail: 'changed role records, which restrict access or follow another server: 1',
+      },
+    ]),
+  );
   expect(await restore(ROLE, { write: false })).toMatchObject([{ result: 'planned' }, {}]);
   expect(await v.codeOf('approle.getRole', role)).not.toBe('ok');
   expect((await restore(ROLE))[0]).toEqual({ result: 'restored', path: ROLE, detail: 'missing' });
