@@ -8,6 +8,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
 import { LocalCluster } from '../chaos/index.ts';
+import { cpuMicroseconds } from './measure.ts';
 
 const FILLING = 16;
 const KEY = { mount: 'transit', name: 'cards' };
@@ -28,16 +29,19 @@ async function measure(count: number): Promise<void> {
     STRONGROOM_CACERT: cluster.caFile,
     STRONGROOM_TOKEN: cluster.rootToken,
   };
+  const cpuMs = () => cpuMicroseconds(cluster.node(1).pid) / 1000;
   const timed = async (label: string, ...args: readonly string[]) => {
     const startedAt = performance.now();
+    const before = cpuMs();
     const command = ['dist/cli/main.js', 'operator', 'snapshot', ...args, '--format', 'json'];
     const { stdout } = await promisify(execFile)(process.execPath, command, {
       env,
       maxBuffer: 2 ** 26,
     });
     const ms = performance.now() - startedAt;
+    const used = cpuMs() - before;
     process.stdout.write(
-      `${count} namespaces, ${label}: ${(ms / 1000).toFixed(1)} s, ${(ms / count).toFixed(1)} ms each\n`,
+      `${count} namespaces, ${label}: ${(ms / 1000).toFixed(1)} s; processor time of the node: ${(used / 1000).toFixed(1)} s, ${(used / count).toFixed(1)} ms each\n`,
     );
     return stdout;
   };
