@@ -72,7 +72,7 @@ export {
 } from './going-back/difference.ts';
 export { Exceptions } from './going-back/exceptions.ts';
 export { GoingBack } from './going-back/going-back.ts';
-export { keepToken } from './going-back/keep-token.ts';
+export { type KeptToken, keepToken } from './going-back/keep-token.ts';
 export type { MountCompareOptions } from './going-back/mount-comparison.ts';
 export { reportRemainder } from './going-back/remainder.ts';
 export { RestoreReport, type Sight } from './going-back/restore-report.ts';

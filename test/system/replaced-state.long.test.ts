@@ -82,16 +82,20 @@ test('a deleted user stays deleted if too old a snapshot is restored before the 
   expect(await doctor()).toEqual([]);
 });
 
-test('a restore names the deleted namespace that it brings back, and leaves nothing to repair', async () => {
+test('a deleted namespace waits after a restore with the flag, serves after one without, and leaves nothing to repair', async () => {
   await using cluster = await TestCluster.start({ voters: 1 });
   const { client, ok, save, doctor } = await restoringOperator(cluster);
   await client.call('namespace.create', { path: 'team' });
   const restore = await save();
   await client.call('namespace.delete', { path: 'team' });
-  const output = await ok(`${restore} --carry-forward --yes`);
-  expect(output).toContain('namespace team, deleted');
-  expect(output).not.toContain('snapshot carry-forward');
-  expect(await doctor()).toEqual([]);
+  await client.call('deleted.purge', { items: ['team'] });
+  for (const flags of [' --carry-forward', '']) {
+    const output = await ok(`${restore}${flags} --yes`);
+    expect(output).toContain('namespace team, deleted');
+    expect(output).not.toContain('snapshot carry-forward');
+    expect(await doctor()).toEqual([]);
+    expect(await ok(flags ? 'deleted list' : 'namespace list')).toContain('team');
+  }
 });
 
 test('a restore undoes an unmount with all key versions, and the next backup is verified and restores', async () => {

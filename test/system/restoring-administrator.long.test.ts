@@ -55,7 +55,8 @@ test('the recommended administrator takes every way back with a new login, and n
   expect((await run(`${restore} --yes`, ana)).err).toContain('Restore with --carry-forward');
   const output = await ok(`${restore} --carry-forward --yes`, ana);
   expect(await work(ana, other, cluster.rootToken)).toEqual([true, false, false]);
-  expect(await ok('operator snapshot replaced', ana)).toContain('namespace team, deleted');
+  expect(await ok('operator snapshot replaced', ana)).not.toContain('namespace team');
+  await ok('deleted undelete team', ana);
 
   const later = await logIn('ana');
   await client.call('token.revoke', { token: ana }, { token: later });
@@ -93,6 +94,21 @@ test('a restore that would lock its caller out is refused, and changes nothing',
   }
   const { token } = await client.call('token.create', { policies: ['root'] });
   await restore(token);
+  expect(await work(token)).toEqual([true]);
+});
+
+test('a token that stays loses the policy that the restore takes from its user, and can take the restore back', async () => {
+  await using cluster = await TestCluster.start({ voters: 1 });
+  const { client, ok, save } = await restoringOperator(cluster);
+  const { logIn, work } = await administrators(client);
+  const restore = await save();
+  await ok('write auth/userpass/users/ana token_policies=administrator,granted-since');
+  const token = await logIn('ana');
+  await ok(`${restore} --carry-forward --yes`, token);
+  expect(await ok('token lookup', token)).not.toContain('granted-since');
+  await client.call('token.renewSelf', {}, { token });
+  const { states } = await client.call('cluster.replacedStates', {}, { token });
+  await ok(`operator snapshot take-back ${states[0]?.id} --carry-forward --yes`, token);
   expect(await work(token)).toEqual([true]);
 });
 

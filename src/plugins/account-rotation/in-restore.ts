@@ -35,7 +35,9 @@ const CANDIDATES_MAX = 2;
 type MountTransaction = MountAccess & { readonly storage: StorageTransaction };
 
 /** Where an engine uses the account that is stored under a key. */
-export interface AccountUse extends Pick<PasswordRule, 'repair'>, Pick<MirrorRule, 'isNeededBy'> {
+export interface AccountUse
+  extends Pick<PasswordRule, 'repair'>,
+    Pick<MirrorRule, 'isNeededBy' | 'roleOf'> {
   describe(c: MountState, key: string): Described | Promise<Described>;
   /** The account's server and owner, if the key does not imply them. A password is never sent to another address. */
   address?(c: MountState, key: string): string;
@@ -55,9 +57,11 @@ interface AccountOptions extends AccountUse {
 }
 
 export function accountInRestore(options: AccountOptions): InRestore {
+  const { roleOf, isNeededBy } = options;
   return {
     mirror: {
-      isNeededBy: (pair, newer) => !pair.target.value && options.isNeededBy?.(pair, newer) === true,
+      roleOf,
+      isNeededBy: isNeededBy && ((pair, newer) => !pair.target.value && isNeededBy(pair, newer)),
       async compare(pair) {
         const isDeleted = pair.source.value === undefined;
         const carry = isDeleted ? await inherited(pair, options) : carryOf(pair, options);
@@ -163,6 +167,8 @@ interface KeyOptions extends Pick<PasswordRule, 'repair'> {
   readonly label: Label;
   /** The records that say where the key is sent. They move with it. */
   readonly settings?: readonly RecordAddress[];
+  /** Runs after a key was carried into a target that lacked it. */
+  added?(c: CarryContext, name: string): Promise<void>;
   isAccepted(c: DutyContext, name: string, key: NonNullable<RotatingKey['key']>): Promise<boolean>;
 }
 
@@ -187,7 +193,14 @@ export function cloudKeyInRestore(options: KeyOptions): InRestore {
             (target.createdAtMs > 0 || target.failures !== undefined);
           if (isSame || !(pair.isSourceLater || isOutdated)) return undefined;
         }
-        return copyChange(pair, label, () => settings);
+        const { carry, ...change } = copyChange(pair, label, () => settings);
+        return {
+          ...change,
+          async carry(c) {
+            await carry?.(c);
+            if (target === undefined) await options.added?.(c, pair.path[0] ?? '');
+          },
+        };
       },
       password: {
         material: (_, value) => [decodeRecord<RotatingKey>(value).key?.secret ?? []].flat(),

@@ -69,14 +69,13 @@ function mayOverlap(one: string, other: string): boolean {
   return one.startsWith(fixedStart(other)) || other.startsWith(fixedStart(one));
 }
 
+/** Namespaces and mounts that only one state has are found by id and not by path: see `removed-mounts.ts`. */
 export const namespaceRule: RestoreRule = {
   compare(pair) {
     const { source, target } = decodePair<NamespaceRecord>(pair);
     const label: Label = ['namespace', 'sys/namespaces/{name}'];
-    if (target === undefined || target.deleting === true || !pair.isSourceLater) return undefined;
-    // It may hold keys, so only an operator deletes it again.
-    if (source?.uuid !== target.uuid)
-      return describeChange(label, pair.path, 'deleted with its logins');
+    if (!target || target.deleting === true || !pair.isSourceLater) return undefined;
+    if (source?.uuid !== target.uuid) return undefined;
     const { unlockHash = target.unlockHash, incarnation = target.incarnation } = source;
     const isLocked = unlockHash !== target.unlockHash;
     const { profile } = source;
@@ -92,7 +91,6 @@ export const namespaceRule: RestoreRule = {
 
 const UNDELETED = 'its tokens revoked by a deletion';
 
-/** Mounts that only one state has are found by id and not by path: see `GoingBack.differences`. */
 export const mountRule: RestoreRule = {
   compare(pair) {
     const { source, target } = decodePair<MountRecord>(pair);

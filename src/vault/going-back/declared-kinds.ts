@@ -2,7 +2,10 @@ import type { Plugin, RecordKind } from '../plugin/plugin.ts';
 import { type Item, rulesOf } from '../plugin/records/in-restore.ts';
 import { settingItem } from '../plugin/records/setting-rules.ts';
 
-export type DeclaredKind = Pick<RecordKind, 'number' | 'inRestore' | 'comesWithMount' | 'items'>;
+export type DeclaredKind = Pick<
+  RecordKind,
+  'number' | 'inRestore' | 'comesWithMount' | 'items' | 'refersTo'
+>;
 
 /** Adds the items that follow from the declarations of settings, so that no plug-in can forget them. */
 export function withSettings(

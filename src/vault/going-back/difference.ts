@@ -31,6 +31,8 @@ export interface Difference {
    * can only be reported.
    */
   readonly carry?: ((into: CarryTarget) => Promise<void>) | undefined;
+  /** For a revocation: whether it cannot go back, because of what has been carried before it. */
+  readonly isBound?: (into: CarryTarget) => Promise<boolean>;
 }
 
 export interface CarryTarget extends Pick<DutyContext, 'transact'> {
@@ -45,6 +47,11 @@ export interface CompareOptions {
   readonly firstMount?: number;
   /** Called before each of the source's mounts, and after the last. */
   readonly onMount?: (done: number, total: number) => void;
+  /**
+   * Set if the target is staged for a restore that carries forward. Otherwise a deleted namespace is only reported,
+   * because deleting one that serves has to revoke its leases first.
+   */
+  readonly deletesNamespaces?: boolean;
   /** By default all. */
   readonly meanings?: readonly Meaning[] | undefined;
   /**

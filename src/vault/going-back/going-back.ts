@@ -5,41 +5,29 @@
  * it is simply repeated. Keys are compared by their material, so a wrong clock loses none.
  */
 
-import { hex, rethrowUnless } from '../../lib/index.ts';
-import { leaveLeases, leaveTokens } from '../mounts/unmount.ts';
+import { rethrowUnless } from '../../lib/index.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { type KeyRule, type MountState, rulesOf } from '../plugin/records/in-restore.ts';
 import { fingerprintsOf } from '../plugin/records/restore-rules.ts';
-import { addDeletedItem, itemArea, itemPath } from '../records/deleted-item.ts';
+import { itemArea, itemPath } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
-import type { MountRecord, MountRef } from '../records/mount-record.ts';
-import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
-import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
-import { allows } from '../storage/data-formats.ts';
-import type { StorageTransaction } from '../storage/storage.ts';
+import type { MountRef } from '../records/mount-record.ts';
 import type { SoundView } from '../storage/storage-view.ts';
 import { type DeclaredKind, withSettings } from './declared-kinds.ts';
-import {
-  type CompareOptions,
-  type Difference,
-  type Holding,
-  pathIn,
-  revocation,
-} from './difference.ts';
+import { type CompareOptions, type Difference, type Holding, pathIn } from './difference.ts';
 import { MissingMounts } from './missing-mounts.ts';
 import { type MountCompareOptions, MountComparison } from './mount-comparison.ts';
 import { ownKinds } from './own-kinds.ts';
 import { removedKeys, WAITS } from './removed-keys.ts';
-import { intactRecords, type StateMount, stateMounts } from './state-mounts.ts';
+import { type Removals, removedMount, removedNamespaces } from './removed-mounts.ts';
+import {
+  entryRevision,
+  idOf,
+  intactRecords,
+  type StateMount,
+  stateMounts,
+} from './state-mounts.ts';
 import { returnedWait } from './waiting-time.ts';
-
-interface States {
-  readonly source: SoundView;
-  readonly target: SoundView;
-  readonly sources: ReadonlyMap<string, StateMount>;
-  /** The target's mounts that carrying has disabled. */
-  readonly freed: Set<StateMount>;
-}
 
 export class GoingBack {
   readonly #byType = new Map<string, readonly DeclaredKind[]>();
@@ -102,13 +90,16 @@ export class GoingBack {
     const { firstMount = 0, onMount } = options;
     const total = sources.size + 1;
     // Removals come first, because they free names and paths.
-    const freed = new Set<StateMount>();
-    if (firstMount === 0 && options.meanings?.includes('revocation') !== false)
-      for (const to of targets.values())
-        yield* this.#removals({ source, target, sources, freed }, to, options);
+    const removals = { source, target, sources, freed: new Set<string>() };
+    if (firstMount === 0 && options.meanings?.includes('revocation') !== false) {
+      for (const to of targets.values()) yield* this.#removals(removals, to, options);
+      yield* removedNamespaces(removals, targets.values(), options);
+    }
+    const isFreed = (id: string, { namespace }: StateMount) =>
+      removals.freed.has(id) || removals.freed.has(idOf(namespace.uuid));
     const missing = new MissingMounts(
       source,
-      [...targets.values()].filter((one) => !freed.has(one)),
+      [...targets].map(([id, one]) => (isFreed(id, one) ? { ...one, isDeleted: true } : one)),
     );
     for (const [at, [id, from]] of [...sources].entries()) {
       if (at + 1 < firstMount) continue;
@@ -172,29 +163,30 @@ export class GoingBack {
 
   /** What the source has removed of one of the target's mounts: some keys, its path, or all of it. */
   async *#removals(
-    states: States,
+    states: Removals,
     to: StateMount,
     options: CompareOptions,
   ): AsyncIterable<Difference> {
     const { source, target, sources } = states;
     const { namespace, mount, record } = to;
     const from = sources.get(idOf(namespace.uuid, record?.uuid));
-    const keysLackedBy = (storage: SoundView, deletedWith?: string) =>
-      removedKeys({
+    // A purged mount may still be listed for its leases.
+    if (from && (!from.isDeleted || from.entries.length > 0))
+      yield* removedKeys({
         ...options,
-        source: { storage, mount },
+        source: { storage: source, mount },
         target: { storage: target, mount },
         rules: this.keyRulesOf(mount.type),
         namespace: namespace.path,
-        deletedWith,
       });
-    // A purged mount may still be listed for its leases.
-    if (from && (!from.isDeleted || from.entries.length > 0)) yield* keysLackedBy(source);
-    if (to.isDeleted) return;
-    if (sources.get(idOf(namespace.uuid))?.isDeleted !== false)
-      yield* keysLackedBy(emptyLike(source), 'its namespace');
-    else if (from?.isDeleted !== false || from.mount.path !== mount.path)
-      yield* removedMount(states, { from, to, key: await this.#firstKey(target, mount) }, options);
+    const within = sources.get(idOf(namespace.uuid));
+    if (to.isDeleted || within === undefined) return;
+    const isDisabled = within.isDeleted
+      ? from?.entries.length !== within.entries.length
+      : from?.isDeleted !== false;
+    if (!isDisabled && from?.mount.path === mount.path) return;
+    const key = await this.#firstKey(target, mount);
+    yield* removedMount(states, { from, to, key, isDisabled }, options);
   }
 
   /** The fingerprints of one key of a mount: empty if it cannot be read, undefined if the mount has none. */
@@ -283,74 +275,6 @@ async function* undeleted(
     fingerprints: [],
     isAutomatic: false,
   };
-}
-
-/** A mount that the source has moved or disabled. An auth method stays disabled, and an engine with keys waits. */
-async function* removedMount(
-  { source, target, freed }: States,
-  {
-    from,
-    to,
-    key,
-  }: { from: StateMount | undefined; to: StateMount; key: readonly string[] | undefined },
-  { sourceKnows, sourceHadKey, allowedFormat, nowMs }: CompareOptions,
-): AsyncIterable<Difference> {
-  const {
-    namespace: { uuid: namespace },
-    mount: { path },
-  } = to;
-  const area = systemArea(namespace, systemKind.mount);
-  const segments = path.split('/');
-  if (unlessDamaged(() => source.get(area, segments)) === DAMAGED) return;
-  const item = from?.entries.at(-1)?.item;
-  // With another incarnation, the target may have undeleted the source's item.
-  const isSame = !from || (from.isDeleted && from.record?.incarnation === to.record?.incarnation);
-  const had = isSame && key?.length ? sourceHadKey?.(key) : undefined;
-  if ((had ?? sourceKnows?.(await entryRevision(target, to), 'revocation')) === false) return;
-  const isAuth = segments[0] === 'auth';
-  const named = (event: string) =>
-    isAuth
-      ? revocation(
-          to.namespace.path,
-          `sys/${path}`,
-          `auth method ${segments.slice(1).join('/')}, ${event}`,
-        )
-      : revocation(to.namespace.path, `sys/mounts/${path}`, `engine ${path}, ${event}`);
-  if (from?.isDeleted === false) return yield named('moved to another path');
-  if (!isAuth && !(key && allows(allowedFormat, 'deletedItems'))) return yield named('disabled');
-  const disable = async (storage: StorageTransaction) => {
-    const entry = storage.get(area, segments);
-    const record = entry && decodeRecord<MountRecord>(entry);
-    if (record === undefined || record.uuid !== to.record?.uuid) return;
-    storage.delete(area, segments);
-    if (isAuth) leaveTokens(storage, namespace, path, record);
-    else await leaveLeases(storage, { namespace, path, record, nowMs });
-    const deletion = item ?? { type: 'mount', id: record.uuid, path, mount: record };
-    if (!isAuth)
-      addDeletedItem(storage, namespace, {
-        ...returnedWait(source, nowMs),
-        ...deletion,
-        hasKeys: true,
-      });
-    else if (item !== undefined) addDeletedItem(storage, namespace, item);
-    else storage.deleteAll({ namespace, mount: to.mount.uuid });
-  };
-  yield {
-    ...named(isAuth ? 'disabled' : `disabled ${WAITS}`),
-    async carry(into) {
-      await into.transact(disable);
-      freed.add(to);
-    },
-  };
-}
-
-async function entryRevision(view: SoundView, { namespace, mount, record }: StateMount) {
-  const area = systemArea(namespace.uuid, systemKind.mount);
-  return (record && (await view.stampOf(area, mount.path.split('/')))?.revision) ?? 0;
-}
-
-function idOf(namespace: Uint8Array, mount = ''): string {
-  return `${hex(namespace)}/${mount}`;
 }
 
 async function mountsById(view: SoundView): Promise<ReadonlyMap<string, StateMount>> {

@@ -1,7 +1,7 @@
 /**
- * Adds the token of a restore's caller to a staged state that is older than their login. The token keeps its expiry, and
- * no user, policy or membership comes with it. If the caller would need one of those, nobody may be left to manage the
- * restored cluster, so the restore is refused.
+ * Adds the token of a restore's caller to a staged state that is older than their login. The token keeps its expiry, but
+ * loses the policies that the restore takes from its user or role. No user, policy or membership comes with it. If the caller
+ * would need one of those, nobody may be left to manage the restored cluster, so the restore is refused.
  */
 
 import type { Barrier } from '../../barrier/index.ts';
@@ -22,7 +22,7 @@ import { recordIn } from '../plugin/records/restore-rules.ts';
 import type { Acl } from '../policy/acl.ts';
 import { AclSource } from '../policy-store/acl-source.ts';
 import type { MountRef } from '../records/mount-record.ts';
-import { ROOT_NAMESPACE } from '../records/record-areas.ts';
+import { ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import { RecordCache } from '../storage/record-cache.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
@@ -34,16 +34,21 @@ import type { GoingBack } from './going-back.ts';
 
 type Grant = Partial<Record<'policies' | 'tokenPolicies', readonly string[]>>;
 
-/** Call it after all revocations are carried. @returns why the token cannot stay; undefined if it stays. */
+/** The token's key in the store, or why it cannot stay. */
+export type KeptToken =
+  | { readonly key: Uint8Array; readonly whyNot?: undefined }
+  | { readonly key?: undefined; readonly whyNot: string };
+
+/** Call it after all revocations are carried. */
 export async function keepToken(
   { goingBack, clock }: { readonly goingBack: GoingBack; readonly clock: Clock },
   hash: string,
   source: StorageView,
   staged: CarryTarget & { readonly store: Store; readonly barrier: Barrier },
-): Promise<string | undefined> {
+): Promise<KeptToken> {
   const location = { namespace: ROOT_NAMESPACE, hash };
   const token = readToken(source, location);
-  if (token === undefined) return 'it was revoked';
+  if (token === undefined) return { whyNot: 'it was revoked' };
   const { entityId, issuer } = token;
   if (entityId !== undefined)
     await staged.transact((target) => addEntity(source, target, entityId));
@@ -54,22 +59,25 @@ export async function keepToken(
   const root = namespaces.resolve('');
   const life = new TokenLife(records, namespaces, mounts, identities, clock);
   if (life.faultOf(token, clock.wallMs()) !== undefined)
-    return 'it has expired, or its auth method or parent token is newer than the snapshot';
+    return {
+      whyNot: 'it has expired, or its auth method or parent token is newer than the snapshot',
+    };
   const identity = entityId === undefined ? undefined : identities.find(root, entityId);
   if (entityId !== undefined && identity === undefined)
-    return 'the snapshot has a disabled or different entity for you';
+    return { whyNot: 'the snapshot has a disabled or different entity for you' };
   const mount = issuer && mounts.withId(root, issuer.path, issuer.mount);
-  return await staged.transact((target) => {
+  return await staged.transact((target): KeptToken => {
     if (!equalBytes(tokenKeyOf(source), tokenKeyOf(target)))
-      return 'the snapshot has another key for tokens';
+      return { whyNot: 'the snapshot has another key for tokens' };
     const policies = mount
       ? policiesOfNextLogin(goingBack, token, mount, { source, target })
       : token.policies;
-    if (policies === undefined) return 'its user or role is newer than the snapshot';
+    if (policies === undefined) return { whyNot: 'its user or role is newer than the snapshot' };
     if (!mayTakeBack(new AclSource(records).aclOf(root, policies, identity, token)))
-      return 'the policy or group that lets you restore is newer than the snapshot';
-    addToken(target, location, token);
-    return undefined;
+      return { whyNot: 'the policy or group that lets you restore is newer than the snapshot' };
+    addToken(target, location, { ...token, policies });
+    const area = systemArea(ROOT_NAMESPACE, systemKind.token);
+    return { key: staged.barrier.sealLocation({ ...area, path: [hash] }).slice() };
   });
 }
 

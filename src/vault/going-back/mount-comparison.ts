@@ -123,7 +123,10 @@ export class MountComparison {
   async #isRevived({ meaning, kind, path, value }: Subject): Promise<boolean> {
     const { isRevived } = this.#options;
     if (!value || !isRevived) return false;
-    const stamp = await this.#source.storage.stampOf(this.#source.mount.area(kind.number), path);
+    const isLacked = !this.#target.storage.has(this.#target.mount.area(kind.number), path);
+    const role = isLacked ? rulesOf(kind).mirror?.roleOf?.(this.#source, path) : undefined;
+    const at = role ?? { kind: kind.number, path };
+    const stamp = await this.#source.storage.stampOf(this.#source.mount.area(at.kind), at.path);
     const key = meaning === 'key' ? rulesOf(kind).key : undefined;
     return !!stamp && isRevived(stamp.revision, key ? fingerprintsOf(key, path, value) : []);
   }
@@ -242,8 +245,18 @@ export class MountComparison {
           fingerprints: fingerprintsOf(key, path, value),
         }),
       carry: change.carry && ((into) => this.#carry(subject, into, found)),
+      isBound: (into) => into.transact((storage) => this.#isBound(subject, storage)),
     };
     return found;
+  }
+
+  /** Whether a newer password has carried the record along, or the server of its own passwords was replaced. */
+  async #isBound(subject: Subject, storage: StorageView): Promise<boolean> {
+    const { kind, path } = subject;
+    if (!(await this.#compare(subject, storage))) return true;
+    const value = this.#target.storage.get(this.#target.mount.area(kind.number), path);
+    const serverIn = (c: MountState) => value && itemAt(kind, path)?.serverOf?.(c, value);
+    return serverIn(this.#target) !== serverIn({ ...this.#target, storage });
   }
 
   #described(meaning: Difference['meaning'], change: Change): Difference {
@@ -333,7 +346,10 @@ export class MountComparison {
       // A key that was removed before may have freed the name.
       if (subject.meaning === 'key' && this.#options.isWhole)
         Object.assign(found, { what: change.what, renamedTo: change.renamedTo });
-      await change.carry(this.#context(storage));
+      const c = this.#context(storage);
+      await change.carry(c);
+      const named = subject.value && subject.kind.refersTo?.(subject.path, subject.value);
+      for (const { kind, path } of named ?? []) await c.copyIfAbsent(kind, path);
       return change.isPartial === true;
     };
     while (await into.transact(step));

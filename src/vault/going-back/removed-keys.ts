@@ -36,8 +36,6 @@ interface Comparison extends CompareOptions {
   readonly target: MountState<SoundView>;
   readonly rules: ReadonlyMap<number, KeyRule>;
   readonly namespace: string;
-  /** Set if the keys come back with something else, and are only reported. */
-  readonly deletedWith?: string | undefined;
 }
 
 /** A record of the target with material that the source's record lacks. */
@@ -127,7 +125,6 @@ function described({ namespace, target: { mount } }: Comparison, group: Group, e
 }
 
 function whyUsable(c: Comparison, group: Group, inUse: ReadonlySet<string>): string | undefined {
-  if (c.deletedWith !== undefined) return `deleted with ${c.deletedWith}`;
   if (!allows(c.allowedFormat, 'deletedItems'))
     return 'deleted or replaced (it cannot wait before finish-upgrade)';
   const isInUse = group.some(({ ids }) => ids.some((id) => inUse.has(id)));

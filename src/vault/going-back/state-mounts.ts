@@ -1,4 +1,4 @@
-import { fromHex, hasCode } from '../../lib/index.ts';
+import { fromHex, hasCode, hex } from '../../lib/index.ts';
 import { systemMount } from '../mounts/record-kinds.ts';
 import { type DeletedItem, type Deletion, itemArea } from '../records/deleted-item.ts';
 import { type MountRecord, type MountRef, mountRef } from '../records/mount-record.ts';
@@ -74,4 +74,15 @@ export async function* intactRecords(view: SoundView, area: RecordArea) {
   } catch (error) {
     if (!hasCode(error, 'barrier.no-namespace-key')) throw error;
   }
+}
+
+/** The revision of a mount's entry; 0 if it has none. */
+export async function entryRevision(view: SoundView, { namespace, mount, record }: StateMount) {
+  const area = systemArea(namespace.uuid, systemKind.mount);
+  return (record && (await view.stampOf(area, mount.path.split('/')))?.revision) ?? 0;
+}
+
+/** Identifies a mount in any state. Without `mount`, it stands for the namespace and its own records. */
+export function idOf(namespace: Uint8Array, mount = ''): string {
+  return `${hex(namespace)}/${mount}`;
 }

@@ -59,6 +59,17 @@ export function eraseCredentials(storage: StorageTransaction, namespace: Uuid): 
   for (const kind of CREDENTIALS) storage.deleteBelow({ namespace, mount: SYSTEM_MOUNT, kind }, []);
 }
 
+/** Frees the path of a namespace that becomes a deleted item. @param uuid in hex */
+export function takeOutOfService(
+  storage: StorageTransaction,
+  full: readonly string[],
+  uuid: string,
+): void {
+  eraseCredentials(storage, fromHex(uuid));
+  storage.delete(systemArea(ROOT_NAMESPACE, systemKind.namespace), full);
+  storage.delete(systemArea(ROOT_NAMESPACE, systemKind.namespaceId), [uuid]);
+}
+
 /**
  * Finishes the deletion of a namespace in steps that can be repeated. The key is destroyed first, which makes
  * everything inside unreadable at once. Then the records are deleted, and finally the name is free again. A note lets

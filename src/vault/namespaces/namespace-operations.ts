@@ -29,7 +29,7 @@ import { isNameOfRoot, isReserved, namespaceSegments } from '../storage/paths.ts
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { changeOperations } from './change-operations.ts';
 import { forwardings, leaving } from './moved-namespaces.ts';
-import { eraseCredentials, type NamespaceDeletion, scheduleErasure } from './namespace-deletion.ts';
+import { type NamespaceDeletion, scheduleErasure, takeOutOfService } from './namespace-deletion.ts';
 import { notFound } from './namespace-registry.ts';
 import {
   checkedMetadata,
@@ -405,10 +405,8 @@ async function mark(
   const quotas = removeQuotas(storage, caller, full.join('/'), '');
   const { deletedItems } = issued;
   if (hasKey && found.deleting !== true && deletedItems.waitingMs(storage) > 0) {
-    eraseCredentials(storage, fromHex(found.uuid));
+    takeOutOfService(storage, full, found.uuid);
     storage.declare(`namespace-key:${found.uuid}`);
-    storage.delete(records, full);
-    storage.delete(ids, [found.uuid]);
     const isConsented = deletedItems.isDualControlOn;
     const deletion = { id: found.uuid, path: above.name, hasKeys: true, isConsented };
     deletedItems.add(storage, above.namespace, {

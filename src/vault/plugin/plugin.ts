@@ -19,7 +19,7 @@ import type { Searching } from './hooks/searching.ts';
 import type { Synced } from './hooks/synced.ts';
 import type { ReadContext } from './operations/contexts.ts';
 import type { Operation } from './operations/define-operation.ts';
-import type { InRestore, Item } from './records/in-restore.ts';
+import type { InRestore, Item, RecordAddress } from './records/in-restore.ts';
 
 export interface SecretEvent {
   readonly kind: 'put' | 'delete' | 'undelete' | 'destroy' | 'metadata' | 'purge';
@@ -60,6 +60,8 @@ export interface RecordKind {
   readonly inRestore: InRestore;
   /** The records that a whole restore names. The settings of `NamedRecords` are included, unless an item here matches them. */
   readonly items?: readonly Item[];
+  /** The roles that a setting names. If a restore carries the setting forward, those that are newer stay with it. */
+  refersTo?(path: readonly string[], value: Uint8Array): readonly RecordAddress[];
   /** For data such as roles: a mount that a restore creates for its keys or passwords gets these records, too. */
   readonly comesWithMount?: true;
   /**

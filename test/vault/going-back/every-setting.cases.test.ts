@@ -32,12 +32,10 @@ const NAMED_AS: readonly (readonly [RegExp, string])[] = [
 
 /** All other kinds stay deleted. */
 const COME_BACK = [
-  // They hold secrets.
-  'namespace.create',
+  // It holds secrets.
   'namespace.mount',
   // The deleted objects of a scope need it for an undelete.
   'kmip.putScope',
-  'kmip.putRole',
   // They only restrict, or are as strict as no rule.
   'consistency.putClusterRule',
   'consistency.putMountRule',

@@ -194,7 +194,7 @@ test.each(['kmip.revokeCredential', 'kmip.deleteRole'])(
   },
 );
 
-test('the clients of a deleted KMIP scope are named', async () => {
+test('the clients of a deleted KMIP scope are named, and its roles return only with an exception', async () => {
   const { v, credential } = await servedVault();
   using states = twoStates(v);
   await states.save();
@@ -202,9 +202,11 @@ test('the clients of a deleted KMIP scope are named', async () => {
   await states.restore();
   const lines: string[] = [];
   await states.compare({}, ({ what }) => lines.push(what));
-  expect(lines).toEqual([expect.stringMatching(`${credential.serialNumber}.*revoked`)]);
-  await states.carry();
+  expect(lines).toContainEqual(expect.stringMatching(`${credential.serialNumber}.*revoked`));
+  await states.carryExcept(`${inRole.mount}/scope/db`);
   await v.call('kmip.generateCredential', inRole);
+  await states.carry();
+  expect(await v.codeOf('kmip.generateCredential', inRole)).not.toBe('ok');
 });
 
 test('a new mount is carried with its roles, while those of an older mount go back', async () => {

@@ -1,7 +1,12 @@
+import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hasDirectory, startDirectory } from '../../harness/directory.ts';
 import { hasPostgres, type Postgres, startPostgres } from '../../harness/servers/postgres.ts';
-import { rewindableVault } from './two-states.ts';
+import { createEverySetting, sampleVaultOptions } from '../../harness/settings/every-setting.ts';
+import { startSampleServers } from '../../harness/settings/sample-servers.ts';
+import type { Call } from '../../harness/settings/samples.ts';
+import { startVault } from '../../harness/vault.ts';
+import { rewindableVault, twoStates } from './two-states.ts';
 
 describe.runIf(hasPostgres)('with PostgreSQL', () => {
   let db: Postgres;
@@ -87,6 +92,7 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
       for (const path of ['static-roles/reports', 'config/app', 'config/unused'])
         await v.ask(`DELETE database/${path}`);
       await v.restore();
+      await v.write('database/rotate-role/reports');
       const issued = newer === 'lease' ? await v.login() : undefined;
       if (!issued) await v.write('database/rotate-root/app');
       await v.takeBack();
@@ -100,6 +106,38 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
       expect(await exists(login)).toBe(false);
     },
   );
+
+  test('a take-back carries the newer password of a static role that both states have', async () => {
+    await using v = await databaseVault();
+    await v.save();
+    await v.restore();
+    v.fixture.clock.advance(1000);
+    await v.write('database/rotate-role/reports');
+    await v.takeBack();
+    await v.carry();
+    expect(await v.refused()).toEqual([]);
+  });
+
+  test('an exception revives a static role, but neither a replaced connection nor its role', async () => {
+    await using v = await databaseVault();
+    await v.save();
+    await v.ask('DELETE database/static-roles/reports');
+    await v.restore();
+    expect(await v.carryExcept('database')).toEqual({
+      excepted: ['static role reports, deleted'],
+      warnings: [],
+    });
+
+    await v.ask('DELETE database/static-roles/reports');
+    const connection_url = 'postgresql://{{username}}:{{password}}@127.0.0.1:1/postgres';
+    await v.connect('app', { connection_url, verify_connection: false });
+    await v.restore();
+    expect(await v.carryExcept('database')).toEqual({
+      excepted: [],
+      warnings: [expect.stringContaining('--except database does not apply')],
+    });
+    expect((await v.send('GET database/static-roles/reports')).status).toBe(404);
+  });
 
   test.each(['repaired', 'outdated'])(
     'the server decides if a password was written after the restore: %s',
@@ -195,12 +233,64 @@ test.runIf(hasDirectory)("a directory's passwords and check-outs are carried for
     await v.ask(`DELETE ldap/${path}`);
   await v.restore();
   await v.write('ldap/library/team/check-out');
+  await v.write('ldap/rotate-role/reports');
   await v.takeBack();
   expect(await v.carry()).toContainEqual(expect.stringMatching(/setting config.*need it/));
   await v.write('ldap/library/team/check-in');
   expect((await v.send('GET ldap/static-role/reports')).status).toBe(404);
   await v.write('ldap/static-role/other', { username: 'reports', rotation_period: '24h' });
+
+  await v.save();
+  await v.ask('DELETE ldap/static-role/other');
+  await v.write('ldap/config', { ...config, url: ldap.url });
+  await v.restore();
+  expect((await v.carryExcept('ldap/static-role/other')).excepted).toEqual([]);
+  expect((await v.send('GET ldap/static-role/other')).status).toBe(404);
 });
+
+test.each([
+  ['rabbitmq', 'putRole', 'login', { tags: 'management' }],
+  [
+    'awscredentials',
+    'putRole',
+    'issue',
+    { credentialType: 'iam_user', iamGroups: { items: ['any'] } },
+  ],
+  ['azurecredentials', 'putRole', 'issue', { applicationObjectId: randomUUID() }],
+  [
+    'gcpcredentials',
+    'putStaticAccount',
+    'issueKey',
+    {
+      serviceAccountEmail: 'leased@any.iam.gserviceaccount.com',
+      secretType: 'service_account_key',
+    },
+  ],
+])(
+  'a take-back removes the revived roles of %s, and can revoke their newer leases',
+  async (mount, put, issue, fields) => {
+    await using servers = await startSampleServers();
+    await using vault = await startVault(sampleVaultOptions(servers));
+    const call: Call = vault.call;
+    const samples = await createEverySetting(call, servers, ({ put }) => put.engine === mount);
+    const role = { mount, name: 'leased' };
+    await call(`${mount}.${put}`, { ...role, ...fields });
+    using states = twoStates(vault);
+    await states.save();
+    const roles = [...samples.values()]
+      .filter(({ kind }) => kind.list)
+      .map((one) => (one.kind.put.name === `${mount}.${put}` ? { ...one, target: role } : one));
+    expect(roles.map(({ target }) => target)).toContain(role);
+    for (const { kind, target } of roles) await call(kind.delete?.name ?? '', target);
+    await states.restore();
+    const { leaseId } = await call(`${mount}.${issue}`, role);
+    await states.takeBack();
+    expect(await states.carry()).toContainEqual(expect.stringMatching(/^mirror: lease/));
+    for (const { kind, target } of roles)
+      expect(await vault.codeOf(kind.get.name, target)).toMatch(/not-found/);
+    await call('lease.revoke', { leaseId });
+  },
+);
 
 test('the rotated field of a secret is carried forward, and the others go back', async () => {
   await using v = await rewindableVault('kv-v2');

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { assert, expect, test } from 'vitest';
+import { assert, describe, expect, test, vi } from 'vitest';
 import { allPlugins } from '../../../src/server/plugins.ts';
 import { identityKind } from '../../../src/vault/identity/identity-records.ts';
 import { GoingBack, systemKind } from '../../../src/vault/index.ts';
@@ -182,23 +182,94 @@ test('a key waits even if deletions are final, and no interruption loses or doub
   }
 });
 
-test('moved mounts, engines without keys and the keys of a deleted namespace come back, and are named', async () => {
+test('moved mounts and engines without keys come back, and are named', async () => {
   await using v = await rewindableVault('kv-v2');
-  await v.write('sys/namespaces/team');
-  await v.write('team/sys/mounts/transit', { type: 'transit' });
-  await v.write('team/transit/keys/cards');
   await create(v, 'totp');
   const saved = await usable(v);
   await v.save();
   await v.ask('DELETE sys/mounts/kv-v2');
   await v.write('sys/remount', { from: 'totp', to: 'codes' });
-  await v.fixture.call('namespace.delete', { path: 'team' });
   await v.restore();
   expect(await v.carry()).toEqual([
     'revocation: engine kv-v2, disabled',
     'revocation: engine totp, moved to another path',
-    'revocation: namespace team, deleted with its logins',
-    'revocation: transit key cards, deleted with its namespace',
   ]);
   expect(await usable(v)).toEqual(saved);
+});
+
+describe('a deleted namespace', () => {
+  const logsIn = async (v: Rewindable, mount: string) =>
+    (await v.send(`POST team/auth/${mount}/login/ana`, { password: 'secret' })).status === 200;
+
+  async function deleted({ isPurged = false } = {}) {
+    const v = await rewindableVault();
+    for (const path of ['sys/namespaces/team', 'team/sys/namespaces/inner']) await v.write(path);
+    for (const namespace of ['team', 'team/inner']) {
+      await v.write(`${namespace}/sys/mounts/transit`, { type: 'transit' });
+      await v.write(`${namespace}/transit/keys/cards`);
+    }
+    for (const mount of ['people', 'disabled']) {
+      await v.write(`team/sys/auth/${mount}`, { type: 'userpass' });
+      await v.write(`team/auth/${mount}/users/ana`, { password: 'secret' });
+    }
+    const saved = await usable(v);
+    const { id } = await v.fixture.call('namespace.get', { path: 'team' });
+    await v.save();
+    for (const path of [
+      'team/sys/auth/disabled',
+      'team/sys/namespaces/inner',
+      'sys/namespaces/team',
+    ])
+      await v.ask(`DELETE ${path}`);
+    // A real restore brings the snapshot's keyring back, which this one cannot do.
+    vi.spyOn(v.fixture.backend.namespaceKeys, 'destroy').mockResolvedValue();
+    if (isPurged) await v.fixture.call('deleted.purge', { items: ['team'] });
+    return { ...v, saved, id };
+  }
+
+  test.each([false, true])('returns only as a deleted item (purged: %s)', async (isPurged) => {
+    await using v = await deleted({ isPurged });
+    await v.write('sys/namespaces/team');
+    await v.write('team/sys/mounts/transit', { type: 'transit' });
+    await v.write('team/transit/keys/newer');
+    const present = await usable(v);
+    await v.restore();
+    expect(await v.carry()).toContainEqual(expect.stringMatching(/namespace team, deleted.*waits/));
+    expect(await v.differences()).toEqual([]);
+    expect([await usable(v), await logsIn(v, 'people')]).toEqual([present, false]);
+
+    await v.ask('DELETE sys/namespaces/team');
+    await v.fixture.call('deleted.undelete', { item: v.id });
+    await v.fixture.call('deleted.undelete', { item: 'inner' }, { namespace: 'team' });
+    expect([await usable(v), await logsIn(v, 'people')]).toEqual([v.saved, true]);
+    // A purge also erases which of its auth methods were disabled.
+    expect(await logsIn(v, 'disabled')).toBe(isPurged);
+  });
+
+  test('serves again if an exception names it', async () => {
+    await using v = await deleted();
+    await v.restore();
+    expect((await v.carryExcept('team')).warnings).toEqual([]);
+    expect([await usable(v), await logsIn(v, 'people')]).toEqual([v.saved, true]);
+  });
+
+  test.each([{ allowedFormat: 5 }, { deletesNamespaces: false }])(
+    'is only named with %o',
+    async (options) => {
+      await using v = await deleted();
+      await v.restore();
+      expect(await v.carry(options)).toContain(
+        'revocation: namespace team, deleted with its logins',
+      );
+      expect(await usable(v)).toEqual(v.saved);
+    },
+  );
+
+  test.each([false, true])('goes again with a take-back (purged: %s)', async (isPurged) => {
+    await using v = await deleted({ isPurged });
+    await v.restore();
+    await v.takeBack();
+    await v.carry();
+    expect([await usable(v), await logsIn(v, 'people')]).toEqual([[], false]);
+  });
 });

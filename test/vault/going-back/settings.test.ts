@@ -1,5 +1,5 @@
-import { expect, it } from 'vitest';
-import { Exceptions } from '../../../src/vault/index.ts';
+import { assert, expect, it } from 'vitest';
+import { type Difference, Exceptions } from '../../../src/vault/index.ts';
 import { rewindableVault } from './two-states.ts';
 
 it('a narrowed role stays narrow, and a widened or new one goes back by name', async () => {
@@ -65,6 +65,24 @@ it('a first restriction of a mount stays, but no limit that would delete restore
   });
 });
 
+it('a setting that stays keeps the newer roles that it names', async () => {
+  await using v = await rewindableVault('pki', 'ssh');
+  await v.write('pki/config/cluster', { path: 'https://vault.example.org/v1/pki' });
+  await v.write('pki/config/acme', { enabled: true });
+  await v.write('ssh/roles/old', { key_type: 'otp', default_user: 'app' });
+  await v.write('ssh/config/zeroaddress', { roles: ['old'] });
+  await v.save();
+  for (const name of ['acme', 'est', 'other']) await v.write(`pki/roles/${name}`);
+  await v.write('pki/config/acme', { default_directory_policy: 'role:acme' });
+  await v.write('pki/config/est', { label_to_path_policy: { printers: 'role:est' } });
+  await v.write('ssh/roles/new', { key_type: 'otp', default_user: 'app' });
+  await v.write('ssh/config/zeroaddress', { roles: ['new'] });
+  await v.restore();
+  await v.carry();
+  expect((await v.ask('LIST pki/roles')).keys).toEqual(['acme', 'est']);
+  expect((await v.ask('LIST ssh/roles')).keys).toEqual(['new', 'old']);
+});
+
 it('the report counts all secrets, and names the deleted one and the role of a newer secret id', async () => {
   await using v = await rewindableVault('auth/approle');
   const put = (name: string) => v.write(`secret/data/${name}`, { data: { name } });
@@ -90,7 +108,8 @@ it('the report counts all secrets, and names the deleted one and the role of a n
   expect(unseen).toContainEqual(expect.objectContaining({ meaning: 'secret', hidden: 152 }));
 });
 
-it('an exception covers the revocations at and below its path, and no key or token', () => {
+it('an exception covers the revocations at and below its path, and no key or token', async () => {
+  const covers = (one: Difference) => exceptions.covers(one, { transact: () => assert.fail() });
   const exceptions = new Exceptions(['team/ssh/', 'team/auth/old', 'team/ss']);
   const role = {
     meaning: 'revocation',
@@ -101,10 +120,10 @@ it('an exception covers the revocations at and below its path, and no key or tok
     fingerprints: [],
     isAutomatic: false,
   } as const;
-  expect(exceptions.covers(role)).toBe(true);
-  expect(exceptions.covers({ ...role, path: 'sys/auth/old' })).toBe(true);
-  expect(exceptions.covers({ ...role, namespace: '' })).toBe(false);
-  expect(exceptions.covers({ ...role, meaning: 'key' })).toBe(false);
-  expect(exceptions.covers({ ...role, isAutomatic: true })).toBe(false);
-  expect(exceptions.unused()).toEqual(['team/ss']);
+  expect(await covers(role)).toBe(true);
+  expect(await covers({ ...role, path: 'sys/auth/old' })).toBe(true);
+  expect(await covers({ ...role, namespace: '' })).toBe(false);
+  expect(await covers({ ...role, meaning: 'key' })).toBe(false);
+  expect(await covers({ ...role, isAutomatic: true })).toBe(false);
+  expect(exceptions.warnings(true)).toEqual(['--except team/ss matches no removal or restriction']);
 });

@@ -5,6 +5,7 @@ import { plugins } from '../../../src/server/plugins.ts';
 import {
   type CompareOptions,
   type Difference,
+  Exceptions,
   type Holding,
   type HsmKeys,
   RestoreReport,
@@ -45,6 +46,7 @@ export function twoStates(v: VaultFixture) {
     const all = {
       nowMs: v.clock.nowMs,
       allowedFormat: 6,
+      deletesNamespaces: true,
       sourceKnows: (revision: number) => revision <= restoredAt,
       isRevived: (revision: number) => revision <= revivedUpTo,
       ...options,
@@ -134,6 +136,16 @@ export function twoStates(v: VaultFixture) {
           },
         });
       }),
+    /** Carries with exceptions. @returns the differences that they have let go back, and the warnings. */
+    async carryExcept(...paths: readonly string[]) {
+      const exceptions = new Exceptions(paths);
+      const excepted: string[] = [];
+      await compare({}, async (one) => {
+        if (await exceptions.covers(one, { transact })) excepted.push(one.what);
+        else await one.carry?.({ transact });
+      });
+      return { excepted, warnings: exceptions.warnings(true) };
+    },
     /** The paths of the stored passwords that their servers refuse. */
     async refused() {
       const paths: string[] = [];

@@ -1,5 +1,5 @@
 import { SystemRandom, systemClock } from '../../../lib/index.ts';
-import { decodePair, type Plugin, settingItem } from '../../../vault/index.ts';
+import { type Plugin, settingItem } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { connectionAt, forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
@@ -8,7 +8,7 @@ import type { AwsDeps } from './aws-account.ts';
 import { leaseOperations } from './config-lease.ts';
 import { rootOperations } from './config-root.ts';
 import { issuingOperations, sessionLease, userImporter, userLease } from './credentials.ts';
-import { kinds } from './records.ts';
+import { kinds, rootOf } from './records.ts';
 import { roleOperations } from './roles.ts';
 import { staticKeyRecords } from './static-keys.ts';
 import { staticRoleImporter, staticRoleOperations, watchedKeys } from './static-roles.ts';
@@ -36,18 +36,18 @@ export function awsEngine({
         times: mountSetup,
         role: mountSetup,
         staticRole: {
-          inRestore: {
-            partOf: kinds.staticKey,
-            isBrought: true,
-            isNeededBy: (pair, { kind, path }) =>
-              kind === kinds.staticKey &&
-              path[0] === decodePair<{ readonly username: string }>(pair).source?.username,
-          },
+          inRestore: { partOf: kinds.staticKey, isBrought: true, isNeededBy: () => false },
           items: [
-            settingItem<{ readonly username: string }>(['static role', 'static-roles/{name}'], {
-              isOnlyDeletion: true,
-              parts: ({ username }) => [{ kind: kinds.staticKey, path: [username] }],
-            }),
+            {
+              ...settingItem<{ readonly username: string }>(
+                ['static role', 'static-roles/{name}'],
+                {
+                  isOnlyDeletion: true,
+                  parts: ({ username }) => [{ kind: kinds.staticKey, path: [username] }],
+                },
+              ),
+              serverOf: (c) => JSON.stringify([rootOf(c)?.account, rootOf(c)?.iamEndpoint]),
+            },
           ],
         },
         root: connectionAt('config/root', kinds.rootKey),

@@ -1,5 +1,11 @@
 import { hex } from '../../../lib/index.ts';
-import { MountRecords, type MountRef, type RecordKind } from '../../../vault/index.ts';
+import {
+  decodeRecord,
+  MountRecords,
+  type MountRef,
+  type RecordKind,
+  type WritesMount,
+} from '../../../vault/index.ts';
 import {
   cloudKeyInRestore,
   type KeyRotation,
@@ -22,6 +28,12 @@ export interface StaticKey extends RotatingKey {
 
 /** The access keys of static roles, by the name of the IAM user. */
 export const staticKeys = new MountRecords<StaticKey>(kinds.staticKey);
+
+/** Lets the background job delete a user's keys at AWS. */
+export function dropKeys(c: WritesMount, username: string): void {
+  const stored = staticKeys.read(c, username);
+  if (stored !== undefined) staticKeys.write(c, [username], { ...stored, isLeaving: true }, 1);
+}
 
 export function staticRotation(
   deps: AwsDeps,
@@ -54,6 +66,12 @@ export function staticKeyRecords(deps: AwsDeps, rotator: KeyRotator): RecordKind
     inRestore: cloudKeyInRestore({
       label: ['access key of the static user', 'static-roles/{name}'],
       repair: (mount) => `strongroom delete ${mount}/static-roles/ROLE, and write that role again`,
+      // A take-back removes a revived role, but only the vault can delete the key that this has created since.
+      async added(c, username) {
+        for await (const { value } of c.storage.walk(c.mount.area(kinds.staticRole), []))
+          if (decodeRecord<{ readonly username: string }>(value).username === username) return;
+        dropKeys(c, username);
+      },
       async isAccepted({ mount, transact }, username, key) {
         const known = await transact((storage) => knownRoot({ storage, mount }));
         return await staticRotation(deps, mount, known, username).server.isAccepted(

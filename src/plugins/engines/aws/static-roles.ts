@@ -20,7 +20,13 @@ import { knownRoot } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
 import { roleNames } from './names.ts';
 import { kinds } from './records.ts';
-import { type StaticKey, staticKeys, staticRotation, wakeOfStatic } from './static-keys.ts';
+import {
+  dropKeys,
+  type StaticKey,
+  staticKeys,
+  staticRotation,
+  wakeOfStatic,
+} from './static-keys.ts';
 
 const PERIOD_MS_MIN = 60_000;
 const fields = {
@@ -89,7 +95,7 @@ export function staticRoleOperations(deps: AwsDeps, rotator: KeyRotator): readon
     putStaticRole(deps, rotator),
     ...staticRoles.others({
       delete: 'Deletes a static role and the keys that the vault has created; the user stays',
-      dropped: dropKeys,
+      dropped: (c, _, { username }) => dropKeys(c, username),
     }),
     staticCredentials(),
   ];
@@ -156,11 +162,6 @@ function dropUnused(c: WritesMount, name: string, username: string): boolean {
   c.storage.delete(c.mount.area(kinds.staticRole), [name]);
   staticKeys.delete(c, username);
   return true;
-}
-
-function dropKeys(c: WritesMount, _: string, { username }: MessageOf<typeof fields>): void {
-  const stored = staticKeys.read(c, username);
-  if (stored !== undefined) staticKeys.write(c, [username], { ...stored, isLeaving: true }, 1);
 }
 
 function staticCredentials(): Operation {

@@ -1,8 +1,10 @@
 import {
   copyChange,
   decodePair,
+  decodeRecord,
   describeChange,
   describedAs,
+  type Item,
   type Label,
   type MirrorRule,
   type MountState,
@@ -38,7 +40,10 @@ export const connectionItem = settingItem<Connection>(CONNECTION, {
     source?.id !== target.id && retireConnection(c, name, target),
 });
 
-export const staticRoleItem = settingItem(STATIC_ROLE, { isOnlyDeletion: true, parts: partsOf });
+export const staticRoleItem: Item = {
+  ...settingItem(STATIC_ROLE, { isOnlyDeletion: true, parts: partsOf }),
+  serverOf: (c, value) => connections.read(c, decodeRecord<StaticRole>(value).dbName)?.id,
+};
 
 /** A connection with another id has its own password and leases, which need it. */
 export const connectionRule: MirrorRule = {
@@ -100,6 +105,7 @@ export const rootUse = (databases: Databases): AccountUse => ({
 });
 
 export const staticUse: AccountUse = {
+  roleOf: (_, path) => ({ kind: kinds.staticRole, path }),
   describe: (_, name) =>
     describedAs(['password of the static role', 'static-roles/{name}'], [name]),
   repair: (mount, { name }) => `strongroom write ${mount}/rotate-role/${name}`,

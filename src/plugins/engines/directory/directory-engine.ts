@@ -10,7 +10,7 @@ import { Directories } from './directories.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
 import { accountImporter, accountLease, makeAccount } from './dynamic/make-account.ts';
 import { roleOperations } from './dynamic/roles.ts';
-import { isOwnerNeededBy, libraryItem, staticRoleItem } from './in-restore.ts';
+import { isOwnerNeededBy, libraryItem, serverOf, staticRoleItem } from './in-restore.ts';
 import { checkOutLease } from './library/check-out.ts';
 import { libraryImporters } from './library/importers.ts';
 import { libraryOperations } from './library/library.ts';
@@ -56,8 +56,11 @@ export function directoryEngine({
         root: root.job,
         ...jobs,
         role: mountSetup,
-        staticRole: { inRestore: { partOf: kinds.account }, items: [staticRoleItem] },
-        set: { inRestore: { partOf: kinds.account }, items: [libraryItem] },
+        staticRole: {
+          inRestore: { partOf: kinds.account },
+          items: [{ ...staticRoleItem, serverOf }],
+        },
+        set: { inRestore: { partOf: kinds.account }, items: [{ ...libraryItem, serverOf }] },
         order: { partOf: kinds.account },
         checkOut: { mirror: latestRule(['check-out of an account', 'library']) },
         config: connectionAt('config', kinds.root),

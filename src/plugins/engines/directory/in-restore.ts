@@ -1,6 +1,7 @@
 import {
   decodePair,
   describedAs,
+  type MountState,
   type RecordAddress,
   type RecordPair,
   settingItem,
@@ -13,6 +14,9 @@ import { type OwnedAccount, type Owner, ownerOf, ownerPaths } from './owners.ts'
 import { kinds } from './records.ts';
 import { entryOf, type StaticRole } from './static/static-role-records.ts';
 
+/** The directory that a mount's passwords belong to. */
+export const serverOf = (c: MountState) => JSON.stringify(directoryConfig.read(c)?.url);
+
 export const rootUse: AccountUse = {
   isNeededBy: ({ target }) => directoryConfig.read(target) === undefined,
   describe: (c) => ({
@@ -21,7 +25,7 @@ export const rootUse: AccountUse = {
     policyPath: 'config',
   }),
   repair: (mount) => `strongroom write ${mount}/config bindpass=-`,
-  address: (c) => JSON.stringify(directoryConfig.read(c)?.url),
+  address: serverOf,
   settings: () => [{ kind: kinds.config, path: [CONFIG_KEY] }],
 };
 
@@ -40,16 +44,19 @@ export const accountUse: AccountUse = {
       ? `strongroom write ${mount}/${policyPath}/check-out && strongroom write ${mount}/${policyPath}/check-in`
       : `strongroom write ${mount}/rotate-role/${name}`,
   address: (c, key) => JSON.stringify([directoryConfig.read(c)?.url, ownerOf(c, key)]),
+  roleOf,
   settings(c, key) {
-    const owner = ownerOf(c, key);
-    if (owner === undefined) return [];
-    return [
-      { kind: owner.kind === 'library' ? kinds.set : kinds.staticRole, path: [owner.name] },
-      { kind: kinds.owner, path: ['name', key] },
-      { kind: kinds.trial, path: [key] },
-    ];
+    const role = roleOf(c, [key]);
+    if (role === undefined) return [];
+    return [role, { kind: kinds.owner, path: ['name', key] }, { kind: kinds.trial, path: [key] }];
   },
 };
+
+function roleOf(c: MountState, [key = '']: readonly string[]): RecordAddress | undefined {
+  const owner = ownerOf(c, key);
+  const kind = owner?.kind === 'library' ? kinds.set : kinds.staticRole;
+  return owner && { kind, path: [owner.name] };
+}
 
 export const staticRoleItem = settingItem<StaticRole>(['static role', 'static-role/{name}'], {
   isOnlyDeletion: true,

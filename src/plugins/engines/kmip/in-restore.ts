@@ -11,6 +11,7 @@ import {
   type Label,
   namedKeyRule,
   type RecordPair,
+  type RestoreRule,
 } from '../../../vault/index.ts';
 import {
   type Ca,
@@ -71,21 +72,25 @@ export const caInRestore: InRestore = {
   },
 };
 
+export const roleRule: RestoreRule = {
+  compare(pair) {
+    const { source, target } = decodePair<Role>(pair);
+    const [scope = '', role = ''] = pair.path;
+    if (
+      source?.ca === target?.ca &&
+      (source?.replaceExisting || !target?.replaceExisting) &&
+      target?.operations.every((one) => source?.operations.includes(one))
+    )
+      return undefined;
+    return grantRule([`KMIP role ${scope}/${role}`, `scope/${scope}/role/${role}`]).compare(pair);
+  },
+};
+
+/** A restore of the mount brings a deleted scope back with its roles. A whole restore uses `roleRule` alone. */
 export const roleInRestore: InRestore = {
   revocation: {
-    compare(pair) {
-      const { source, target } = decodePair<Role>(pair);
-      const [scope = '', role = ''] = pair.path;
-      // A deleted scope comes back for its keys, and its roles with it.
-      if (scopes.read(pair.source, scope) === undefined) return undefined;
-      if (
-        source?.ca === target?.ca &&
-        (source?.replaceExisting || !target?.replaceExisting) &&
-        target?.operations.every((one) => source?.operations.includes(one))
-      )
-        return undefined;
-      return grantRule([`KMIP role ${scope}/${role}`, `scope/${scope}/role/${role}`]).compare(pair);
-    },
+    compare: (pair) =>
+      scopes.read(pair.source, pair.path[0] ?? '') ? roleRule.compare(pair) : undefined,
   },
 };
 

@@ -20,6 +20,7 @@ import {
   credentialInRestore,
   objectInRestore,
   roleInRestore,
+  roleRule,
 } from './in-restore.ts';
 import { kinds } from './records.ts';
 import { roleOperations } from './role-operations.ts';
@@ -45,7 +46,11 @@ export function kmipEngine(prepareUse = alwaysPrepared): Plugin {
         role: {
           inRestore: roleInRestore,
           items: [
-            { label: ['KMIP scope', 'scope/{name}'], nameOf: (path) => [path.join('/role/')] },
+            {
+              label: ['KMIP scope', 'scope/{name}'],
+              nameOf: (path) => [path.join('/role/')],
+              stays: roleRule,
+            },
           ],
         },
         credential: credentialInRestore,

@@ -12,6 +12,7 @@ import {
   type InRestore,
   type Label,
   type MountState,
+  type RecordAddress,
   type RecordPair,
 } from '../../../vault/index.ts';
 import { defaultKeyItem } from '../default-key-item.ts';
@@ -112,6 +113,29 @@ export const defaultItems = (['issuer', 'key'] as const).map((kind) =>
     write: (c) => c.copy(kinds.config, [`${kind}s`]),
   }),
 );
+
+/** The roles that the settings of ACME, EST and SCEP name. */
+export function rolesOfConfig(_: readonly string[], value: Uint8Array): readonly RecordAddress[] {
+  const config = decodeRecord<{
+    readonly allowedRoles?: readonly string[];
+    readonly defaultDirectoryPolicy?: string;
+    readonly defaultPathPolicy?: string;
+    readonly labelToPathPolicy?: Readonly<Record<string, string>>;
+  }>(value);
+  const {
+    allowedRoles = [],
+    defaultDirectoryPolicy,
+    defaultPathPolicy,
+    labelToPathPolicy,
+  } = config;
+  const policies = [
+    defaultDirectoryPolicy,
+    defaultPathPolicy,
+    ...Object.values(labelToPathPolicy ?? {}),
+  ];
+  const named = policies.flatMap((policy) => policy?.match(/(?<=^role:).+/s) ?? []);
+  return [...allowedRoles, ...named].map((name) => ({ kind: kinds.role, path: [name] }));
+}
 
 /** A certificate that the mount does not know cannot be revoked by its serial number. */
 export const certificateInRestore: InRestore = {

@@ -15,6 +15,7 @@ import {
   issuerInRestore,
   keyInRestore,
   revocationInRestore,
+  rolesOfConfig,
 } from './in-restore.ts';
 import { ocspOperations } from './ocsp/ocsp-operations.ts';
 import {
@@ -179,6 +180,7 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
             label: [`setting config/${only}`, `config/${only}`] as const,
           })),
         ],
+        refersTo: rolesOfConfig,
         comesWithMount: true,
         exportedTo: 'all',
       },

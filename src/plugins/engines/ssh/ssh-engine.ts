@@ -1,5 +1,5 @@
 import type { ManagedKeys, Plugin } from '../../../vault/index.ts';
-import { settingItem, spendableRule } from '../../../vault/index.ts';
+import { decodeRecord, settingItem, spendableRule } from '../../../vault/index.ts';
 import { mountSetup, recordKinds } from '../record-kinds.ts';
 import { declaredKeys } from './declared-keys.ts';
 import { issuerImporter } from './importers.ts';
@@ -35,6 +35,11 @@ export function sshEngine(managed: ManagedKeys): Plugin {
               only: 'zero-addresses',
             }),
           ],
+          // A later role of the same name must not inherit its place in the list of zero addresses.
+          refersTo(_, value) {
+            const { roles = [] } = decodeRecord<{ readonly roles?: readonly string[] }>(value);
+            return roles.map((name) => ({ kind: kinds.role, path: [name] }));
+          },
         },
         password: { revocation: spendableRule(['one-time password', 'creds']) },
       },

@@ -201,7 +201,7 @@ async function carryStep(
   };
   const idOf = ({ namespace, path }: Difference) => `${namespace} ${path}`;
   for await (const loss of walk.step(clock)) {
-    const isExcepted = exceptions.covers(loss);
+    const isExcepted = await exceptions.covers(loss, into);
     if (scope === 'revocations') {
       // These count as done once they are reported, because the later write may well be the operator's repair.
       if (!isExcepted && !failed.has(idOf(loss)))
@@ -232,8 +232,7 @@ async function finish(
   });
   // The consent is used up last, so that it covers all steps, and the repeat after an interruption.
   const revision = await commit(deps, { ...last, effects: ['restore'] }, signal);
-  const unused = isResumed ? [] : exceptions.unused();
-  const warnings = unused.map((path) => `--except ${path} matches no removal or restriction`);
+  const warnings = exceptions.warnings(!isResumed);
   return { revision, groups: [...remaining.groups(), ...report.groups()], warnings };
 }
 

@@ -27,8 +27,8 @@ export function isInterruption(error: unknown): boolean {
 }
 
 /**
- * Whether a replaced state can make up for a difference later. Damaged records were lost before the restore. A deleted
- * namespace is only reported, because the restore may be meant to bring it back.
+ * Whether a replaced state can make up for a difference later. Damaged records were lost before the restore. A
+ * revocation that cannot be carried is only reported.
  */
 export function isRecoverable({ meaning, awaitsHsm, carry }: Difference): boolean {
   if (meaning === 'unreadable') return awaitsHsm === true;

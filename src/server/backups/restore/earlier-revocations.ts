@@ -1,6 +1,7 @@
 import { type Difference, FEATURES } from '../../../vault/index.ts';
 import type { ReplacedState } from '../replaced/replaced-states.ts';
 import { lineageOf, sharedHistory } from './lineage.ts';
+import type { RestorePlan } from './plan-restore.ts';
 import type { RestoreDeps } from './restore-request.ts';
 import type { RestoreSource } from './restore-source.ts';
 import type { RestoredState } from './restored-state.ts';
@@ -15,6 +16,7 @@ export async function* earlierRevocations(
   { replaced, goingBack, clock }: RestoreDeps,
   { origin, facts, store, isShared }: RestoreSource,
   restored: RestoredState,
+  { carriesForward }: Pick<RestorePlan, 'carriesForward'>,
 ): AsyncGenerator<Difference & { readonly earlier: ReplacedState }> {
   // The records of a staged copy have new revisions, which no lineage describes.
   if (facts.replacedState !== undefined || isShared(origin.from)) return;
@@ -30,6 +32,7 @@ export async function* earlierRevocations(
       nowMs: clock.wallMs(),
       allowedFormat: FEATURES.replacedStates.format,
       meanings: ['revocation'],
+      deletesNamespaces: carriesForward,
       // Later revisions are those of records that this restore has carried.
       sourceKnows: (revision: number) => revision <= origin.from && !isShared(revision),
     } as const;

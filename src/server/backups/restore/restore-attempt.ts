@@ -15,6 +15,7 @@ import { SEAL_WRAP_RECORD } from '../../../seal/index.ts';
 import {
   type Difference,
   Exceptions,
+  type KeptToken,
   keepToken,
   REHEARSAL_RECORD,
   RestoreReport,
@@ -42,7 +43,7 @@ import type { StateReplacement } from './state-replacement.ts';
 const WRITE_MS = 60_000;
 const REVIVED_MAX = 20;
 const TOKEN_STAYS =
-  'Your token stays valid, although it is newer than the snapshot. After the restore, check that you can log in before it expires';
+  'Your token stays valid, although it is newer than the snapshot, but only with the policies that a new login would get. After the restore, check that you can log in before it expires';
 const UNLISTED =
   'Cannot list the people who were disabled and the certificates that were revoked since the snapshot: they are valid again, so look for them in the audit log. Newer keys and passwords are not listed either';
 
@@ -58,7 +59,7 @@ export class RestoreAttempt {
   #losses: ReplacedState['losses'] = 'none';
   readonly #exceptions: Exceptions;
   #mayLoseKeys = false;
-  #whyTokenEnds: string | undefined = 'the two states cannot be compared';
+  #keptToken: KeptToken = { whyNot: 'the two states cannot be compared' };
   readonly #revived: Pick<Difference, 'namespace' | 'path' | 'what'>[] = [];
   /** The ids of earlier states whose revocations this restore undoes. */
   readonly #undone = new Set<string>();
@@ -194,7 +195,7 @@ export class RestoreAttempt {
     const { replaced, store, log } = this.#deps;
     const { origin, store: staged } = this.#source;
     const began = store.revision;
-    const spared = await replacement.spare();
+    const spared = await replacement.spare(this.#keptToken.key);
     await restored
       .endLeasesWithoutToken((key) => replacement.isLeftOut(key))
       .catch(this.#warning('Some leases whose tokens are gone last until they expire'));
@@ -246,10 +247,7 @@ export class RestoreAttempt {
       yield* this.#earlierRevocations(restored);
       await this.#keepToken(replaced, restored);
       await this.#reportTokens();
-      for (const path of this.#exceptions.unused())
-        this.#warn(
-          `--except ${path} has no effect, because nothing there would be carried forward`,
-        );
+      for (const warning of this.#exceptions.warnings(true)) this.#warn(warning);
     } catch (error) {
       if (isInterruption(error)) throw error;
       this.#warning(UNLISTED)(error);
@@ -280,6 +278,7 @@ export class RestoreAttempt {
       nowMs: clock.wallMs(),
       allowedFormat: allowedFormat(),
       sourceKnows: this.#source.isShared,
+      deletesNamespaces: this.#plan.carriesForward,
       ...this.#source.hints,
     };
   }
@@ -294,7 +293,7 @@ export class RestoreAttempt {
     };
     const options = this.#options();
     for await (const one of goingBack.differences(replaced.view, target, options)) {
-      if (this.#isExcepted(one)) continue;
+      if (await this.#isExcepted(one, restored)) continue;
       const isSpent = one.isAutomatic && one.meaning === 'revocation';
       const isCarried =
         carriesForward && !(isSpent && revivesTokens) && (await tryToCarry(one, into, log));
@@ -314,8 +313,8 @@ export class RestoreAttempt {
 
   async *#earlierRevocations(restored: RestoredState): AsyncGenerator<Loss> {
     const { carriesForward, revivesTokens } = this.#plan;
-    for await (const one of earlierRevocations(this.#deps, this.#source, restored)) {
-      if (this.#isExcepted(one)) continue;
+    for await (const one of earlierRevocations(this.#deps, this.#source, restored, this.#plan)) {
+      if (await this.#isExcepted(one, restored)) continue;
       const isWanted = one.isAutomatic ? !revivesTokens : carriesForward;
       const isCarried = isWanted && (await tryToCarry(one, restored, this.#deps.log));
       if (one.isAutomatic) continue;
@@ -327,8 +326,8 @@ export class RestoreAttempt {
   }
 
   /** Reports a difference that the operator lets go back. It is no loss, so nothing advises to carry it later. */
-  #isExcepted(one: Difference): boolean {
-    if (!this.#exceptions.covers(one)) return false;
+  async #isExcepted(one: Difference, restored: RestoredState): Promise<boolean> {
+    if (!(await this.#exceptions.covers(one, restored))) return false;
     this.#report.add({ ...one, meaning: 'excepted' });
     return true;
   }
@@ -346,10 +345,11 @@ export class RestoreAttempt {
     const hash = this.#plan.copy?.keptToken;
     if (hash === undefined) return;
     const staged = { store: this.#source.store, barrier: opened.barrier, transact };
-    this.#whyTokenEnds = await keepToken(this.#deps, hash, view, staged);
-    if (this.#whyTokenEnds === undefined) this.#warn(TOKEN_STAYS);
+    this.#keptToken = await keepToken(this.#deps, hash, view, staged);
+    const { whyNot } = this.#keptToken;
+    if (whyNot === undefined) this.#warn(TOKEN_STAYS);
     else if (!this.#plan.isIntact)
-      this.#warn(`The token that began the restore is gone, because ${this.#whyTokenEnds}`);
+      this.#warn(`The token that began the restore is gone, because ${whyNot}`);
   }
 
   async #reportTokens(): Promise<void> {
@@ -366,8 +366,9 @@ export class RestoreAttempt {
   /** Why a restore that has begun cannot go on. The fence then opens again, unless something may be erased. */
   #lateRefusal(): string | undefined {
     const { isIntact, copy, lacksSpace } = this.#plan;
-    if (isIntact && copy?.keptToken !== undefined && this.#whyTokenEnds !== undefined)
-      return `Cannot restore: your token would not work afterwards, because ${this.#whyTokenEnds}. Nothing was changed. Let an administrator of that time restore, or use a token from "strongroom operator generate-root"`;
+    const { whyNot } = this.#keptToken;
+    if (isIntact && copy?.keptToken !== undefined && whyNot !== undefined)
+      return `Cannot restore: your token would not work afterwards, because ${whyNot}. Nothing was changed. Let an administrator of that time restore, or use a token from "strongroom operator generate-root"`;
     if (!lacksSpace) return this.#refusalForKeys();
     return 'A voter has no space left for the copy of the replaced state. That cancels the interrupted restore, which has changed nothing. Then restore again: without more space, no state is kept';
   }

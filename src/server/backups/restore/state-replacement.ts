@@ -1,5 +1,12 @@
 import { areaOfKey, systemKey } from '../../../barrier/index.ts';
-import { fromHex, hex, StrongroomError, utf8Bytes, utf8Text } from '../../../lib/index.ts';
+import {
+  equalBytes,
+  fromHex,
+  hex,
+  StrongroomError,
+  utf8Bytes,
+  utf8Text,
+} from '../../../lib/index.ts';
 import type { Read, Store, Transaction, Write } from '../../../store/index.ts';
 import {
   ALLOWED_FORMAT_RECORD,
@@ -136,9 +143,10 @@ export class StateReplacement {
    * is still valid. Only what stays is then restored from the snapshot. The log does not say what was revoked or used,
    * but the present state does. So it is not cleared with the rest, and a restore that is run again finds the same.
    *
+   * @param keptToken the key of a token whose staged record counts, because it may have fewer policies.
    * @returns the ranges of what stays.
    */
-  async spare(): Promise<readonly StoreRange[]> {
+  async spare(keptToken: Uint8Array | undefined): Promise<readonly StoreRange[]> {
     const { store, survival, clock } = this.#deps;
     const { staged, marker, spendable, revivesTokens, copy } = this.#plan;
     if (revivesTokens) return [];
@@ -164,19 +172,25 @@ export class StateReplacement {
     }
     await this.write([{ kind: 'put', key: systemKey(SPARED_RECORD), value: marker }]);
     // This comes before the state is cleared, because it needs the present keys of the namespaces.
-    await this.fill(this.#resealed(tokens));
+    await this.fill(this.#resealed(tokens, keptToken));
     return ranges;
   }
 
   /** Each token keeps the newer of its two records, because the older one would undo renewals. */
-  async *#resealed(tokens: readonly StoreRange[]): AsyncGenerator<Put> {
+  async *#resealed(
+    tokens: readonly StoreRange[],
+    kept: Uint8Array | undefined,
+  ): AsyncGenerator<Put> {
     const { staged, taken } = this.#plan;
     using saved = staged.view();
     using resealer = this.#deps.foreignSeals.resealer(staged, taken);
     for (const range of tokens) {
       for await (const present of recordsOf(this.#deps.store, range)) {
         const { key } = present;
-        const value = resealer.reseal(key, present.value, saved.get(key)?.value ?? present.value);
+        const value =
+          kept && equalBytes(key, kept)
+            ? undefined
+            : resealer.reseal(key, present.value, saved.get(key)?.value ?? present.value);
         if (value === undefined)
           for await (const one of recordsOf(staged, { start: key, end: after(key) }))
             yield putOf(one);

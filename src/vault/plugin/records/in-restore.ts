@@ -33,6 +33,8 @@ export interface Item {
   readonly sort?: 'secret' | 'credential';
   /** Their name, if it is not their path; undefined if they have none. */
   nameOf?(path: readonly string[], value: Uint8Array): readonly string[] | undefined;
+  /** For a setting with passwords: their server. If a restore leaves the mount with another, no exception brings it back. */
+  serverOf?(c: MountState, value: Uint8Array): string | undefined;
   /** Their rule of revocations in a whole restore. A restore of their mount still sets them back. */
   readonly stays?: RestoreRule;
 }
@@ -80,6 +82,10 @@ type IsNeededBy = (revived: RecordPair, newer: RecordAddress) => boolean;
 export interface MirrorRule extends RestoreRule {
   /** By default nothing needs it. */
   readonly isNeededBy?: IsNeededBy | undefined;
+  /** The static role of a password. A take-back drops both if the restore has revived the role, even after a rotation. */
+  readonly roleOf?:
+    | ((c: MountState, path: readonly string[]) => RecordAddress | undefined)
+    | undefined;
   /** For a record with a password or another credential of an outside server. */
   readonly password?: PasswordRule;
   /**

@@ -429,6 +429,22 @@ describe.runIf(hasMoto())('credentials for AWS', () => {
     expect(await states.refused()).not.toContain('aws/config/root');
   });
 
+  it('of a revived static role are deleted after a take-back, also if they are newer', async () => {
+    await moto.ask('iam', 'CreateUser', { UserName: 'revived' });
+    await post('static-roles/revived', { username: 'revived', rotation_period: '1h' });
+    using states = twoStates(http.vault);
+    await states.save();
+    await http.ask('DELETE /v1/aws/static-roles/revived');
+    await untilDone(async () => (await keysOf('revived')).length === 0);
+    await states.restore();
+    const published = async () => (await read('static-creds/revived')).data.access_key;
+    await untilDone(async () => (await keysOf('revived')).includes(await published()));
+    await states.takeBack();
+    await states.carry();
+    expect((await http.ask('GET /v1/aws/static-roles/revived')).status).toBe(404);
+    await untilDone(async () => (await keysOf('revived')).length === 0);
+  });
+
   it('never appear in the audit log, and the secret key of the vault in no answer', async () => {
     const shown = JSON.stringify(http.vault.audit);
     expect(shown).not.toContain(key.secretKey);
