@@ -30,6 +30,7 @@ const about = {
   leases: 'voters with many live tokens and leases',
   logins: 'logins of a PostgreSQL beside the same statements',
   openbao: 'memory, requests, a command and tenants beside a running OpenBao',
+  'many-tenants': 'a cluster with many tenants beside one with ten',
   memory: 'the memory of nodes: empty, under load and after it',
   'move-in': 'an import from a snapshot of another vault',
   processes: 'one node with as many processes as there are cores',
@@ -40,7 +41,7 @@ const about = {
   search: 'searching names',
   soak: 'an hour of mixed requests, with flat memory, descriptors and disk use',
   start: 'how long a node and a command take to start',
-  tenants: 'a cluster with many tenants beside one with ten',
+  tenants: "200 tenants' latency beside a careless one, and without it",
   transit: 'encrypting, signing and issuing beside an echo or an OpenBao',
   vault: 'what requests cost in one process',
 };
