@@ -286,6 +286,7 @@ export {
 export type { Capability, PolicyRule } from './policy/policy-rule.ts';
 export { lostRules, NOTHING_MOUNTED } from './policy-store/lost-rules.ts';
 export { scopeOfMounts } from './policy-store/policy-scope.ts';
+export { isOperator } from './records/caller.ts';
 export {
   addDeletedItem,
   dropDeletedItem,

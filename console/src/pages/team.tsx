@@ -4,6 +4,7 @@ import { MayUse } from '../access/may-use.tsx';
 import { ownPolicyName } from '../access/policies.ts';
 import { nameOfHolder, suggestHolders } from '../access/suggest.ts';
 import { addressOf, go } from '../components/address.ts';
+import { CallError } from '../components/post.ts';
 import { call, capabilitiesAt, may } from '../components/call.ts';
 import { ComboField } from '../components/combo-field.tsx';
 import { FormDialog } from '../components/dialog.tsx';
@@ -21,6 +22,8 @@ interface Named {
   readonly name: string;
   /** The name that people know. */
   readonly label: string;
+  /** The person belongs to a namespace above, so only their id is known here. */
+  readonly isOuter?: boolean;
 }
 interface TeamDetails {
   readonly team: Group;
@@ -121,9 +124,13 @@ function Opened({
           {members.map((member) => (
             <li key={member.id} class="picked-row">
               <Icon name="person" />
-              <a class="path" href={addressOf('person', member.id)}>
-                {member.label}
-              </a>
+              {member.isOuter ? (
+                <span class="path">{member.label} (of a namespace above)</span>
+              ) : (
+                <a class="path" href={addressOf('person', member.id)}>
+                  {member.label}
+                </a>
+              )}
               {isChangeable && (
                 <button
                   type="button"
@@ -160,7 +167,10 @@ async function load(name: string): Promise<TeamDetails> {
       team.memberEntityIds.slice(0, MEMBERS_MAX).map((id) =>
         call('identity.getEntity', { id }).then(
           (entity) => ({ id, name: entity.name, label: nameOfHolder(entity) }),
-          () => ({ id, name: id, label: id }),
+          (error: unknown) => {
+            const isOuter = error instanceof CallError && error.code === 'identity.not-found';
+            return { id, name: id, label: id, isOuter };
+          },
         ),
       ),
     ),

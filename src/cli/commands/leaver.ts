@@ -46,7 +46,7 @@ async function leaver(cli: Cli, name: string): Promise<number> {
   // This part is printed first, because searching a large log takes a while.
   if (cli.format === 'table')
     cli.io.out(
-      `${renderKeyValues(heldIn(response))}\n${'tookMs' in response ? done(who, response) : previewHeading(who, response)}${namesakesNote(response)}${outletsText(who, response)}\n`,
+      `${renderKeyValues(heldIn(response))}\n${'tookMs' in response ? done(who, response) : previewHeading(who, response)}${groupsNote(response)}${namesakesNote(response)}${outletsText(who, response)}\n`,
     );
   cli.warn(response);
   const found = await findExposure(cli, [response.entityId, ...response.mergedIds], sinceMs);
@@ -62,6 +62,11 @@ async function leaver(cli: Cli, name: string): Promise<number> {
 
 function heldIn({ tokens, leases, requests, secretIds, factors }: Held): Payload {
   return { tokens, leases, requests, secret_ids: secretIds, second_factors: factors };
+}
+
+function groupsNote({ groupsBelow }: Held): string {
+  if (groupsBelow.length === 0) return '';
+  return `This includes the rights from groups of other namespaces: ${groupsBelow.map(safeForTerminal).join(', ')}.\n`;
 }
 
 /** Names other namespaces that have a person of this name, because each has its own people. */

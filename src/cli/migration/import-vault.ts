@@ -16,6 +16,7 @@ import { copySecrets } from './secrets/copy-secrets.ts';
 import { verifySecrets } from './secrets/verify-secrets.ts';
 import { allSettings } from './settings/all-settings.ts';
 import { copyItems, type SettingsMove } from './settings/copy-items.ts';
+import { NamesOfIds } from './settings/names-of-ids.ts';
 import { Notes } from './settings/notes.ts';
 import { differingFields, sameFields, textOfSettings } from './settings/same-settings.ts';
 import type { ItemSet, SettingsItem } from './settings/settings-item.ts';
@@ -131,7 +132,12 @@ interface Run {
  * Imports one namespace and those below it.
  * @param below its path on both sides, relative to where the import begins.
  */
-async function importNamespace(run: Run, top: SourceVault, below: string): Promise<void> {
+async function importNamespace(
+  run: Run,
+  top: SourceVault,
+  below: string,
+  namesAbove?: NamesOfIds,
+): Promise<void> {
   const { options, findings, notes, digests, proofs, clock } = run;
   const { step, signal } = options;
   const namespace = joined(trimmed(options.namespace), below);
@@ -152,7 +158,8 @@ async function importNamespace(run: Run, top: SourceVault, below: string): Promi
     if (step === 'verify') proofs.push(await verifyItems(move, set, digests));
     else await copyItems(move, set);
   };
-  const sets = allSettings(move, (path) => isSelected(options.only ?? [], path));
+  const names = new NamesOfIds(move.source, move.settings, namesAbove);
+  const sets = allSettings(move, (path) => isSelected(options.only ?? [], path), names);
   let next = await sets.next();
   for (; next.done !== true; next = await sets.next()) await work(next.value);
   for (const { at, isVersioned } of next.value) {
@@ -168,7 +175,7 @@ async function importNamespace(run: Run, top: SourceVault, below: string): Promi
     name: 'sys/namespaces/*',
     items: () => inside.map((name) => namespaceItem(move, name)),
   });
-  for (const name of inside) await importNamespace(run, top, joined(below, name));
+  for (const name of inside) await importNamespace(run, top, joined(below, name), names);
 }
 
 function namespaceItem(

@@ -31,6 +31,7 @@ import {
   isOfAlias,
   type MergedEntity,
 } from '../identity/identity-records.ts';
+import { withOuterMembers } from '../identity/outer-members.ts';
 import type {
   CarryContext,
   MountState,
@@ -219,13 +220,17 @@ export const groupRule: RestoreRule = {
       isDenying(pair.source, policy),
     );
     const members = narrowed(source.memberGroups, target?.memberGroups ?? [], () => restricts);
+    const narrowedOuter = (list: 'outerEntities' | 'outerGroups') =>
+      narrowed(source[list] ?? [], target?.[list] ?? [], () => restricts);
+    const outer = [narrowedOuter('outerEntities'), narrowedOuter('outerGroups')] as const;
     const hasLostAlias =
       target?.alias !== undefined &&
       (target.alias.name !== source.alias?.name ||
         target.alias.mount.uuid !== source.alias.mount.uuid);
     if (
       !hasLostAlias &&
-      isDeepStrictEqual([policies, members], [target?.policies, target?.memberGroups])
+      isDeepStrictEqual([policies, members], [target?.policies, target?.memberGroups]) &&
+      isDeepStrictEqual(outer, [target?.outerEntities ?? [], target?.outerGroups ?? []])
     )
       return undefined;
     return {
@@ -242,7 +247,11 @@ export const groupRule: RestoreRule = {
         putGroup(
           c.storage,
           namespace,
-          { ...group, policies, ...(alias && !hasLostAlias && { alias }) },
+          {
+            ...withOuterMembers(group, ...outer),
+            policies,
+            ...(alias && !hasLostAlias && { alias }),
+          },
           before,
         );
       },
@@ -257,7 +266,7 @@ function addEmptyGroup(c: CarryContext, { alias, ...like }: GroupRecord): GroupR
   const isFree =
     alias && groupIdOfAlias(storage, namespace, alias.mount.uuid, alias.name) === undefined;
   const group = {
-    ...like,
+    ...withOuterMembers(like, [], []),
     name,
     policies: [],
     memberGroups: [],

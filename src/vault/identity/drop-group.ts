@@ -14,6 +14,7 @@ import {
   identityKind,
 } from './identity-records.ts';
 import { foldedName, groupAliasKey } from './names.ts';
+import { indexOuterMembers } from './outer-members.ts';
 
 /** Limit on groups changed in one transaction. */
 const AT_ONCE_MAX = 500;
@@ -43,6 +44,7 @@ export async function dropGroup(
     putGroup(storage, namespace, { ...parent, memberGroups }, parent);
   }
   if (group.alias !== undefined) dropGroupAliasIndex(storage, namespace, group.alias);
+  indexOuterMembers(storage, namespace, undefined, group);
   storage.delete(identityArea(namespace, identityKind.groupName), [foldedName(group.name)]);
   storage.delete(identityArea(namespace, identityKind.group), [group.id]);
 }

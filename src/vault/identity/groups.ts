@@ -13,6 +13,7 @@ import {
   type Membership,
 } from './identity-records.ts';
 import { foldedName, groupAliasKey } from './names.ts';
+import { indexOuterMembers } from './outer-members.ts';
 
 export function readGroup(
   storage: StorageView,
@@ -44,7 +45,7 @@ export function newGroupRecord(
   };
 }
 
-/** Writes a group and its name index. @param previous the previous record, whose name may differ. */
+/** Writes a group and its index records. @param previous the previous record, whose name may differ. */
 export function putGroup(
   storage: StorageTransaction,
   namespace: Uuid,
@@ -52,6 +53,7 @@ export function putGroup(
   previous?: GroupRecord,
 ): void {
   storage.put(identityArea(namespace, identityKind.group), [record.id], encodeRecord(record));
+  indexOuterMembers(storage, namespace, record, previous);
   const names = identityArea(namespace, identityKind.groupName);
   const name = foldedName(record.name);
   const before = previous === undefined ? undefined : foldedName(previous.name);

@@ -20,7 +20,7 @@ export const identityKind = {
   groupAlias: 36,
   /** Maps a mount and the hash of a group's name there to the id of the group. */
   groupAliasName: 37,
-  /** The direct members of groups, keyed by group and entity. */
+  /** The direct members of groups, keyed by group and entity. Also the index of their outer members. */
   member: 38,
   /** Second-factor methods, by id. */
   factorMethod: 39,
@@ -185,6 +185,9 @@ export interface GroupRecord {
   readonly memberGroups: readonly string[];
   /** The reverse: groups to which members of this one also belong. */
   readonly parents: readonly string[];
+  /** Members that belong to a namespace above. They stay listed when they are deleted or merged there. */
+  readonly outerEntities?: readonly string[];
+  readonly outerGroups?: readonly string[];
   readonly alias?: GroupAlias;
   /** How often the group has been changed. */
   readonly changes: number;

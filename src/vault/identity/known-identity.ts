@@ -1,5 +1,5 @@
 import { ROOT_POLICY_NAME } from '../policy/default-policies.ts';
-import type { KnownAiAgent, KnownIdentity } from '../records/known-identity.ts';
+import type { KnownAiAgent, KnownGroup, KnownIdentity } from '../records/known-identity.ts';
 import { ceilingOf } from './ai-agents.ts';
 import {
   type AiAgentRecord,
@@ -19,9 +19,6 @@ export function identityOf(
   groupOf: (id: string) => GroupRecord | undefined,
 ): KnownIdentity {
   const groups = groupsAbove(directGroups(entity, groupOf), groupOf);
-  const policies = new Set([entity, ...groups].flatMap((holder) => holder.policies.map(folded)));
-  // `root` is rejected wherever policies are written. This is a second safeguard.
-  policies.delete(ROOT_POLICY_NAME);
   return {
     id: entity.id,
     name: entity.name,
@@ -34,11 +31,31 @@ export function identityOf(
       metadata,
       customMetadata,
     })),
-    groups: groups.map(({ id, name, metadata }) => ({ id, name, metadata })),
-    policies: [...policies].sort(),
+    groups: groups.map(knownGroup),
+    policies: policiesOf([entity, ...groups]),
     ...(entity.agent === undefined ? {} : { agent: knownAiAgent(entity.agent) }),
     ...(entity.agentUntilMs === undefined ? {} : { agentUntilMs: entity.agentUntilMs }),
   };
+}
+
+/**
+ * Who somebody from a namespace above is for the policies of this one. Only their id counts, because their names and
+ * metadata could equal those of this namespace's own people, and are not the tenant's to know.
+ */
+export function guestIdentityOf(id: string, groups: readonly GroupRecord[]): KnownIdentity {
+  const unknown = { name: '', mergedIds: [], metadata: {}, aliases: [] };
+  return { id, ...unknown, groups: groups.map(knownGroup), policies: policiesOf(groups) };
+}
+
+function knownGroup({ id, name, metadata }: GroupRecord): KnownGroup {
+  return { id, name, metadata };
+}
+
+function policiesOf(holders: readonly (EntityRecord | GroupRecord)[]): readonly string[] {
+  const policies = new Set(holders.flatMap((holder) => holder.policies.map(folded)));
+  // `root` is rejected wherever policies are written. This is a second safeguard.
+  policies.delete(ROOT_POLICY_NAME);
+  return [...policies].sort();
 }
 
 /**

@@ -36,9 +36,10 @@ export function parseFilterPath(text: string, where: string): FilterPath {
 
 /** Returns the path at which a name in a list is checked; undefined if it is too long to be one. */
 export function fillFilterPath(
-  { parts }: FilterPath,
-  values: { readonly path: string; readonly key: string },
+  { parts, prefix = '' }: FilterPath,
+  { path, key }: { readonly path: string; readonly key: string },
 ): string | undefined {
+  const values = { path: path.slice(prefix.length), key };
   let filled = '';
   for (const part of parts) {
     if (typeof part === 'string') filled += part;
@@ -52,5 +53,5 @@ export function fillFilterPath(
     }
     if (filled.length > FILLED_CHARS_MAX) return undefined;
   }
-  return filled.replace(/^\//, '');
+  return prefix + filled.replace(/^\//, '');
 }

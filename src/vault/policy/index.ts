@@ -3,6 +3,7 @@ export { Acl, allowsAnything } from './acl.ts';
 export { isBuiltIn, testPolicy } from './built-in.ts';
 export { couldAllow, needsApproval } from './capabilities-at.ts';
 export { isDefaultPolicy } from './default-policies.ts';
+export { withoutApprovals } from './extended-acl.ts';
 export { emptyTemplates } from './fill-templates.ts';
 export { formatPolicy } from './format-policy.ts';
 export type { Grant } from './grant.ts';

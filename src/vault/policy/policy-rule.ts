@@ -68,6 +68,8 @@ export interface PartialRights {
 
 /** A template for the path that belongs to a name in a list. */
 export interface FilterPath {
+  /** For a policy of a namespace below the caller's: the path of that namespace. It is never stored. */
+  readonly prefix?: string;
   /** The template as written. */
   readonly text: string;
   readonly parts: readonly (

@@ -1,4 +1,5 @@
 import { type Acl, type AclQuestion, type Bound, isLimited, type Judgement } from './acl.ts';
+import { type AddedPolicies, ExtendedAcl } from './extended-acl.ts';
 import type { Grant } from './grant.ts';
 import { type ParameterFaults, parameterFaults } from './parameters.ts';
 import { type Capability, type Factor, folderPath } from './policy-rule.ts';
@@ -16,6 +17,8 @@ export interface RefusedQuestion {
   readonly grant: Grant | undefined;
   /** The limit that refuses the request, if the caller's own policies allow it. */
   readonly bound?: Bound;
+  /** The policies of a namespace below the caller's that refuse the request, if their own only lack the right. */
+  readonly added?: AddedPolicies;
   /** The approvals that are needed at all of the request's paths, if that is the reason. */
   readonly factors: readonly Factor[];
   readonly fields: ParameterFaults;
@@ -33,6 +36,8 @@ export function refusedQuestion(acl: Acl, question: AclQuestion): RefusedQuestio
   const side = acl.sides.find((candidate) => candidate.acl.decide(question).judgement === because);
   const { acl: rules, bound } = side ?? { acl };
   const grant = rules.decidingGrant(path, capability);
+  const added =
+    rules instanceof ExtendedAcl ? rules.deciderOf({ ...question, isUse: false }) : undefined;
   const fields =
     grant?.limits === undefined || !isLimited(capability)
       ? NO_FAULTS
@@ -51,6 +56,7 @@ export function refusedQuestion(acl: Acl, question: AclQuestion): RefusedQuestio
     because,
     grant,
     ...(bound === undefined ? {} : { bound }),
+    ...(added === undefined ? {} : { added }),
     factors: because === 'approval' ? acl.approversFor(question) : [],
     fields: {
       lacking: fields.lacking.slice(0, FIELDS_MAX),

@@ -15,4 +15,11 @@ export interface Caller {
   readonly identity?: KnownIdentity;
   /** The agent that acts for this identity. */
   readonly actor?: KnownIdentity;
+  /** Set if `acl` includes the policies that groups of the request's namespace, or of one on the way to it, add. */
+  readonly withoutGuestRights?: Caller;
+}
+
+/** Whether the root namespace's own policies have allowed the request. A tenant's group makes nobody an operator. */
+export function isOperator({ namespace, withoutGuestRights }: Caller): boolean {
+  return namespace.path === '' && withoutGuestRights === undefined;
 }

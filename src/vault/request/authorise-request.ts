@@ -10,6 +10,7 @@ import { authorise, storedPaths } from './authorise.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { requireAlsoNeeded } from './require-also-needed.ts';
 import type { AnonymousRequest, AuthorisedRequest, ResolvedRequest } from './resolved-request.ts';
+import { withGuestRights } from './with-guest-rights.ts';
 import type { WriteRunner } from './write-runner.ts';
 
 /** Finds the mount that a request is for, and whether its caller may do that there. @throws StrongroomError */
@@ -18,6 +19,18 @@ export function authoriseRequest(
   resolved: ResolvedRequest,
   caller: Caller,
   /** Finds out whether this is a retry of a request that succeeded, and so has created the existing record itself. */
+  writes: Pick<WriteRunner, 'wasMade'>,
+): AuthorisedRequest {
+  // Nearly all requests are for the namespace of their token.
+  if (caller.identity === undefined || caller.namespace.path === resolved.namespace.path)
+    return authoriseAs(deps, resolved, caller, writes);
+  return withGuestRights(deps, resolved, caller, (as) => authoriseAs(deps, resolved, as, writes));
+}
+
+function authoriseAs(
+  deps: RequestDeps,
+  resolved: ResolvedRequest,
+  caller: Caller,
   writes: Pick<WriteRunner, 'wasMade'>,
 ): AuthorisedRequest {
   const { request, operation, namespace, payload, policyPath, nowMs } = resolved;
@@ -31,7 +44,7 @@ export function authoriseRequest(
       mount = deps.mounts.find(namespace, operation.mountPath(payload), operation.engine);
     } catch (error) {
       const split = splitAtMount(deps, resolved);
-      if (split !== undefined) return authoriseRequest(deps, split, caller, writes);
+      if (split !== undefined) return authoriseAs(deps, split, caller, writes);
       missing = error;
     }
   }

@@ -10,6 +10,7 @@ import { takeUse } from '../tokens/token-uses.ts';
 import type { RequestAudit } from './audit-records/auditor.ts';
 import { authorise } from './authorise.ts';
 import type { RequestDeps } from './request-deps.ts';
+import { withGuestRights } from './with-guest-rights.ts';
 
 /** Records in the audit log how a stream ended. Never rejects, because the stream has already been served. */
 export type StreamEnd = (error?: unknown, consent?: string) => Promise<void>;
@@ -49,15 +50,11 @@ export async function authoriseStream(
       );
     }
     if (caller.record.usesLeft > 0) await countUse(deps, caller, request);
-    authorise({
-      operation,
-      caller,
-      namespace,
-      policyPath,
-      request: payload,
+    const asked = { operation, namespace, policyPath };
+    caller = withGuestRights(deps, asked, caller, (as) => {
       // A stream can't be wrapped.
-      wrapMs: undefined,
-      exists: () => true,
+      authorise({ ...asked, caller: as, request: payload, wrapMs: undefined, exists: () => true });
+      return as;
     });
     if (namespace.isAbsent === true) throw notFound();
     requireUnlocked(namespace);

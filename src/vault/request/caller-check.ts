@@ -11,6 +11,7 @@ import { provenRefusal } from './proven-refusal.ts';
 import { requireFinal } from './recheck.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { type AllowedRequest, type ResolvedRequest, runsOnLeader } from './resolved-request.ts';
+import { prepareGuestRights } from './with-guest-rights.ts';
 import type { WriteRunner } from './write-runner.ts';
 
 /** The result for a token with a limited number of uses on a node that doesn't lead. */
@@ -58,22 +59,24 @@ export class CallerCheck {
     );
   }
 
-  #authenticate(resolved: ResolvedRequest, isStored = false): ReturnType<CallerCheck['check']> {
+  #authenticate(resolved: ResolvedRequest, hasWaited = false): ReturnType<CallerCheck['check']> {
     const { request, operation, namespace, nowMs } = resolved;
     let caller: Caller;
+    let preparing: Promise<unknown> | undefined;
     try {
       caller =
         request.approved?.caller() ??
         this.#deps.authenticator.authenticate(request.token, namespace, nowMs);
+      preparing = hasWaited ? undefined : prepareGuestRights(this.#deps, resolved, caller);
     } catch (error) {
       return this.#refuse(resolved, undefined, error);
     }
     const storing =
-      !isStored && operation.local === undefined && operation.run.kind !== 'node'
+      !hasWaited && operation.local === undefined && operation.run.kind !== 'node'
         ? this.#deps.authenticator.whenStored(caller, request.signal)
         : undefined;
-    if (storing !== undefined)
-      return storing.then(
+    if (storing !== undefined || preparing !== undefined)
+      return Promise.all([storing, preparing]).then(
         () => this.#authenticate(resolved, true),
         (error: unknown) => this.#refuse(resolved, caller, error),
       );

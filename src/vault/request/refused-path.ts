@@ -29,7 +29,8 @@ export function refusalAt(
   let caller: Caller | undefined;
   try {
     caller = authenticator.authenticate(request.token, namespace, nowMs);
-    new CallerRights({ caller, namespace, wrapMs: undefined }).demand(path, capability);
+    const guest = authenticator.guests.callerIn(caller, namespace);
+    new CallerRights({ caller: guest, namespace, wrapMs: undefined }).demand(path, capability);
     return error;
   } catch (refusal) {
     return caller === undefined

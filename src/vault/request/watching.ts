@@ -321,7 +321,8 @@ function watchOf(
   };
   const authorise = () => {
     const nowMs = deps.clock.wallMs();
-    const caller = deps.authenticator.authenticate(request.token, namespace, nowMs);
+    const own = deps.authenticator.authenticate(request.token, namespace, nowMs);
+    const caller = deps.authenticator.guests.callerIn(own, namespace);
     requireAddress(caller, request.remoteAddress);
     // Tokens with a limit of uses can't watch, because only the leader counts uses.
     const isCounted = caller.record.usesLeft !== 0;

@@ -20,6 +20,7 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { isBatchToken, openBatchToken, sealBatchToken } from './batch-token.ts';
 import { isWithin } from './bound-addresses.ts';
 import { foreignToken } from './foreign-token.ts';
+import { GuestRights } from './guest-rights.ts';
 import type { LocalTokens } from './local/local-tokens.ts';
 import type { LoginReports } from './local/login-reports.ts';
 import { isSignedRecord, type SignedCallers } from './oauth/signed-callers.ts';
@@ -111,6 +112,8 @@ export class Authenticator {
   readonly #life: TokenLife;
   readonly #form: TokenForm;
   readonly local: AuthenticatorDeps['local'];
+  /** Callers come with the policies of their own namespace. This adds those of the namespaces below. */
+  readonly guests: GuestRights;
   readonly #signed: AuthenticatorDeps['signed'];
   /** Hashes of valid tokens, so that the next request with the same token needs no HMAC. */
   #known = new Map<string, KnownToken>();
@@ -125,6 +128,7 @@ export class Authenticator {
     this.#signed = deps.signed;
     this.#form = deps.form ?? 'srt';
     this.local = deps.local;
+    this.guests = new GuestRights(deps);
     this.#records = records;
     this.#namespaces = namespaces;
     this.#acls = acls;

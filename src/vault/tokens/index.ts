@@ -11,6 +11,7 @@ export {
   monthStartMs,
 } from './client-records.ts';
 export { endingTokens } from './ending-tokens.ts';
+export { guestNamespaces } from './guest-namespaces.ts';
 export { PolicyRefusal } from './policy-refusal.ts';
 export { childrenOf, readToken, type TokenLocation } from './token-store.ts';
 export { putToken } from './token-uses.ts';

@@ -85,6 +85,23 @@ it('a file is applied only with --yes, in any order, and is then its own export'
   expect(await apply((await config(v, 'export --format json')).out)).toContain('No differences');
 });
 
+it("a tenant's file has the members from above as ids", async () => {
+  await v.call('namespace.create', { path: 'shop' });
+  const as = { namespace: 'shop' };
+  const staff = await v.call('identity.putGroupByName', { name: 'staff' });
+  const ana = await v.call('identity.putEntityByName', { name: 'ana' });
+  const members = { memberGroupIds: { items: [staff.id] }, memberEntityIds: { items: [ana.id] } };
+  await v.call('identity.putGroupByName', { name: 'team', ...members }, as);
+  const { out: file } = await config(v, 'export', undefined, { as });
+  await v.call('identity.deleteGroup', { name: 'team' }, as);
+  await apply(file, '', { as });
+  expect(await v.call('identity.getGroup', { name: 'team' }, as)).toMatchObject({
+    memberGroupIds: [staff.id],
+    memberEntityIds: [ana.id],
+  });
+  expect(await apply(file, '', { as })).toContain('No differences');
+});
+
 it('a field that was set by hand is drift, and returns to its default', async () => {
   await apply();
   const tokenBoundCidrs = { items: ['127.0.0.0/8'] };

@@ -11,6 +11,14 @@ resource "vault_mount" "team" {
   type      = "kv-v2"
 }
 
+resource "vault_identity_group" "team" {
+  namespace         = vault_namespace.team.path
+  name              = "admins"
+  policies          = ["default"]
+  member_entity_ids = [vault_identity_entity.ana.id]
+  member_group_ids  = [vault_identity_group.ops.id]
+}
+
 resource "vault_quota_lease_count" "database" {
   name       = "database"
   path       = "${vault_mount.all["database"].path}/"

@@ -161,3 +161,24 @@ test.each([
   expect(await v.carry()).toHaveLength(1);
   expect((await v.ask(`GET ${path}`))[field]).toBe(1000);
 });
+
+test.each(['member_entity_ids', 'member_group_ids'])(
+  "the removal of a parent's id from the %s of a tenant's group is carried",
+  async (list) => {
+    await using v = await staffedVault();
+    await v.write('sys/namespaces/shop', {});
+    await v.write('shop/sys/policies/acl/reader', { policy: rule('sys/mounts', 'read') });
+    const id = list === 'member_entity_ids' ? v.entity : (await v.ask(`GET ${TEAM}`)).id;
+    await v.write(`shop/${TEAM}`, { [list]: [id], policies: ['reader'] });
+    const status = async () => {
+      const token = (await logIn(v)).json.auth.client_token;
+      return (await v.send('GET shop/sys/mounts', undefined, { 'x-vault-token': token })).status;
+    };
+    await v.save();
+    await v.write(`shop/${TEAM}`, { [list]: [] });
+    await v.restore();
+    expect(await status()).toBe(200);
+    await v.carry();
+    expect(await status()).toBe(403);
+  },
+);

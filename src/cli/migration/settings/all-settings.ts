@@ -11,7 +11,7 @@ import {
 } from './collections.ts';
 import { identitySets } from './identities.ts';
 import { type Base, isKnown, isSameHere, type Mounted, mountSet, mountsThere } from './mounts.ts';
-import { NamesOfIds } from './names-of-ids.ts';
+import type { NamesOfIds } from './names-of-ids.ts';
 import { policySet } from './policies.ts';
 import type { ItemSet, Sides } from './settings-item.ts';
 import { transitKeys } from './transit-keys.ts';
@@ -29,6 +29,7 @@ const TOKENS = { at: 'auth/token', type: 'token' };
 export async function* allSettings(
   move: Sides & Move,
   wants: (path: string) => boolean,
+  names: NamesOfIds,
 ): AsyncGenerator<ItemSet, readonly Mounted[]> {
   const mounted: Mounted[] = [];
   for (const base of BASES) {
@@ -44,7 +45,7 @@ export async function* allSettings(
     source: move.source,
     settings: move.settings,
     accessors: await Accessors.read(move.source, move.settings),
-    names: new NamesOfIds(move.source, move.settings),
+    names,
   };
   if (wants('identity')) {
     yield* identitySets(sides);

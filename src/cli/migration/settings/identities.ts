@@ -88,7 +88,7 @@ function identityItem(
     async write({ aliases, ...fields }) {
       for (const alias of aliases) await requireOwnAlias(sides, { kind, name }, alias);
       await sides.settings.write(path, fields);
-      const canonical_id = await requireId(sides, kind, name);
+      const canonical_id = requireId(kind, name, await sides.names.idHere(kind, name));
       for (const { mount, ...alias } of aliases) {
         const mount_accessor = sides.accessors.accessorHere(mount);
         await sides.settings.write(`identity/${kind}-alias`, {
@@ -129,7 +129,7 @@ function membersItem(
     const isExternal = identity?.type === 'external';
     const namesOf = async (kind: 'entity' | 'group', ids?: readonly string[] | null) => {
       const found = [];
-      for (const id of ids ?? []) found.push(await sides.names.nameOf(side, kind, id));
+      for (const id of ids ?? []) found.push(await sides.names.memberNameOf(side, kind, id));
       return found.filter((one) => one !== undefined);
     };
     return (
@@ -147,7 +147,8 @@ function membersItem(
     async write({ entities, groups }) {
       const idsOf = async (kind: 'entity' | 'group', names: readonly string[]) => {
         const ids = [];
-        for (const one of names) ids.push(await requireId(sides, kind, one));
+        for (const one of names)
+          ids.push(requireId(kind, one, await sides.names.memberIdHere(kind, one)));
         return ids;
       };
       const identity = await sides.source.read<Identity>(path);
@@ -175,12 +176,7 @@ function aliasesOf(
     .sort((a, b) => (`${a.mount} ${a.name}` < `${b.mount} ${b.name}` ? -1 : 1));
 }
 
-async function requireId(
-  { names }: Identities,
-  kind: 'entity' | 'group',
-  name: string,
-): Promise<string> {
-  const id = await names.idHere(kind, name);
+function requireId(kind: 'entity' | 'group', name: string, id: string | undefined): string {
   if (id !== undefined) return id;
   throw invalidRequest(`There is no ${kind} "${name}" here`);
 }

@@ -6,6 +6,8 @@ type Identity = { readonly id: string; readonly name: string };
 
 /** Limit of cached names. Members of groups are looked up repeatedly. */
 const KNOWN_MAX = 10_000;
+/** Precedes the name of a member once for each namespace that it is above its group. */
+const ABOVE = '../';
 
 /** Looks up the names of entities and groups, because their ids differ on both sides. */
 export class NamesOfIds {
@@ -13,8 +15,11 @@ export class NamesOfIds {
     Record<'there' | 'here', (path: string) => Promise<Identity | undefined>>
   >;
   readonly #known = new Map<string, Promise<string | undefined>>();
+  readonly #parent: NamesOfIds | undefined;
 
-  constructor(source: SourceVault, settings: TargetVault) {
+  /** @param parent those of the namespace above, if it is imported, too. */
+  constructor(source: SourceVault, settings: TargetVault, parent?: NamesOfIds) {
+    this.#parent = parent;
     this.#sides = {
       there: (path) => source.read(path),
       here: (path) => settings.read(path),
@@ -27,6 +32,20 @@ export class NamesOfIds {
 
   idHere(kind: Kind, name: string): Promise<string | undefined> {
     return this.#lookUp('here', `identity/${kind}/name/${name}`, 'id');
+  }
+
+  /** Like `nameOf`, for a member of a group, which may belong to a namespace above. */
+  async memberNameOf(side: 'there' | 'here', kind: Kind, id: string): Promise<string | undefined> {
+    const own = await this.nameOf(side, kind, id);
+    if (own !== undefined) return own;
+    const outer = await this.#parent?.memberNameOf(side, kind, id);
+    return outer && ABOVE + outer;
+  }
+
+  async memberIdHere(kind: Kind, name: string): Promise<string | undefined> {
+    return this.#parent !== undefined && name.startsWith(ABOVE)
+      ? await this.#parent.memberIdHere(kind, name.slice(ABOVE.length))
+      : await this.idHere(kind, name);
   }
 
   async #lookUp(

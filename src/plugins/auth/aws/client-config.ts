@@ -9,6 +9,7 @@ import {
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
   type Egress,
+  isOperator,
   type MessageOf,
   type MessageSpec,
   MountSetting,
@@ -112,7 +113,7 @@ export function validConfig(
     if (url === undefined)
       throw invalidRequest(`${name} must start with https://, or be a loopback address`);
     // A tenant has no rights on the node, so its settings must not lead to the node's machine.
-    if (caller.namespace.path !== '' && !AWS_SERVER.test(url.host))
+    if (!isOperator(caller) && !AWS_SERVER.test(url.host))
       throw invalidRequest(`A custom ${name} is allowed only in the root namespace`);
   }
   if (

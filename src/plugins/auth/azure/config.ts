@@ -2,6 +2,7 @@ import { durationMs, invalidRequest } from '../../../lib/index.ts';
 import { AZURE_CLOUDS, type AzureCloud, azureCloud } from '../../../outbound/azure/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
+  isOperator,
   type MessageOf,
   type MessageSpec,
   MountSetting,
@@ -145,7 +146,7 @@ function validConfig(
   if (clientSecret !== '' && clientId === '')
     throw invalidRequest('client_secret requires client_id');
   // A tenant of the vault has no rights on the node, so its settings must not lead to the node's machine.
-  if (caller.namespace.path !== '' && Object.keys(customEndpoint).length > 0)
+  if (!isOperator(caller) && Object.keys(customEndpoint).length > 0)
     throw invalidRequest('custom_endpoint is allowed only in the root namespace');
   const usual = cloudOf({ ...input, customEndpoint: {} });
   for (const [name, address] of Object.entries(customEndpoint)) {

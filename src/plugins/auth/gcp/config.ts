@@ -2,6 +2,7 @@ import { invalidRequest } from '../../../lib/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import { googleKeyIn, requireGoogleAlone, serverAddress } from '../../../outbound/google/index.ts';
 import {
+  isOperator,
   type MessageOf,
   type MessageSpec,
   MountSetting,
@@ -134,7 +135,7 @@ function validConfig(
   const { credentials, useInstanceIdentity, customEndpoint } = input;
   const key = credentials === '' ? undefined : googleKeyIn(credentials);
   // A tenant has no rights on the node, so its settings must not lead to the node's machine.
-  if (caller.namespace.path !== '') requireGoogleAlone(key, customEndpoint);
+  if (!isOperator(caller)) requireGoogleAlone(key, customEndpoint);
   if (credentials !== '' && useInstanceIdentity)
     throw invalidRequest('Set either credentials or use_instance_identity, not both');
   if (useInstanceIdentity)

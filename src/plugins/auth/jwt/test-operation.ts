@@ -1,6 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import type { Reach } from '../../../lib/index.ts';
-import { changeOf, defineOperation, type Operation, revision } from '../../../vault/index.ts';
+import {
+  changeOf,
+  defineOperation,
+  isOperator,
+  type Operation,
+  revision,
+} from '../../../vault/index.ts';
 import { noServerAt, wrongSetting } from '../outside/wrong-setting.ts';
 import { fields, type JwtConfig, jwtConfig, requireValid } from './config.ts';
 import { type Issuer, reachOf, readKeysOf } from './keys.ts';
@@ -32,7 +38,7 @@ export function testOperation(type: string): Operation {
       async handle({ caller, egress }, { redirectUri, ...request }) {
         const config = jwtConfig.draft(request);
         requireValid(config);
-        const reach = reachOf(egress, { ...config, isOutsideOnly: caller.namespace.path !== '' });
+        const reach = reachOf(egress, { ...config, isOutsideOnly: !isOperator(caller) });
         const address = config.oidcDiscoveryUrl || config.jwksUrl;
         const field = config.oidcDiscoveryUrl === '' ? 'jwksUrl' : 'oidcDiscoveryUrl';
         const { issuer } = await readKeysOf(config, reach).catch((error: unknown) => {

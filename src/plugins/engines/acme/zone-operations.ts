@@ -3,6 +3,7 @@ import {
   CallerRights,
   changedFields,
   changeOf,
+  isOperator,
   isOutsideOnlyAfter,
   type Operation,
 } from '../../../vault/index.ts';
@@ -43,7 +44,7 @@ export function zoneOperations({ prepareUse }: AcmeDeps): readonly Operation[] {
         const zone = { ...after, isOutsideOnly };
         const { checkZone } = await import('./dns/providers.ts');
         // A caller of the root namespace may name other endpoints than the provider's.
-        checkZone({ ...zone, isOutsideOnly: c.caller.namespace.path !== '' });
+        checkZone({ ...zone, isOutsideOnly: !isOperator(c.caller) });
         // The node's rights in its cloud are not those of the caller.
         if (zone.useNodeIdentity) {
           const cloud = zone.provider === 'google' ? 'gcp' : (zone.provider as 'aws' | 'azure');

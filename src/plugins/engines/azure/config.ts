@@ -7,6 +7,7 @@ import {
 } from '../../../outbound/azure/index.ts';
 import { safeAddress } from '../../../outbound/egress/index.ts';
 import {
+  isOperator,
   type MessageOf,
   type MessageSpec,
   MountRecords,
@@ -177,7 +178,7 @@ export function configOperations(): readonly Operation[] {
             instead: 'client_secret instead of use_managed_identity',
             servers: Object.values(config.customEndpoint),
           });
-        check(config, key !== undefined, c.caller.namespace.path !== '');
+        check(config, key !== undefined, !isOperator(c.caller));
         const isUnusable = key === undefined && !config.useManagedIdentity;
         // After a rotation only the vault knows its secret, and leases need it, so it is never dropped without another.
         if (

@@ -7,6 +7,7 @@ import {
   serverAddress,
 } from '../../../outbound/google/index.ts';
 import {
+  isOperator,
   lifeTimeWarnings,
   type MessageOf,
   type MessageSpec,
@@ -144,7 +145,7 @@ export function configOperations(): readonly Operation[] {
             instead: 'credentials instead of use_instance_identity',
             servers: Object.values(config.customEndpoint),
           });
-        check(config, key, c.caller.namespace.path !== '');
+        check(config, key, !isOperator(c.caller));
         await checkPlan(planOf(config));
         const dueAtMs = key === undefined ? 0 : await ownKeyDueMs(config, c.nowMs);
         const own =

@@ -119,12 +119,14 @@ type HolderBreadth = ReturnType<typeof describeHolder>;
 
 function describeHolder(
   kind: string,
-  { acl, ...of }: RightsHolder,
+  { acl, id, name, policies }: RightsHolder,
   grants: readonly GrantDescription[],
 ) {
   return {
     kind,
-    ...of,
+    id,
+    name,
+    policies,
     isRoot: acl.isRoot,
     grants: grants.slice(0, GRANTS_MAX),
     more: grants.length > GRANTS_MAX,

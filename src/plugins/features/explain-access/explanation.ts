@@ -2,7 +2,7 @@ import { shellWord } from '../../../lib/index.ts';
 import type { Grant, RefusedQuestion } from '../../../vault/policy/index.ts';
 import type { StoredRefusal } from './refusal-memory.ts';
 
-/** Explains a refusal in two sentences. */
+/** Explains a refusal in a few sentences. */
 export function explanationOf(
   { who, operation, path, capabilities, question, objection }: StoredRefusal,
   /** The policies with the rule that decided. */
@@ -17,7 +17,11 @@ export function explanationOf(
   const needs =
     capabilities.length === 0 ? '' : `, which needs ${capabilities.join(' and ')} on "${path}"`;
   const reason = objection?.reason ?? (question && reasonOf(question, who.policies, deciding));
-  return `${name} requested ${operation}${needs}. ${reason}.`;
+  const where =
+    question?.added === undefined
+      ? ''
+      : ` It belongs to a namespace above "${who.namespace.path}", whose groups give it policies.`;
+  return `${name} requested ${operation}${needs}.${where} ${reason}.`;
 }
 
 /** Suggests what the caller can do if the denying rule is intended, so that no other rule should be added. */

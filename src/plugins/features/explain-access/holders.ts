@@ -1,12 +1,14 @@
 import { hex } from '../../../lib/index.ts';
 import {
+  groupsAbove,
   type IdentitySource,
   identityArea,
   identityKind,
+  type OuterMember,
   readGroup,
 } from '../../../vault/identity/index.ts';
 import { mountsOf, type Plugin, type ReadContext, systemKind } from '../../../vault/index.ts';
-import type { Acl } from '../../../vault/policy/index.ts';
+import { type Acl, withoutApprovals } from '../../../vault/policy/index.ts';
 import type { AclSource } from '../../../vault/policy-store/index.ts';
 import { type KnownIdentity, systemArea } from '../../../vault/records/index.ts';
 import type { RecordArea } from '../../../vault/storage/index.ts';
@@ -29,6 +31,8 @@ export interface RightsHolder {
   readonly id: string;
   readonly name: string;
   readonly policies: readonly string[];
+  /** For an entity, a group or a token with an entity: what the groups of namespaces below can contain. */
+  readonly member?: () => OuterMember;
 }
 
 /** A kind of record that has rights. */
@@ -36,11 +40,13 @@ export interface HolderKind {
   /** The kind's name, which is also part of the paging position. */
   readonly key: string;
   readonly kind: string;
-  readonly area: RecordArea;
+  /** Where its records are, or all of their names, sorted. */
+  readonly area: RecordArea | readonly string[];
   /** @param name of the record. @returns undefined if there is nothing to show. */
   readonly find: (name: string) => RightsHolder | undefined;
 }
 
+const OUTER_NAME = 'of a namespace above';
 /** Maximum number of records that one call reads. The next call continues. */
 const LOOKED_AT_MAX = 1_000;
 
@@ -63,7 +69,8 @@ export async function scanHolders(
   const pauses = new SearchPauses();
   for (const { key, kind, area, find } of kinds.slice(Math.max(0, start))) {
     const page = last === '' ? { limit: left } : { after: last, limit: left };
-    const { names, more } = await storage.list(area, [], page);
+    const { names, more } =
+      'kind' in area ? await storage.list(area, [], page) : pageIn(area, last, left);
     for (const name of names) {
       const found = find(name);
       if (found !== undefined && !(await take(kind, found))) return `${key}/${name}`;
@@ -76,6 +83,11 @@ export async function scanHolders(
   return '';
 }
 
+function pageIn(all: readonly string[], after: string, limit: number) {
+  const later = all.filter((name) => name > after);
+  return { names: later.slice(0, limit), more: later.length > limit };
+}
+
 /** Returns all kinds of holders except tokens. */
 export async function rightsHolders(
   deps: HolderDeps,
@@ -85,6 +97,7 @@ export async function rightsHolders(
     policyHolders(deps, context),
     entityHolders(deps, context),
     groupHolders(deps, context),
+    ...outerHolders(deps, context),
     ...(await roleHolders(deps, context)),
   ];
 }
@@ -111,7 +124,13 @@ export function entityHolders(
       // An entity that was merged is only shown as the one that remains.
       if (known === undefined || known.id !== id) return undefined;
       const { policies } = known;
-      return { acl: acls.aclOf(namespace, [], known), id, name: calledBy(known), policies };
+      return {
+        acl: acls.aclOf(namespace, [], known),
+        id,
+        name: calledBy(known),
+        policies,
+        member: () => known,
+      };
     },
   };
 }
@@ -137,7 +156,14 @@ export function tokenHolders(
       if (caller === undefined) return undefined;
       const { accessor, displayName, policies, entityId } = caller.record;
       if (which === 'nobodys' && entityId !== undefined) return undefined;
-      return { acl: caller.acl, id: accessor, name: displayName, policies };
+      const { acl, identity } = caller;
+      return {
+        acl,
+        id: accessor,
+        name: displayName,
+        policies,
+        ...(identity && { member: () => identity }),
+      };
     },
   };
 }
@@ -154,9 +180,35 @@ export function groupHolders(
       const found = readGroup(storage, namespace.uuid, id);
       if (found === undefined) return undefined;
       const { name, policies } = found;
-      return { acl: acls.aclOf(namespace, policies), id, name, policies };
+      const groupOf = (other: string) => readGroup(storage, namespace.uuid, other);
+      const member = () => ({ id: '', mergedIds: [], groups: groupsAbove([found], groupOf) });
+      return { acl: acls.aclOf(namespace, policies), id, name, policies, member };
     },
   };
+}
+
+/** The entities and groups of namespaces above that groups contain. They have only ids, because no more is known here. */
+function outerHolders(
+  { acls, identities }: HolderDeps,
+  { namespace }: HolderScope,
+): readonly HolderKind[] {
+  const area = identities.outerMemberIds(namespace);
+  return ['entity', 'group'].map((kind) => ({
+    key: `outer-${kind}`,
+    kind,
+    area,
+    find(id) {
+      const member =
+        kind === 'entity'
+          ? { id, mergedIds: [], groups: [] }
+          : { id: '', mergedIds: [], groups: [{ id, name: '', metadata: {} }] };
+      const guest = identities.findGuest(namespace, member);
+      if (guest === undefined) return undefined;
+      const acl = withoutApprovals(namespace, acls.aclOf(namespace, [], guest));
+      const asMember = { ...member, groups: [...member.groups, ...guest.groups] };
+      return { acl, id, name: OUTER_NAME, policies: guest.policies, member: () => asMember };
+    },
+  }));
 }
 
 /** Returns the roles of auth methods, which grant policies to those who log in. */

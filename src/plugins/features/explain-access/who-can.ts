@@ -18,6 +18,7 @@ import {
   readableFields,
 } from '../../../vault/policy/index.ts';
 import { SEGMENT_BYTES_MAX } from '../../../vault/storage/index.ts';
+import type { Authenticator } from '../../../vault/tokens/index.ts';
 import { type HolderDeps, rightsHolders, scanHolders, tokenHolders } from './holders.ts';
 import { linkingPaths } from './linking-paths.ts';
 
@@ -61,6 +62,7 @@ type Access = Pick<Holder, 'readableFields' | 'needsApproval' | 'through'>;
 
 export interface WhoCanDeps extends HolderDeps {
   readonly paths: OperationPaths;
+  readonly authenticator: Pick<Authenticator, 'findByHash' | 'guests'>;
 }
 
 /** Finds who may do something at a path, by the same rules that decide about requests. */
@@ -125,7 +127,7 @@ export function whoCan(deps: WhoCanDeps): Operation {
           const through = linking.flatMap(({ at, access }) => (access(acl) ? [at] : []));
           return through.length === 0 ? own : { ...own, through };
         };
-        const found = await holdersOf(deps, context, accessOf, after);
+        const found = await holdersOf(deps, context, policyPath, accessOf, after);
         return { ...found, path: policyPath };
       },
     },
@@ -140,15 +142,22 @@ function capabilityOf(text: string): Capability {
 }
 
 async function holdersOf(
-  deps: HolderDeps,
+  deps: WhoCanDeps,
   context: ReadContext,
+  path: string,
   accessOf: (acl: Acl) => Access | undefined,
   after: string,
 ) {
   const holders: Holder[] = [];
   const kinds = [...(await rightsHolders(deps, context)), tokenHolders(deps, context, 'all')];
-  const next = await scanHolders(context, kinds, after, (kind, { acl, ...of }) => {
-    const access = accessOf(acl);
+  const { guests } = deps.authenticator;
+  const { namespace } = context;
+  const target = guests.namespaceOf(namespace, path);
+  const isBelow = target.path !== namespace.path;
+  const next = await scanHolders(context, kinds, after, (kind, { acl, member, ...of }) => {
+    const access = accessOf(
+      isBelow && member ? guests.aclIn(acl, namespace, member(), target) : acl,
+    );
     if (access !== undefined) holders.push({ kind, ...of, ...access });
     return true;
   });

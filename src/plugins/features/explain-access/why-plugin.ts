@@ -4,14 +4,15 @@ import {
   pluginError,
   type ReadContext,
 } from '../../../vault/index.ts';
-import { relativePath } from '../../../vault/namespaces/index.ts';
+import { rootNamespace } from '../../../vault/namespaces/index.ts';
 import { emptyTemplates, isDefaultPolicy, smallestChange } from '../../../vault/policy/index.ts';
 import { rulesOf } from '../../../vault/policy-store/index.ts';
-import { storedPolicies } from '../../../vault/records/index.ts';
+import { type KnownIdentity, storedPolicies } from '../../../vault/records/index.ts';
 import type { Authenticator } from '../../../vault/tokens/index.ts';
 import { breadth } from './breadth.ts';
 import { earlierMeanings } from './earlier-meanings.ts';
 import { explanationOf, remedyOf } from './explanation.ts';
+import { refusalSeenFrom } from './guest-refusal.ts';
 import { linkingPaths } from './linking-paths.ts';
 import { policyManagers } from './policy-managers.ts';
 import { type PreviewDeps, previewPolicy } from './preview-policy.ts';
@@ -56,8 +57,9 @@ export function whyPlugin(deps: WhyDeps): Plugin {
 }
 
 function responseOf(deps: WhyDeps, context: ReadContext, id: string) {
-  const found = deps.refusals.find(id, context.nowMs);
-  if (found === undefined || !mayKnow(context, found)) {
+  const stored = deps.refusals.find(id, context.nowMs);
+  const found = stored && refusalSeenFrom(context.namespace, stored);
+  if (stored === undefined || found === undefined) {
     throw pluginError(
       'why.not-found',
       'Cannot explain the refusal: there was no such refusal here, or it was over a day ago, or the node has restarted since',
@@ -71,12 +73,17 @@ function responseOf(deps: WhyDeps, context: ReadContext, id: string) {
   // No change of policies is suggested for a signed token, because nobody can change what it says.
   const isSigned = bound?.kind === 'authorization-details';
   const change = question === undefined || isSigned ? undefined : smallestChange(question);
-  const silent = question === undefined ? [] : silentRules(deps, context, found, question.path);
+  const silent =
+    question === undefined
+      ? []
+      : silentRules(context, found, identityBehind(deps, context, stored), question.path);
   const own = policies.filter((name) => !isDefaultPolicy(name));
   return {
-    explanation: [explanationOf(found, deciding), ...silent, ...byLinks(deps, context, found)].join(
-      ' ',
-    ),
+    explanation: [
+      explanationOf(found, deciding),
+      ...silent,
+      ...byLinks(deps, context, stored),
+    ].join(' '),
     operation: found.operation,
     path: found.path,
     capabilities: found.capabilities,
@@ -96,7 +103,7 @@ function responseOf(deps: WhyDeps, context: ReadContext, id: string) {
     change: change?.text ?? '',
     changePolicies: change?.how === 'replace' ? deciding : own,
     replaces: change?.how === 'replace',
-    allowedByNow: isAllowedNow(deps, context, found),
+    allowedByNow: isAllowedNow(deps, context, stored),
     remedy: remedyOf(found),
   };
 }
@@ -115,16 +122,34 @@ function policiesWith(
   });
 }
 
+/** Who the token's owner is for the policies that have decided; "ended" if the token is no longer valid. */
+function identityBehind(
+  { authenticator }: WhyDeps,
+  { nowMs }: ReadContext,
+  { who, question }: StoredRefusal,
+): KnownIdentity | 'ended' | undefined {
+  const caller = authenticator.findByHash(who.hash, who.namespace, nowMs);
+  if (caller === undefined) return 'ended';
+  const { identity } = caller;
+  if (identity === undefined || question?.added === undefined) return identity;
+  const { path } = question.added.namespace;
+  const { guests } = authenticator;
+  const all = guests.identitiesOf(
+    who.namespace,
+    identity,
+    guests.namespaceOf(rootNamespace, `${path}/`),
+  );
+  return all.find(({ namespace }) => namespace.path === path)?.identity;
+}
+
 /** Describes the rules that would apply to the path if their templates had a value for this caller. */
 function silentRules(
-  { authenticator }: WhyDeps,
-  { storage, nowMs, earlierReleases }: ReadContext,
+  { storage, earlierReleases }: ReadContext,
   { who }: StoredRefusal,
+  identity: KnownIdentity | 'ended' | undefined,
   path: string,
 ): readonly string[] {
-  const caller = authenticator.findByHash(who.hash, who.namespace, nowMs);
-  if (caller === undefined) return [];
-  const { identity } = caller;
+  if (identity === 'ended') return [];
   return [...new Set([...who.policies, ...(identity?.policies ?? [])])].flatMap((name) => {
     const record = storedPolicies.read(storage, who.namespace.uuid, [name]);
     const rules = record ? rulesOf(record, earlierReleases) : [];
@@ -155,11 +180,6 @@ function byLinks(deps: WhyDeps, context: ReadContext, found: StoredRefusal): rea
     : [`The token may read "${readable}", which is allowed to link to this secret.`];
 }
 
-/** Whether a caller may see a refusal's details: those in their namespace, but nothing about policies above it. */
-function mayKnow({ namespace }: ReadContext, { who }: StoredRefusal): boolean {
-  return relativePath(namespace, who.namespace) !== undefined;
-}
-
 /** Checks the token's present policies, but not the fields of the request, because these aren't stored. */
 function isAllowedNow(
   { authenticator }: WhyDeps,
@@ -169,8 +189,8 @@ function isAllowedNow(
   if (question === undefined || question.because === 'parameters') return false;
   const caller = authenticator.findByHash(who.hash, who.namespace, nowMs);
   const { asked, capability, sudo } = question;
-  return (
-    caller !== undefined &&
-    caller.acl.allows({ ...asked, capability, sudo, parameters: () => ({}) })
-  );
+  if (caller === undefined) return false;
+  const { guests } = authenticator;
+  const { acl } = guests.callerIn(caller, guests.namespaceOf(who.namespace, asked.path));
+  return acl.allows({ ...asked, capability, sudo, parameters: () => ({}) });
 }

@@ -2,10 +2,12 @@ import { defineOperation, message, type Operation } from '../../../vault/index.t
 import { describedMounts } from '../../../vault/mounts/index.ts';
 import type { NamespaceRegistry } from '../../../vault/namespaces/index.ts';
 import type { StorageAccess } from '../../../vault/storage/index.ts';
+import type { Authenticator } from '../../../vault/tokens/index.ts';
 
 export interface ListedDeps {
   readonly storage: StorageAccess;
   readonly namespaces: Pick<NamespaceRegistry, 'find'>;
+  readonly authenticator: Pick<Authenticator, 'guests'>;
 }
 
 const listedMount = message('ListedMount', {

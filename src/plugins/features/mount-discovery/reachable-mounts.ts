@@ -45,7 +45,7 @@ export function mountDiscoveryPlugin(listed: ListedDeps): Plugin {
 
 function reachOperations(listed: ListedDeps): readonly Operation[] {
   return [
-    reachableNamespaces(),
+    reachableNamespaces(listed),
     listedMounts(listed),
     defineOperation({
       name: 'namespace.findMount',
@@ -60,12 +60,15 @@ function reachOperations(listed: ListedDeps): readonly Operation[] {
         async handle(context, { path }) {
           const wanted = `${path}/`;
           const found = await mountOn(context, listed, wanted);
-          if (found !== undefined && mayReach(context, found.mount.path)) {
+          const { guests } = listed.authenticator;
+          const caller = guests.callerIn(context.caller, found?.namespace ?? context.namespace);
+          const { namespace, wrapMs } = context;
+          if (found !== undefined && mayReach({ caller, namespace }, found.mount.path)) {
             requireUnlocked(found.namespace);
             return found.mount;
           }
           // If policies deny access, this throws an error with an id that can be looked up for an explanation.
-          new CallerRights(context).demand(wanted, 'read');
+          new CallerRights({ caller, namespace, wrapMs }).demand(wanted, 'read');
           throw new StrongroomError(
             'auth.permission-denied',
             `There is no engine at "${wanted}", or none that the token may use`,
@@ -110,13 +113,14 @@ function reachOperations(listed: ListedDeps): readonly Operation[] {
       },
       run: {
         kind: 'read',
-        handle: ({ caller }) => ({
-          root: caller.acl.isRoot,
-          rules: [...caller.acl.grants].map(({ path, capabilities }) => ({
+        handle({ caller, namespace }) {
+          const { acl } = listed.authenticator.guests.callerIn(caller, namespace);
+          const rules = acl.grants.map(({ path, capabilities }) => ({
             path,
             capabilities: [...capabilities].sort(),
-          })),
-        }),
+          }));
+          return { root: acl.isRoot, rules };
+        },
       },
     }),
   ];

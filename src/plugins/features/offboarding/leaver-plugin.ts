@@ -8,6 +8,7 @@ import {
   defineOperation,
   encodeRecord,
   type MessageSpec,
+  type NamespaceRef,
   type Plugin,
   type ProcedureContext,
   pluginError,
@@ -18,10 +19,17 @@ import {
   DAMAGED,
   type StorageAccess,
   type StorageTransaction,
+  type StorageView,
   unlessDamaged,
 } from '../../../vault/storage/index.ts';
-import { putToken, readToken, type TokenLocation } from '../../../vault/tokens/index.ts';
+import {
+  type Authenticator,
+  putToken,
+  readToken,
+  type TokenLocation,
+} from '../../../vault/tokens/index.ts';
 import { findPerson, namesakesWithin } from './find-person.ts';
+import { groupsBelow } from './groups-below.ts';
 import { accessOf, type PersonalAccess, type PersonalRecord } from './personal-access.ts';
 import { describeOutlets, type FoundOutlet, outletFields, outletsOf } from './personal-outlets.ts';
 
@@ -64,6 +72,12 @@ const found = {
     about:
       'Namespaces inside this one where the same name can still log in: repeat the request there if it is the same user',
   },
+  groupsBelow: {
+    type: { list: 'string' },
+    since: '0.4.0',
+    about:
+      'The first 100 groups of namespaces inside this one that contain the user, each after its namespace. Offboarding ends these rights, too',
+  },
   warnings: {
     type: { list: 'string' },
     about: 'What could undo a part of the offboarding, such as an undelete',
@@ -72,6 +86,7 @@ const found = {
 
 interface LeaverDeps {
   readonly storage: StorageAccess;
+  readonly authenticator: Pick<Authenticator, 'guests'>;
   readonly plugins: () => readonly Plugin[];
   /** Wakes the expiry of leases, because some have just become due. */
   readonly wake: () => void;
@@ -79,12 +94,16 @@ interface LeaverDeps {
 
 /** `leaver.*`: ends everything that a person holds. */
 export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugin {
+  const below = async (storage: StorageView, namespace: NamespaceRef, person: EntityRecord) => ({
+    ...(await namesakesWithin(storage, namespace, person)),
+    groupsBelow: await groupsBelow(deps.authenticator, storage, namespace, person),
+  });
   const findAccess = async (c: Pick<ProcedureContext, 'namespace'>, name: string) => {
     using view = deps.storage.view();
     const person = await findPerson(view, c.namespace.uuid, name);
     const held = await accessOf(view, others, c.namespace, person);
     const outlets = await outletsOf(view, deps.plugins(), c.namespace, person);
-    return { person, held, outlets, namesakes: await namesakesWithin(view, c.namespace, person) };
+    return { person, held, outlets, inside: await below(view, c.namespace, person) };
   };
   return {
     kind: 'system',
@@ -109,10 +128,10 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
             const person = await findPerson(c.storage, c.namespace.uuid, name);
             refuseForbidden(c, person, 'read');
             const held = await accessOf(c.storage, others, c.namespace, person);
-            const namesakes = await namesakesWithin(c.storage, c.namespace, person);
+            const inside = await below(c.storage, c.namespace, person);
             const outlets = await outletsOf(c.storage, deps.plugins(), c.namespace, person);
             const described = { ...describeAccess(person, held), ...describeOutlets(c, outlets) };
-            return { ...described, ...namesakes, disabled: person.disabled };
+            return { ...described, ...inside, disabled: person.disabled };
           },
         },
       }),
@@ -143,7 +162,7 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
             const beganMs = performance.now();
             await disable(c, name);
             const shutOutMs = Math.round(performance.now() - beganMs);
-            const { person, held, outlets, namesakes } = await findAccess(c, name);
+            const { person, held, outlets, inside } = await findAccess(c, name);
             const paused = await pauseAll(c, outlets.own);
             await endTokens(c, held.tokens);
             await endLeases(c, held.leases);
@@ -154,8 +173,8 @@ export function leaverPlugin(deps: LeaverDeps, others: readonly Plugin[]): Plugi
             return {
               ...describeAccess(person, held),
               ...describeOutlets(c, { ...outlets, own: paused }),
-              ...namesakes,
-              warnings: [...namesakes.warnings, ...pauseWarnings(c, paused)],
+              ...inside,
+              warnings: [...inside.warnings, ...pauseWarnings(c, paused)],
               shutOutMs,
               tookMs,
               leasesLeft,

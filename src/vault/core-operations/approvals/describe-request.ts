@@ -28,7 +28,10 @@ export function requireApprovalRequest(
     const approval = readApprovalRequest(storage, home, accessor);
     if (approval === undefined || isOver(approval, nowMs)) continue;
     // Rights in one namespace don't apply to requests about another.
-    if (home === namespace.uuid || approval.namespace === hex(namespace.uuid))
+    if (home === namespace.uuid) return { approval, home };
+    // A tenant's group gives no right to the requests of others that are stored above.
+    const isOwn = approval.asked.entityId === caller.identity?.id;
+    if (approval.namespace === hex(namespace.uuid) && (isOwn || !caller.withoutGuestRights))
       return { approval, home };
   }
   throw pluginError('approval.not-found', 'Cannot find the request: none has this accessor');

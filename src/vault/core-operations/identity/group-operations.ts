@@ -2,6 +2,7 @@ import { dropGroup } from '../../identity/drop-group.ts';
 import { membersOf, setMembers, withMemberGroups } from '../../identity/group-members.ts';
 import { groupIdOfName, newGroupRecord, putGroup, readGroup } from '../../identity/groups.ts';
 import { type GroupRecord, identityKind } from '../../identity/identity-records.ts';
+import { requireOuterCapacity, withOuterMembers } from '../../identity/outer-members.ts';
 import type { MessageOf } from '../../plugin/messages/message.ts';
 import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
 import type { Operation } from '../../plugin/operations/define-operation.ts';
@@ -12,12 +13,13 @@ import * as messages from './identity-messages.ts';
 import { identityOperations } from './identity-operations.ts';
 import { checkIdentityName, invalid, settingsOf } from './identity-settings.ts';
 import { namespaceId } from './namespace-id.ts';
+import { splitMembers } from './split-members.ts';
 
 const LISTED_MEMBERS_MAX = 10_000;
 const TAKEN =
   'A group with this name already existed, and its members were replaced. Send cas=0 to only create one';
 
-/** Operations on groups, whose members are entities and other groups. */
+/** Operations on groups, whose members are entities and other groups, of their own namespace or of one above. */
 export function groupOperations(): readonly Operation[] {
   return identityOperations<GroupRecord, typeof messages.putGroupRequest>({
     what: 'Group',
@@ -92,13 +94,17 @@ async function changeGroup(
     changes: base.changes + 1,
     updatedAtMs: nowMs,
   };
-  const groups = request.memberGroupIds?.items;
-  const record =
-    groups === undefined ? changed : withMemberGroups(storage, namespace, changed, groups);
+  const { memberEntityIds, memberGroupIds } = request;
+  const members =
+    memberEntityIds && splitMembers(c, 'entity', memberEntityIds.items, base.outerEntities);
+  const groups = memberGroupIds && splitMembers(c, 'group', memberGroupIds.items, base.outerGroups);
+  const nested =
+    groups === undefined ? changed : withMemberGroups(storage, namespace, changed, groups.own);
+  const record = withOuterMembers(nested, members?.outer, groups?.outer);
+  requireOuterCapacity(storage, namespace, record, before);
   putGroup(storage, namespace, record, before);
-  const members = request.memberEntityIds?.items;
   if (members !== undefined && base.type === 'internal')
-    await setMembers(storage, namespace, record.id, members);
+    await setMembers(storage, namespace, record.id, members.own);
   const made = { id: record.id, name: record.name, isNew: before === undefined };
   const isTaken = !made.isNew && !isInPath && request.id === '';
   return isTaken && base.type === 'internal' && (members ?? groups)
@@ -118,12 +124,14 @@ function hasAny(...lists: readonly ({ readonly items: readonly string[] } | unde
 }
 
 export async function describeGroup({ storage, namespace }: ReadContext, record: GroupRecord) {
-  const { alias, memberGroups, parents, isImported: _, ...fields } = record;
+  const { outerEntities = [], outerGroups = [], ...own } = record;
+  const { alias, memberGroups, parents, isImported: _, ...fields } = own;
+  const members = await membersOf(storage, namespace.uuid, record.id, LISTED_MEMBERS_MAX);
   return {
     ...fields,
     namespaceId: namespaceId(namespace),
-    memberEntityIds: await membersOf(storage, namespace.uuid, record.id, LISTED_MEMBERS_MAX),
-    memberGroupIds: memberGroups,
+    memberEntityIds: [...members, ...outerEntities],
+    memberGroupIds: [...memberGroups, ...outerGroups],
     parentGroupIds: parents,
     ...(alias === undefined ? {} : { alias: describeGroupAlias(alias, record.id) }),
   };

@@ -7,6 +7,7 @@ import type { WriteContext } from '../../plugin/operations/contexts.ts';
 import { text } from '../../plugin/operations/path-template.ts';
 import type { EndedTie, Setting } from '../../plugin/settings/setting.ts';
 import { invalid } from './identity-settings.ts';
+import { splitMembers } from './split-members.ts';
 
 /** A group returns with its id if it can, because policies, assignments and MFA rules may name that. */
 export const groupUndelete: NonNullable<Setting['undelete']> = {
@@ -16,15 +17,21 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
     const { parents, alias } = group ?? {};
     return { id, parents, alias: alias?.name, mountAccessor: alias?.mount.accessor };
   },
-  adapt({ storage, namespace: { uuid } }, values) {
+  adapt(c, values) {
+    const { storage } = c;
+    const { uuid } = c.namespace;
     const entities = textsIn(values['memberEntityIds']);
     const groups = textsIn(values['memberGroupIds']);
+    const outerEntities = new Set(splitMembers(c, 'entity', entities).outer);
+    const outerGroups = new Set(splitMembers(c, 'group', groups).outer);
     // Offboarding could not take a person out of a group that was deleted at the time.
     const memberEntityIds = entities.filter((id) => {
       const entity = readEntity(storage, uuid, id);
-      return entity?.id === id && !entity.disabled;
+      return outerEntities.has(id) || (entity?.id === id && !entity.disabled);
     });
-    const memberGroupIds = groups.filter((id) => readGroup(storage, uuid, id) !== undefined);
+    const memberGroupIds = groups.filter(
+      (id) => outerGroups.has(id) || readGroup(storage, uuid, id) !== undefined,
+    );
     const leftOut =
       entities.length + groups.length - memberEntityIds.length - memberGroupIds.length;
     const warnings = [];

@@ -34,10 +34,12 @@ import {
   TOKEN_MOUNT,
 } from '../../identity/identity-records.ts';
 import { aliasName, groupAliasKey } from '../../identity/names.ts';
+import { requireOuterCapacity, withOuterMembers } from '../../identity/outer-members.ts';
 import type { ImportContext, Importer } from '../../plugin/hooks/importer.ts';
 import { encodeRecord } from '../../records/record-areas.ts';
 import { checkIdentityName, policiesOf } from './identity-settings.ts';
 import { mountOfAccessor } from './mount-of-accessor.ts';
+import { splitMembers } from './split-members.ts';
 
 /** An alias that names its auth method by its accessor; "" for tokens that are created for an entity. */
 type Sent<Alias> = Omit<Alias, 'mount'> & { readonly accessor: string };
@@ -119,7 +121,12 @@ const group: Importer<ImportedGroup> = {
       id,
       isImported: true,
     };
-    putGroup(storage, uuid, record, before);
+    putGroup(
+      storage,
+      uuid,
+      withOuterMembers(record, before?.outerEntities, before?.outerGroups),
+      before,
+    );
   },
   async remove(c, id) {
     const found = groupAt(c, id);
@@ -130,14 +137,21 @@ const group: Importer<ImportedGroup> = {
 /** The entities in groups, named "GROUP/ENTITY". */
 const member: Importer<object> = {
   put(c, name) {
-    const [groupId = '', entityId] = name.split('/');
+    const [groupId = '', entityId = ''] = name.split('/');
     const [to, who] = [groupAt(c, groupId), entityAt(c, entityId)];
+    if (to?.type === 'internal' && splitMembers(c, 'entity', [entityId]).outer.length > 0)
+      return setOuterMember(c, to, 'outerEntities', entityId, true);
     if (to === undefined || who === undefined)
-      throw invalidRequest('the group or the entity was not imported into this namespace');
+      throw invalidRequest(
+        'the group was not imported into this namespace, or the entity into neither it nor one above',
+      );
     setMembership(c, who, groupId, membershipOf(to, who));
   },
   remove(c, name) {
-    const [groupId = '', entityId] = name.split('/');
+    const [groupId = '', entityId = ''] = name.split('/');
+    const from = groupAt(c, groupId);
+    if (from?.outerEntities !== undefined)
+      setOuterMember(c, from, 'outerEntities', entityId, false);
     const who = entityAt(c, entityId);
     if (who !== undefined) setMembership(c, who, groupId, undefined);
   },
@@ -150,11 +164,15 @@ const memberGroup: Importer<object> = {
     const parent = groupAt(c, parentId);
     if (parent === undefined)
       throw invalidRequest('the group was not imported into this namespace');
-    setMemberGroups(c, parent, [...parent.memberGroups, id]);
+    if (splitMembers(c, 'group', [id]).outer.length > 0)
+      setOuterMember(c, parent, 'outerGroups', id, true);
+    else setMemberGroups(c, parent, [...parent.memberGroups, id]);
   },
   remove(c, name) {
-    const [parentId, id] = name.split('/');
+    const [parentId, id = ''] = name.split('/');
     const parent = groupAt(c, parentId);
+    if (parent?.outerGroups?.includes(id))
+      return setOuterMember(c, parent, 'outerGroups', id, false);
     const others = parent?.memberGroups.filter((other) => other !== id) ?? [];
     if (parent !== undefined) setMemberGroups(c, parent, others);
   },
@@ -253,4 +271,17 @@ function setMembership(
 function setMemberGroups(c: ImportContext, parent: GroupRecord, ids: readonly string[]): void {
   const { storage, namespace } = c;
   putGroup(storage, namespace.uuid, withMemberGroups(storage, namespace.uuid, parent, ids), parent);
+}
+
+function setOuterMember(
+  { storage, namespace }: ImportContext,
+  before: GroupRecord,
+  list: 'outerEntities' | 'outerGroups',
+  id: string,
+  isMember: boolean,
+): void {
+  const others = (before[list] ?? []).filter((other) => other !== id);
+  const record = withOuterMembers({ ...before, [list]: isMember ? [...others, id] : others });
+  requireOuterCapacity(storage, namespace.uuid, record, before);
+  putGroup(storage, namespace.uuid, record, before);
 }

@@ -264,12 +264,12 @@ export const putGroupRequest = message('GroupPutRequest', {
   memberEntityIds: {
     type: { message: memberList },
     optional: true,
-    about: 'All member entities; absent: unchanged',
+    about: 'All member entities, of this namespace or one above; absent: unchanged',
   },
   memberGroupIds: {
     type: { message: memberList },
     optional: true,
-    about: 'All member groups; absent: unchanged',
+    about: 'All member groups, of this namespace or one above; absent: unchanged',
   },
   ...steeringFields,
 });

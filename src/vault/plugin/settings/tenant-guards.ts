@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isPayload, type Payload } from '../../../lib/index.ts';
 import { namesOwnMachine } from '../../../outbound/reach/index.ts';
+import { isOperator } from '../../records/caller.ts';
 import type { Egress } from '../../records/egress.ts';
 import type { WriteContext } from '../operations/contexts.ts';
 import type { MessageSpec } from '../operations/operation.ts';
@@ -37,7 +38,7 @@ export function isOutsideOnlyAfter<Address extends string, Bound extends string 
   const inUse = addresses.filter((name) => Boolean(after[name]));
   const needsException =
     isLocal ?? (() => inUse.flatMap((name) => textsIn(after[name])).some(namesOwnMachine));
-  if (caller.namespace.path !== '') {
+  if (!isOperator(caller)) {
     if (before?.isOutsideOnly !== false) return true;
     return ![...addresses, ...boundTo].every(isSame) || !needsException();
   }

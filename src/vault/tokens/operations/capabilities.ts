@@ -28,6 +28,7 @@ export function capabilitiesOperation(deps: TokenDeps): Operation {
       async handle(context, request) {
         const isSelf = request.token === '' && request.accessor === '';
         const about = isSelf ? context.caller : findToken(deps, context, request).caller;
+        const { guests } = deps.authenticator;
         const below = relativePath(about.namespace, context.namespace);
         const paths: { readonly path: string; readonly capabilities: readonly string[] }[] = [];
         const pathsATurn = about.record.policies.length > FEW_POLICIES ? 1 : PATHS_A_TURN;
@@ -39,10 +40,11 @@ export function capabilitiesOperation(deps: TokenDeps): Operation {
           // Policies can contain paths with a leading "/".
           const bare = path.replace(/^\//, '');
           const before = below === undefined || below === '' ? '' : `${below}/`;
+          const { acl } = guests.callerIn(about, guests.namespaceOf(context.namespace, bare));
           const capabilities =
             below === undefined
               ? ['deny']
-              : capabilitiesAt(about.acl, before + bare, deps.paths.at(context, bare, before));
+              : capabilitiesAt(acl, before + bare, deps.paths.at(context, bare, before));
           paths.push({ path, capabilities });
         }
         return { paths };

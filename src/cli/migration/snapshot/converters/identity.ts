@@ -22,14 +22,23 @@ export const identitiesConverter: Converter = {
       const names = textsOf(group, 5).map((entity) => `${group.text(1)}/${entity}`);
       return names.map((name) => record('member', 'members', name, { alias }));
     });
-    yield* eachPacked(storage, GROUPS, 'groups in groups', (group) =>
+    const linksOf = (group: ProtoFields) =>
       // Vault leaves the id of a deleted group in its subgroups.
       textsOf(group, 4)
         .filter((parent) => groupIds.has(parent))
         .map((parent) =>
           record('memberGroup', 'groups in groups', `${parent}/${group.text(1)}`, {}),
-        ),
-    );
+        );
+    yield* eachPacked(storage, GROUPS, 'groups in groups', linksOf);
+    // Vault stores a membership with the member, which may belong to a namespace above.
+    for (let above = mount.namespace.parent; above && groupIds.size > 0; above = above.parent) {
+      const outer = above.mounts.find(({ at }) => at === mount.at);
+      // An unreadable group is reported in its own namespace.
+      for (const item of outer
+        ? eachPacked(outer.storage, GROUPS, 'groups in groups', linksOf)
+        : [])
+        if (item.kind === 'record') yield item;
+    }
     yield* secondFactorItems(mount);
     yield* oidcItems(mount);
   },
