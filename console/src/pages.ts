@@ -292,7 +292,6 @@ export const pages: readonly Page[] = [
     about: 'Who read or changed what, and what was denied.',
     menu: { group: 'Audit log', icon: 'eye' },
     uses: ['audit.search'],
-    isOfCluster: true,
     load: async () => (await import('./pages/audit.tsx')).AuditPage,
   },
   {

@@ -26,6 +26,7 @@ import { settingKinds } from './plugin/settings/setting-kinds.ts';
 import { AclSource } from './policy-store/acl-source.ts';
 import { EgressSource } from './records/egress.ts';
 import { Auditor } from './request/audit-records/auditor.ts';
+import { NamespaceIds } from './request/audit-records/namespace-ids.ts';
 import { recordDelivery } from './request/audit-records/record-delivery.ts';
 import { FreshnessRules } from './request/freshness-rules.ts';
 import { mountOf } from './request/lookups.ts';
@@ -229,6 +230,7 @@ function createAuditor({ sinks, audit, traceAudit }: VaultOptions, state: State)
   return new Auditor(sinks, (value, isName) => audit.hashOf(value, isName), {
     ...state,
     mountOf: (namespace, path) => mountOf(state, namespace, path),
+    namespaceIds: new NamespaceIds(state.namespaces),
     ...(traceAudit && { trace: traceAudit }),
   });
 }

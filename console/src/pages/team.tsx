@@ -4,7 +4,6 @@ import { MayUse } from '../access/may-use.tsx';
 import { ownPolicyName } from '../access/policies.ts';
 import { nameOfHolder, suggestHolders } from '../access/suggest.ts';
 import { addressOf, go } from '../components/address.ts';
-import { CallError } from '../components/post.ts';
 import { call, capabilitiesAt, may } from '../components/call.ts';
 import { ComboField } from '../components/combo-field.tsx';
 import { FormDialog } from '../components/dialog.tsx';
@@ -12,6 +11,7 @@ import { Icon } from '../components/icon.tsx';
 import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import type { PageProps } from '../components/page-props.ts';
+import { CallError } from '../components/post.ts';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
 

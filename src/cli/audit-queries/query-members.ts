@@ -1,6 +1,7 @@
 import { hasCode, StrongroomError } from '../../lib/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import type { CallOptions } from '../io.ts';
 
 /** How long a member that the cluster reports as unreachable has to show that it responds to this machine. */
@@ -8,10 +9,26 @@ const PROBE_MS = 2_000;
 
 export type MemberOptions = CallOptions & { readonly address: string };
 
+type Member = Pick<messages.ClusterMember, 'name' | 'apiAddress' | 'role' | 'sealState' | 'outage'>;
+
+/** The members of the cluster. A tenant may not read their status, so each of them is probed like an unreachable one. */
+export async function membersFor(cli: Cli): Promise<readonly Member[]> {
+  if (['', 'root'].includes(trimSlashes(cli.namespace)))
+    return (await cli.call('cluster.status', {}, { members: [{}] })).members;
+  const { nodes } = await cli.call('cluster.discover', {}, { nodes: [{}] });
+  return nodes.map(({ name, apiAddress }) => ({
+    name,
+    apiAddress,
+    role: 'unreachable',
+    sealState: 'unsealed',
+    outage: false,
+  }));
+}
+
 /** Queries all members at the same time, and doesn't wait for those that are down or beyond a cut. */
 export async function queryMembers<Result>(
   cli: Cli,
-  members: readonly messages.ClusterMember[],
+  members: readonly Member[],
   query: (options: MemberOptions, name: string) => Promise<Result>,
 ) {
   const { signal } = cli.io;

@@ -6,7 +6,7 @@ import { parseDuration } from '../input/durations.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { renderTable, textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
-import { type MemberOptions, queryMembers } from './query-members.ts';
+import { type MemberOptions, membersFor, queryMembers } from './query-members.ts';
 
 /** Tables print only this part of a hash, which is enough to compare two. */
 const HASH = /hmac-(?:sha256|sealed):([0-9a-f]{12})[0-9a-f]+/g;
@@ -69,7 +69,7 @@ export async function findAudits(cli: Cli, wanted: RequestOf<'audit.search'>) {
  * @returns the records, newest first, and a sentence for each part of the log that is missing from them.
  */
 export async function searchMembers(cli: Cli, request: RequestOf<'audit.search'>, limit: number) {
-  const { members } = await cli.call('cluster.status', {}, { members: [{}] });
+  const members = await membersFor(cli);
   const found: FoundRecord[] = [];
   const gaps = new Set<string>();
   const { results, failures } = await queryMembers(cli, members, async (options, node) => {

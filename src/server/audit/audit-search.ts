@@ -5,6 +5,8 @@ import { mayHaveRun, secretsReadIn, touchedIn } from './secrets-read.ts';
 
 /** Time limit of one search call. The next call continues. */
 const SEARCH_MS_MAX = 2_000;
+/** Tenants wait for each other's searches. */
+const TENANT_SEARCH_MS_MAX = 1_000;
 const FOUND_MAX = 500;
 
 /** Parts of the HTTP API's paths between a mount and the name of a secret. */
@@ -34,7 +36,12 @@ export async function findRecords(
   const exact = request.path === '' ? undefined : namesOf(request.path, hash);
   const path = exact && request.below ? withBelow(exact, request.path, request.folder) : exact;
   const who = whoOf(request, hash);
-  const { correlationId, operation, remoteAddress, only, hashes = [] } = request;
+  const { correlationId, operation, remoteAddress, only, hashes = [], tenant } = request;
+  const msMax = tenant === undefined ? SEARCH_MS_MAX : TENANT_SEARCH_MS_MAX;
+  const texts =
+    hashes.length > 0
+      ? hashes.map((one) => JSON.stringify(one))
+      : textsOf(path, who, correlationId);
   const isAs = (record: FoundRecord, field: string, wanted: string) =>
     wanted === '' || record[field] === wanted;
   const seen = new Set<string>();
@@ -53,10 +60,9 @@ export async function findRecords(
     untilMs: request.untilMs || Number.POSITIVE_INFINITY,
     before: request.before,
     limit: Math.min(request.limit || FOUND_MAX, FOUND_MAX),
-    texts:
-      hashes.length > 0
-        ? hashes.map((one) => JSON.stringify(one))
-        : textsOf(path, who, correlationId),
+    // The time of a tenant's search must not show whether the records of others contain a text.
+    texts: tenant === undefined ? texts : [JSON.stringify(tenant.id)],
+    visible: tenant && ((record) => tenant.recordOf(record)),
     // Each request has two records. Only the second contains the result as well.
     matches: (record) =>
       (record['type'] === 'response' || (record['type'] === 'touched' && isBySecret)) &&
@@ -69,7 +75,7 @@ export async function findRecords(
       isAbout(record) &&
       (who === undefined || isOf(record, who)),
     addsToFound: (record) => only !== 'secrets' || readsAnother(record, seen),
-    isOver: () => performance.now() - startedMs > SEARCH_MS_MAX,
+    isOver: () => performance.now() - startedMs > msMax,
   });
   const described = records.map((record) => {
     const recorded = pathFromRoot(record);

@@ -116,6 +116,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     auditPlugin({
       audit: parts.audit,
       names: parts.auditNames ?? noAuditNames,
+      namespaces: parts.approvals.namespaces,
       storage: parts.leases.storage,
       cluster: parts.cluster,
       operations: () => parts.approvals.operations(),

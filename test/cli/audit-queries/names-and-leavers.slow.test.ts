@@ -40,6 +40,17 @@ afterAll(async () => {
   rmSync(home, { recursive: true });
 });
 
+it("a tenant's auditor searches with a policy of the tenant alone", async () => {
+  const policy = 'path "sys/audit/search" { capabilities = ["read", "sudo"] }';
+  await s.http('POST team/sys/policies/acl/auditor', { policy });
+  const created = await s.run('token create --namespace team --policy auditor --field token');
+  const variables = { STRONGROOM_TOKEN: created.out.trim() };
+  const { out, err } = await s.run('audit search --namespace team --only reads', variables);
+  expect(err).toBe('');
+  expect(out).toMatch(/ kv1\.get +team\/old\/plain\/#/);
+  expect(out).not.toMatch(/anna|secret\//);
+});
+
 /** The column "Path" of Anna's reads, sorted and with each hash as "#". */
 async function paths(path: string, variables = {}): Promise<readonly string[]> {
   const line = `audit search ${path} --who anna --only reads`.replace('  ', ' ');

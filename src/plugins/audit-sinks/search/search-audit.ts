@@ -27,6 +27,8 @@ export interface AuditQuery {
   readonly limit: number;
   /** Only lines with one of these texts are parsed. If empty, all lines are. */
   readonly texts: readonly string[];
+  /** The part of a record that is compared and returned; undefined: none of it. By default, all of it. */
+  readonly visible?: ((record: FoundRecord) => Payload | undefined) | undefined;
   matches(record: FoundRecord): boolean;
   /** Whether a matching record adds to those found so far. It is called for the newest record first. */
   addsToFound?(record: FoundRecord): boolean;
@@ -214,11 +216,20 @@ async function timeOf(
 function foundIn(lines: Buffer, query: AuditQuery): FoundRecord[] {
   return startsOf(lines, query.texts)
     .reverse()
-    .flatMap((start) => parsed(lines, start) ?? [])
+    .flatMap((start) => visiblePart(parsed(lines, start), query) ?? [])
     .filter((record) => {
       const ms = Date.parse(record.time);
       return ms >= query.fromMs && ms < query.untilMs && query.matches(record);
     });
+}
+
+function visiblePart(
+  record: FoundRecord | undefined,
+  { visible }: AuditQuery,
+): FoundRecord | undefined {
+  if (record === undefined || visible === undefined) return record;
+  const part = visible(record);
+  return part && { sequence: record.sequence, ...part, time: record.time };
 }
 
 /** The starts of the lines that contain one of the texts, in order. */

@@ -6,7 +6,7 @@ import {
   type NamespaceRef,
   type VaultCore,
 } from '../../../vault/index.ts';
-import { namespaceInside, rootNamespace } from '../../../vault/namespaces/index.ts';
+import { namespaceInside, relativePath, rootNamespace } from '../../../vault/namespaces/index.ts';
 import { VisibleNames } from '../../../vault/plugin/index.ts';
 import { folderPath } from '../../../vault/policy/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
@@ -91,17 +91,20 @@ async function reveal(deps: Deps, context: Context, paths: readonly string[]) {
  * the caller, and of the folders that lead to them, with and without their final "/". Returns some hundreds at once.
  */
 async function* listedNames(
-  { authenticator, engines, pace }: Deps,
-  { token, nowMs, signal }: Context,
+  { authenticator, engines, namespaces, pace }: Deps,
+  { token, nowMs, signal, namespacePath }: Context,
   { namespace, mount }: MountPlace,
   folder: string,
 ): AsyncIterable<readonly string[]> {
-  const caller = token === undefined ? undefined : authenticator.find(token, nowMs, rootNamespace);
+  const requested = namespaces.find(namespacePath);
+  const caller = token === undefined ? undefined : authenticator.find(token, nowMs, requested);
+  const inside = caller && relativePath(caller.namespace, namespace);
   const { searching } = engines.find((engine) => engine.type === mount.type) ?? {};
-  if (caller?.namespace.path !== '' || searching === undefined) return;
+  if (caller === undefined || inside === undefined || searching === undefined) return;
   if (namespace.lockedBy !== undefined) return;
   await pace.catchUp(namespace.uuid, CATCH_UP_MS);
-  const sight = new VisibleNames(caller.acl, mount, searching, namespace.path);
+  const { acl } = authenticator.guests.callerIn(caller, namespace);
+  const sight = new VisibleNames(acl, mount, searching, inside);
   const blocks = pace.names.of(mount, searching)?.numbered(folder, (start) => sight.most(start));
   const pauses = new SearchPauses();
   let previous = '';

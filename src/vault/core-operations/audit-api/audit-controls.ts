@@ -2,6 +2,7 @@ import type { MessageOf, ReplyOf } from '../../plugin/messages/message.ts';
 import type { CallContext } from '../../plugin/operations/contexts.ts';
 import type * as messages from './audit-messages.ts';
 import type { HashedFolder } from './audit-names.ts';
+import type { TenantView } from './tenant-view.ts';
 
 /** Adds and removes audit files for clients. */
 export interface AuditDevices {
@@ -27,6 +28,8 @@ export interface AuditControls {
     context: CallContext,
     request: MessageOf<typeof messages.auditSearchRequest> & {
       readonly folder?: HashedFolder | undefined;
+      /** Set for a search in a namespace. Only what it shows of each record is compared and returned. */
+      readonly tenant?: Pick<TenantView, 'id' | 'recordOf'> | undefined;
     },
     isWanted: (operation: string) => boolean,
   ): ReplyOf<typeof messages.auditSearchResponse>;

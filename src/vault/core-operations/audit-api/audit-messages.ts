@@ -79,7 +79,12 @@ export const auditHashResponse = {
 } as const satisfies MessageSpec;
 
 export const auditSearchRequest = {
-  path: { type: 'string', sensitive: true, max: 4096, about: 'The path, such as secret/app/db' },
+  path: {
+    type: 'string',
+    sensitive: true,
+    max: 4096,
+    about: "The path below the request's namespace, such as secret/app/db",
+  },
   who: {
     type: 'string',
     sensitive: true,
@@ -115,7 +120,7 @@ export const auditSearchRequest = {
     sensitive: true,
     max: 16,
     itemMax: 128,
-    about: 'Only records with one of these results of audit.hash',
+    about: 'Only records with one of these results of audit.hash; only in the root namespace',
   },
 } as const satisfies MessageSpec;
 
@@ -131,7 +136,10 @@ const secretRead = message('AuditSecretRead', {
 });
 
 const found = message('AuditFound', {
-  sequence: { type: 'uint64', about: 'Number of the record in its file' },
+  sequence: {
+    type: 'uint64',
+    about: 'Number of the record in its file; in a namespace, an opaque id',
+  },
   timeMs: { type: 'uint64', about: 'When the request arrived' },
   operation: { type: 'string', about: 'The operation' },
   namespace: { type: 'string', about: 'Where' },
@@ -165,7 +173,7 @@ export const auditSearchResponse = {
   missingBeforeMs: {
     type: 'uint64',
     about:
-      'Some records before this time were not searched, because they were deleted, moved or damaged; 0: none are missing',
+      'Some records before this time were not searched, because they were deleted, moved or damaged; 0: none are missing, or the search is in a namespace',
   },
   knowsNames: {
     type: 'bool',
@@ -174,7 +182,7 @@ export const auditSearchResponse = {
   },
   missingNodes: {
     type: { list: 'uint64' },
-    about: 'With `everywhere`: the nodes that were not searched',
+    about: 'With `everywhere` in the root namespace: the nodes that were not searched',
   },
 } as const satisfies MessageSpec;
 

@@ -2,7 +2,8 @@ import type { Uuid } from '../../../barrier/index.ts';
 import { fromHex, hasCode } from '../../../lib/index.ts';
 import { entityIdOfAlias, entityIdOfName, readEntity } from '../../identity/entities.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
-import type { NamespaceRecord } from '../../records/namespace-record.ts';
+import { namespacesWithin } from '../../namespaces/namespaces-within.ts';
+import type { NamespaceRecord, NamespaceRef } from '../../records/namespace-record.ts';
 import {
   decodeRecord,
   ROOT_NAMESPACE,
@@ -16,15 +17,16 @@ import { givenName, nameBehindChild, withoutMethod } from '../../tokens/known-na
 const METHODS_MAX = 1_000;
 
 /**
- * Returns the ids of all entities with this name or login name, in any namespace, and of the entities that were merged
- * into them. The audit log identifies people by these ids.
+ * Returns the ids of all entities with this name or login name, in any namespace or only within a tenant, and of the
+ * entities that were merged into them. The audit log identifies people by these ids.
  */
 export async function entitiesCalled(
   storage: StorageView,
   name: string,
+  tenant?: NamespaceRef,
 ): Promise<readonly string[]> {
   const found = new Set<string>();
-  for (const namespace of [ROOT_NAMESPACE, ...(await namespacesIn(storage))]) {
+  for (const namespace of await namespacesIn(storage, tenant)) {
     for (const id of await calledIn(storage, namespace, name)) found.add(id);
   }
   return [...found];
@@ -62,8 +64,16 @@ function uuidOf(storage: StorageView, path: string): Uuid | undefined {
   return uuid === undefined || deleting === true ? undefined : fromHex(uuid);
 }
 
-async function namespacesIn(storage: StorageView): Promise<readonly Uuid[]> {
+async function namespacesIn(
+  storage: StorageView,
+  tenant: NamespaceRef | undefined,
+): Promise<readonly Uuid[]> {
   const found: Uuid[] = [];
+  if (tenant !== undefined) {
+    for await (const { uuid } of namespacesWithin(storage, tenant)) found.push(uuid);
+    return found;
+  }
+  found.push(ROOT_NAMESPACE);
   const ids = systemArea(ROOT_NAMESPACE, systemKind.namespaceId);
   for await (const { path } of storage.walk(ids, [])) found.push(fromHex(path[0] ?? ''));
   return found;

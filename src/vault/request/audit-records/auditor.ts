@@ -20,6 +20,7 @@ import type { NamespaceRef } from '../../records/namespace-record.ts';
 import type { TokenRecord } from '../../records/token-record.ts';
 import { type AuditHasher, type FormattedFields, hasLongField, jsonText } from './audit-hash.ts';
 import { MessageMembers } from './message-members.ts';
+import type { NamespaceIds } from './namespace-ids.ts';
 import type { TouchedSecrets } from './touched-secrets.ts';
 import { UnauthenticatedRefusals } from './unauthenticated-refusals.ts';
 import { hiddenWithoutMount } from './without-mount.ts';
@@ -73,6 +74,7 @@ export class Auditor {
   readonly #unauthenticated: UnauthenticatedRefusals;
   readonly #clock: Clock;
   readonly #mountOf: MountFinder | undefined;
+  readonly #namespaceIds: NamespaceIds | undefined;
   /** Sinks that delayed a request and have written nothing since. Later requests don't wait for them. */
   readonly #hanging = new Set<AuditSink>();
   /** The cached JSON about each caller, by token record. A record that changes is a new object. */
@@ -88,6 +90,7 @@ export class Auditor {
       readonly log: Logger;
       readonly metrics: Metrics;
       readonly mountOf?: MountFinder;
+      readonly namespaceIds?: NamespaceIds;
       readonly trace?: (write: () => Promise<void>) => Promise<void>;
     },
   ) {
@@ -97,6 +100,7 @@ export class Auditor {
     this.messages = new MessageMembers(hash);
     this.#clock = deps.clock;
     this.#mountOf = deps.mountOf;
+    this.#namespaceIds = deps.namespaceIds;
     this.#unauthenticated = new UnauthenticatedRefusals((record) => this.append(record), deps);
   }
 
@@ -132,6 +136,7 @@ export class Auditor {
       `,"correlationId":${JSON.stringify(request.correlationId)}` +
       traceMember(request) +
       `,"operation":${JSON.stringify(operation.slice(0, NAME_CHARACTERS_MAX))}` +
+      (this.#namespaceIds?.ofPath(namespace) ?? '') +
       `,"remoteAddress":${JSON.stringify(request.remoteAddress)}` +
       (login === undefined ? '' : `,"path":${JSON.stringify(login.path)}`) +
       (login?.role === undefined || login.role === ''
@@ -210,9 +215,11 @@ export class Auditor {
       traceMember(about.request) +
       `,"operation":"${operation.name}"` +
       `,"namespace":${jsonText(about.namespace.path)}` +
+      (this.#namespaceIds?.of(about.namespace) ?? '') +
       `,"path":${jsonText(path)}` +
       `,"remoteAddress":${jsonText(about.request.remoteAddress)}` +
       (caller === undefined ? '' : this.#auth(caller, about.request.token)) +
+      (caller?.withoutGuestRights === undefined ? '' : ',"asGuest":true') +
       (auditedHeaders === undefined ? '' : `,"headers":${JSON.stringify(auditedHeaders)}`) +
       request
     );
