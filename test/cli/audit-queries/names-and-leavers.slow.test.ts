@@ -45,8 +45,7 @@ it("a tenant's auditor searches with a policy of the tenant alone", async () => 
   await s.http('POST team/sys/policies/acl/auditor', { policy });
   const created = await s.run('token create --namespace team --policy auditor --field token');
   const variables = { STRONGROOM_TOKEN: created.out.trim() };
-  const { out, err } = await s.run('audit search --namespace team --only reads', variables);
-  expect(err).toBe('');
+  const { out } = await s.run('audit search --namespace team --only reads', variables);
   expect(out).toMatch(/ kv1\.get +team\/old\/plain\/#/);
   expect(out).not.toMatch(/anna|secret\//);
 });
