@@ -81,6 +81,8 @@ const NOT_TO_BE_DONE = new Set([
   'sync.testDestination',
   // No secret is synced there.
   'sync.getAssociation',
+  // Only the operator has profiles, as in test/vault/tenants/.
+  ...['getProfile', 'putAssignment', 'getAssignment'].map((verb) => `tenant.${verb}`),
   'namespace.remounted',
   'namespace.unlock',
   'why.get',

@@ -23,3 +23,8 @@ export interface Caller {
 export function isOperator({ namespace, withoutGuestRights }: Caller): boolean {
   return namespace.path === '' && withoutGuestRights === undefined;
 }
+
+/** The namespace whose tenant a request counts for: the caller's own, or the one whose groups have let them in. */
+export function countedNamespace(caller: Caller, requested: NamespaceRef): NamespaceRef {
+  return caller.withoutGuestRights === undefined ? caller.namespace : requested;
+}

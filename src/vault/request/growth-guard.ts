@@ -10,7 +10,7 @@
 import { hasCode, rethrowUnless } from '../../lib/index.ts';
 import type { Store, Transaction } from '../../store/index.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
-import type { Caller } from '../records/caller.ts';
+import { type Caller, countedNamespace } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import { tenantOf } from '../records/namespace-record.ts';
 import type { ResolvedRequest } from './resolved-request.ts';
@@ -122,7 +122,8 @@ export class GrowthGuard {
 
   /** Each top-level namespace has one budget of each kind. Root tokens have their own. */
   #usageOf(write: Write, kind: string): Usage {
-    const tenant = tenantOf(write.caller?.namespace ?? write.namespace);
+    const { caller, namespace } = write;
+    const tenant = tenantOf(caller ? countedNamespace(caller, namespace) : namespace);
     const budget = isByRoot(write) ? 'root' : `${kind}:${tenant}`;
     const usage = this.#usage.get(budget) ?? { addedBytes: 0, writtenBytes: 0 };
     this.#usage.set(budget, usage);

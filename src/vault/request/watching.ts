@@ -8,7 +8,7 @@ import { notFound, requireUnlocked } from '../namespaces/namespace-registry.ts';
 import { checkMessage } from '../plugin/messages/message.ts';
 import type { Plugin, RecordChange, SecretEvent } from '../plugin/plugin.ts';
 import type { AclQuestion } from '../policy/acl.ts';
-import type { Caller } from '../records/caller.ts';
+import { type Caller, countedNamespace } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { checkPolicyPath, folderSegments, pathSegments } from '../storage/paths.ts';
@@ -90,7 +90,7 @@ async function* changesOf(
   request: WatchRequest,
 ): ReturnType<typeof watchSecrets> {
   const { backend, records } = deps;
-  using _counted = deps.tenants.requests.watch(authorise().namespace);
+  using _counted = deps.tenants.requests.watch(countedNamespace(authorise(), namespace));
   const area = mount.area(watching.kind);
   const names =
     watching.recordPath && new WatchedNames(deps.storage, mount, watching, named ?? [folder]);

@@ -55,11 +55,18 @@ export class RequestLimits {
     return this.#latest;
   }
 
-  /** Counts a request. @returns `request.rate-limited` if it is one too many. */
-  enter(operation: Operation, request: VaultRequest): StrongroomError | undefined {
+  /**
+   * Counts a request, once. @returns `request.rate-limited` if it is one too many.
+   * @param guestIn the request's namespace, if its groups have let in a person of a namespace above.
+   */
+  enter(
+    operation: Operation,
+    request: VaultRequest,
+    guestIn?: NamespaceRef,
+  ): StrongroomError | undefined {
     if (this.inUse?.rates !== true || request.isCounted === true) return undefined;
     if (this.#counted.has(request.signal)) return undefined;
-    const namespace = this.#senderOf(operation, request);
+    const namespace = guestIn ?? this.#senderOf(operation, request);
     const profile = namespace?.profile;
     if (namespace === undefined || !profile?.maxRequestsPerSecond) return undefined;
     const { name, maxRequestsPerSecond: rate } = profile;

@@ -24,6 +24,8 @@ const NAMED_AS: readonly (readonly [RegExp, string])[] = [
   [/^pki.putIssuer$/, 'pki/issuer/'],
   [/Association/, 'sys/sync/associations'],
   [/^audit/, 'sys/config/auditing/request-headers'],
+  [/^tenant.putAssignment/, 'sys/namespaces/tenant-'],
+  [/^tenant/, 'sys/tenants/profiles'],
   [/^catalog/, 'sys/plugins/catalog'],
   [/PageHeader/, 'sys/config/ui/headers'],
   [/EntityAlias|^registry/, 'identity/entity/name/'],

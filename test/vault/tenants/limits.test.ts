@@ -245,6 +245,20 @@ describe('the rate of requests', () => {
     expect(await t.codeOf('kv.get', read)).toBe('kv.not-found');
   });
 
+  it("includes people of the root namespace whom the tenant's group has let in", async () => {
+    const t = await tenantWith({});
+    await v.call('namespace.enableAuth', { path: 'people', type: 'userpass' });
+    const user = { mount: 'people', user: 'ana', password: 'a long password' };
+    await v.call('userpass.putUser', user);
+    const { token, entityId } = await v.call('userpass.login', user, { token: undefined });
+    const members = { memberEntityIds: { items: [entityId] }, policies: { items: ['all'] } };
+    await t.call<string>('identity.putGroupByName', { name: 'team', ...members });
+    await v.call('tenant.putProfile', { name: t.name, maxRequestsPerSecond: 1 });
+    const asGuest = () => v.codeOf('kv.get', read, { namespace: t.name, token });
+    expect([await asGuest(), await asGuest()]).toEqual(['kv.not-found', 'request.rate-limited']);
+    expect(await v.codeOf('token.lookupSelf', {}, { token })).toBe('ok');
+  });
+
   it('counts logins by address, so that a client without a token stops nobody else, and learns no profile', async () => {
     const t = await tenantWith({ maxRequestsPerSecond: 1 });
     const login = (remoteAddress: string) =>
