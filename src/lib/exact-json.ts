@@ -22,11 +22,11 @@ export function* parseExactlyInSteps(json: string): Steps<unknown> {
   if (!MAY_BE_ALTERED.test(json)) return JSON.parse(json);
   let marked = '';
   let end = 0;
-  yield* eachInSteps(json.matchAll(TOKEN), ({ 0: token, index }) => {
-    const replaced = markedIfAltered(token);
-    if (replaced === token) return;
+  yield* eachInSteps(json.matchAll(TOKEN), ({ 0: text, index }) => {
+    const replaced = markedIfAltered(text);
+    if (replaced === text) return;
     marked += json.slice(end, index) + replaced;
-    end = index + token.length;
+    end = index + text.length;
   });
   return JSON.parse(marked + json.slice(end));
 }

@@ -358,7 +358,7 @@ export { type StorageAccess, storageAccess } from './storage/storage-access.ts';
 export { openStorageView, type SoundView } from './storage/storage-view.ts';
 export { SYSTEM_MOUNT } from './storage/system-record.ts';
 export { TransactionRunner, throwIfAborted } from './storage/transaction-runner.ts';
-export { unlessUnreadable } from './storage/unreadable.ts';
+export { UNREADABLE, unlessUnreadable } from './storage/unreadable.ts';
 export { NEAR_SHARE } from './tenants/limit-events.ts';
 export { permissionDenied, TOKEN_KEY_LOCATION } from './tokens/authenticator.ts';
 export { checkNetworks, isWithin } from './tokens/bound-addresses.ts';

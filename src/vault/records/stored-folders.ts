@@ -38,13 +38,16 @@ export const storedFolders: FolderRules = {
     const kind = kindOfKey(key);
     if (kind === mountedKind.lease) return sizeClass.leases;
     if (!isInMount(key, SYSTEM_MOUNT)) return sizeClass.other;
-    if (kind === systemKind.mount) return sizeClass.mounts;
-    return kind === systemKind.token ? sizeClass.tokens : sizeClass.other;
+    return SYSTEM_CLASSES.get(kind) ?? sizeClass.other;
   },
 };
 
 /** The classes of records that the store counts in each namespace. */
 export const sizeClass = { other: 0, mounts: 1, tokens: 2, leases: 3 } as const;
+const SYSTEM_CLASSES = new Map<number | undefined, number>([
+  [systemKind.mount, sizeClass.mounts],
+  [systemKind.token, sizeClass.tokens],
+]);
 
 /** Whether a store key, or the start of a range, belongs to a namespace other than the root. */
 export function isOfTenant(key: Uint8Array): boolean {

@@ -1,5 +1,5 @@
-import { StrongroomError } from '../../../lib/index.ts';
-import { NEAR_SHARE, type VaultCore } from '../../../vault/index.ts';
+import { rethrowUnless } from '../../../lib/index.ts';
+import { NEAR_SHARE, UNREADABLE, type VaultCore } from '../../../vault/index.ts';
 import { limitName } from '../../../vault/records/index.ts';
 import { findTenant, LIMITS, MEASURES, shareOf, usageOf } from './tenant-usage.ts';
 
@@ -16,8 +16,8 @@ export function reportUsage(core: VaultCore): (() => void) | undefined {
   return core.metrics.beforeCollect?.(async () => {
     const series = await nearLimits(core).catch((error: unknown) => {
       // A node that is sealed during the scrape can't read the namespaces.
-      if (error instanceof StrongroomError) return [];
-      throw error;
+      rethrowUnless(error, UNREADABLE);
+      return [];
     });
     ratio.clear();
     for (const { share, ...labels } of series) ratio.set(share, labels);
