@@ -89,6 +89,7 @@ export {
   holdLease,
   issueLease,
   leaseCreated,
+  mountToRevoke,
   plannedEndMs,
 } from './leases/issue-lease.ts';
 export { leaseImporter } from './leases/lease-importer.ts';

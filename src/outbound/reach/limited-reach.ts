@@ -12,6 +12,8 @@ export interface ReachRules {
   readonly isAllowed: (address: string, host: string) => boolean;
   /** Whether a proxy must get a checked IP address, because it could resolve the name to another one. */
   readonly isStrict?: boolean;
+  /** Whether a proxy gets names unchecked, because the node's DNS server may answer them with a placeholder. */
+  readonly trustsProxy?: boolean;
   readonly isUnlimited?: boolean;
   /** The error for a host that is not allowed. Its code begins with `EPERM`. */
   readonly refusal?: ((host: string) => Error) | undefined;
@@ -68,6 +70,7 @@ export class LimitedReach implements Reach {
     const { host } = this.to(written);
     if (this.isUnlimited) return host;
     if (this.#rules.isStrict === true) return await this.resolve(host);
+    if (this.#rules.trustsProxy === true) return host;
     // The proxy gets the name, because many allow only names, and only the proxy may be able to resolve it.
     const checked = deferred<void>();
     const timer = setTimeout(() => checked.resolve(), LOOKUP_BEHIND_PROXY_MS);
@@ -85,6 +88,7 @@ export class LimitedReach implements Reach {
     return new LimitedReach({
       ...this.#rules,
       isUnlimited: false,
+      trustsProxy: false,
       isAllowed: (address, host) => isWithin(address) && isAllowed(address, host),
     });
   }

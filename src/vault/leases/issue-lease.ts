@@ -173,6 +173,17 @@ export function endOwnLease(storage: StorageTransaction, mount: MountRef, leaseI
     markEnding(storage, { mount, path: found.path }, found.record);
 }
 
+/** The mount as the revocation of a lease sees it, for an engine that takes back the lease's credentials itself. */
+export function mountToRevoke(
+  storage: StorageTransaction,
+  mount: MountRef,
+  leaseId: string,
+): MountRef {
+  const record = leaseWithin(storage, mount, leaseId)?.record;
+  if (record === undefined || record === DAMAGED) return mount;
+  return { ...mount, egress: mount.egress.toRevoke(record) };
+}
+
 function decideLease(c: ProcedureContext, grant: LeaseGrant): LeaseRecord {
   const { nowMs, caller, mount } = c;
   const { record } = caller;

@@ -93,7 +93,7 @@ export class LeaseEnder {
     if (record === DAMAGED) return await this.#setAside(c, at, how);
     const lease = { id: idOf(at), data: record.data, endsAtMs: record.endsAtMs };
     const kind = this.kindOf(c.mount.type, record.kind);
-    const egress = this.#egress.toRevoke(c.mount.area(0).namespace, record.networks);
+    const egress = this.#egress.of(c.mount.area(0).namespace).toRevoke(record);
     try {
       if (isOfOldVault !== true) await kind.revoke({ ...c, mount: { ...c.mount, egress } }, lease);
     } catch (error) {

@@ -59,6 +59,7 @@ export function leaseImporter<Old>(
         // A renewal never ends a lease earlier than the old vault has promised.
         maxTtlMs: Math.max(Math.min(maxTtlMs || maxMs, maxMs), times.endsAtMs - times.issuedAtMs),
         isImported: true,
+        networks: mount.egress.networks,
         ...(token && { token }),
       };
       putLease(storage, at, record, record.endsAtMs > c.nowMs ? record.endsAtMs : 1);

@@ -26,7 +26,7 @@ const MOVE_MS = 3_600_000;
  */
 export async function moveLeases(
   c: Omit<LeaseContext, 'mount'>,
-  deps: Pick<LeaseDeps, 'storage' | 'ender'>,
+  deps: Pick<LeaseDeps, 'storage' | 'ender' | 'egress'>,
   from: MountRef,
   above: LeftTo,
 ): Promise<boolean> {
@@ -39,6 +39,7 @@ export async function moveLeases(
     removedAtMs: c.nowMs,
     seenAtMs: 0,
   }));
+  const movedUnder = deps.egress.of(c.namespace).networks ?? [];
   const to = mountRef(above.namespace, left.path, left);
   await c.transact((tx) => putLeftMount(tx, above.namespace, left, c.nowMs + MOVE_MS));
   for (const kind of deps.ender.needsOf(from.type))
@@ -62,7 +63,7 @@ export async function moveLeases(
         dropLease(tx, { mount: from, path }, record);
         // The lease no longer depends on its token. Whether its server responds is checked again.
         const { token: _, waitsFor: __, ...rest } = record;
-        putLease(tx, { mount: to, path }, { ...rest, state: 'ending' }, 1);
+        putLease(tx, { mount: to, path }, { ...rest, state: 'ending', movedUnder }, 1);
       }
     });
   await c.transact((tx) => putLeftMount(tx, above.namespace, left, 1));

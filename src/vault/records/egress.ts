@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import type { Uuid } from '../../barrier/index.ts';
 import {
   equalBytes,
@@ -11,11 +12,13 @@ import {
   anywhere,
   fixedAddressesOf,
   hostOf,
+  isLocalNetwork,
   isOutsideAddress,
   LimitedReach,
   mayBeMetadata,
   namesOwnMachine,
 } from '../../outbound/reach/index.ts';
+import type { LeaseRecord } from './lease-record.ts';
 import type { NamespaceRef } from './namespace-record.ts';
 import { ROOT_NAMESPACE } from './record-areas.ts';
 import { isListed, overLimit, type TenantProfile } from './tenant-profile.ts';
@@ -24,6 +27,8 @@ type Rule = (address: string, host: string) => boolean;
 
 /** The networks of a profile. Empty: the rule of tenants without a profile. */
 type NetworkList = readonly string[];
+
+type RevokedLease = Pick<LeaseRecord, 'networks' | 'movedUnder'>;
 
 /** Gives each namespace its way out of the node. A vault has one. */
 export class EgressSource {
@@ -38,11 +43,6 @@ export class EgressSource {
 
   of(namespace: Uuid): Egress {
     return new Egress(this, namespace);
-  }
-
-  /** Also allows what was allowed when a lease was issued, so that no change of a profile leaves credentials behind. */
-  toRevoke(namespace: Uuid, issuedUnder: NetworkList = []): Egress {
-    return new Egress(this, namespace, issuedUnder);
   }
 
   /** Prepares a mount that was read from storage for running its plug-in. */
@@ -63,11 +63,19 @@ export class Egress {
   readonly #namespace: Uuid;
   /** While a lease is revoked: the networks under which it was issued. */
   readonly #issuedUnder: NetworkList | undefined;
+  /** While the lease of a deleted namespace is revoked: the last networks of that namespace. */
+  readonly #movedUnder: NetworkList | undefined;
 
-  constructor(source: EgressSource, namespace: Uuid, issuedUnder?: NetworkList) {
+  constructor(source: EgressSource, namespace: Uuid, lease?: RevokedLease) {
     this.#source = source;
     this.#namespace = namespace;
-    this.#issuedUnder = issuedUnder;
+    this.#issuedUnder = lease && (lease.networks ?? []);
+    this.#movedUnder = lease?.movedUnder;
+  }
+
+  /** Also allows what was allowed when a lease was issued, so that no change of a profile leaves credentials behind. */
+  toRevoke(lease: RevokedLease): Egress {
+    return new Egress(this.#source, this.#namespace, lease);
   }
 
   /** The networks of the tenant's profile; undefined if it has none. */
@@ -80,13 +88,21 @@ export class Egress {
    * The way to the servers of a setting.
    * @param setting `isOutsideOnly` is false if the operator has chosen its addresses (`isOutsideOnlyAfter`).
    * @param addresses those in the setting. The operator's exception covers only their hosts.
+   * @param options.namesMembers the servers name other members of their cluster. If one of the addresses is local,
+   *   the exception then covers all names of this machine.
    */
-  reach(setting: { readonly isOutsideOnly: boolean }, addresses: readonly string[]): Reach {
+  reach(
+    setting: { readonly isOutsideOnly: boolean },
+    addresses: readonly string[],
+    { namesMembers = false }: { readonly namesMembers?: boolean | undefined } = {},
+  ): Reach {
     if (setting.isOutsideOnly) return this.outside();
     if (this.#isRoot && (this.#issuedUnder ?? []).length === 0) return anywhere;
     // Records of earlier releases lack some fields.
     const hosts = addresses.filter(Boolean).flatMap((address) => hostOf(address) ?? []);
-    return this.#limited(hosts, this.#source.allowAddresses);
+    const isMember: Rule = (address, host) =>
+      isOwnMachine(address, host) && addresses.some(namesOwnMachine);
+    return this.#limited(hosts, this.#source.allowAddresses, namesMembers ? isMember : undefined);
   }
 
   /** The way to a cloud. @param endpoints custom ones, which the setting must accept only from the operator. */
@@ -121,8 +137,10 @@ export class Egress {
     throw overLimit(profile, 'networks', 'run an external plug-in, which connects by itself');
   }
 
+  /** In a revocation only a profile grants an identity, because earlier releases moved leases without marking them. */
   isGranted(identity: OwnIdentity): boolean {
-    return this.#isRoot || this.#profile?.nodeIdentities.includes(identity) === true;
+    if (this.#isRoot && this.#issuedUnder === undefined) return true;
+    return this.#profile?.nodeIdentities.includes(identity) === true;
   }
 
   /**
@@ -170,8 +188,9 @@ export class Egress {
     throw invalidRequest(`Cannot ${what}: the namespace is being deleted`);
   }
 
+  /** The leases of a deleted tenant move to the root namespace, where they gain nothing. */
   get #isRoot(): boolean {
-    return equalBytes(this.#namespace, ROOT_NAMESPACE);
+    return equalBytes(this.#namespace, ROOT_NAMESPACE) && this.#movedUnder === undefined;
   }
 
   get #profile(): TenantProfile | undefined {
@@ -181,27 +200,29 @@ export class Egress {
   /** An address needs to be allowed by one of these. A namespace that is gone has none of its own. */
   #lists(): readonly NetworkList[] {
     const issued = this.#issuedUnder === undefined ? [] : [this.#issuedUnder];
-    // The leases of a purged tenant move to the root namespace, where they gain nothing.
     if (this.#isRoot) return issued.length === 0 ? [[]] : issued;
+    if (equalBytes(this.#namespace, ROOT_NAMESPACE)) return [this.#movedUnder ?? [], ...issued];
     const namespace = this.#source.namespaces.byUuid(this.#namespace);
     return namespace === undefined ? issued : [namespace.profile?.networks ?? [], ...issued];
   }
 
-  #limited(exceptions: readonly string[], allowAddresses: Networks): Reach {
+  #limited(exceptions: readonly string[], allowAddresses: Networks, isMember?: Rule): Reach {
     const profile = this.#profile;
     const lists = this.#lists();
     const isStrict = lists.every(({ length }) => length > 0);
-    const rules = lists.map((list) =>
-      list.length > 0 ? ruleOf(list) : usualRule(exceptions, allowAddresses),
-    );
-    const refusal = (host: string) =>
-      Object.assign(new Error(profile && outsideProfile(profile, host).message), {
-        code: 'EPERM_PROFILE',
-      });
+    const usual = [usualRule(exceptions, allowAddresses), ...(isMember ? [isMember] : [])];
+    const rules = lists.flatMap((list) => (list.length > 0 ? ruleOf(list) : usual));
+    const refusal = (host: string) => {
+      const message = profile
+        ? outsideProfile(profile, host).message
+        : "The address is not among the networks of the tenant's profile";
+      return Object.assign(new Error(message), { code: 'EPERM_PROFILE' });
+    };
     return new LimitedReach({
       id: JSON.stringify([exceptions, ...new Set(lists.map(String))]),
       isAllowed: (address, host) => rules.some((rule) => rule(address, host)),
       isStrict,
+      trustsProxy: this.#isRoot,
       refusal: isStrict ? refusal : undefined,
       requireIdentity: (identity) => this.requireIdentity(identity),
     });
@@ -214,7 +235,10 @@ function ruleOf(list: NetworkList): Rule {
   let rule = rulesOfLists.get(list);
   if (rule === undefined) {
     const networks = new Networks(list);
-    rule = (address) => networks.has(address) && !mayBeMetadata(address);
+    // A wide entry such as 0.0.0.0/0 must not open the node's own machine.
+    const local = new Networks(list.filter(isLocalNetwork));
+    rule = (address) =>
+      (isOutsideAddress(address) ? networks : local).has(address) && !mayBeMetadata(address);
     rulesOfLists.set(list, rule);
   }
   return rule;
@@ -230,6 +254,12 @@ function usualRule(exceptions: readonly string[], allowAddresses: Networks): Rul
     // Earlier releases granted exceptions for names whose DNS a tenant may control.
     return exceptions.includes(host) && (!mayBeMetadata(address) || namesOwnMachine(host));
   };
+}
+
+/** Whether an IP address is written out or has a name of this machine. Sockets and metadata addresses don't count. */
+function isOwnMachine(address: string, host: string): boolean {
+  if (isIP(address) === 0 || mayBeMetadata(address)) return false;
+  return host === address || namesOwnMachine(host);
 }
 
 function outsideProfile(profile: TenantProfile, host: string) {

@@ -56,6 +56,8 @@ export interface LeaseRecord {
   readonly region?: string | undefined;
   /** The networks of the tenant's profile when the lease was issued. Its revocation may still use them. */
   readonly networks?: readonly string[] | undefined;
+  /** Set if the lease comes from a deleted namespace: the networks of its profile at that time, which may be none. */
+  readonly movedUnder?: readonly string[];
   /** For an expired lease that waits for its region: when it is checked again. */
   readonly deferredUntilMs?: number;
   /** The server that didn't respond when the lease was revoked. */

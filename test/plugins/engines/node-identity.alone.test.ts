@@ -103,6 +103,26 @@ describe('in a pod', () => {
     expect(cluster.get(account)).toBeUndefined();
   });
 
+  it("a deleted tenant's lease is not revoked with the pod's token", async () => {
+    const config = { mount, serviceAccountJwt: cluster.token };
+    await v.call('serviceaccount.configure', config, asTenant);
+    const { serviceAccountName } = await makeToken(asTenant);
+    await v.call('serviceaccount.deleteConfig', { mount }, asTenant);
+    await v.call('namespace.delete', { path: tenant.namespace });
+    v.vault.start();
+    await expect
+      .poll(async () => {
+        v.clock.advance(1000);
+        return (await v.call('lease.listStuck')).leases;
+      })
+      .toMatchObject([{ why: expect.stringContaining('Set service_account_jwt') }]);
+    const leaseId = (await v.call('lease.listStuck')).leases[0]?.leaseId ?? '';
+    expect(await v.codeOf('lease.revoke', { leaseId })).toBe('lease.not-ended');
+    expect(
+      cluster.get(`/api/v1/namespaces/shop/serviceaccounts/${serviceAccountName}`),
+    ).toBeDefined();
+  });
+
   it("the pod reviews a tenant's logins, but only at the API server's own port", async () => {
     const config = { kubernetesHost: cluster.host, kubernetesCaCert: cluster.ca };
     expect(await v.call('kubernetes.test', config, asTenant)).toMatchObject({ reviews: true });
@@ -182,7 +202,7 @@ describe.each([
         handle(c) {
           new MountRecords(kind).write(c, ['config'], { ...config, isOutsideOnly: false });
           expect(() => known(c)).toThrow(REFUSAL);
-          const egress = closedEgress.toRevoke(c.namespace.uuid);
+          const egress = closedEgress.of(c.namespace.uuid).toRevoke({});
           const mount = { ...c.mount, egress };
           expect(known({ storage: c.storage, mount })).toBeDefined();
           return {};

@@ -1,6 +1,8 @@
+import dns from 'node:dns';
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
+import { hostname } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Networks, type Payload, type Reach } from '../../../src/lib/index.ts';
 import { aws, azure, gcp, jwt } from '../../../src/plugins/auth/index.ts';
@@ -14,6 +16,7 @@ import {
   rabbitmqEngine,
 } from '../../../src/plugins/engines/index.ts';
 import { closedEgress } from '../../../src/vault/records/egress.ts';
+import { ROOT_NAMESPACE } from '../../../src/vault/records/record-areas.ts';
 import { startYieldingBroker } from '../../harness/outside.ts';
 import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 
@@ -111,13 +114,66 @@ describe('the rule for addresses', () => {
     expect(allowedBy(egress.reach(exception, stored))).toEqual(['127.0.0.2', '10.0.0.1']);
     expect(() => egress.requireAnyNetwork()).toThrow('networks=');
     await limit({ networks: items('0.0.0.0/0', '::/0', ...METADATA) });
-    expect(allowedBy(egress.outside())).toEqual(OTHERS.filter((one) => one !== '/'));
+    expect(allowedBy(egress.outside())).toEqual(['10.0.0.1', '192.0.2.1']);
+  });
+
+  it.each([
+    [['127.0.0.1/0', '127.0.0.0/7', '::1/64'], []],
+    [
+      ['0.0.0.0/0', '127.0.0.0/30'],
+      ['127.0.0.1', '127.0.0.2'],
+    ],
+    [['::/0', '::1'], ['::1']],
+  ])('opens this machine only for the local entries of %j', async (networks, local) => {
+    const { egress, limit } = await tenantWith();
+    await limit({ networks: items(...networks) });
+    expect(allowedBy(egress.outside()).filter((one) => !/^1(?:0|92)\./.test(one))).toEqual(local);
+  });
+
+  it('lets a local exception follow the members of a cluster to other names of this machine', async () => {
+    const { egress } = await tenantWith();
+    const at = (address: string) => egress.reach(exception, [address], { namesMembers: true });
+    expect(allowedBy(at('127.0.0.2:1'))).toEqual(OTHERS.filter((one) => one !== '/'));
+    expect(allowedBy(at('192.0.2.1:1'))).toEqual(['127.0.0.9', '10.0.0.1', '192.0.2.1']);
+    const lookup = vi
+      .spyOn(dns, 'lookup')
+      .mockImplementation((...call: unknown[]) =>
+        Reflect.apply(call.at(-1) as () => void, dns, [
+          null,
+          [{ address: '127.0.1.1', family: 4 }],
+        ]),
+      );
+    onTestFinished(() => lookup.mockRestore());
+    expect(await at('127.0.0.2:1').resolve(hostname())).toBe('127.0.1.1');
+    await expect(at('127.0.0.2:1').resolve('db.test')).rejects.toMatchObject({ code: 'EPERM' });
+  });
+
+  it('leaves the names of the root namespace to a proxy, but not those of a tenant', async () => {
+    const root = v.core.egress.of(ROOT_NAMESPACE).outside();
+    expect(await root.behindProxy('localhost')).toBe('localhost');
+    await expect(root.behindProxy('127.0.0.1')).rejects.toMatchObject({ code: 'EPERM' });
+    const { egress, limit } = await tenantWith();
+    await limit({ networks: items('10.0.0.0/8') });
+    await expect(egress.outside().behindProxy('localhost')).rejects.toThrow('networks=');
+  });
+
+  it('gives a lease that has moved to the root namespace only what it had in its tenant', () => {
+    const root = v.core.egress.of(ROOT_NAMESPACE);
+    const reachOf = (lease: object) => root.toRevoke(lease).reach(exception, ['127.0.0.2:1']);
+    expect(reachOf({}).isUnlimited).toBe(true);
+    const usual = ['127.0.0.2', '127.0.0.9', '10.0.0.1', '192.0.2.1'];
+    expect(allowedBy(reachOf({ movedUnder: [] }))).toEqual(usual);
+    const limited = reachOf({ networks: ['10.0.0.0/8'], movedUnder: ['192.0.2.1'] });
+    expect(allowedBy(limited)).toEqual(['10.0.0.1', '192.0.2.1']);
+    expect(() => limited.to('127.0.0.2')).toThrow("networks of the tenant's profile");
+    for (const lease of [{}, { movedUnder: [] }])
+      expect(root.toRevoke(lease).isGranted('kubernetes')).toBe(false);
   });
 
   it('lets a revocation reach only the networks of its lease and of the present profile', async () => {
     const { uuid, limit } = await tenantWith();
     await limit({ networks: items('127.0.0.2') });
-    const egress = v.core.egress.toRevoke(uuid, ['10.0.0.0/8']);
+    const egress = v.core.egress.of(uuid).toRevoke({ networks: ['10.0.0.0/8'] });
     expect(allowedBy(egress.reach(exception, ['127.0.0.1:1']))).toEqual(['127.0.0.2', '10.0.0.1']);
   });
 

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { deferred } from '../../../src/lib/index.ts';
 import { quietMetrics } from '../../../src/lib/telemetry/index.ts';
+import type { LeaseKind } from '../../../src/vault/index.ts';
 import { AccountFolder, accounts } from '../../harness/accounts.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
@@ -225,6 +226,29 @@ it('the parent revokes the leases of a namespace that is deleted during an outag
   v.vault.start();
   await until(async () => (await left('gone')) === 0);
   await until(async () => (await stuck()).leases.length === 0);
+});
+
+it("a deleted tenant's lease is revoked under its own networks and the last ones of the profile", async () => {
+  const engine = accounts(folder);
+  const revoke = vi.spyOn(engine.leases?.['account'] as LeaseKind, 'revoke');
+  await v[Symbol.asyncDispose]();
+  v = await startVault({ plugins: [engine] });
+  const limit = (network: string) =>
+    v.call('tenant.putProfile', { name: 'own', networks: { items: [network] } });
+  await v.call('namespace.create', { path: 'team' });
+  await limit('10.0.0.1');
+  await v.call('tenant.putAssignment', { name: 'team', profile: 'own' });
+  await v.call('namespace.mount', { path: 'accounts', type: 'accounts' }, { namespace: 'team' });
+  await give('gone', 1, { namespace: 'team' });
+  await limit('10.0.0.2');
+  folder.away.add('gone');
+  await v.call('namespace.delete', { path: 'team' });
+  folder.away.clear();
+  v.vault.start();
+  await until(async () => (await left('gone')) === 0);
+  const reach = revoke.mock.lastCall?.[0].mount.egress.reachOfCloud([]);
+  const addresses = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
+  expect(addresses.filter((one) => reach?.allows(one))).toEqual(['10.0.0.1', '10.0.0.2']);
 });
 
 it('a namespace with children is not deleted, and keeps all its leases', async () => {

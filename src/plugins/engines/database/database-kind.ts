@@ -23,6 +23,8 @@ export interface DatabaseKind {
   };
   /** Whether some servers of this kind let an account have two passwords, which gives applications time to switch. */
   readonly keepsFormer?: boolean;
+  /** Whether the client follows the names that a server gives to other members of its cluster. */
+  readonly namesMembers?: boolean;
   /**
    * Validates the connection details and extracts the login from them. The details are stored and returned without the
    * password.

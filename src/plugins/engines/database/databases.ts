@@ -142,7 +142,8 @@ export class Databases {
   #reachOf(egress: Egress, connection: Reached): Reach {
     const { plugin, isOutsideOnly = false } = connection;
     if (!this.isBuiltIn(plugin)) egress.requireAnyNetwork();
-    return egress.reach({ isOutsideOnly }, this.addressesOf(connection));
+    const { namesMembers } = this.kindOf(plugin);
+    return egress.reach({ isOutsideOnly }, this.addressesOf(connection), { namesMembers });
   }
 
   /** Finds out whether the vault's old or new password works, which is unknown after an interrupted rotation. */

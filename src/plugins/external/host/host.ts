@@ -115,7 +115,8 @@ export class Host implements Supervisor {
     for (const one of isEverywhere ? this.#databases : [])
       if (one.job.plugin().name === name) void one.retire();
     for (const { supervised } of mounts) void supervised.retire();
-    await Promise.all(mounts.map(({ supervised }) => supervised.use(async () => {})));
+    const allowed = mounts.filter(({ job }) => this.#mayRun(job));
+    await Promise.all(allowed.map(({ supervised }) => supervised.use(async () => {})));
   }
 
   /** Ends the process of a mount whose storage was changed by others. The next request starts a new one. */
@@ -230,6 +231,11 @@ export class Host implements Supervisor {
     throw new PluginFault('plugins.sandbox is "required", but bubblewrap cannot run');
   }
 
+  /** A plug-in connects by itself, so under a profile with networks it runs only to revoke a lease. */
+  #mayRun({ namespace }: MountJob): boolean {
+    return this.core.egress.of(namespace).networks === undefined;
+  }
+
   /** Takes in the mounts that were tuned or removed since their last request. */
   #updateMounts(): void {
     for (const [id, { job, supervised }] of this.#mounts) {
@@ -245,8 +251,11 @@ export class Host implements Supervisor {
       this.term();
       for (const supervised of this.#databases) supervised.retireIfOutdated();
       this.#updateMounts();
-      for (const { supervised } of this.#mounts.values())
-        supervised.use(async () => {}).catch(() => {});
+      for (const { job, supervised } of this.#mounts.values()) {
+        // The entry stays, so that the process for a later revocation waits for the end of this one.
+        if (this.#mayRun(job)) supervised.use(async () => {}).catch(() => {});
+        else void supervised.retire();
+      }
     } catch {
       // This node was sealed, or doesn't lead.
       this.reset();

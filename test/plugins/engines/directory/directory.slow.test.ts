@@ -501,6 +501,27 @@ describe.runIf(hasDirectory)('a library of accounts', () => {
       expect(await letsIn(dnOf(data.service_account_name), data.password)).toBe(false);
   });
 
+  it("takes an account back after the tenant's networks were narrowed", async () => {
+    const ask = (path: string, body: object) =>
+      http.ask(`POST /v1/${path}`, body, { 'x-vault-namespace': 'narrowed' });
+    const limit = (network: string) =>
+      http.vault.call('tenant.putProfile', { name: 'own', networks: { items: [network] } });
+    await http.vault.call('namespace.create', { path: 'narrowed' });
+    await limit('127.0.0.1');
+    await http.vault.call('tenant.putAssignment', { name: 'narrowed', profile: 'own' });
+    await person('of-tenant');
+    await ask('sys/mounts/ldap', { type: 'ldap' });
+    await ask('ldap/config', config());
+    await ask('ldap/library/own', { service_account_names: 'of-tenant' });
+    const { password } = (await ask('ldap/library/own/check-out', {})).json.data;
+    expect(await letsIn(dnOf('of-tenant'), password)).toBe(true);
+    await limit('127.0.0.2');
+    const { json } = await ask('ldap/library/own/check-in', {});
+    expect(json).toMatchObject({ data: { check_ins: ['of-tenant'] } });
+    expect(await letsIn(dnOf('of-tenant'), password)).toBe(false);
+    await http.vault.call('namespace.delete', { path: 'narrowed' });
+  });
+
   it('lets only its managers check in the accounts of others', async () => {
     const policy = 'path "ldap/library/team/*" { capabilities = ["update", "read"] }';
     const [ana, ben] = [await http.vault.tokenWith(policy), await http.vault.tokenWith(policy)];

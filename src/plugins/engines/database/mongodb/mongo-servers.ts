@@ -1,5 +1,6 @@
 import type { LookupFunction } from 'node:net';
 import type { Document, MongoClient, MongoClientOptions } from 'mongodb';
+import { deferred, sleep, systemClock } from '../../../../lib/index.ts';
 import { type Login, serverUnreachable } from '../../../account-rotation/index.ts';
 import type { DatabaseSettings } from '../database-kind.ts';
 import { endpointOf, hostOf, type MongoAddress, type MongoHost, tlsOf } from './address.ts';
@@ -7,6 +8,7 @@ import { codeOf } from './failures.ts';
 import { listedInDns } from './seed-list.ts';
 
 const CONNECT_MS = 5_000;
+const GREET_AGAIN_MS = 250;
 const CONNECTIONS = 4;
 /** A server could name another primary each time. */
 const CLIENTS_MAX = 100;
@@ -50,29 +52,60 @@ export class MongoServers implements AsyncDisposable {
   }
 
   async #primary(signal: AbortSignal): Promise<MongoClient> {
+    const { hosts, isSrv } = this.#address;
+    if (!this.#settings.reach.isUnlimited) return await this.#findPrimary(signal);
+    return await this.#client(hosts.map((one) => (isSrv ? one.host : endpointOf(one))).join(','));
+  }
+
+  async #findPrimary(signal: AbortSignal): Promise<MongoClient> {
     const { reach, name } = this.#settings;
-    const { hosts, isSrv, options } = this.#address;
-    if (reach.isUnlimited)
-      return await this.#client(hosts.map((one) => (isSrv ? one.host : endpointOf(one))).join(','));
-    const greet = async (server: MongoHost) => {
+    const { options } = this.#address;
+    const seeds = (await this.#seeds()).hosts;
+    const primary = deferred<MongoClient>();
+    const errors: unknown[] = [];
+    const found = new AbortController();
+    const over = AbortSignal.any([signal, found.signal]);
+    const deadlineMs = systemClock.monotonicMs() + CONNECT_MS;
+    /** @returns the primary that the server names. */
+    const greet = async (server: MongoHost): Promise<unknown> => {
       const client = await this.#client(endpointOf(server), reach.to(server.host).lookup);
-      const { ismaster, primary } = await client.db('admin').command({ isMaster: 1 }, { signal });
-      return { client: ismaster === true ? client : undefined, primary };
+      const hello = await client.db('admin').command({ isMaster: 1 }, { signal });
+      if (hello['ismaster'] !== true) return hello['primary'];
+      found.abort();
+      return primary.resolve(client);
     };
-    const attempts = (await this.#seeds()).hosts.map(async (seed) => {
-      const first = await greet(seed);
-      const mayFollow = options['directconnection'] !== 'true' && this.#clients.size < CLIENTS_MAX;
-      const isNamed = mayFollow && typeof first.primary === 'string';
-      const client = first.client ?? (isNamed && (await greet(hostOf(first.primary))).client);
-      if (client) return client;
-      throw serverUnreachable(
+    // During an election a server names no primary, or one that is gone, so it is asked again in the meantime.
+    const watch = async (seed: MongoHost) => {
+      const following = new Map<string, Promise<unknown>>();
+      do {
+        const named = await greet(seed);
+        const mayFollow =
+          options['directconnection'] !== 'true' && this.#clients.size < CLIENTS_MAX;
+        if (typeof named === 'string' && mayFollow && !over.aborted && !following.has(named)) {
+          const greeting = greet(hostOf(named)).then(
+            () => following.delete(named),
+            (error: unknown) => errors.push(error),
+          );
+          following.set(named, greeting);
+        }
+        await sleep(systemClock, GREET_AGAIN_MS, over);
+      } while (!over.aborted && systemClock.monotonicMs() < deadlineMs);
+      await Promise.all(following.values());
+    };
+    const watches = seeds.map((seed) => watch(seed).catch((error: unknown) => errors.push(error)));
+    const client = await Promise.race([
+      primary.promise,
+      Promise.all(watches).then(() => undefined),
+    ]);
+    if (client !== undefined) return client;
+    throw (
+      errors.find((error) => codeOf(error) !== undefined) ??
+      errors[0] ??
+      serverUnreachable(
         `Cannot use database ${JSON.stringify(name)}`,
         'none of the servers in connection_url is the primary',
-      );
-    });
-    return await Promise.any(attempts).catch(({ errors }: AggregateError) => {
-      throw errors.find((error) => codeOf(error) !== undefined) ?? errors[0];
-    });
+      )
+    );
   }
 
   /** The address with the servers and options that its DNS records name, unless the driver reads those itself. */

@@ -41,6 +41,7 @@ export const mongodb: DatabaseKind = {
       warnings,
     };
   },
+  namesMembers: true,
   endpoints: ({ connectionUrl }) => readAddress(connectionUrl).hosts.map(endpointOf),
   clientSettings(details) {
     const address = readAddress(details.connectionUrl);

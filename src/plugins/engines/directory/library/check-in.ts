@@ -3,6 +3,7 @@ import {
   asDuty,
   defineOperation,
   isSameSecret,
+  mountToRevoke,
   type Operation,
   type ProcedureContext,
   type ReadsMount,
@@ -12,7 +13,7 @@ import { mountField } from '../../common-fields.ts';
 import { managedAccount } from '../account-rotation.ts';
 import type { Parts } from '../deps.ts';
 import { accountKey, setField } from '../names.ts';
-
+import { leasePathOf } from './check-out.ts';
 import { type CheckOut, checkOuts, requireSet, sets } from './set-records.ts';
 
 /**
@@ -47,7 +48,7 @@ export function checkIn(parts: Parts, isForced: boolean): Operation {
         const { result: lent } = await c.transact((storage) =>
           chosen(c, { storage, mount }, name, serviceAccountNames, isForced),
         );
-        for (const loan of lent) await returnAccount(parts, c, loan);
+        for (const loan of lent) await returnAccount(parts, c, name, loan);
         return { checkIns: lent.map(({ username }) => username) };
       },
     },
@@ -104,16 +105,22 @@ function hasIt({ caller }: ProcedureContext, { entityId, token }: CheckOut): boo
 async function returnAccount(
   parts: Parts,
   c: ProcedureContext,
+  set: string,
   { username, checkOut }: Lent,
 ): Promise<void> {
   const { mount, namespace } = c;
   const key = accountKey(username);
   const isLent = (at: ReadsMount) => checkOuts.read(at, key)?.lease === checkOut.lease;
-  const { result: account } = await c.transact((storage) =>
-    isLent({ storage, mount })
-      ? managedAccount(parts, { storage, mount, namespace: namespace.uuid }, key)
-      : undefined,
-  );
+  const leaseId = `${mount.path}/${leasePathOf(set)}/${checkOut.lease}`;
+  const { result: account } = await c.transact((storage) => {
+    // A narrower profile must not leave the borrower's password valid.
+    const at = {
+      storage,
+      mount: mountToRevoke(storage, mount, leaseId),
+      namespace: namespace.uuid,
+    };
+    return isLent(at) ? managedAccount(parts, at, key) : undefined;
+  });
   if (account === undefined) return;
   await parts.rotator.rotate(asDuty(c, c.mount), account.rotation('requested'));
   await c.transact((storage) => {

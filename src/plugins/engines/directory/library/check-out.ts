@@ -31,6 +31,10 @@ interface CheckedOutAccount {
   readonly username: string;
 }
 
+export function leasePathOf(set: string): string {
+  return `library/${sets.spelled(set)}/check-out`;
+}
+
 export function leaseKeyOf({ id }: Pick<IssuedLease, 'id'>): string {
   return id.slice(id.lastIndexOf('/') + 1);
 }
@@ -132,7 +136,7 @@ export function checkOut(): Operation {
           try {
             return await lend(c, {
               username,
-              path: `library/${sets.spelled(name)}/check-out`,
+              path: leasePathOf(name),
               ttlMs: shorter,
               maxTtlMs: set.maxTtlMs,
             });

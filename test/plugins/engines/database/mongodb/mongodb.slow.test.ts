@@ -1,5 +1,5 @@
 import dns from 'node:dns';
-import type { Document } from 'mongodb';
+import { Db, type Document } from 'mongodb';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Networks } from '../../../../../src/lib/index.ts';
 import { MongoDatabase } from '../../../../../src/plugins/engines/database/mongodb/mongo-database.ts';
@@ -248,6 +248,25 @@ describe.runIf(hasMongodb)('with MongoDB', () => {
     await expect(put('one.other.test')).rejects.toThrow('must name servers in shop.test');
     texts.mockResolvedValue([['authSource=other']]);
     await expect(put('one.shop.test')).rejects.toThrow('authSource is wrong');
+  });
+
+  it("a tenant's connection waits for the end of an election, and follows a local name", async () => {
+    const user = { username: 'elected', password: 'of-the-tenant' };
+    await createUser(server, 'admin', user, 'userAdminAnyDatabase');
+    await using closed = await startVault({ plugins: [databaseEngine()] });
+    const inside = { namespace: 'elected' };
+    await closed.call('namespace.create', { path: inside.namespace });
+    await closed.call('namespace.mount', { path: mount, type: 'database' }, inside);
+    const primary = server.hosts.replace('127.0.0.1', 'localhost');
+    const command = vi
+      .spyOn(Db.prototype, 'command')
+      .mockResolvedValueOnce({ ismaster: false })
+      .mockResolvedValueOnce({ ismaster: false, primary });
+    await closed.call('database.putConnection', connection(server.hosts, user), inside);
+    expect(command.mock.calls.slice(0, 3).map(([one]) => one)).toEqual(
+      Array(3).fill({ isMaster: 1 }),
+    );
+    command.mockRestore();
   });
 
   it('logins follow the primary of a replica set, also those of a tenant', async () => {
