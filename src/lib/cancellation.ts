@@ -1,3 +1,5 @@
+import { StrongroomError } from './errors/strongroom-error.ts';
+
 /**
  * Signals that a result is no longer needed: the part of `AbortSignal` that the work needs. An `AbortSignal` can be
  * passed as one. The request path creates its own with {@link CancelSource}, because an `AbortController` with one
@@ -90,4 +92,15 @@ export function asAbortSignal(cancellation: Cancellation): AbortSignal {
   if (cancellation.aborted) abort();
   else cancellation.addEventListener('abort', abort, { once: true });
   return controller.signal;
+}
+
+/** @throws StrongroomError the reason of the signal, or else `request.cancelled` or `request.deadline-exceeded` */
+export function throwIfAborted(signal: Cancellation): void {
+  if (!signal.aborted) return;
+  if (signal.reason instanceof StrongroomError) throw signal.reason;
+  const late = signal.reason instanceof Error && signal.reason.name === 'TimeoutError';
+  throw new StrongroomError(
+    late ? 'request.deadline-exceeded' : 'request.cancelled',
+    late ? 'The request timed out' : 'Cancelled by the caller',
+  );
 }

@@ -28,7 +28,13 @@ export {
   utf8Bytes,
   utf8Text,
 } from './bytes.ts';
-export { asAbortSignal, type Cancellation, CancelSource, LinkedCancel } from './cancellation.ts';
+export {
+  asAbortSignal,
+  type Cancellation,
+  CancelSource,
+  LinkedCancel,
+  throwIfAborted,
+} from './cancellation.ts';
 export {
   type Clock,
   type ClockJump,
@@ -157,6 +163,7 @@ export {
   mapInSteps,
   nextSlice,
   type Steps,
+  sliceCount,
   slicePacer,
 } from './time-slices.ts';
 export { checkLetters, hasTokenCheck, writeCheck } from './token-check.ts';

@@ -1,9 +1,13 @@
 /**
  * Long work of requests runs in slices, and all of it together gets one slice in each turn of the event loop. So fifty
- * large requests at once delay small ones, and the leader's heartbeats, no more than one does.
+ * large requests at once delay small ones, and the leader's heartbeats, no more than one does. Tenants take
+ * turns, so one tenant's many requests delay another's long work no more than a single request does.
  */
+
 import { setImmediate } from 'node:timers';
+import { throwIfAborted } from './cancellation.ts';
 import { systemClock } from './clock.ts';
+import { type Requester } from './fair-queue.ts';
 import { Pacer } from './pacer.ts';
 
 const SLICE_MS = 2;
@@ -11,40 +15,64 @@ const SLICE_MS = 2;
 /** Work that yields wherever it may be interrupted. Run it with `inSlices`, or with `atOnce` if the caller can't wait. */
 export type Steps<Result> = Generator<void, Result, void>;
 
-const waiting: (() => void)[] = [];
+/** The paused work of each tenant. The tenant that was served last is at the end. */
+const waiting = new Map<string | undefined, (() => void)[]>();
 let isResuming = false;
+let resumedCount = 0;
 
-/** Waits until timers and other requests have had their turn, and then for the slices of other long work. */
-export function nextSlice(): Promise<void> {
-  return new Promise((resolve) => {
-    waiting.push(resolve);
+/** How many pauses have ended. While it stays the same, no request has waited for a slice. */
+export function sliceCount(): number {
+  return resumedCount;
+}
+
+/**
+ * Waits until timers and other requests have had their turn, and then for the slices of other long work.
+ * @throws StrongroomError if the signal has fired by the end of the pause.
+ */
+export async function nextSlice({ tenant, signal }: Requester = {}): Promise<void> {
+  await new Promise<void>((resolve) => {
+    const paused = waiting.get(tenant) ?? [];
+    paused.push(resolve);
+    waiting.set(tenant, paused);
     // A single immediate can run before the next timers do.
     if (!isResuming) setImmediate(() => setImmediate(resumeNext));
     isResuming = true;
   });
+  if (signal !== undefined) throwIfAborted(signal);
 }
 
 function resumeNext(): void {
-  const resume = waiting.shift();
-  isResuming = resume !== undefined;
-  resume?.();
-  if (isResuming) setImmediate(resumeNext);
+  const [first] = waiting;
+  isResuming = first !== undefined;
+  if (first === undefined) return;
+  const [tenant, paused] = first;
+  resumedCount++;
+  paused.shift()?.();
+  waiting.delete(tenant);
+  if (paused.length > 0) waiting.set(tenant, paused);
+  setImmediate(resumeNext);
 }
 
 /** Slices a loop that also awaits other things, and so can't be `Steps`. */
-export function slicePacer(): Pacer {
-  return new Pacer(systemClock, SLICE_MS, nextSlice);
+export function slicePacer(requester?: Requester): Pacer {
+  return new Pacer(systemClock, SLICE_MS, () => nextSlice(requester));
 }
 
 /** Runs steps, and pauses after each slice. Work that fits into the first one costs no promise. */
-export function inSlices<Result>(steps: Steps<Result>): Result | Promise<Result> {
+export function inSlices<Result>(
+  steps: Steps<Result>,
+  requester?: Requester,
+): Result | Promise<Result> {
   const step = runSlice(steps);
-  return step.done === true ? step.value : runRest(steps);
+  return step.done === true ? step.value : runRest(steps, requester);
 }
 
-async function runRest<Result>(steps: Steps<Result>): Promise<Result> {
+async function runRest<Result>(
+  steps: Steps<Result>,
+  requester: Requester | undefined,
+): Promise<Result> {
   for (;;) {
-    await nextSlice();
+    await nextSlice(requester);
     const step = runSlice(steps);
     if (step.done === true) return step.value;
   }

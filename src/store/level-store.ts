@@ -152,6 +152,8 @@ export class LevelStore implements Store {
     invariant(entry.index > this.revision, 'Revisions only jump forward');
     await this.#state.rangeDeletes.settled();
     this.#state.progress.index = entry.index - 1;
+    // Resting watches must learn of the gap first, or they would skip it like writes elsewhere.
+    this.#options.hub.reset(entry.index - 1);
     this.apply([entry], membershipAfter);
     this.#options.hub.reset(entry.index);
     await this.persist(entry.index);

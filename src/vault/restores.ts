@@ -1,4 +1,10 @@
-import { type Cancellation, rethrowUnless, StrongroomError, withTimeout } from '../lib/index.ts';
+import {
+  type Cancellation,
+  rethrowUnless,
+  StrongroomError,
+  throwIfAborted,
+  withTimeout,
+} from '../lib/index.ts';
 import { type Transact, transactAlone } from './background-jobs/transact.ts';
 import type { Holding } from './going-back/difference.ts';
 import type { GoingBack } from './going-back/going-back.ts';
@@ -8,7 +14,6 @@ import { retainDeletedItems } from './going-back/waiting-time.ts';
 import { addDeletedItem, type DeletionKeeper, itemArea } from './records/deleted-item.ts';
 import { ROOT_NAMESPACE } from './records/record-areas.ts';
 import type { StorageTransaction, StorageView } from './storage/storage.ts';
-import { throwIfAborted } from './storage/transaction-runner.ts';
 import type { VaultCore } from './vault-features.ts';
 
 const LOGINS_AT_ONCE = 8;

@@ -50,3 +50,28 @@ it('an error after a pause reaches the caller, and other work goes on', async ()
   await expect(failing).rejects.toThrow('broken');
   await expect(other).resolves.toBeUndefined();
 });
+
+it('tenants take turns, however much work one of them has', async () => {
+  let order = '';
+  const work = async (tenant: string) =>
+    await inSlices(
+      slowSteps(3, () => {
+        order += tenant;
+      }),
+      { tenant },
+    );
+  await Promise.all(['a', 'a', 'a', 'b'].map(work));
+  expect(order).toBe('aaabababaaaa');
+});
+
+it('cancelled work stops at its next pause', async () => {
+  const cancel = new AbortController();
+  let count = 0;
+  const running = inSlices(
+    slowSteps(3, () => count++),
+    { signal: cancel.signal },
+  );
+  cancel.abort();
+  await expect(running).rejects.toMatchObject({ code: 'request.cancelled' });
+  expect(count).toBe(1);
+});

@@ -4,7 +4,17 @@ import { describe, expect, it } from 'vitest';
 import { utf8Bytes } from '../../src/lib/index.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
 import type { Store, WatchEvent, Write } from '../../src/store/index.ts';
-import { commit, open, put, remove, removeRange, rev, tempDirectory } from './harness.ts';
+import {
+  commandAt,
+  commit,
+  members,
+  open,
+  put,
+  remove,
+  removeRange,
+  rev,
+  tempDirectory,
+} from './harness.ts';
 
 const never = new AbortController().signal;
 setMaxListeners(0, never);
@@ -109,6 +119,20 @@ describe('a watch', () => {
     await writeElsewhere(20);
     commit(store, { writes: [removeRange('own/a', 'own/b')] });
     expect(await removed).toEqual(['delete own/a @43']);
+  });
+
+  it('fails if the revision jumps while it rests, although the jump writes elsewhere', async () => {
+    await using directory = await tempDirectory();
+    await using store = await open(directory.path, { watchWindow: { progressMs: 3_600_000 } });
+    const watch = store.watch(utf8Bytes('own/'), rev(1), never)[Symbol.asyncIterator]();
+    commit(store, { writes: [put('own/a', '1')] });
+    await watch.next();
+    const failure = watch.next().catch((error: unknown) => error);
+    commit(store, { writes: [put('other', 'x')] });
+    await new Promise((resolve) => setImmediate(resolve));
+    await store.jumpTo(commandAt(100, { writes: [put('other', 'y')] }), members);
+    commit(store, { writes: [put('own/b', '2')] });
+    expect(await failure).toMatchObject({ code: 'store.compacted' });
   });
 
   it('leaves delivered events unchanged, long after the window has passed them', async () => {

@@ -6,7 +6,7 @@ import {
   type Payload,
 } from '../../lib/index.ts';
 import type { HandlerResponseOf, KnownName, RequestOf } from '../../lib/wire/index.ts';
-import type { OperationFace, Vault } from '../../vault/index.ts';
+import { type OperationFace, tenantOf, type Vault } from '../../vault/index.ts';
 import type { CallHeaders } from '../calls/call-headers.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
 import { CallScope } from '../calls/call-scope.ts';
@@ -170,7 +170,7 @@ export class HttpCall implements RouteCall {
     if (this.checkFields !== undefined && !isLookup(runner.parts.vault.operations.get(operation)))
       this.finishFields();
     // Parsing such a body has used up this turn of the event loop.
-    if (this.hasLongBody) await nextSlice();
+    if (this.hasLongBody) await nextSlice({ tenant: tenantOf({ path: location.namespace }) });
     this.#operationCount++;
     const isWrite = !isHarmlessToRepeat(operation, runner.parts.vault.operations);
     if (isWrite && this.#writes === 'none') this.#writes = 'started';

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
-import { eachInSteps, inSlices } from '../../lib/index.ts';
+import { eachInSteps, inSlices, type Requester } from '../../lib/index.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
@@ -24,13 +24,18 @@ export async function dropGroup(
   storage: StorageTransaction,
   namespace: Uuid,
   group: GroupRecord,
+  requester?: Requester,
 ): Promise<void> {
   const members = identityArea(namespace, identityKind.member);
   const known = await membersOf(storage, namespace, group.id, MEMBERS_MAX + 1);
   // Deleting a range makes each node drop its whole token cache, so it is used only if there are too many members to
   // delete one by one.
   if (known.length > MEMBERS_MAX) storage.deleteBelow(members, [group.id]);
-  else await inSlices(eachInSteps(known, (id) => storage.delete(members, [group.id, id])));
+  else
+    await inSlices(
+      eachInSteps(known, (id) => storage.delete(members, [group.id, id])),
+      requester,
+    );
   for (const id of group.memberGroups) {
     const member = readGroup(storage, namespace, id);
     if (member === undefined) continue;

@@ -1,5 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
-import { invalidRequest, StrongroomError, slicePacer } from '../../lib/index.ts';
+import { invalidRequest, type Requester, StrongroomError, slicePacer } from '../../lib/index.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { putEntity, readEntity } from './entities.ts';
 import { putGroup, readGroup, withMemberships } from './groups.ts';
@@ -41,10 +41,11 @@ export async function setMembers(
   namespace: Uuid,
   group: string,
   wanted: readonly string[],
+  requester: Requester,
 ): Promise<void> {
   const before = new Set(await membersOf(storage, namespace, group, MEMBERS_MAX + 1));
   const after = new Set(wanted);
-  const pacer = slicePacer();
+  const pacer = slicePacer(requester);
   for (const id of after) {
     await pacer.pause();
     const entity = readEntity(storage, namespace, id);

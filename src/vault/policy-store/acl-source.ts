@@ -1,4 +1,12 @@
-import { ANY_CODE, atOnce, hex, inSlices, rethrowUnless, type Steps } from '../../lib/index.ts';
+import {
+  ANY_CODE,
+  atOnce,
+  hex,
+  inSlices,
+  rethrowUnless,
+  type Steps,
+  sha256,
+} from '../../lib/index.ts';
 import { Acl, type Bound, type Side } from '../policy/acl.ts';
 import { BoundedAcl } from '../policy/bounded-acl.ts';
 import { type CompiledPolicy, compilePolicy } from '../policy/compile-policy.ts';
@@ -7,7 +15,7 @@ import { fillTemplatesInSteps } from '../policy/fill-templates.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
 import { isAccessorOf } from '../records/mount-record.ts';
-import type { NamespaceRef } from '../records/namespace-record.ts';
+import { type NamespaceRef, tenantOf } from '../records/namespace-record.ts';
 import { type PolicyRecord, storedPolicies } from '../records/policy-record.ts';
 import { systemKind } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';
@@ -25,6 +33,9 @@ const PREPARE_ATTEMPTS_MAX = 3;
 /** The rules of a policy, or its record if the text has to be parsed. It stays the same object until the policy changes. */
 type CachedPolicy = readonly PolicyRule[] | PolicyRecord;
 type Edit = (name: string, rules: readonly PolicyRule[]) => readonly PolicyRule[];
+
+/** The hash of each policy's stored record, and the release whose meaning it has. */
+const fingerprints = new WeakMap<CachedPolicy, string>();
 
 interface Compiled {
   readonly policy: CompiledPolicy;
@@ -74,12 +85,18 @@ export class AclSource {
   /** The sets that are being built in slices. Other requests with the same policies wait for that. */
   readonly #building = new Map<string, Promise<unknown>>();
   #generation = -1;
+  #restarts = 0;
   /** Records which rules have allowed requests. */
   readonly uses = new RuleUses();
 
   constructor(records: RecordCache, edit?: Edit) {
     this.#records = records;
     this.#edit = edit;
+  }
+
+  /** While this number stays the same, so do tokens, identities and policies, and prepared rules stay cached. */
+  get version(): number {
+    return this.#records.drops + this.#restarts;
   }
 
   /** Returns a source in which policies have other rules, to see what a change would do. Don't use it for requests. */
@@ -123,7 +140,9 @@ export class AclSource {
     const other = this.#building.get(id);
     if (other !== undefined)
       return other.then(() => this.prepare(namespace, policies, identity, login));
-    const building = inSlices(this.#prepareInSteps(holder, policies))?.finally(() =>
+    // No signal stops the work, because other requests may wait for it.
+    const requester = { tenant: tenantOf(namespace) };
+    const building = inSlices(this.#prepareInSteps(holder, policies), requester)?.finally(() =>
       this.#building.delete(id),
     );
     if (building !== undefined) this.#building.set(id, building);
@@ -150,7 +169,7 @@ export class AclSource {
 
   #isCurrent(namespace: NamespaceRef, { parts }: PolicySet): boolean {
     const kind = policyKind(namespace, this.#records);
-    return parts.every(({ name, source }) => this.#read(kind, name) === source);
+    return parts.every(({ name, source }) => isSamePolicy(this.#read(kind, name), source));
   }
 
   #ready(
@@ -232,6 +251,7 @@ export class AclSource {
   }
 
   #restart(): void {
+    this.#restarts++;
     this.#sets.clear();
     this.#prepared = new WeakMap();
     this.uses.renew();
@@ -310,6 +330,13 @@ function namesOf(own: readonly string[], identity: KnownIdentity | undefined): r
   return added.length === 0 ? own : [...own, ...added];
 }
 
+/** Whether both were read from the same stored policy. After the cache was cleared, they are different objects. */
+function isSamePolicy(one: CachedPolicy | undefined, other: CachedPolicy | undefined): boolean {
+  if (one === other) return true;
+  const fingerprint = one && fingerprints.get(one);
+  return fingerprint !== undefined && fingerprint === (other && fingerprints.get(other));
+}
+
 function policyKind(
   namespace: NamespaceRef,
   { earlierReleases }: RecordCache,
@@ -328,7 +355,10 @@ function policyKind(
     }),
     decode(bytes) {
       const record = storedPolicies.decode(bytes);
-      return needsParsing(record) ? record : rulesOf(record, earlierReleases);
+      const policy = needsParsing(record) ? record : rulesOf(record, earlierReleases);
+      const meaning = record.releases === undefined ? earlierReleases.ofUnmarked : '';
+      fingerprints.set(policy, `${hex(sha256(bytes))} ${meaning}`);
+      return policy;
     },
   };
 }

@@ -3,6 +3,7 @@ import { passwordErrors, passwordOperations } from '../password-policies/passwor
 import { revision } from '../plugin/messages/common-fields.ts';
 import { message } from '../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
+import { requesterOf } from '../plugin/operations/requester.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { eachAlone } from '../plugin/records/record-store.ts';
 import { NamedRecords } from '../plugin/settings/named-records.ts';
@@ -134,9 +135,9 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
           if (own === ROOT_POLICY_NAME) throw isProtected('written');
           const read = () => policies.read(c, own);
           const wanted = { ...request, name: own, writtenBy: nameOf(c.caller) };
-          const written = await inSlices(writePolicy(c, wanted, read));
+          const written = await inSlices(writePolicy(c, wanted, read), requesterOf(c));
           const scope = await policyScope(all(), c.storage, c.namespace);
-          const warnings = await inSlices(warningsOf(c, written, scope));
+          const warnings = await inSlices(warningsOf(c, written, scope), requesterOf(c));
           return { version: written.version, warnings: [...ofDamage, ...warnings] };
         },
       },

@@ -2,6 +2,7 @@ import { inSlices, mapInSteps, type Steps } from '../../lib/index.ts';
 import { revision } from '../plugin/messages/common-fields.ts';
 import { message, type ResponseFields } from '../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
+import { requesterOf } from '../plugin/operations/requester.ts';
 import { Acl } from '../policy/acl.ts';
 import { compilePolicy } from '../policy/compile-policy.ts';
 import { parsePolicyInSteps } from '../policy/parse-policy.ts';
@@ -47,17 +48,18 @@ export function testOperation(all: () => readonly Operation[]): Operation {
     },
     run: {
       kind: 'read',
-      async handle({ storage, namespace }, request) {
+      async handle({ storage, namespace, signal }, request) {
+        const requester = requesterOf({ namespace, signal });
         const { policy: text } = request;
-        const rules = await inSlices(parsePolicyInSteps(text));
+        const rules = await inSlices(parsePolicyInSteps(text), requester);
         const scope = await policyScope(all(), storage, namespace);
         return {
           rules: rules.map((policyRule) => ({
             path: policyRule.path,
             capabilities: [...reportedCapabilities(policyRule)],
           })),
-          results: await inSlices(resultsOf(text, rules)),
-          warnings: await inSlices(lostRules(rules, scope)),
+          results: await inSlices(resultsOf(text, rules), requester),
+          warnings: await inSlices(lostRules(rules, scope), requester),
         };
       },
     },

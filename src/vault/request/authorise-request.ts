@@ -11,15 +11,18 @@ import type { RequestDeps } from './request-deps.ts';
 import { requireAlsoNeeded } from './require-also-needed.ts';
 import type { AnonymousRequest, AuthorisedRequest, ResolvedRequest } from './resolved-request.ts';
 import { withGuestRights } from './with-guest-rights.ts';
-import type { WriteRunner } from './write-runner.ts';
+
+/** Finds out whether a request is the retry of one that succeeded, and so has created the existing record itself. */
+export interface EarlierWrites {
+  wasMade(request: ResolvedRequest & { readonly caller: Caller }): boolean;
+}
 
 /** Finds the mount that a request is for, and whether its caller may do that there. @throws StrongroomError */
 export function authoriseRequest(
   deps: RequestDeps,
   resolved: ResolvedRequest,
   caller: Caller,
-  /** Finds out whether this is a retry of a request that succeeded, and so has created the existing record itself. */
-  writes: Pick<WriteRunner, 'wasMade'>,
+  writes: EarlierWrites,
 ): AuthorisedRequest {
   // Nearly all requests are for the namespace of their token.
   if (caller.identity === undefined || caller.namespace.path === resolved.namespace.path)
@@ -31,7 +34,7 @@ function authoriseAs(
   deps: RequestDeps,
   resolved: ResolvedRequest,
   caller: Caller,
-  writes: Pick<WriteRunner, 'wasMade'>,
+  writes: EarlierWrites,
 ): AuthorisedRequest {
   const { request, operation, namespace, payload, policyPath, nowMs } = resolved;
   // Only authentication shows that a tenant's group has let the caller in.

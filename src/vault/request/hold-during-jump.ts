@@ -1,7 +1,6 @@
-import { StrongroomError, sleep } from '../../lib/index.ts';
+import { StrongroomError, sleep, throwIfAborted } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
-import { throwIfAborted } from '../storage/transaction-runner.ts';
 import type { RequestDeps, RunRequest } from './request-deps.ts';
 
 /** How long after a jump requests wait for the voters, which usually decide within a second. */

@@ -1,9 +1,8 @@
-import { type Clock, hasCode, type Payload, sleep } from '../../lib/index.ts';
+import { type Clock, hasCode, type Payload, sleep, throwIfAborted } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { Caller } from '../records/caller.ts';
-import { throwIfAborted } from '../storage/transaction-runner.ts';
 
 /** A leadership transfer has succeeded or was abandoned after this time. */
 const MOVE_MS = 1_000;

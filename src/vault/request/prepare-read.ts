@@ -1,9 +1,9 @@
-import { hasCode, type Payload } from '../../lib/index.ts';
+import { hasCode, type Payload, throwIfAborted } from '../../lib/index.ts';
 import type { Consistency } from '../contract/vault.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
 import { type BoundRun, NEEDS_WRITE } from '../plugin/operations/operation-run.ts';
 import { writingRead } from '../plugin/operations/writing-read.ts';
-import { throwIfAborted } from '../storage/transaction-runner.ts';
+import { tenantOf } from '../records/namespace-record.ts';
 import type { ResponseBudget } from './backpressure/response-budget.ts';
 import { type CallerCheck, FOR_LEADER } from './caller-check.ts';
 import { HandlerContext } from './handler-context.ts';
@@ -79,7 +79,10 @@ function runHandler(
   read: Read,
   allowed: AllowedRequest,
 ): Found | Promise<Found> {
-  const storage = deps.storage.view();
+  const storage = deps.storage.view({
+    tenant: tenantOf(allowed.namespace),
+    signal: allowed.request.signal,
+  });
   let isPending = false;
   try {
     const { part, payload } = allowed;

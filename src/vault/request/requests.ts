@@ -1,4 +1,4 @@
-import { hasCode, type Payload, StrongroomError } from '../../lib/index.ts';
+import { hasCode, type Payload, StrongroomError, throwIfAborted } from '../../lib/index.ts';
 import { type OperationMetrics, RequestMetrics } from '../../lib/telemetry/index.ts';
 import { PROVEN } from '../../replication/regions/index.ts';
 import type { VaultRequest, VaultResponse } from '../contract/vault.ts';
@@ -7,7 +7,7 @@ import type { Operation } from '../plugin/operations/define-operation.ts';
 import { warningOfRollback } from '../plugin/operations/rollback-warnings.ts';
 import { writingRead } from '../plugin/operations/writing-read.ts';
 import { QuotaGate } from '../rate-limits/quota-gate.ts';
-import { TransactionRunner, throwIfAborted } from '../storage/transaction-runner.ts';
+import { TransactionRunner } from '../storage/transaction-runner.ts';
 import type { AuditedCall } from './audit-records/auditor.ts';
 import { ResponseBudget } from './backpressure/response-budget.ts';
 import { TurnBudget } from './backpressure/turn-budget.ts';

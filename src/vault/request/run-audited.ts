@@ -4,6 +4,7 @@ import {
   mayBeApplied,
   type Payload,
   StrongroomError,
+  sliceCount,
 } from '../../lib/index.ts';
 import type { Traffic, TrafficContext } from '../core-operations/traffic/traffic.ts';
 import { permits } from '../plugin/operations/guarded-action.ts';
@@ -34,6 +35,7 @@ export async function runAudited(
   const { run, doneWhen } = operation;
   const { auditor, backend } = deps;
   const audit = auditor.of(allowed);
+  const checkedAt = sliceCount();
   await audit.request();
   let response: Payload;
   try {
@@ -49,8 +51,8 @@ export async function runAudited(
       const context: TrafficContext = { ...callContext(deps, allowed), traffic };
       const result = await permits.run(permit, () => run.handle(context, payload));
       response = withRevision(result, backend.store.revision);
-    } else if (permit === undefined) response = await writes.run(allowed);
-    else response = await permits.run(permit, () => writes.run(allowed));
+    } else if (permit === undefined) response = await writes.run(allowed, checkedAt);
+    else response = await permits.run(permit, () => writes.run(allowed, checkedAt));
     if (allowed.part !== undefined) response = allowed.part.limit(response);
   } catch (error) {
     const proven =

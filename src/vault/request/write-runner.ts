@@ -4,6 +4,7 @@ import {
   KeyedMutex,
   type Payload,
   StrongroomError,
+  sliceCount,
   unreachable,
 } from '../../lib/index.ts';
 import { greatestAgeMs } from '../../replication/regions/index.ts';
@@ -19,12 +20,14 @@ import type { BoundRun } from '../plugin/operations/operation-run.ts';
 import { countedRoleOf, type QuotaGate } from '../rate-limits/quota-gate.ts';
 import { authorOf } from '../records/author.ts';
 import type { Caller } from '../records/caller.ts';
+import { tenantOf } from '../records/namespace-record.ts';
 import { MountStorage } from '../storage/mount-storage.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { RunOptions, RunOutcome, TransactionRunner } from '../storage/transaction-runner.ts';
 import type { Reserve } from '../tenants/write-limits.ts';
 import { issueToken, type LoginIssuer } from '../tokens/issue-token.ts';
 import { authorise, storedPaths } from './authorise.ts';
+import { authoriseAgain } from './authorise-again.ts';
 import { GrowthGuard, type GrowthLimit } from './growth-guard.ts';
 import { HandlerContext, WritingContext } from './handler-context.ts';
 import { Proofs, type Proven } from './proofs.ts';
@@ -93,17 +96,19 @@ export class WriteRunner {
     this.#runner = runner;
   }
 
-  run(resolved: AllowedRequest | Login): Promise<Payload> {
+  /** @param checkedAt the `sliceCount` when the caller was authorised. */
+  run(resolved: AllowedRequest | Login, checkedAt = sliceCount()): Promise<Payload> {
     const renewal = isAuthorised(resolved) ? this.#renewals.of(resolved) : undefined;
-    if (renewal === undefined) return this.#run(resolved);
+    if (renewal === undefined) return this.#run(resolved, checkedAt);
     // The renewal check runs before the latch is taken, so that a hanging directory only delays its own users.
     const request = { ...resolved, namespace: renewal.namespace, mount: renewal.mount };
     const check = (c: ProofContext) => renewal.check(c);
-    return this.#proofs.with(request, check, (proven) => this.#run(resolved, proven));
+    return this.#proofs.with(request, check, (proven) => this.#run(resolved, checkedAt, proven));
   }
 
   async #run(
     resolved: AllowedRequest | LoginRequest,
+    checkedAt: number,
     proven?: Proven<(storage: StorageTransaction) => CurrentGrant>,
   ): Promise<Payload> {
     const scoped = requestIdOf(resolved);
@@ -156,8 +161,15 @@ export class WriteRunner {
           };
           const { signal } = resolved.request;
           const receipt = this.#receiptMaker(resolved, requestId);
+          // The pauses of others count, too, because this write may have waited for their latch or lock.
+          const reauthorise = () =>
+            sliceCount() !== checkedAt && isAuthorised(resolved)
+              ? authoriseAgain(this.#deps, resolved, this)
+              : undefined;
           const options = {
+            tenant: tenantOf(resolved.namespace),
             signal,
+            reauthorise,
             requestId,
             receipt,
             admit: limit?.admit,
@@ -290,6 +302,7 @@ export class WriteRunner {
         return setting.transact(attempt, () => work(storage));
       };
       const outcome = await this.#runner.run(watched, {
+        tenant: tenantOf(resolved.namespace),
         signal: request.signal,
         admit: limit?.admit,
         reserve,

@@ -1,5 +1,5 @@
 import type { Barrier, Location } from '../../barrier/index.ts';
-import { concatBytes, nextSlice } from '../../lib/index.ts';
+import { concatBytes, nextSlice, type Requester } from '../../lib/index.ts';
 import type { View } from '../../store/index.ts';
 import type { ListedPage, Listing, RecordArea } from './storage.ts';
 
@@ -9,6 +9,12 @@ const CHUNK_KEYS = { min: 16, max: 512 } as const;
 const NAMES_PER_SLICE = 256;
 /** Additional names that are collected before the list is cut to the size of the page. */
 const SLACK_NAMES = 1024;
+
+interface ChildSource {
+  readonly view: View;
+  readonly barrier: Barrier;
+  readonly requester: Requester | undefined;
+}
 
 export interface FolderChild {
   readonly name: string;
@@ -23,8 +29,7 @@ export interface FolderChild {
  * @param after the last child of the previous page, as shown in a listing
  */
 export async function* storedChildren(
-  view: View,
-  barrier: Barrier,
+  { view, barrier, requester }: ChildSource,
   area: RecordArea,
   folder: readonly string[],
   isHidden: (key: Uint8Array) => boolean,
@@ -44,7 +49,7 @@ export async function* storedChildren(
       used += 1;
       skipTo = undefined;
       if (isHidden(key)) continue;
-      if (++nameCount % NAMES_PER_SLICE === 0) await nextSlice();
+      if (++nameCount % NAMES_PER_SLICE === 0) await nextSlice(requester);
       const child = barrier.childOf(location, key);
       yield { name: child.name, isFolder: child.isDeeper };
       // One key proves that the folder exists, so the rest of its range can be skipped.

@@ -64,6 +64,7 @@ export class RecordCache implements BudgetedCache, Disposable {
   #bytes = 0;
   #policies = 0;
   #groups = 0;
+  #drops = 0;
 
   constructor(
     store: Store,
@@ -94,6 +95,12 @@ export class RecordCache implements BudgetedCache, Disposable {
   /** Increases when a group is dropped from the cache, which makes everything derived from it stale. */
   get groups(): number {
     return this.#groups;
+  }
+
+  /** Increases when any record is dropped from the cache. @throws StrongroomError `seal.sealed` */
+  get drops(): number {
+    this.barrier();
+    return this.#drops;
   }
 
   /** Reads a decoded record, from the cache if possible. @throws StrongroomError `seal.sealed` */
@@ -152,6 +159,7 @@ export class RecordCache implements BudgetedCache, Disposable {
     this.#bytes = 0;
     this.#policies++;
     this.#groups++;
+    this.#drops++;
   }
 
   [Symbol.dispose](): void {
@@ -197,6 +205,7 @@ export class RecordCache implements BudgetedCache, Disposable {
     if (sameKind?.size === 0) this.#byPrefix.delete(entry.prefix);
     this.#byStoreKey.delete(entry.storeKey);
     this.#bytes -= entry.bytes;
+    this.#drops++;
     if (entry.startsGeneration === 'policies') this.#policies++;
     if (entry.startsGeneration === 'groups') this.#groups++;
   }

@@ -1,4 +1,5 @@
 import type { Barrier, Location } from '../../barrier/index.ts';
+import { type Requester } from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
 import type { CommitCheck } from './commit-check.ts';
 import type { OnDamagedName } from './damaged-names.ts';
@@ -8,8 +9,8 @@ import { openStorageView, type SoundView } from './storage-view.ts';
 
 /** Opens plaintext views of the local state. @throws StrongroomError `seal.sealed` */
 export interface StorageAccess {
-  view(): SoundView;
-  transaction(): OpenTransaction;
+  view(requester?: Requester): SoundView;
+  transaction(requester?: Requester): OpenTransaction;
   /** The decrypted location of a key in the store. @throws StrongroomError `barrier.tampered` */
   locationOf(key: Uint8Array): Location;
   /** The number of records in counted folders; undefined in the first minutes after a node has started. */
@@ -26,13 +27,16 @@ export function storageAccess(
 ): StorageAccess {
   // The barrier comes first, because it may throw, and an open view would then never be closed.
   return {
-    view() {
+    view(requester) {
       const barrier = records.barrier();
-      return openStorageView({ view: store.view(), barrier, onDamagedName });
+      return openStorageView({ view: store.view(), barrier, onDamagedName, requester });
     },
-    transaction() {
+    transaction(requester) {
       const barrier = records.barrier();
-      return openStorageTransaction({ view: store.view(), barrier, onDamagedName }, check);
+      return openStorageTransaction(
+        { view: store.view(), barrier, onDamagedName, requester },
+        check,
+      );
     },
     locationOf: (key) => records.barrier().openLocation(key),
     countedFolders: () => store.countedFolders(),

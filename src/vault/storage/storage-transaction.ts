@@ -5,7 +5,7 @@ import {
   sealedRange,
   type Uuid,
 } from '../../barrier/index.ts';
-import { type Cancellation, latin1Text, StrongroomError } from '../../lib/index.ts';
+import { type Cancellation, latin1Text, type Requester, StrongroomError } from '../../lib/index.ts';
 import type {
   KeyRange,
   RangeRead,
@@ -65,6 +65,7 @@ interface KnownLocation {
 class SealedTransaction implements OpenTransaction {
   readonly #view: View;
   readonly #barrier: Barrier;
+  readonly #requester: Requester | undefined;
   readonly #pending = new PendingWrites();
   readonly #reads = new KeyMap<Read>();
   /** The ranges that were read, by their start keys. */
@@ -78,10 +79,14 @@ class SealedTransaction implements OpenTransaction {
   #touched: Touched[] | undefined;
   #needsCheck = false;
 
-  constructor({ view, barrier, onDamagedName = () => {} }: StorageOptions, check?: CommitCheck) {
+  constructor(
+    { view, barrier, requester, onDamagedName = () => {} }: StorageOptions,
+    check?: CommitCheck,
+  ) {
     this.#check = check;
     this.#view = view;
     this.#barrier = barrier;
+    this.#requester = requester;
     this.#onDamagedName = onDamagedName;
   }
 
@@ -149,7 +154,8 @@ class SealedTransaction implements OpenTransaction {
     return await listedPastDamage(names, folder, async (isDamaged) => {
       const wanted = new ListingPage(page);
       const isHidden = (key: Uint8Array) => this.#pending.isDeleted(key) || isDamaged(key);
-      const children = storedChildren(this.#view, this.#barrier, area, folder, isHidden);
+      const source = { view: this.#view, barrier: this.#barrier, requester: this.#requester };
+      const children = storedChildren(source, area, folder, isHidden);
       for await (const child of children) wanted.add(child);
       for (const { location } of this.#pending.putsWithin(start, end)) {
         const { path } = location;

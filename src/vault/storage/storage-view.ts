@@ -1,5 +1,5 @@
 import type { Barrier, Location } from '../../barrier/index.ts';
-import { concatBytes } from '../../lib/index.ts';
+import { concatBytes, type Requester } from '../../lib/index.ts';
 import type { Revision, StoredEntry, View } from '../../store/index.ts';
 import { ListingPage, storedChildren, storedPage } from './children.ts';
 import { DAMAGED, unlessDamaged } from './damaged.ts';
@@ -27,6 +27,8 @@ export interface StorageOptions {
   readonly barrier: Barrier;
   /** Called for records that are left out of lists because their names can't be read. */
   readonly onDamagedName?: OnDamagedName;
+  /** Whose slices of time long lists take. Its signal stops them. */
+  readonly requester?: Requester | undefined;
 }
 
 type Stamp = Pick<StoredEntry, 'revision' | 'expiresAtMs'>;
@@ -57,11 +59,13 @@ export function openStorageView(options: StorageOptions): SoundView {
 class SealedView implements SoundView {
   readonly #view: View;
   readonly #barrier: Barrier;
+  readonly #requester: Requester | undefined;
   readonly #onDamagedName: OnDamagedName;
 
-  constructor({ view, barrier, onDamagedName = () => {} }: StorageOptions) {
+  constructor({ view, barrier, requester, onDamagedName = () => {} }: StorageOptions) {
     this.#view = view;
     this.#barrier = barrier;
+    this.#requester = requester;
     this.#onDamagedName = onDamagedName;
   }
 
@@ -122,7 +126,8 @@ class SealedView implements SoundView {
   list(area: RecordArea, folder: readonly string[], page: ListedPage): Promise<Listing> {
     return listedPastDamage(this.#namesOf(area), folder, async (isDamaged) => {
       const from = page.anyOrder === true ? page.after : undefined;
-      const children = storedChildren(this.#view, this.#barrier, area, folder, isDamaged, from);
+      const source = { view: this.#view, barrier: this.#barrier, requester: this.#requester };
+      const children = storedChildren(source, area, folder, isDamaged, from);
       if (page.anyOrder === true) return await storedPage(children, page);
       const wanted = new ListingPage(page);
       for await (const child of children) wanted.add(child);

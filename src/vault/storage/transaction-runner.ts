@@ -1,15 +1,24 @@
-import { type Cancellation, KeyedMutex, StrongroomError, unreachable } from '../../lib/index.ts';
+import { namespaceOfKey } from '../../barrier/index.ts';
+import {
+  type Cancellation,
+  hex,
+  KeyedMutex,
+  type Requester,
+  StrongroomError,
+  throwIfAborted,
+  unreachable,
+} from '../../lib/index.ts';
 import type { Transaction, TransactionResult } from '../../store/index.ts';
 import type { StorageTransaction } from './storage.ts';
 import type { StorageAccess } from './storage-access.ts';
 
 /** The most attempts of a transaction. It is hardly reached, because after two they run one at a time. */
 export const ATTEMPTS_MAX = 16;
-/** All conflicting transactions share one lock, because each conflict in a busy folder names another record. */
-const MUTEX_KEY = 'turn';
 
-export interface RunOptions<T> {
+export interface RunOptions<T> extends Requester {
   readonly signal: Cancellation;
+  /** Runs last before the transaction is proposed, and throws to refuse it. */
+  readonly reauthorise?: (() => Promise<void> | undefined) | undefined;
   readonly requestId?: Uint8Array | undefined;
   /** The stored answer for retries with this request id. */
   readonly receipt?: ((result: T) => Uint8Array) | undefined;
@@ -54,31 +63,34 @@ export class TransactionRunner {
     this.#mutex = mutex;
   }
 
-  /** A runner for another storage that shares this one's lock. */
+  /** A runner for another storage that shares this one's locks. */
   on(storage: StorageAccess): TransactionRunner {
     return new TransactionRunner(storage, this.#commit, this.#mutex);
   }
 
   /**
    * Runs `work` in a transaction and commits it. If many change the same record, only one succeeds each time, so those
-   * that fail twice run one at a time.
+   * that fail twice run one at a time in each namespace.
    * @throws StrongroomError `store.conflict` after `ATTEMPTS_MAX`, what `work` throws, and what proposing throws.
    */
   async run<T>(
     work: (storage: StorageTransaction) => T | Promise<T>,
     options: RunOptions<T>,
   ): Promise<RunOutcome<T>> {
-    let hasTurn = false;
+    let held: string | undefined;
     try {
       for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
         const outcome = await this.#attempt(work, options);
         if (outcome.kind !== 'conflict') return outcome;
-        if (attempt === 0 || hasTurn) continue;
-        await this.#mutex.acquire(MUTEX_KEY);
-        hasTurn = true;
+        const lock = lockOf(outcome.key);
+        if (attempt === 0 || lock === held) continue;
+        // Only one lock is held at a time, so there is no deadlock.
+        if (held !== undefined) this.#mutex.release(held);
+        held = lock;
+        await this.#mutex.acquire(lock);
       }
     } finally {
-      if (hasTurn) this.#mutex.release(MUTEX_KEY);
+      if (held !== undefined) this.#mutex.release(held);
     }
     throw new StrongroomError(
       'store.conflict',
@@ -96,7 +108,7 @@ export class TransactionRunner {
     options: RunOptions<T>,
   ): Promise<RunOutcome<T> | Extract<TransactionResult, { kind: 'conflict' }>> {
     throwIfAborted(options.signal);
-    const storage = this.#storage.transaction();
+    const storage = this.#storage.transaction(options);
     let result: T;
     let transaction: Transaction;
     const readAt = storage.revision;
@@ -114,6 +126,8 @@ export class TransactionRunner {
       await options.confirm?.(transaction, options.signal);
       return { kind: 'done', result, revision: readAt, isUncommitted: true };
     }
+    const authorising = options.reauthorise?.();
+    if (authorising !== undefined) await authorising;
     const release = options.reserve?.(transaction);
     let refund: (() => void) | undefined;
     let outcome: TransactionResult;
@@ -137,12 +151,8 @@ export class TransactionRunner {
   }
 }
 
-export function throwIfAborted(signal: Cancellation): void {
-  if (!signal.aborted) return;
-  if (signal.reason instanceof StrongroomError) throw signal.reason;
-  const late = signal.reason instanceof Error && signal.reason.name === 'TimeoutError';
-  throw new StrongroomError(
-    late ? 'request.deadline-exceeded' : 'request.cancelled',
-    late ? 'The request timed out' : 'Cancelled by the caller',
-  );
+/** The conflicts of a namespace share one lock, because each conflict in a busy folder names another record. */
+function lockOf(key: Uint8Array): string {
+  const namespace = namespaceOfKey(key);
+  return namespace === undefined ? '' : hex(namespace);
 }

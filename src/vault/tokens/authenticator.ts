@@ -46,6 +46,8 @@ interface KnownToken {
   readonly batch?: TokenRecord;
   /** The stored record when the token was last valid. It shows who the owner was after the record is gone. */
   seen: TokenRecord | undefined;
+  /** The version of the `AclSource` at which the token's rules were last found ready. */
+  preparedAt?: number;
 }
 
 interface AuthenticatorDeps {
@@ -163,6 +165,7 @@ export class Authenticator {
   ): Promise<void> | undefined {
     if (token === undefined || token === '') return undefined;
     const known = this.#known.get(token);
+    if (known !== undefined && known.preparedAt === this.#acls.version) return undefined;
     if (known === undefined && isSignedToken(token))
       return this.#signed.tokens?.prepare({
         token,
@@ -180,7 +183,9 @@ export class Authenticator {
     const { policies, entityId } = record;
     const identity =
       entityId === undefined ? undefined : this.#identities.find(namespace, entityId);
-    return this.#acls.prepare(namespace, policies, identity, record);
+    const preparing = this.#acls.prepare(namespace, policies, identity, record);
+    if (preparing === undefined) found.preparedAt = this.#acls.version;
+    return preparing;
   }
 
   /** The namespace of a token that exists and has not expired. Unlike `find`, this compiles no stored token's policies. */

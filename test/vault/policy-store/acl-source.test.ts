@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { rootNamespace } from '../../../src/vault/namespaces/namespace-registry.ts';
 import { AclSource } from '../../../src/vault/policy-store/acl-source.ts';
 import { RecordCache } from '../../../src/vault/storage/record-cache.ts';
@@ -98,4 +98,36 @@ it('requests that need the same large policy at once prepare it once, and later 
     undefined,
   ]);
   expect(new Set(tokens.map((policies) => acls.aclOf(rootNamespace, policies))).size).toBe(1);
+});
+
+it('preparing an unchanged policy ends, although the cache is cleared at each pause', async () => {
+  await using v = await startVault();
+  await v.call('policy.put', { name: 'large', policy: largePolicy('read') });
+  using records = new RecordCache(v.store, v.barrier);
+  const acls = new AclSource(records);
+  const policies = ['large'];
+  const clear = () => {
+    records.clear();
+    clearing = setImmediate(clear);
+  };
+  let clearing = setImmediate(clear);
+  await acls.prepare(rootNamespace, policies);
+  clearImmediate(clearing);
+  expect(acls.prepare(rootNamespace, policies)).toBeUndefined();
+});
+
+it("a known token's rules are prepared again only after a change", async () => {
+  await using v = await startVault();
+  await v.call('policy.put', { name: 'own', policy: 'path "a" { policy = "read" }' });
+  const { token } = await v.call('token.create', { policies: ['own'] });
+  const prepare = () => v.core.authenticator.prepare(token, rootNamespace, v.clock.wallMs());
+  await prepare();
+  await prepare();
+  using prepared = vi.spyOn(AclSource.prototype, 'prepare');
+  expect(prepare()).toBeUndefined();
+  expect(prepared).not.toHaveBeenCalled();
+  await v.call('policy.put', { name: 'own', policy: largePolicy('read') });
+  const preparing = prepare();
+  expect(preparing).toBeDefined();
+  await preparing;
 });

@@ -5,7 +5,7 @@ import type { Store } from '../../../src/store/index.ts';
 import type { RecordArea, StorageTransaction } from '../../../src/vault/storage/index.ts';
 import { storageAccess } from '../../../src/vault/storage/storage-access.ts';
 import { ATTEMPTS_MAX, TransactionRunner } from '../../../src/vault/storage/transaction-runner.ts';
-import { barrierOf, mount, rootNamespace } from '../../barrier/fixture.ts';
+import { barrierOf, mount, rootNamespace, tenant } from '../../barrier/fixture.ts';
 import { MemoryStore } from './memory-store.ts';
 
 beforeAll(loadSodium);
@@ -57,4 +57,37 @@ test('a cancelled request writes nothing', async () => {
   const running = runner.run(put, { signal: AbortSignal.abort() });
   await expect(running).rejects.toMatchObject({ code: 'request.cancelled' });
   expect(store.rows).toEqual([]);
+});
+
+test('conflicts in one namespace do not wait for those in another', async () => {
+  using barrier = barrierOf(1);
+  const { runner } = runnerOf(barrier);
+  const conflictTwice = (namespace: Uint8Array, whileLocked: () => Promise<unknown>) => {
+    const own = { ...area, namespace };
+    const write = (storage: StorageTransaction) => storage.put(own, ['a'], utf8Bytes('value'));
+    let attempts = 0;
+    const work = async (storage: StorageTransaction) => {
+      storage.get(own, ['a']);
+      await (++attempts <= 2 ? runner.run(write, { signal }) : whileLocked());
+      write(storage);
+    };
+    return runner.run(work, { signal });
+  };
+  const outcome = await conflictTwice(rootNamespace, () => conflictTwice(tenant, async () => {}));
+  expect(outcome).toMatchObject({ kind: 'done', revision: 6 });
+});
+
+test('a long list stops when its request is cancelled', async () => {
+  using barrier = barrierOf(1);
+  const { runner } = runnerOf(barrier);
+  const fill = (storage: StorageTransaction) => {
+    for (let at = 0; at < 300; at++) storage.put(area, [`${at}`], utf8Bytes('value'));
+  };
+  await runner.run(fill, { signal });
+  const cancel = new AbortController();
+  const listing = runner.run((storage) => storage.list(area, [], { limit: 300 }), {
+    signal: cancel.signal,
+  });
+  cancel.abort();
+  await expect(listing).rejects.toMatchObject({ code: 'request.cancelled' });
 });

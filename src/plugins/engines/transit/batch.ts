@@ -1,4 +1,4 @@
-import { type Cancellation, StrongroomError, slicePacer } from '../../../lib/index.ts';
+import { type Requester, StrongroomError, slicePacer } from '../../../lib/index.ts';
 import {
   type MessageOf,
   type MessageSpec,
@@ -83,24 +83,24 @@ interface Failed {
   readonly error: string;
 }
 
-interface Pace {
+interface Pace extends Requester {
   /** How many items of a batch run at the same time. More than one only helps if other threads do the work. */
   readonly together?: number;
-  readonly signal: Cancellation;
 }
 
 /** Processes items in order until the caller cancels. The error of an item becomes its result. */
 export async function resultsOfItems<Each extends Item, Result extends object>(
   items: readonly Each[],
-  { together = 1, signal }: Pace,
+  pace: Pace,
   run: (item: Each) => Result | Promise<Result>,
 ): Promise<readonly ResultOf<Result>[]> {
   const results: ResultOf<Result>[] = [];
-  const pacer = slicePacer();
+  const { together = 1, signal } = pace;
+  const pacer = slicePacer(pace);
   for (let at = 0; at < items.length; at += together) {
     const pause = pacer.pause();
     if (pause !== undefined) await pause;
-    throwIfAborted(signal);
+    if (signal !== undefined) throwIfAborted(signal);
     const some = items.slice(at, at + together);
     const [first] = some;
     if (together > 1)

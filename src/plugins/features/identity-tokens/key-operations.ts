@@ -118,11 +118,12 @@ function rotateOperation(): Operation {
 /** Rotates each key when this is due. */
 export function keyKind(random: Random): Pick<RecordKind, 'ended'> {
   return {
-    async ended({ namespace, nowMs, transact }: DutyContext, [name = '']) {
+    async ended({ namespace, nowMs, signal, transact }: DutyContext, [name = '']) {
       await transact(async (storage) => {
         const key = signingKeys.read(storage, namespace, [name]);
         if (key === undefined || key.rotatesAtMs > nowMs) return;
-        putKey(storage, namespace, name, rotated(key, await newPair(key.algorithm, random), nowMs));
+        const next = await newPair(key.algorithm, random, { signal });
+        putKey(storage, namespace, name, rotated(key, next, nowMs));
       });
     },
   };
@@ -155,7 +156,7 @@ async function changeKey(c: WriteContext, request: MessageOf<typeof messages.put
 
 async function newKey(
   settings: Omit<SigningKey, 'current' | 'next'>,
-  c: Pick<WriteContext, 'namespace' | 'random'>,
+  c: Pick<WriteContext, 'namespace' | 'random' | 'signal'>,
 ): Promise<SigningKey> {
   const pair = () => newPair(settings.algorithm, c.random, requesterOf(c));
   const [current, next] = await Promise.all([pair(), pair()]);
@@ -169,7 +170,8 @@ export async function requireKey(
     namespace,
     nowMs,
     random,
-  }: Pick<WriteContext, 'storage' | 'namespace' | 'nowMs' | 'random'>,
+    signal,
+  }: Pick<WriteContext, 'storage' | 'namespace' | 'nowMs' | 'random' | 'signal'>,
   name: string,
 ): Promise<SigningKey> {
   const found = signingKeys.read(storage, namespace.uuid, [checkName(name, 'key')]);
@@ -177,7 +179,7 @@ export async function requireKey(
   if (name !== DEFAULT_KEY) throw invalidRequest(`cannot find key "${name}"`);
   await requireCapacity(storage, namespace.uuid);
   const settings = { ...USUAL, former: [], rotatesAtMs: nowMs + DAY_MS, sinceMs: nowMs };
-  const made = await newKey(settings, { namespace, random });
+  const made = await newKey(settings, { namespace, random, signal });
   putKey(storage, namespace.uuid, name, made);
   return made;
 }

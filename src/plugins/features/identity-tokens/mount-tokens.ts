@@ -19,14 +19,14 @@ export interface MountIdentity {
  */
 export async function mountIdentity(
   storage: StorageTransaction,
-  { namespace, mount, nowMs, random }: ProcedureContext,
+  { namespace, mount, nowMs, random, signal }: ProcedureContext,
 ): Promise<MountIdentity> {
   const address = configuredAddress(storage, namespace.uuid);
   if (address === '')
     throw invalidRequest(
       'Set issuer in identity/oidc/config first: at this address, the cloud fetches the public keys of the vault',
     );
-  await requireKey({ storage, namespace, nowMs, random }, DEFAULT_KEY);
+  await requireKey({ storage, namespace, nowMs, random, signal }, DEFAULT_KEY);
   const subject = `plugin-identity:${namespaceId(namespace)}:secret:${mount.accessor ?? ''}`;
   return { issuer: issuerAt(address, namespace), subject };
 }

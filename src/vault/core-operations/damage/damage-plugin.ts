@@ -3,7 +3,13 @@
  * commits only if that is unchanged. So neither an old id, a replaced leader nor a restore lets it hit an intact record.
  */
 import { type Barrier, ownerOfKey, SEALED_SPACE, sealedRange } from '../../../barrier/index.ts';
-import { concatBytes, hex, invalidRequest, StrongroomError } from '../../../lib/index.ts';
+import {
+  concatBytes,
+  hex,
+  invalidRequest,
+  StrongroomError,
+  throwIfAborted,
+} from '../../../lib/index.ts';
 import type { Transaction } from '../../../store/index.ts';
 import type { VaultBackend } from '../../contract/vault-backend.ts';
 import { dropLost } from '../../leases/lost-leases.ts';
@@ -17,7 +23,6 @@ import { mountedKind } from '../../records/lease-record.ts';
 import { conditionOf, DAMAGED, isDamaged, unlessDamaged } from '../../storage/damaged.ts';
 import type { RecordCache } from '../../storage/record-cache.ts';
 import type { StorageAccess } from '../../storage/storage-access.ts';
-import { throwIfAborted } from '../../storage/transaction-runner.ts';
 import { CallerRights } from '../../tokens/caller-rights.ts';
 import { findOwner, kindIn, visibleName } from './record-owner.ts';
 

@@ -7,6 +7,7 @@ import type { MessageOf } from '../../plugin/messages/message.ts';
 import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
 import type { Operation } from '../../plugin/operations/define-operation.ts';
 import { text } from '../../plugin/operations/path-template.ts';
+import { requesterOf } from '../../plugin/operations/requester.ts';
 import { describeGroupAlias } from './group-alias-operations.ts';
 import { groupUndelete, reclaimedId } from './group-undelete.ts';
 import * as messages from './identity-messages.ts';
@@ -61,7 +62,7 @@ export function groupOperations(): readonly Operation[] {
     read: readGroup,
     put: changeGroup,
     describe: describeGroup,
-    drop: ({ storage, namespace }, found) => dropGroup(storage, namespace.uuid, found),
+    drop: (c, found) => dropGroup(c.storage, c.namespace.uuid, found, requesterOf(c)),
     groupsOf: ({ parents }) => parents,
     aliasesOf: ({ alias }) => (alias === undefined ? [] : [alias]),
     listed: ({ parents }) => ({ parentGroups: parents.length }),
@@ -104,7 +105,7 @@ async function changeGroup(
   requireOuterCapacity(storage, namespace, record, before);
   putGroup(storage, namespace, record, before);
   if (members !== undefined && base.type === 'internal')
-    await setMembers(storage, namespace, record.id, members.own);
+    await setMembers(storage, namespace, record.id, members.own, requesterOf(c));
   const made = { id: record.id, name: record.name, isNew: before === undefined };
   const isTaken = !made.isNew && !isInPath && request.id === '';
   return isTaken && base.type === 'internal' && (members ?? groups)

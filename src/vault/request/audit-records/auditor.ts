@@ -16,7 +16,7 @@ import { templateFor, templateParts } from '../../plugin/operations/path-templat
 import type { Caller } from '../../records/caller.ts';
 import type { KnownAiAgent, KnownIdentity } from '../../records/known-identity.ts';
 import type { MountRef } from '../../records/mount-record.ts';
-import type { NamespaceRef } from '../../records/namespace-record.ts';
+import { type NamespaceRef, tenantOf } from '../../records/namespace-record.ts';
 import type { TokenRecord } from '../../records/token-record.ts';
 import { type AuditHasher, type FormattedFields, hasLongField, jsonText } from './audit-hash.ts';
 import { MessageMembers } from './message-members.ts';
@@ -350,13 +350,18 @@ export class RequestAudit {
   async #formatLong(response?: Payload): Promise<void> {
     const about = this.#about;
     const { messages } = this.#auditor;
-    await nextSlice();
+    // There is no signal, because a cancelled request is recorded, too.
+    const requester = { tenant: tenantOf(about.namespace) };
+    await nextSlice(requester);
     if (this.#shared === undefined) {
-      const formatted = await inSlices(messages.formatLong('request', about, about.payload));
+      const formatted = await inSlices(
+        messages.formatLong('request', about, about.payload),
+        requester,
+      );
       this.#shared = this.#auditor.sharedText(about, formatted);
     }
     if (response !== undefined)
-      this.#formatted = await inSlices(messages.formatLong('response', about, response));
+      this.#formatted = await inSlices(messages.formatLong('response', about, response), requester);
   }
 
   #sharedText(): string {

@@ -5,6 +5,7 @@ import {
   type ManagedKeys,
   message,
   type Operation,
+  requesterOf,
   revision,
 } from '../../../../vault/index.ts';
 import {
@@ -67,7 +68,7 @@ export function decryptOperation(managed: ManagedKeys): Operation {
         };
         if (request.batchInput.length === 0) return run(request);
         return {
-          batchResults: await resultsOfItems(request.batchInput, { signal: c.signal }, run),
+          batchResults: await resultsOfItems(request.batchInput, requesterOf(c), run),
         };
       },
     },

@@ -1,5 +1,5 @@
 import { constants, publicEncrypt } from 'node:crypto';
-import type { Cancellation } from '../../../../lib/index.ts';
+import type { Requester } from '../../../../lib/index.ts';
 import {
   defineOperation,
   message,
@@ -100,12 +100,12 @@ interface EncryptRequest extends Message {
   readonly convergentEncryption: boolean;
 }
 
-async function encryptRequested(key: KeyInUse, request: EncryptRequest, signal: Cancellation) {
+async function encryptRequested(key: KeyInUse, request: EncryptRequest, requester: Requester) {
   const { batchInput } = request;
   if (batchInput.length === 0) return encryptWith(key, request);
   const run = (one: Message) => encryptWith(key, one);
   return {
-    batchResults: await resultsOfItems(batchInput, { signal }, run),
+    batchResults: await resultsOfItems(batchInput, requester, run),
   };
 }
 

@@ -1,8 +1,9 @@
-import { type Cancellation, hex } from '../../../../lib/index.ts';
+import { hex, type Requester } from '../../../../lib/index.ts';
 import {
   type ManagedKeys,
   NEEDS_WRITE,
   type ReadContext,
+  requesterOf,
   type WriteContext,
 } from '../../../../vault/index.ts';
 import { failsWholly } from '../batch.ts';
@@ -22,7 +23,7 @@ interface EncryptRequest {
 /** Runs an operation that encrypts. Any node can, unless the message is a sample that the leader has to record. */
 export function encryptingRun<Request extends EncryptRequest, Answer extends object>(
   sampling: EncryptionSampling,
-  encrypt: (key: KeyInUse, request: Request, signal: Cancellation) => Answer | Promise<Answer>,
+  encrypt: (key: KeyInUse, request: Request, requester: Requester) => Answer | Promise<Answer>,
   options: {
     /** Creates a missing key, or throws. */
     readonly missing?: (c: WriteContext, request: Request) => Promise<unknown>;
@@ -43,12 +44,12 @@ export function encryptingRun<Request extends EncryptRequest, Answer extends obj
         `${hex(c.mount.uuid)}/${request.name}/${request.keyVersion || key.record.latest}`;
       if (sampling.mustRecord(versionId, { isDue, inOutage: c.inOutage === true }))
         return NEEDS_WRITE;
-      return encrypt(key, request, c.signal);
+      return encrypt(key, request, requesterOf(c));
     },
     async write(c: WriteContext, request: Request) {
       const known = keys.read(c, request.name);
       if (known === undefined) await missing?.(c, request);
-      const response = await encrypt(useKey(c, request.name, managed), request, c.signal);
+      const response = await encrypt(useKey(c, request.name, managed), request, requesterOf(c));
       // The sample is counted after encrypting, because this may be the last message that the version can encrypt.
       if (known !== undefined) await countSample(c, request.name, known, request.keyVersion);
       else if (failsWholly(response)) dropNew(c, request.name);

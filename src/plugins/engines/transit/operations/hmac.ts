@@ -1,6 +1,12 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { HashName } from '../../../../formats/key-pairs/index.ts';
-import { defineOperation, message, type Operation, revision } from '../../../../vault/index.ts';
+import {
+  defineOperation,
+  message,
+  type Operation,
+  requesterOf,
+  revision,
+} from '../../../../vault/index.ts';
 import { batchOf, itemFields, resultFields, resultsOf, resultsOfItems } from '../batch.ts';
 import { invalid } from '../keys/faults.ts';
 import { hashNamed } from '../keys/signature-form.ts';
@@ -56,7 +62,7 @@ export function hmacOperation(): Operation {
         };
         if (request.batchInput.length === 0) return { ...run(request), keyVersion: number };
         return {
-          batchResults: await resultsOfItems(request.batchInput, { signal: c.signal }, run),
+          batchResults: await resultsOfItems(request.batchInput, requesterOf(c), run),
         };
       },
     },

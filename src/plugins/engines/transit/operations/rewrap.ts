@@ -1,4 +1,4 @@
-import type { Cancellation } from '../../../../lib/index.ts';
+import type { Requester } from '../../../../lib/index.ts';
 import {
   defineOperation,
   type ManagedKeys,
@@ -65,11 +65,11 @@ interface RewrapRequest extends Sealed {
   readonly batchInput: readonly (Sealed & { reference: string; unreadable: string })[];
 }
 
-async function rewrapRequested(key: KeyInUse, request: RewrapRequest, signal: Cancellation) {
+async function rewrapRequested(key: KeyInUse, request: RewrapRequest, requester: Requester) {
   const run = (one: Sealed) => rewrap(key, one);
   if (request.batchInput.length === 0) return await run(request);
   return {
-    batchResults: await resultsOfItems(request.batchInput, { signal }, run),
+    batchResults: await resultsOfItems(request.batchInput, requester, run),
   };
 }
 

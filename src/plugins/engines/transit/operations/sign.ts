@@ -4,6 +4,7 @@ import {
   type ManagedKeys,
   message,
   type Operation,
+  requesterOf,
   revision,
 } from '../../../../vault/index.ts';
 import { batchOf, itemFields, resultFields, resultsOf, resultsOfItems } from '../batch.ts';
@@ -61,7 +62,7 @@ export function signOperation(managed: ManagedKeys): Operation {
         const run = (one: Input) => signWith(key, request.keyVersion, form, one);
         if (request.batchInput.length === 0) return await run(request);
         return {
-          batchResults: await resultsOfItems(request.batchInput, { signal: c.signal }, run),
+          batchResults: await resultsOfItems(request.batchInput, requesterOf(c), run),
         };
       },
     },

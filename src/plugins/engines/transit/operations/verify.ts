@@ -5,6 +5,7 @@ import {
   type MessageOf,
   message,
   type Operation,
+  requesterOf,
   revision,
 } from '../../../../vault/index.ts';
 import { batchOf, itemFields, resultFields, resultsOf, resultsOfItems } from '../batch.ts';
@@ -76,7 +77,7 @@ export function verifyOperation(): Operation {
               batchInput.length > 1,
             );
         if (batchInput.length === 0) return run(request);
-        const pace = { together: TOGETHER, signal: c.signal };
+        const pace = { together: TOGETHER, ...requesterOf(c) };
         const results = await resultsOfItems(batchInput, pace, run);
         // Failed items also need `valid`, because clients read nothing else.
         return { batchResults: results.map((one) => ({ valid: false, ...one })) };
