@@ -137,7 +137,7 @@ export const runbooks: Events = {
   async 'a policy is deleted, and restored from a backup'(life) {
     await life.manual(BACKUPS, 'operator backup');
     await life.cluster.type('strongroom policy delete shop');
-    await life.manual(GONE, 'restore secret', {
+    await life.manual(GONE, 'restore secret secret/app/db', {
       'secret secret/app/db': 'policy shop',
       'backup.snapshot': life.latestBackup(),
     });
