@@ -1,6 +1,6 @@
 import type { BudgetedCache } from '../../lib/index.ts';
 import { KeyHash } from '../key-hash.ts';
-import { KeyTable } from '../key-table.ts';
+import { ENTRY_BYTES, KeyTable } from '../key-table.ts';
 
 /** The value of a key, unchanged from `revision` until now; `bytes` is undefined if the key is absent. */
 export interface CachedValue {
@@ -11,8 +11,8 @@ export interface CachedValue {
 /** The size of a block, whose values are forgotten together. */
 const SLAB_BYTES_MAX = 1024 * 1024;
 const SLABS_MIN = 16;
-/** The share of the memory for the table that finds the values. */
-const TABLE_SHARE = 1 / 8;
+/** The share of the memory for the table that finds the values: one entry for 256 bytes. */
+const TABLE_SHARE = ENTRY_BYTES / 256;
 /** The header before each value: the four words of its key's hash, its capacity, and its length. */
 const HEADER_BYTES = 24;
 const NOTHING = -1;
