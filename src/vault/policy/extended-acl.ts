@@ -38,7 +38,7 @@ export function extendAcl(acl: Acl, added: AddedPolicies, compile: () => Acl): A
   return bounds.length === 0 ? extended : new BoundedAcl(extended, bounds);
 }
 
-/** What the rules of a namespace allow to somebody from above, with the paths of that namespace. */
+/** The rights that a namespace grants to a member from above. Its paths are relative to that namespace. */
 export function withoutApprovals(namespace: AddedPolicies['namespace'], rules: Acl): Acl {
   const added = { namespace, prefix: '', policies: [] };
   return rules.isRoot ? rules : new ExtendedAcl(Acl.of([]), added, () => rules);

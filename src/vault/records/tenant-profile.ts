@@ -19,7 +19,7 @@ export interface TenantProfile {
   readonly authTypes: readonly string[];
   readonly hsmKeys: readonly string[];
   readonly rotationPrograms: readonly string[];
-  /** If it has any, mounts connect only to these. */
+  /** The only networks that mounts may connect to; empty: no such limit. */
   readonly networks: readonly string[];
   /** Grants from `NODE_IDENTITIES`. */
   readonly nodeIdentities: readonly string[];

@@ -60,7 +60,7 @@ interface Budget {
 
 export class WriteLimits {
   readonly #deps: LimitDeps;
-  /** What the proposed transactions of each tenant add, while it has any. */
+  /** The growth of each proposed transaction that has no outcome yet, by tenant. */
   readonly #proposed = new Map<string, Set<Amounts>>();
 
   /** For each tenant over `max_bytes`: the least that it has used since. Its reserve begins there, however low the limit is. */
