@@ -208,8 +208,10 @@ describe('a program behind another process', () => {
 
   it.runIf(hasScript)('makes its parent die of Ctrl-C too, so that scripts stop', async () => {
     await using terminal = new TerminalSession();
-    const loop = `for i in 1 2; do node ${supervise.join(' ')} sh -c "echo go\\$i; sleep 600"; done; echo over`;
-    terminal.type(`i= bash -c '${loop}'\n`);
+    // The program is no shell, because dash loses a Ctrl-C that arrives while it starts a command.
+    const program = 'node -e "console.log(/go/); setTimeout(Date, 600000)"';
+    const loop = `for i in 1 2; do node ${supervise.join(' ')} ${program}; done; echo over`;
+    terminal.type(`bash -c '${loop}'\n`);
     await terminal.sees('go');
     terminal.type('\u0003');
     // A shell may discard text that is typed immediately after the command.
