@@ -11,12 +11,13 @@ import { quantiles } from './measure.ts';
 import { renderTable } from './report.ts';
 
 const RATIO_MAX = 3;
+const LOWEST_PRIORITY = 19;
 const WARM_UP_MS = 10_000;
 
 const { values: flags } = parseArgs({ options: { seconds: { type: 'string', default: '30' } } });
 
 await using cluster = await LocalCluster.start({ voters: 3 });
-const shared = await shareCluster(cluster);
+const shared = await shareCluster(cluster, LOWEST_PRIORITY);
 await shared.withOthers(() => sleep(WARM_UP_MS));
 const firstTerm = await shared.term();
 const quiet = await shared.withOthers(() => sleep(Number(flags.seconds) * 1000));

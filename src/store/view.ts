@@ -55,6 +55,8 @@ export interface WatchNeeds {
   readonly isMeant?: ((key: Uint8Array) => boolean) | undefined;
   /** After this long without an event, the watcher gets a `progress` event, even if the revision is unchanged. */
   readonly quietMs?: number | undefined;
+  /** Awaited before the watch looks for more changes, so that many watches don't all run in one turn of the event loop. */
+  readonly nextTurn?: (() => Promise<void>) | undefined;
 }
 
 export interface ExpiredKey {

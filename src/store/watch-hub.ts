@@ -168,7 +168,7 @@ export class WatchHub implements BudgetedCache {
   async *#follow(
     prefix: Uint8Array,
     reader: Reader,
-    { isMeant, quietMs }: WatchNeeds,
+    { isMeant, quietMs, nextTurn }: WatchNeeds,
   ): AsyncGenerator<readonly WatchEvent[]> {
     const { signal } = reader;
     const from = reader.shown + 1;
@@ -184,6 +184,7 @@ export class WatchHub implements BudgetedCache {
         yield events;
         reportedAtMs = this.#clock.monotonicMs();
         reported = events.at(-1)?.revision ?? shown;
+        if (nextTurn !== undefined) await nextTurn();
         continue;
       }
       if (!this.#caughtUp(shown)) {
@@ -204,6 +205,7 @@ export class WatchHub implements BudgetedCache {
       // The next report of progress is due anyway, so until then only changes below the prefix matter.
       if (hasAdvanced && shown === this.#revision) await this.#rest(prefix, reader, restMs);
       else await this.#wait(changed, restMs, signal);
+      if (nextTurn !== undefined) await nextTurn();
     }
   }
 

@@ -1,5 +1,5 @@
 import { type Barrier, isSealWrapped, sealedRange } from '../../barrier/index.ts';
-import { equalBytes, hasCode, latin1Text, StrongroomError } from '../../lib/index.ts';
+import { equalBytes, hasCode, latin1Text, nextSlice, StrongroomError } from '../../lib/index.ts';
 import type { Revision, WatchEvent } from '../../store/index.ts';
 import { type Vault, type WatchBatch } from '../contract/vault.ts';
 import { notMounted } from '../mounts/mount-table.ts';
@@ -10,7 +10,7 @@ import type { Plugin, RecordChange, SecretEvent } from '../plugin/plugin.ts';
 import type { AclQuestion } from '../policy/acl.ts';
 import { type Caller, countedNamespace } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
-import type { NamespaceRef } from '../records/namespace-record.ts';
+import { type NamespaceRef, tenantOf } from '../records/namespace-record.ts';
 import { checkPolicyPath, folderSegments, pathSegments } from '../storage/paths.ts';
 import type { RecordArea } from '../storage/storage.ts';
 import { permissionDenied, requireAddress } from '../tokens/authenticator.ts';
@@ -100,7 +100,9 @@ async function* changesOf(
     folder.length === 0 || names !== undefined
       ? sealedRange(namespace.uuid, mount.uuid, watching.kind).start
       : records.barrier().sealLocation({ ...area, path: folder });
+  const tenant = tenantOf(namespace);
   const needs = {
+    nextTurn: tenant === '' ? undefined : () => nextSlice({ tenant }),
     quietMs: QUIET_MS,
     isMeant: selected && selectedIn(area, selected, records.barrier()),
   };

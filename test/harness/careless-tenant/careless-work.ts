@@ -1,5 +1,6 @@
 /** What a careless tenant does. It runs in a thread of its own, so that it doesn't delay the other tenants' clients. */
 import { once } from 'node:events';
+import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { connect } from '../../../src/client/index.ts';
@@ -14,7 +15,9 @@ export interface ActReport {
   readonly outcome?: string;
 }
 
-const access = workerData as Required<TenantAccess>;
+const { niceness, ...access } = workerData as Required<TenantAccess> & { niceness: number };
+// On Linux, a priority applies to one thread.
+if (process.platform === 'linux' && niceness > 0) setPriority(niceness);
 const sendOnce = tenantSender(access);
 const inChild = { 'x-vault-namespace': `${access.namespace}/child-0` };
 
@@ -84,7 +87,7 @@ const acts: Readonly<Record<string, () => Promise<unknown>>> = {
   '1,050 mounts below one folder': () => oneByOne(1_050, (at) => mount(send, 'kv-v2', `g/${at}`)),
   'tokens without end': () =>
     inBatches(range(5_000), () => send('POST auth/token/create', {}, inChild)),
-  'wrapping tokens without end': () =>
+  '5,000 wrapping tokens': () =>
     inBatches(range(5_000), () =>
       send('POST sys/wrapping/wrap', { a: 'b' }, { 'x-vault-wrap-ttl': '1h' }),
     ),

@@ -40,8 +40,11 @@ export interface SharedCluster {
   term(): Promise<number>;
 }
 
-/** Creates the tenants. The careless one talks to the leader, and the others to all nodes. */
-export async function shareCluster(cluster: LocalCluster): Promise<SharedCluster> {
+/**
+ * Creates the tenants. The careless one talks to the leader, and the others to all nodes.
+ * @param niceness of the careless tenant's client, which in real life doesn't compete for the nodes' processors.
+ */
+export async function shareCluster(cluster: LocalCluster, niceness = 0): Promise<SharedCluster> {
   const client = await cluster.client();
   const ca = readFileSync(cluster.caFile, 'utf8');
   const { members } = await client.call('cluster.status', {});
@@ -66,7 +69,7 @@ export async function shareCluster(cluster: LocalCluster): Promise<SharedCluster
     },
     async *carelessActs() {
       const thread = new Worker(new URL('careless-work.ts', import.meta.url), {
-        workerData: careless,
+        workerData: { ...careless, niceness },
       });
       let work: ReturnType<typeof startWork> | undefined;
       try {
