@@ -145,6 +145,18 @@ it("a tenant gets none of the log's hashes, numbers and gaps, and can still page
   );
 });
 
+it('a tenant cannot test a guess by comparing the hashes of two requests', async () => {
+  await using v = await audited();
+  const login = { mount: 'riddle', name: 'audra', answer: 'ink' };
+  await v.call('riddle.login', login, { namespace: 'shop', token: undefined });
+  const valuesIn = async (as: object) => {
+    const { records } = await v.search({ operation: 'riddle.login' }, as);
+    return JSON.stringify(records.map(({ record }) => JSON.parse(record).request));
+  };
+  expect(await valuesIn({})).toMatch(/"answer":"hmac-sha256:[0-9a-f]{64}"/);
+  expect(await valuesIn(v.asAuditor)).toContain('"answer":"hmac-sha256:hidden"');
+});
+
 it('a flood of searches delays neither the root namespace nor, by more than a turn, another tenant', async () => {
   await using v = await audited();
   const { promise, resolve } = deferred<void>();

@@ -21,6 +21,8 @@ const OF_OWN_CALLER = [
 ];
 const OF_RESPONSE = ['response', 'responseValues', 'responsePlain'];
 
+const OF_VALUES = /^(?:request|response)/;
+
 const HASH = /(hmac-(?:sha256|sealed):)[0-9a-f]{64}/g;
 /** Positions are encrypted with a Feistel network. Two halves of 26 bits fit into a number. */
 const HALF = 2 ** 26;
@@ -113,7 +115,12 @@ export class TenantView {
   }
 }
 
+/** Values have no hashes, because a tenant could send guesses of a password in a request, and compare theirs. */
 function picked(record: Payload, ...lists: readonly (readonly string[])[]): Payload {
   const names = lists.flat().filter((name) => name in record);
-  return Object.fromEntries(names.map((name) => [name, record[name]]));
+  const withoutHashes = (value: unknown): unknown =>
+    JSON.parse(JSON.stringify(value).replace(HASH, '$1hidden'));
+  return Object.fromEntries(
+    names.map((name) => [name, OF_VALUES.test(name) ? withoutHashes(record[name]) : record[name]]),
+  );
 }
