@@ -288,14 +288,14 @@ export {
 export type { Capability, PolicyRule } from './policy/policy-rule.ts';
 export { lostRules, NOTHING_MOUNTED } from './policy-store/lost-rules.ts';
 export { scopeOfMounts } from './policy-store/policy-scope.ts';
-export { isOperator } from './records/caller.ts';
+export { isOperator, templateFactsOf } from './records/caller.ts';
 export {
   addDeletedItem,
   dropDeletedItem,
   waitingItem,
   waitingItems,
 } from './records/deleted-item.ts';
-export type { Egress } from './records/egress.ts';
+export type { Egress, OutsideOnly } from './records/egress.ts';
 export {
   areLoginsClosed,
   isRestoredCopy,

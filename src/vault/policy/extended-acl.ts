@@ -145,7 +145,8 @@ export class ExtendedAcl extends Acl {
       isApproved: undefined,
     });
     if (added.judgement === 'no-rule' && own.judgement !== 'no-rule') return undefined;
-    const judgement = added.judgement === 'approval' ? 'capability' : added.judgement;
+    // As a lacking right, it could be replaced by another capability, or by a rule of a namespace further down.
+    const judgement = added.judgement === 'approval' ? 'deny' : added.judgement;
     return { judgement, path: prefix + added.path };
   }
 

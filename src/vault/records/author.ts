@@ -8,7 +8,9 @@ export interface Author {
 }
 
 /** Names the entity if there is one, because whoever creates a token chooses its name. */
-export function authorOf({ identity, actor, record }: Caller): Author {
+export function authorOf({ identity, actor, record, guest }: Caller): Author {
+  // The names of people from above are not for a tenant to know.
+  if (guest !== undefined) return { name: guest.id, entityId: guest.id };
   if (identity === undefined) return { name: record.displayName };
   return {
     name: entityName(identity) + (actor ? ` through ${actor.name}` : ''),

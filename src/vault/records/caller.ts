@@ -17,6 +17,8 @@ export interface Caller {
   readonly actor?: KnownIdentity;
   /** Set if `acl` includes the policies that groups of the request's namespace, or of one on the way to it, add. */
   readonly withoutGuestRights?: Caller;
+  /** Who the caller is for those groups. Undefined if the caller's own policies lead into the namespace, too. */
+  readonly guest?: KnownIdentity | undefined;
 }
 
 /** Whether the root namespace's own policies have allowed the request. A tenant's group makes nobody an operator. */
@@ -26,5 +28,14 @@ export function isOperator({ namespace, withoutGuestRights }: Caller): boolean {
 
 /** The namespace whose tenant a request counts for: the caller's own, or the one whose groups have let them in. */
 export function countedNamespace(caller: Caller, requested: NamespaceRef): NamespaceRef {
-  return caller.withoutGuestRights === undefined ? caller.namespace : requested;
+  return caller.guest === undefined ? caller.namespace : requested;
+}
+
+/** What a role's templates may know of the caller. A guest's names could equal those of the tenant's own people. */
+export function templateFactsOf({ guest, identity, record }: Caller): {
+  readonly identity: KnownIdentity | undefined;
+  readonly displayName: string | undefined;
+} {
+  if (guest !== undefined) return { identity: guest, displayName: undefined };
+  return { identity, displayName: record.displayName };
 }

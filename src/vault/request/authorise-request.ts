@@ -38,8 +38,7 @@ function authoriseAs(
 ): AuthorisedRequest {
   const { request, operation, namespace, payload, policyPath, nowMs } = resolved;
   // Only authentication shows that a tenant's group has let the caller in.
-  const overRate =
-    caller.withoutGuestRights && deps.tenants.requests.enter(operation, request, namespace);
+  const overRate = caller.guest && deps.tenants.requests.enter(operation, request, namespace);
   if (overRate !== undefined) throw overRate;
   // These errors are thrown only after the check of the policies, so that callers without permissions don't learn
   // which namespaces and mounts exist.

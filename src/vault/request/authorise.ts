@@ -65,9 +65,10 @@ export function authorise(options: {
     return { dependsOnStored: hasNames };
   }
   const creation = caller.acl.judge(question(false));
-  // If others have to approve the creation, `update` can't replace that.
+  // If others have to approve the creation, `update` can't replace that. A guest is denied it.
+  const isGuarded = creation === 'approval' || creation === 'deny';
   const mayCreate =
-    creation === 'allowed' || (operation.isCreatedByEither && mayUpdate && creation !== 'approval');
+    creation === 'allowed' || (operation.isCreatedByEither && mayUpdate && !isGuarded);
   if (mayUpdate && mayCreate) return { dependsOnStored: hasNames };
   if (!mayUpdate && !mayCreate) throw refuse(isThere(options.exists));
   if (operation.checksExistence) return { dependsOnStored: true };

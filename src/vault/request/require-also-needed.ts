@@ -3,6 +3,7 @@ import type { AclQuestion } from '../policy/acl.ts';
 import type { Controlled } from '../policy/policy-rule.ts';
 import { refusedQuestion } from '../policy/refused-question.ts';
 import type { Caller } from '../records/caller.ts';
+import { permissionDenied } from '../tokens/authenticator.ts';
 import { PolicyRefusal } from '../tokens/policy-refusal.ts';
 import { pathForPolicies } from './authorise.ts';
 import type { ResolvedRequest } from './resolved-request.ts';
@@ -16,6 +17,8 @@ export function requireAlsoNeeded(
   caller: Caller,
   { access, approval }: AlsoNeeded,
 ): void {
+  // A request is approved in the caller's namespace, where the names of a tenant's groups mean other people.
+  if (approval !== undefined && caller.withoutGuestRights !== undefined) throw permissionDenied();
   const controls: Controlled[] = approval === undefined ? [] : [approval];
   for (const { path, anyOf, isApprovalOnly } of access) {
     const questions = anyOf.map(

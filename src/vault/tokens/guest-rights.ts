@@ -67,7 +67,7 @@ export class GuestRights {
     let { acl } = own;
     return this.identitiesOf(own.namespace, own.identity, target).map((guest) => {
       acl = this.#extend(acl, own.namespace, guest);
-      return { ...own, acl, withoutGuestRights: own };
+      return { ...own, acl, withoutGuestRights: own, guest: guest.identity };
     });
   }
 
@@ -84,9 +84,16 @@ export class GuestRights {
     return waits.length === 0 ? undefined : Promise.all(waits);
   }
 
-  /** The caller with all rights that they have in a namespace. */
+  /**
+   * The caller with all rights that they have in a namespace. Somebody whose own policies lead there is no guest, so a
+   * tenant cannot bring an operator under its limits by putting them into a group.
+   */
   callerIn(caller: Caller, target: NamespaceRef): Caller {
-    return this.stepsOf(caller, target).at(-1) ?? caller;
+    const extended = this.stepsOf(caller, target).at(-1);
+    const own = extended?.withoutGuestRights;
+    if (own === undefined) return caller;
+    const isLedThere = own.acl.reaches(`${relativePath(own.namespace, target)}/`);
+    return { ...own, ...extended, ...(isLedThere && { guest: undefined }) };
   }
 
   /** Adds to the rules of a member of `home` those that they have in a namespace. */

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it, vi } from 'vitest';
 import { StrongroomError } from '../../../src/lib/index.ts';
+import { pkiEngine, sshEngine } from '../../../src/plugins/engines/index.ts';
 import { IdentitySource } from '../../../src/vault/identity/index.ts';
 import { OUTER_MEMBERSHIPS_MAX } from '../../../src/vault/identity/outer-members.ts';
 import { defineOperation, isOperator, type Plugin } from '../../../src/vault/index.ts';
@@ -25,12 +26,31 @@ const operatorProbe: Plugin = {
       response: { isOperator: { type: 'bool', about: 'Whether they are' } },
       run: { kind: 'read', handle: ({ caller }) => ({ isOperator: isOperator(caller) }) },
     }),
+    defineOperation({
+      name: 'probe.use',
+      summary: 'Needs the approval of the group "staff"',
+      pathTemplate: 'sys/probe',
+      capability: 'update',
+      request: {},
+      response: {},
+      alsoNeeds: () => ({
+        access: [],
+        approval: {
+          capabilities: ['use'],
+          ttlMs: 0,
+          factors: [{ name: 'staff', groupNames: ['staff'], groupIds: [], approvals: 1 }],
+        },
+      }),
+      run: { kind: 'read', handle: () => ({}) },
+    }),
   ],
 };
 
 /** Ana is in the root's group "staff", and that is in the group "team" of the shop, which has the policy "team". */
 async function shop(policy = READER, own = '') {
-  const v = await tenantsVault(['shop', 'shop/eu', 'bank'], { plugins: [operatorProbe] });
+  const v = await tenantsVault(['shop', 'shop/eu', 'bank'], {
+    plugins: [operatorProbe, sshEngine({} as never), pkiEngine()],
+  });
   await v.policy('shop', 'team', policy);
   if (own !== '') await v.policy('', 'own', own);
   const ana = await v.login('', 'ana', ['own']);
@@ -172,6 +192,84 @@ describe("a tenant's policy", () => {
     expect((await v.call('kv.list', { mount: 'kv' }, v.asAna)).names).toEqual(['db']);
     // The parent has a group "staff", too, whose approval must not count.
     expect(await v.codeOf('kv.get', { ...DB, path: 'guarded' }, v.asAna)).toBe(DENIED);
+  });
+
+  it('keeps a demand for approval, which neither a namespace below nor another capability replaces', async () => {
+    const creation = `control_group { factor "leads" { controlled_capabilities = ["create"]
+      identity { group_names = ["staff"] \n approvals = 1 } } }`;
+    await using v = await shop(
+      rule('eu/kv/data/*', 'read', approval) +
+        rule('auth/token/roles/*', 'create update', creation),
+    );
+    await v.policy('shop/eu', 'team', READER);
+    await v.group('shop/eu', 'team', { entities: [v.ana.id], policies: ['team'] });
+    expect(await v.mayRead(v.ana, 'shop/eu')).toBe(false);
+    expect(await v.codeOf('token.putRole', { role: 'new' }, v.asAna)).toBe(DENIED);
+    await v.call('token.putRole', { role: 'new' }, { namespace: 'shop' });
+    expect(await v.codeOf('token.putRole', { role: 'new' }, v.asAna)).toBe('ok');
+  });
+
+  it("allows nothing that a plug-in wants approved, because the parent's groups would approve", async () => {
+    await using v = await shop(rule('sys/probe', 'update'));
+    expect(await v.codeOf('probe.use', {}, v.asAna)).toBe(DENIED);
+    await v.policy('', 'own', rule('shop/sys/probe', 'update'));
+    expect(await v.codeOf('probe.use', {}, v.asAna)).toBe('auth.approval-needed');
+  });
+
+  it("lets no template of a role take a guest for one of the tenant's people", async () => {
+    await using v = await shop(rule('ssh/*', 'update') + rule('pki/*', 'update'));
+    await v.call('identity.putEntityById', { id: v.ana.id, name: 'deploy' });
+    const here = { namespace: 'shop' };
+    const templates = ['{{identity.entity.name}}', '{{identity.groups.names.team.name}}'];
+    for (const type of ['ssh', 'pki']) await v.call('namespace.mount', { path: type, type }, here);
+    await v.call('ssh.putAuthority', { mount: 'ssh', keyType: 'ed25519' }, here);
+    const users = { allowUserCertificates: true, allowedUsersTemplate: true };
+    const ssh = { mount: 'ssh', role: 'r', keyType: 'ca' };
+    await v.call('ssh.putRole', { ...ssh, ...users, allowedUsers: templates.join() }, here);
+    await v.call(
+      'pki.generateRoot',
+      { mount: 'pki', exported: 'internal', commonName: 'CA', keyType: 'ec' },
+      here,
+    );
+    const domains = {
+      allowBareDomains: true,
+      allowedDomainsTemplate: true,
+      allowTokenDisplayname: true,
+    };
+    const pki = { mount: 'pki', name: 'r', keyType: 'ec', ttlMs: 60_000 };
+    await v.call('pki.putRole', { ...pki, ...domains, allowedDomains: { items: templates } }, here);
+    for (const name of ['team', 'deploy', 'riddle-ana']) {
+      const codes = [
+        await v.codeOf('ssh.issue', { ...ssh, keyType: 'ed25519', validPrincipals: name }, v.asAna),
+        await v.codeOf('pki.issue', { mount: 'pki', role: 'r', commonName: name }, v.asAna),
+      ];
+      expect([name, codes.map((code) => code === 'ok')]).toEqual([
+        name,
+        Array(2).fill(name === 'team'),
+      ]);
+    }
+  });
+
+  it("puts only a guest's id into the history of a setting", async () => {
+    await using v = await shop(rule('auth/token/roles/*', 'create update'));
+    await v.call('token.putRole', { role: 'new' }, v.asAna);
+    const history = await v.call(
+      'config.history',
+      { path: 'auth/token/roles/new' },
+      { namespace: 'shop' },
+    );
+    expect(JSON.stringify(history)).toContain(v.ana.id);
+    expect(JSON.stringify(history)).not.toMatch(/\bana\b/);
+  });
+
+  it('brings no operator under the limits of the tenant', async () => {
+    await using v = await shop(READER, rule('shop/*', 'read'));
+    await v.call('tenant.putProfile', { name: 'slow', maxRequestsPerSecond: 1 });
+    await v.call('tenant.putAssignment', { name: 'shop', profile: 'slow' });
+    const find = () => v.codeOf('namespace.findMount', { path: 'kv/db' }, v.asAna);
+    expect([await find(), await find(), await find()]).toEqual(['ok', 'ok', 'ok']);
+    await v.policy('', 'own', rule('bank/*', 'read'));
+    expect([await find(), await find()]).toEqual(['ok', 'request.rate-limited']);
   });
 
   it("has only the person's id and the tenant's groups in its templates", async () => {

@@ -7,7 +7,7 @@ import type { Role } from './role-fields.ts';
 
 /** The requester of a certificate, for roles that allow names based on who asks. */
 export interface Requester {
-  readonly displayName: string;
+  readonly displayName: string | undefined;
   readonly identity: ProcedureContext['caller']['identity'];
 }
 
@@ -140,8 +140,8 @@ class Domains {
     );
     if (role.allowLocalhost && isLocal) return true;
     const { displayName } = this.#requester;
-    if (role.allowTokenDisplayname && (name === displayName || isOf(displayName.toLowerCase())))
-      return true;
+    const hasName = role.allowTokenDisplayname && displayName !== undefined;
+    if (hasName && (name === displayName || isOf(displayName.toLowerCase()))) return true;
     return filled(role.allowedDomains, role.allowedDomainsTemplate, this.#requester)
       .map((domain) => domain.toLowerCase())
       .some((domain) => domain !== '' && (isOf(domain) || this.#isLike(domain, name, host)));

@@ -6,6 +6,7 @@ import {
   type MessageOf,
   type MessageSpec,
   type ReadContext,
+  templateFactsOf,
 } from '../../../vault/index.ts';
 import { partsOf } from './names.ts';
 import type { CertificateContent } from './openssh/certificate.ts';
@@ -45,7 +46,12 @@ export function certificateFor(
     kind,
     nonce: c.random.bytes(32),
     serial: c.random.bytes(8),
-    principals: principalsFor(kind, role, request.validPrincipals, c.caller.identity),
+    principals: principalsFor(
+      kind,
+      role,
+      request.validPrincipals,
+      templateFactsOf(c.caller).identity,
+    ),
     // The start is at least 0, which means no start date, because SSH has no dates before 1970.
     validAfterMs: Math.max(0, c.nowMs - (role.notBeforeDurationMs ?? 0)),
     validBeforeMs: c.nowMs + ttlFor(c, role, request.ttlMs),
@@ -130,7 +136,10 @@ function extensionsFor({ caller }: ReadContext, role: Role, requested: Options) 
   if (!role.defaultExtensionsTemplate) return { extensions: role.defaultExtensions, warnings: [] };
   const filled = Object.entries(role.defaultExtensions).map(
     ([name, value]) =>
-      [name, filledTemplate(value, caller.identity, (filled) => filled !== '')] as const,
+      [
+        name,
+        filledTemplate(value, templateFactsOf(caller).identity, (filled) => filled !== ''),
+      ] as const,
   );
   const missing = filled.filter(([, value]) => value === undefined).map(([name]) => name);
   return {

@@ -219,7 +219,7 @@ export class Auditor {
       `,"path":${jsonText(path)}` +
       `,"remoteAddress":${jsonText(about.request.remoteAddress)}` +
       (caller === undefined ? '' : this.#auth(caller, about.request.token)) +
-      (caller?.withoutGuestRights === undefined ? '' : ',"asGuest":true') +
+      (caller?.guest === undefined ? '' : ',"asGuest":true') +
       (auditedHeaders === undefined ? '' : `,"headers":${JSON.stringify(auditedHeaders)}`) +
       request
     );

@@ -15,6 +15,7 @@ import {
   type ProcedureContext,
   requesterOf,
   type StorageView,
+  templateFactsOf,
 } from '../../../../vault/index.ts';
 import { roleField } from '../../common-fields.ts';
 import { otherNameOf, type WantedNames } from '../allowed-names.ts';
@@ -183,7 +184,7 @@ async function roleOf(c: ProcedureContext, name: string): Promise<NamedRole> {
 /** The context for issuing to the caller. */
 export function issuing(c: ProcedureContext): IssuingContext {
   const { mount: at, nowMs, random, caller } = c;
-  const requester = { displayName: caller.record.displayName, identity: caller.identity };
+  const requester = templateFactsOf(caller);
   return { transact: c.transact.bind(c), mount: at, nowMs, random, requester };
 }
 
