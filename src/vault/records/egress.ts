@@ -28,6 +28,12 @@ type Rule = (address: string, host: string) => boolean;
 /** The networks of a profile. Empty: the rule of tenants without a profile. */
 type NetworkList = readonly string[];
 
+/**
+ * Stored with the addresses of a setting, as `isOutsideOnlyAfter` decides. Unless it is false, they must not lead to the
+ * node's own machine. A list has the networks of the tenant's profile at the time when the addresses were written.
+ */
+export type OutsideOnly = boolean | NetworkList;
+
 type RevokedLease = Pick<LeaseRecord, 'networks' | 'movedUnder'>;
 
 /** Gives each namespace its way out of the node. A vault has one. */
@@ -92,17 +98,20 @@ export class Egress {
    *   the exception then covers all names of this machine.
    */
   reach(
-    setting: { readonly isOutsideOnly: boolean },
+    setting: { readonly isOutsideOnly: OutsideOnly },
     addresses: readonly string[],
     { namesMembers = false }: { readonly namesMembers?: boolean | undefined } = {},
   ): Reach {
-    if (setting.isOutsideOnly) return this.outside();
+    const { isOutsideOnly } = setting;
+    const { allowAddresses } = this.#source;
+    if (isOutsideOnly === true) return this.outside();
+    if (isOutsideOnly) return this.#limited([], allowAddresses, { writtenUnder: isOutsideOnly });
     if (this.#isRoot && (this.#issuedUnder ?? []).length === 0) return anywhere;
     // Records of earlier releases lack some fields.
     const hosts = addresses.filter(Boolean).flatMap((address) => hostOf(address) ?? []);
     const isMember: Rule = (address, host) =>
       isOwnMachine(address, host) && addresses.some(namesOwnMachine);
-    return this.#limited(hosts, this.#source.allowAddresses, namesMembers ? isMember : undefined);
+    return this.#limited(hosts, allowAddresses, namesMembers ? { isMember } : {});
   }
 
   /** The way to a cloud. @param endpoints custom ones, which the setting must accept only from the operator. */
@@ -197,21 +206,33 @@ export class Egress {
     return this.#isRoot ? undefined : this.#source.namespaces.byUuid(this.#namespace)?.profile;
   }
 
-  /** An address needs to be allowed by one of these. A namespace that is gone has none of its own. */
-  #lists(): readonly NetworkList[] {
-    const issued = this.#issuedUnder === undefined ? [] : [this.#issuedUnder];
-    if (this.#isRoot) return issued.length === 0 ? [[]] : issued;
-    if (equalBytes(this.#namespace, ROOT_NAMESPACE)) return [this.#movedUnder ?? [], ...issued];
+  /** The networks that hold now. A namespace that is gone has none, and neither has a revocation in the root namespace. */
+  get #presentNetworks(): NetworkList | undefined {
+    if (this.#isRoot) return this.#issuedUnder === undefined ? [] : undefined;
+    if (equalBytes(this.#namespace, ROOT_NAMESPACE)) return this.#movedUnder;
     const namespace = this.#source.namespaces.byUuid(this.#namespace);
-    return namespace === undefined ? issued : [namespace.profile?.networks ?? [], ...issued];
+    return namespace && (namespace.profile?.networks ?? []);
   }
 
-  #limited(exceptions: readonly string[], allowAddresses: Networks, isMember?: Rule): Reach {
+  #limited(
+    exceptions: readonly string[],
+    allowAddresses: Networks,
+    { isMember, writtenUnder }: { isMember?: Rule; writtenUnder?: NetworkList } = {},
+  ): Reach {
     const profile = this.#profile;
-    const lists = this.#lists();
-    const isStrict = lists.every(({ length }) => length > 0);
-    const usual = [usualRule(exceptions, allowAddresses), ...(isMember ? [isMember] : [])];
-    const rules = lists.flatMap((list) => (list.length > 0 ? ruleOf(list) : usual));
+    const present = this.#presentNetworks;
+    const issued = this.#issuedUnder;
+    // An address needs to be in all lists of one of these. So a lease gives nothing to an address that came after a limit.
+    const ways = [
+      ...(present ? [[present]] : []),
+      ...(issued ? [writtenUnder ? [issued, writtenUnder] : [issued]] : []),
+    ];
+    const isStrict = ways.every((lists) => lists.some(({ length }) => length > 0));
+    const isUsual = usualRule(exceptions, allowAddresses);
+    const isIn = (list: NetworkList, address: string, host: string) =>
+      list.length > 0
+        ? ruleOf(list)(address, host)
+        : isUsual(address, host) || isMember?.(address, host) === true;
     const refusal = (host: string) => {
       const message = profile
         ? outsideProfile(profile, host).message
@@ -219,8 +240,12 @@ export class Egress {
       return Object.assign(new Error(message), { code: 'EPERM_PROFILE' });
     };
     return new LimitedReach({
-      id: JSON.stringify([exceptions, ...new Set(lists.map(String))]),
-      isAllowed: (address, host) => rules.some((rule) => rule(address, host)),
+      id: JSON.stringify([
+        exceptions,
+        ...new Set(ways.map((lists) => [...new Set(lists.map(String))].join('&'))),
+      ]),
+      isAllowed: (address, host) =>
+        ways.some((lists) => lists.every((list) => isIn(list, address, host))),
       isStrict,
       trustsProxy: this.#isRoot,
       refusal: isStrict ? refusal : undefined,

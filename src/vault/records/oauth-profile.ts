@@ -1,3 +1,5 @@
+import type { OutsideOnly } from './egress.ts';
+
 /** Trust in an OAuth issuer, whose signed tokens work without a login. Stored under its name. */
 export interface OAuthProfile {
   /** The profile's id, which never changes. */
@@ -21,8 +23,7 @@ export interface OAuthProfile {
   readonly jwtType: string;
   readonly clockSkewLeewayMs: number;
   readonly enabled: boolean;
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly?: boolean;
+  readonly isOutsideOnly?: OutsideOnly;
 }
 
 /** The keys of an issuer, and how its tokens are verified. */
@@ -37,7 +38,7 @@ export interface TrustedIssuer {
   /** How far clocks may differ. */
   readonly leewayMs: number;
   /** Whether the address of the keys must not be one of the node's own machine. */
-  readonly isOutsideOnly: boolean;
+  readonly isOutsideOnly: OutsideOnly;
 }
 
 /** Returns a profile's settings for the keys of its issuer. */

@@ -208,6 +208,31 @@ it.each(['an exception', 'a profile'])(
   },
 );
 
+it('a lease from before a limit is not revoked at a name that the tenant wrote afterwards', async () => {
+  await using broker = await startYieldingBroker();
+  const t = await tenantWith('rabbitmq');
+  await t.limit({ networks: items('127.0.0.0/8') });
+  const login = { username: 'any', password: 'any', verifyConnection: false };
+  await t.call('rabbitmq.putConnection', { ...login, connectionUri: broker.uri });
+  await t.call('rabbitmq.putRole', { name: 'app', tags: 'management' });
+  const first = await t.call('rabbitmq.login', { name: 'app' });
+  const second = await t.call('rabbitmq.login', { name: 'app' });
+  await t.limit({ networks: items('127.0.0.2') });
+  await t.call('lease.revoke', { leaseId: first['leaseId'] });
+
+  const resolve = dns.lookup;
+  using _ = vi
+    .spyOn(dns, 'lookup')
+    .mockImplementation((_name, ...rest: unknown[]) =>
+      Reflect.apply(resolve, dns, ['127.0.0.1', ...rest]),
+    );
+  const connectionUri = broker.uri.replace('127.0.0.1', 'elsewhere.test');
+  await t.call('rabbitmq.putConnection', { ...login, connectionUri });
+  await expect(t.call('lease.revoke', { leaseId: second['leaseId'] })).rejects.toThrow(
+    "networks of the tenant's profile",
+  );
+});
+
 it('an exception for an issuer does not cover another host that the issuer names', async () => {
   const asked: string[] = [];
   const answer = () =>

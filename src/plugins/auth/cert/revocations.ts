@@ -8,6 +8,7 @@ import {
   type MountRef,
   NamedRecords,
   type Operation,
+  type OutsideOnly,
   type RecordKind,
   revision,
   type StorageTransaction,
@@ -41,7 +42,7 @@ interface StoredList {
   readonly url?: string;
   readonly fetchedAtMs?: number;
   /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
-  readonly isOutsideOnly?: boolean;
+  readonly isOutsideOnly?: OutsideOnly;
 }
 
 const crl = {
@@ -163,7 +164,7 @@ export class RevokedCertificates {
   async #fetch(
     { egress }: MountRef,
     from: string,
-    isOutsideOnly: boolean,
+    isOutsideOnly: OutsideOnly,
     nowMs: number,
   ): Promise<StoredList> {
     const text = await fetched(from, egress.reach({ isOutsideOnly }, [from]));

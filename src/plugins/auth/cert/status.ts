@@ -5,7 +5,7 @@ import {
   type OutsideRequest,
   sendOutside,
 } from '../../../outbound/egress/index.ts';
-import type { ProofContext } from '../../../vault/index.ts';
+import type { OutsideOnly, ProofContext } from '../../../vault/index.ts';
 import { type Certificate, type CertificateReader, readBundle } from './certificate.ts';
 
 /** Maximum number of responders for one certificate, and the timeout for each. */
@@ -27,8 +27,7 @@ export interface OcspSettings {
   readonly ocspThisUpdateMaxAgeMs?: number;
   /** PEM: certificates that may sign responses besides the certificate's own CA. */
   readonly ocspCaCertificates?: string;
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly?: boolean;
+  readonly isOutsideOnly?: OutsideOnly;
 }
 
 /** The addresses at which OCSP responders are accepted. */

@@ -10,6 +10,7 @@ import {
   type MessageSpec,
   MountSetting,
   type Operation,
+  type OutsideOnly,
   type ProcedureContext,
   type ReadsMount,
   withSpellings,
@@ -39,8 +40,7 @@ const fields = {
 const request = { ...changeOf(fields), ...tokenSettings } as const;
 
 export interface LoginConfig extends MessageOf<typeof fields>, TokenSettings {
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly: boolean;
+  readonly isOutsideOnly: OutsideOnly;
 }
 
 export const loginConfig = new MountSetting<LoginConfig>({

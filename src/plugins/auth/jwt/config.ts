@@ -6,6 +6,7 @@ import {
   type MessageSpec,
   MountSetting,
   type Operation,
+  type OutsideOnly,
 } from '../../../vault/index.ts';
 
 /** The kinds of records. They are stored on disk, so never renumber them. */
@@ -18,8 +19,7 @@ export const ALGORITHMS: readonly string[] =
 export interface JwtConfig extends MessageOf<typeof fields> {
   /** The key that encrypts the login state, which the browser carries. */
   readonly stateKey: string;
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly: boolean;
+  readonly isOutsideOnly: OutsideOnly;
 }
 
 const text = (about: string, max = 4096) => ({ type: 'string', max, about }) as const;

@@ -6,6 +6,7 @@ import {
   type MessageOf,
   type MessageSpec,
   MountSetting,
+  type OutsideOnly,
   pluginError,
   type WriteContext,
 } from '../../../vault/index.ts';
@@ -14,8 +15,7 @@ import {
 export const kinds = { config: 1, role: 2 } as const;
 
 export interface KubernetesConfig extends MessageOf<typeof fields> {
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly: boolean;
+  readonly isOutsideOnly: OutsideOnly;
 }
 
 const text = (about: string) => ({ type: 'string', max: 65_536, about }) as const;

@@ -18,6 +18,7 @@ import {
   type MessageSpec,
   MountSetting,
   type Operation,
+  type OutsideOnly,
 } from '../../../vault/index.ts';
 import {
   readableTokenSettings,
@@ -73,8 +74,7 @@ export interface LdapConfig extends Texts, Flags, DirectorySettings, TokenSettin
   readonly writtenBindpass: string;
   /** The next password while the vault changes it. It may already be valid. */
   readonly nextBindpass: string;
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly: boolean;
+  readonly isOutsideOnly: OutsideOnly;
 }
 
 /** Vault's defaults. */

@@ -7,6 +7,7 @@ import {
   MountSetting,
   message,
   NamedRecords,
+  type OutsideOnly,
   type ReadsMount,
   storeOf,
   type WritesMount,
@@ -42,7 +43,7 @@ export interface MountDeps extends AcmeDeps {
 
 /** Whether a tenant chose the addresses. They may then not lead to the node's own machine. */
 interface Limited {
-  readonly isOutsideOnly: boolean;
+  readonly isOutsideOnly: OutsideOnly;
 }
 
 export interface Account extends MessageOf<typeof configFields>, Limited {

@@ -1,4 +1,9 @@
-import { type MessageOf, MountRecords, type ReadsMount } from '../../../vault/index.ts';
+import {
+  type MessageOf,
+  MountRecords,
+  type OutsideOnly,
+  type ReadsMount,
+} from '../../../vault/index.ts';
 import type { MountIdentity } from '../../features/index.ts';
 import type { rootFields } from './root-fields.ts';
 
@@ -27,8 +32,7 @@ export const ONLY = 'config';
 export interface AwsRoot extends Omit<MessageOf<typeof rootFields>, 'accessKey'> {
   /** The number of the AWS account; "" if it is unknown. */
   readonly account: string;
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly: boolean;
+  readonly isOutsideOnly: OutsideOnly;
   /** The identity in the tokens with which the vault assumes `roleArn`. */
   readonly identity?: MountIdentity;
 }

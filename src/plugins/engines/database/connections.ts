@@ -3,6 +3,7 @@ import {
   changedFields,
   MountRecords,
   NamedRecords,
+  type OutsideOnly,
   type ReadContext,
   type ReadsMount,
   type StorageTransaction,
@@ -32,8 +33,7 @@ export interface Connection {
   readonly passwordPolicy: string;
   /** The schedule for rotating the password of the vault's own login. */
   readonly rotation: Required<RotationPlan>;
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly?: boolean;
+  readonly isOutsideOnly?: OutsideOnly;
 }
 
 const text = (about: string) => ({ type: 'string', about }) as const;

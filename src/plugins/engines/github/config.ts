@@ -6,6 +6,7 @@ import {
   type MessageSpec,
   MountSetting,
   type Operation,
+  type OutsideOnly,
   type ReadsMount,
 } from '../../../vault/index.ts';
 
@@ -34,8 +35,7 @@ const fields = {
 } as const satisfies MessageSpec;
 
 export interface GithubConfig extends MessageOf<typeof fields> {
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly: boolean;
+  readonly isOutsideOnly: OutsideOnly;
 }
 
 const appConfig = new MountSetting<GithubConfig>({

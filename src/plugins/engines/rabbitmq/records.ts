@@ -1,6 +1,7 @@
 import {
   MountRecords,
   MountSetting,
+  type OutsideOnly,
   type ReadsMount,
   type WritesMount,
 } from '../../../vault/index.ts';
@@ -36,8 +37,7 @@ export interface Broker {
   readonly passwordPolicy: string;
   /** The schedule for rotating the password of the vault's own login. */
   readonly rotation: Required<RotationPlan>;
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly?: boolean;
+  readonly isOutsideOnly?: OutsideOnly;
 }
 
 /** The key of the current broker, which creates new logins. */

@@ -4,6 +4,7 @@ import {
   type MessageOf,
   MountRecords,
   MountSetting,
+  type OutsideOnly,
   type ReadsMount,
   type WritesMount,
 } from '../../../vault/index.ts';
@@ -12,8 +13,7 @@ import { fields } from './config-fields.ts';
 import { kinds } from './records.ts';
 
 export type ClusterConfig = MessageOf<typeof fields> & {
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly?: boolean;
+  readonly isOutsideOnly?: OutsideOnly;
 };
 
 /** The configurations of clusters: the current one under a fixed name, and previous ones by id. */

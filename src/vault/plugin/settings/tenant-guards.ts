@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isPayload, type Payload } from '../../../lib/index.ts';
 import { namesOwnMachine } from '../../../outbound/reach/index.ts';
 import { isOperator } from '../../records/caller.ts';
-import type { Egress } from '../../records/egress.ts';
+import type { Egress, OutsideOnly } from '../../records/egress.ts';
 import type { WriteContext } from '../operations/contexts.ts';
 import type { MessageSpec } from '../operations/operation.ts';
 
@@ -19,7 +19,7 @@ interface AddressChange<Address extends string, Bound extends string> {
   readonly isLocal?: (() => boolean) | undefined;
   readonly request: Fields<Address>;
   readonly before:
-    | (Fields<Address | Bound> & { readonly isOutsideOnly?: boolean | undefined })
+    | (Fields<Address | Bound> & { readonly isOutsideOnly?: OutsideOnly | undefined })
     | undefined;
   readonly after: Fields<Address | Bound>;
 }
@@ -30,6 +30,18 @@ interface AddressChange<Address extends string, Bound extends string> {
  * Changes of other fields neither grant nor end it.
  */
 export function isOutsideOnlyAfter<Address extends string, Bound extends string = never>(
+  c: Pick<WriteContext, 'namespace' | 'caller'>,
+  change: AddressChange<Address, Bound>,
+): OutsideOnly {
+  if (!lacksException(c, change)) return false;
+  const { addresses, before, after } = change;
+  if (before && addresses.every((name) => isDeepStrictEqual(before[name], after[name])))
+    return before.isOutsideOnly || true;
+  const networks = c.namespace.profile?.networks ?? [];
+  return networks.length === 0 || networks;
+}
+
+function lacksException<Address extends string, Bound extends string>(
   { namespace, caller }: Pick<WriteContext, 'namespace' | 'caller'>,
   { addresses, boundTo = [], isLocal, request, before, after }: AddressChange<Address, Bound>,
 ): boolean {
@@ -42,7 +54,7 @@ export function isOutsideOnlyAfter<Address extends string, Bound extends string 
     if (before?.isOutsideOnly !== false) return true;
     return ![...addresses, ...boundTo].every(isSame) || !needsException();
   }
-  const wasGuarded = before?.isOutsideOnly === true;
+  const wasGuarded = Boolean(before?.isOutsideOnly);
   // Earlier releases granted exceptions for any name, and DNS may rightly lead it to this machine.
   if (before !== undefined && !wasGuarded && addresses.every(isSame)) return false;
   const sent = inUse.filter((name) => Boolean(request[name]));

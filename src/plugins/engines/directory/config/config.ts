@@ -12,6 +12,7 @@ import {
   type MessageSpec,
   MountRecords,
   MountSetting,
+  type OutsideOnly,
   pluginError,
   type ReadsMount,
   type WritesMount,
@@ -78,8 +79,7 @@ export const secretFields = {
 export type ConfigFields = MessageOf<typeof configFields> & MessageOf<typeof secretFields>;
 
 export interface ReachedConfig extends ConfigFields {
-  /** Whether the addresses must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly?: boolean;
+  readonly isOutsideOnly?: OutsideOnly;
 }
 
 export interface DirectoryConfig extends ReachedConfig {

@@ -1,5 +1,10 @@
 import { isIP } from 'node:net';
-import { changedFields, type MessageOf, type Operation } from '../../../../vault/index.ts';
+import {
+  changedFields,
+  type MessageOf,
+  type Operation,
+  type OutsideOnly,
+} from '../../../../vault/index.ts';
 import { allowed, enables, flag } from '../../common-fields.ts';
 import { refused } from '../errors.ts';
 import { requireIssuer } from '../issuers.ts';
@@ -44,7 +49,7 @@ export type AcmeConfig = MessageOf<typeof fields>;
 interface StoredConfig extends AcmeConfig {
   readonly nonceKey: string;
   /** Whether `dnsResolver` must not lead to the node's own machine. `isOutsideOnlyAfter` decides it. */
-  readonly isOutsideOnly: boolean;
+  readonly isOutsideOnly: OutsideOnly;
 }
 
 const MAX_TTL_MS = 90 * 86_400_000;

@@ -1,7 +1,7 @@
 import { lookup, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { addressOfPeer, type Cancellation, Networks, type Reach } from '../../../../lib/index.ts';
-import type { Egress } from '../../../../vault/index.ts';
+import type { Egress, OutsideOnly } from '../../../../vault/index.ts';
 import { AcmeProblem } from './problem.ts';
 
 /** The limits on connections for validating ACME challenges. Only the node's own configuration sets them. */
@@ -16,7 +16,7 @@ export const outsideDefaults: OutsideOptions = { allowAddresses: [], httpPort: 8
 
 export interface ResolverConfig {
   readonly dnsResolver: string;
-  readonly isOutsideOnly: boolean;
+  readonly isOutsideOnly: OutsideOnly;
 }
 
 const LOOK_UP_MS = 5_000;
