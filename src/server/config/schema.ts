@@ -9,7 +9,7 @@ import { isLoopback } from './loopback.ts';
 import { changeWebhook, endingWebhook, tracing, webhook } from './webhook-schema.ts';
 
 const NAME_CHARS_MAX = 64;
-const LIST_ITEMS_MAX = 32;
+export const LIST_ITEMS_MAX = 32;
 const PROCESSES_MAX = 64;
 const LIFE_MS = 768 * 3_600_000;
 /** The longest configurable lifetime: a hundred years. */
@@ -45,7 +45,7 @@ const slot = z.discriminatedUnion('kind', [
   ...kmsSlots,
 ]);
 
-const unique = (items: readonly { readonly name: string }[]) =>
+export const unique = (items: readonly { readonly name: string }[]) =>
   new Set(items.map((item) => item.name)).size === items.length;
 
 const days = (fallback: number) => z.int().min(1).max(36_500).default(fallback);
