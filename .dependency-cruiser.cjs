@@ -315,8 +315,8 @@ const exceptions = [
   { from: '^src/cli/commands/operator/holders\\.ts$', to: '^src/seal/index\\.ts$' },
   // The seal's public records say whether the cluster has held a ceremony.
   { from: '^src/cli/doctor/seal-advice\\.ts$', to: '^src/seal/index\\.ts$' },
-  // A device is tried with the seal of a node.
-  { from: '^src/cli/commands/operator/check-hsm\\.ts$', to: '^src/server/index\\.ts$' },
+  // A device or a machine is tried with the code of a node.
+  { from: '^src/cli/commands/operator/check-(hsm|machine)\\.ts$', to: '^src/server/index\\.ts$' },
   // The HSM or key service of another vault is reached by the code of a node.
   { from: '^src/cli/commands/import-seals\\.ts$', to: '^src/server/index\\.ts$' },
   // A rehearsal makes a token that goes with it.

@@ -29,4 +29,5 @@ export { policyWarnings } from './serving/policies/policy-warnings.ts';
 
 /** Loaded on demand, because no running node needs them. */
 export const loadHsmCheck = () => import('./keys/hsm-check/check-hsm.ts');
+export const loadMachineCheck = () => import('./node/check-machine.ts');
 export const loadSalvage = () => import('./salvage/salvage-node.ts');

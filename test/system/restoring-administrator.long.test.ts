@@ -1,8 +1,9 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { insist, TestCluster } from '../harness/cluster.ts';
-import { samplesIn } from '../harness/production/manual.ts';
+import { clusterFileOfPage } from '../harness/production/manual.ts';
 import { advised, restoringOperator, succeeds } from '../harness/restoring-operator.ts';
 import { softHsmInstalled } from '../harness/softhsm.ts';
 import { foundGuarded } from '../server/keys/dual-control/guarded-cluster.ts';
@@ -11,7 +12,7 @@ const password = 'a-long-password';
 
 /** Creates Ana and Ben with the recommended policy. */
 async function administrators(root: StrongroomClient) {
-  const policy = samplesIn('operations/production.md', 'hcl')[0]?.text ?? '';
+  const { policy } = parse(clusterFileOfPage()).settings['sys/policies/acl/administrator'];
   await root.call('policy.put', { name: 'administrator', policy });
   await root.call('namespace.enableAuth', { path: 'userpass', type: 'userpass' });
   const add = (user: string, tokenPolicies = ['administrator'], mount = 'userpass') =>

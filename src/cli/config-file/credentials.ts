@@ -10,6 +10,8 @@ import { readTextFile } from '../input/secret-text.ts';
 export const REFERENCE_FORMS = 'env:NAME, "@FILE" or kv:MOUNT/PATH#FIELD';
 const REFERENCE = /^(?:env:(?<variable>\w+)|@(?<file>.+)|kv:(?<secret>.+)#(?<field>.+))$/;
 
+type Reader = Pick<Cli, 'io' | 'call'>;
+
 /** If a kind declares none, a sensitive field that its read lacks still counts, so that it is never printed. */
 export function credentialFields({ declared, fields, get }: SettingKind): readonly string[] {
   const isHidden = (name: string) => fields[name]?.sensitive && !(name in get.response);
@@ -21,14 +23,22 @@ export function isReference(kind: SettingKind, field: string, text: string): boo
   return (credentialFields(kind).includes(field) || isAddressField(field)) && REFERENCE.test(text);
 }
 
+export function variableOf(reference: string): string | undefined {
+  return REFERENCE.exec(reference)?.groups?.['variable'];
+}
+
 /** @param from the configuration file, at whose folder relative paths start. @throws StrongroomError */
-export async function readCredential(cli: Cli, reference: string, from: string): Promise<string> {
+export async function readCredential(
+  cli: Reader,
+  reference: string,
+  from: string,
+): Promise<string> {
   const value = await referredValue(cli, reference, dirname(resolve(from)));
   if (typeof value === 'string' && value.trim() !== '') return value;
   throw usageError(`${reference} is missing, empty or not a text`);
 }
 
-async function referredValue(cli: Cli, reference: string, folder: string): Promise<unknown> {
+async function referredValue(cli: Reader, reference: string, folder: string): Promise<unknown> {
   const { variable, file, secret = '', field = '' } = REFERENCE.exec(reference)?.groups ?? {};
   if (variable !== undefined) return cli.io.env[variable];
   if (file !== undefined) return typedLine(readTextFile(resolve(folder, homePath(file, folder))));

@@ -40,8 +40,12 @@ export interface FileEntry extends Entry {
   readonly addresses: Readonly<Record<string, string>>;
 }
 
+/** A cluster file has its settings in a field of their own. */
 export function pathsIn(source: YamlSource): readonly Member[] {
-  const members = source.members(source.root, 'the file');
+  const top = source.members(source.root, 'the file');
+  const members = top.some(({ name }) => name === 'regions')
+    ? top.flatMap(({ name, node }) => (name === 'settings' ? source.members(node, name) : []))
+    : top;
   return members.map((member) => ({ ...member, name: trimSlashes(member.name) }));
 }
 

@@ -1,4 +1,4 @@
-import { chmodSync, existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join, resolve } from 'node:path';
 import { stringify } from 'yaml';
@@ -8,7 +8,13 @@ import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { resolveTarget } from '../requests/target.ts';
-import { addServiceToGroup, CONFIG_FILE, CONFIG_FOLDER, writeForService } from './service.ts';
+import {
+  addServiceToGroup,
+  CONFIG_FILE,
+  CONFIG_FOLDER,
+  writeForService,
+  writePublic,
+} from './service.ts';
 
 /** Returns the name of the node on a machine. */
 export const nameOf = (host: string): string => host.toLowerCase().replaceAll(':', '-');
@@ -56,9 +62,7 @@ export async function configure(cli: Cli): Promise<void> {
   if (options.has('hsm-group')) addServiceToGroup(needed('hsm-group'));
   writeForService('hsm-pin', `${pin}\n`);
   if (joining !== undefined) storeJoining(joining);
-  writeFileSync(CONFIG_FILE, text, { flag: 'wx' });
-  // The service must read it, whatever root's umask is.
-  chmodSync(CONFIG_FILE, 0o644);
+  writePublic(CONFIG_FILE, text);
 }
 
 interface Joining {

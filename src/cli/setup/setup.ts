@@ -1,16 +1,17 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, StrongroomError, shellWord, sleep, waitingClock } from '../../lib/index.ts';
+import type { ResponseOf } from '../../lib/wire/index.ts';
 import { type NodeConfig, readNodeConfig } from '../../server/config/index.ts';
 import { Cli } from '../cli.ts';
-import { printOnce } from '../commands/operator/seal.ts';
 import { usageError } from '../errors/usage.ts';
 import { Options } from '../input/options.ts';
+import { printOnce } from '../output/print-once.ts';
 import { newDestination, writeNewSecret } from '../output/write-file.ts';
 import { configure, joiningOf, nameOf, storeJoining } from './configure.ts';
 import { CONFIG_FILE, enableService, requireRunning, requireService } from './service.ts';
 
-const INIT_FILE = 'init.json';
+export const INIT_FILE = 'init.json';
 const TOKEN_TTL_MS = 3_600_000;
 const WAIT_MS = 120_000;
 const LOOK_MS = 250;
@@ -20,6 +21,10 @@ const LOOK_MS = 250;
  * repeated after a failure.
  */
 export async function setUp(cli: Cli): Promise<void> {
+  if (!cli.options.has('host'))
+    throw usageError('Cannot set up a node without a cluster file or --host');
+  const extra = ['check', 'force', 'after-wrong-pin'].find((name) => cli.options.has(name));
+  if (extra !== undefined) throw usageError(`Cannot use --${extra} without a cluster file`);
   if (cli.options.has('join') && cli.options.has('invite'))
     throw usageError('Cannot use --invite with --join: only the first node invites');
   requireService();
@@ -43,10 +48,7 @@ export async function setUp(cli: Cli): Promise<void> {
   const { initialized } = await until(cli, `answer at ${address}`, status);
   if (config.bootstrap && !initialized) await found(cli, config, address, caFile);
   else if (config.bootstrap) reportInitialised(cli, isEmpty);
-  await until(cli, 'unseal', async () => {
-    const { sealed, reason } = await status();
-    if (sealed) throw new Error(reason);
-  });
+  await untilUnsealed(cli, status);
   cli.printDone(
     `Node ${config.name} is unsealed, serves at ${address}, and starts with this machine.`,
     { name: config.name, address },
@@ -95,7 +97,7 @@ async function found(cli: Cli, config: NodeConfig, address: string, caFile: stri
 }
 
 /** Anybody who reaches a new node can initialise it, and then has its root token. */
-function reportInitialised(cli: Cli, wasEmpty: boolean): void {
+export function reportInitialised(cli: Cli, wasEmpty: boolean): void {
   const advice =
     'stop the service, delete its data, and close its port to others before you try again';
   if (wasEmpty)
@@ -114,8 +116,18 @@ function connected(cli: Cli, address: string, caCert: string, token?: string): P
   return Cli.open({ io, options: new Options({ address, caCert }) }, {});
 }
 
+export function untilUnsealed(
+  cli: Cli,
+  status: () => Promise<ResponseOf<'seal.status'>>,
+): Promise<void> {
+  return until(cli, 'unseal', async () => {
+    const { sealed, reason } = await status();
+    if (sealed) throw new Error(reason);
+  });
+}
+
 /** Repeats `attempt` while the service runs. */
-async function until<T>(cli: Cli, what: string, attempt: () => Promise<T>): Promise<T> {
+export async function until<T>(cli: Cli, what: string, attempt: () => Promise<T>): Promise<T> {
   const deadline = performance.now() + WAIT_MS;
   for (;;) {
     cli.io.signal.throwIfAborted();

@@ -5,7 +5,7 @@ import type { CeremonyDeps, CeremonyEnvironment } from './work.ts';
 type Call = CeremonyEnvironment['call'];
 
 /** A ceremony without people checks once a second, and so pauses after ten minutes. */
-const WAITS_MAX = 600;
+export const WAITS_MAX = 600;
 
 /** Undefined if the cluster's release has no dual control. */
 export async function hasDualControl(call: Call): Promise<boolean | undefined> {
@@ -60,11 +60,7 @@ async function awaitConsent(
   id: string,
 ): Promise<void> {
   folder.saveAwaitedConsent({ id, given: [] });
-  table.report([
-    ['Dual control', 'The custodians of the current shares must consent to this change'],
-    ['Each on their own machine', `strongroom operator consent ${id} --identity FILE`],
-    ['With a share as text', `strongroom operator consent ${id} --one-share`],
-  ]);
+  askForConsent(table, [id]);
   for (let waits = 0; waits < WAITS_MAX; waits++) {
     const consent = await findConsent(environment.call, id);
     if (consent === undefined)
@@ -83,6 +79,15 @@ async function awaitConsent(
     'ceremony.stopped',
     `Too few custodians have given consent ${id}; resume when they have`,
   );
+}
+
+export function askForConsent(table: CeremonyDeps['table'], ids: readonly string[]): void {
+  const command = `strongroom operator consent ${ids.join(' ')}`;
+  table.report([
+    ['Dual control', 'The custodians of the current shares must consent to this change'],
+    ['Each on their own machine', `${command} --identity FILE`],
+    ['With a share as text', `${command} --one-share`],
+  ]);
 }
 
 async function findConsent(call: Call, id: string) {

@@ -1,4 +1,5 @@
 import { programVersion, StrongroomError } from '../../lib/index.ts';
+import { revokeFirstToken } from './actions/apply-cluster-file.ts';
 import { runSteps } from './run-steps.ts';
 import { seatPeople } from './seat-people.ts';
 import { renewBackup } from './secure-backup.ts';
@@ -119,6 +120,7 @@ async function lead(deps: CeremonyDeps, writer: TranscriptWriter, script: Script
   await closeTranscript(deps, writer, script, isOffline(script) ? undefined : firstToken);
   if (slotChangesIn(writer.records).length > 0)
     await renewBackup({ ...deps, token: await firstToken() });
+  await revokeFirstToken(deps, writer.records, firstToken);
 }
 
 /**

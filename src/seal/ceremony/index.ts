@@ -30,6 +30,7 @@ export { shippedScript } from './shipped-scripts.ts';
 export type { Scene, Seat, Table } from './table.ts';
 export {
   type ActionName,
+  type Admission,
   type AttestationFindings,
   type AttestedKey,
   type AuthorityKeyEvidence,
@@ -54,4 +55,4 @@ export {
   type Verdict,
 } from './transcript/index.ts';
 export { endOf } from './withdraw-slot.ts';
-export type { CeremonyDeps, CeremonyEnvironment, NodeActions } from './work.ts';
+export type { CeremonyDeps, CeremonyEnvironment, Founding, NodeActions } from './work.ts';

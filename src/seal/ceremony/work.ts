@@ -4,7 +4,14 @@ import type { Pkcs11SlotConfig, SealFacts, SlotConfig } from '../index.ts';
 import type { Attendee } from './attendee.ts';
 import type { CeremonyFolder } from './folder.ts';
 import type { Table } from './table.ts';
-import type { CeremonyRecord, Evidence, Person, Script, Step } from './transcript/index.ts';
+import type {
+  Admission,
+  CeremonyRecord,
+  Evidence,
+  Person,
+  Script,
+  Step,
+} from './transcript/index.ts';
 
 /** The actions that run on the machine of the ceremony, with the configuration of a node. */
 export interface NodeActions {
@@ -14,6 +21,17 @@ export interface NodeActions {
   officerPin(slot: string): Promise<SecretBytes | undefined>;
   /** Saves a backup, and restores it into a temporary cluster with the same HSMs. */
   tryBackup(): Promise<{ readonly sha256: string; readonly bytes: number }>;
+}
+
+/** Applies a cluster file to a new cluster, with its first token. Each method can be repeated. */
+export interface Founding {
+  readonly sha256: string;
+  readonly hasSettings: boolean;
+  applySettings(
+    token: string,
+  ): Promise<Pick<Evidence['apply-cluster-file'], 'failures' | 'administrator'>>;
+  /** Takes each member one step further. */
+  admitMembers(token: string): Promise<readonly Admission[]>;
 }
 
 /** The environment of a ceremony: a cluster with its HSMs, or a temporary one for a rehearsal. */
@@ -28,6 +46,8 @@ export interface CeremonyEnvironment extends NodeActions {
   readonly call: CallOperation<[token?: string]>;
   /** Makes later calls accept these CAs, too, because the cluster replaces its own. */
   trust?(caPem: string): Promise<void>;
+  /** Opens the script's cluster file. A rehearsal has none, because settings can change other servers. */
+  founding?(): Promise<Founding>;
   /** The public facts of the cluster's seal; undefined if it has no root key yet. */
   sealFacts(): Promise<SealFacts | undefined>;
 }

@@ -5,6 +5,7 @@ import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
 import {
   type FileSink,
   httpReceiver,
+  type Receiver,
   type ReceiverAddress,
   type SentMark,
   Shipper,
@@ -50,7 +51,7 @@ export async function openTargets(
     const receiver =
       one.kind === 'bucket'
         ? (await import('./audit-bucket.ts')).bucketReceiver(one, config.name, deps.clock)
-        : receivers[one.kind](await addressOf(one));
+        : await receiverOf(one.kind, one);
     // Clients know standard output as a file of that name.
     const [kind, target] = one.kind === 'stdout' ? ['file', 'stdout'] : [one.kind, one.to];
     const opened = await openTarget(deps, { name, kind, target, sink, receiver, recordBytesMax });
@@ -58,6 +59,13 @@ export async function openTargets(
     targets.push(opened);
   }
   return targets;
+}
+
+export async function receiverOf(
+  kind: keyof typeof receivers,
+  target: TargetConfig,
+): Promise<Receiver> {
+  return receivers[kind](await addressOf(target));
 }
 
 export async function openTarget(

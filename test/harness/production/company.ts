@@ -61,7 +61,7 @@ export class Company implements AsyncDisposable {
   #store(path: string, lines: string): void {
     const sequences = this.records.get(path) ?? new Set();
     this.records.set(path, sequences);
-    for (const line of lines.trim().split('\n')) sequences.add(JSON.parse(line).sequence);
+    for (const line of lines.split('\n').filter(Boolean)) sequences.add(JSON.parse(line).sequence);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

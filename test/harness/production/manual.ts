@@ -18,6 +18,10 @@ export function samplesIn(address: string, language?: string): readonly Sample[]
   return samples;
 }
 
+export function clusterFileOfPage(): string {
+  return samplesIn('operations/production.md#Describe the cluster', 'yaml')[0]?.text ?? '';
+}
+
 /**
  * Returns the first command of a passage that contains these words, whether it stands in a block or in a sentence. So a
  * test types what the manual says today, and fails if the manual no longer says it.

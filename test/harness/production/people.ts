@@ -7,6 +7,7 @@ import { Terminal } from './terminal.ts';
 
 /** Also the password of the administrators. */
 export const PASSPHRASE = 'correct horse battery';
+export const PASSWORDS = { ANA_PASSWORD: PASSPHRASE, BEN_PASSWORD: PASSPHRASE };
 /** The security officer's PIN of every token. */
 export const SO_PIN = '31415926';
 /** Cheap passphrase hashes, because ceremonies unlock identities many times. */

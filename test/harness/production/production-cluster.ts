@@ -2,16 +2,15 @@ import { randomInt } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { parse } from 'yaml';
 import { buildShim, NodeProcess, NodeShim } from '../../../chaos/index.ts';
 import { eventually } from '../../../src/cli/local-cluster/index.ts';
 import { initSoftHsmToken, type TokenAddress } from '../../../src/hsm/index.ts';
-import type { NodeConfigInput } from '../../../src/server/config/index.ts';
+import { type NodeConfigInput, ownMember, parseMembers } from '../../../src/server/config/index.ts';
 import { stepsOf } from '../manual/samples.ts';
 import { runningNodes } from '../running-nodes.ts';
 import { Company } from './company.ts';
-import { samplesIn } from './manual.ts';
-import { PASSPHRASE, People, SO_PIN } from './people.ts';
+import { clusterFileOfPage, samplesIn } from './manual.ts';
+import { PASSPHRASE, PASSWORDS, People, SO_PIN } from './people.ts';
 import { type Outcome, outputOf, Terminal } from './terminal.ts';
 
 export const PAGE = 'operations/production.md';
@@ -28,7 +27,7 @@ export interface DoctorResult {
 }
 
 /**
- * The cluster of the manual's page on production, built from that page's own configuration and commands. Each machine is
+ * The cluster of the manual's page on production, built from that page's own cluster file and commands. Each machine is
  * a folder and an address of loopback. Nodes and terminals share one clock, which `pass` advances.
  */
 export class ProductionCluster implements AsyncDisposable {
@@ -50,7 +49,7 @@ export class ProductionCluster implements AsyncDisposable {
     this.folder = folder;
     this.#clock = clock;
     this.clockEnvironment = clock.environment;
-    this.terminal = new Terminal(folder, 'ana', clock.environment);
+    this.terminal = new Terminal(folder, 'ana', { ...clock.environment, ...PASSWORDS });
   }
 
   /** Follows the page, up to its checks. This takes about a minute. */
@@ -72,13 +71,11 @@ export class ProductionCluster implements AsyncDisposable {
     mkdirSync(join(this.folder, 'backups'));
     for (const label of ['east', 'west']) await this.addToken(label);
     for (const name of NAMES) await this.install(name);
+    writeFileSync(join(this.folder, 'cluster.yaml'), this.#clusterFile('vault-1'));
     await this.node('vault-1').start();
     await this.follow(`${PAGE}#Found the cluster`);
-    await this.follow(`${PAGE}#Admit the other nodes`);
     for (const name of NAMES.slice(1)) await this.join(name, `${name}.token`);
     await this.follow(`${PAGE}#Let administrators log in`);
-    await this.follow(`${PAGE}#Protect the settings`);
-    await this.follow(`${PAGE}#Prepare for an outage`);
   }
 
   /** What a client without a token needs. */
@@ -122,27 +119,41 @@ export class ProductionCluster implements AsyncDisposable {
   async install(name: string): Promise<NodeProcess> {
     mkdirSync(join(this.etcOf(name), 'log'), { recursive: true });
     await this.company.certify(name, this.hostOf(name));
-    const [sample] = samplesIn(`${PAGE}#Configure the nodes`, 'yaml');
-    const own = (sample?.text ?? '').replaceAll(/(?<=(?:name|advertise): )vault-1/g, name);
-    const { bootstrap, ...config } = parse(this.translate(own, name));
-    const isWest = name === 'vault-4';
-    config.seal.slots = config.seal.slots
-      .filter((slot: { name: string }) => !isWest || slot.name !== 'hsm')
-      .map((slot: { token?: string }) => ({
-        ...slot,
-        ...(slot.token && this.reach(name, slot.token)),
-      }));
-    const differences: Partial<NodeConfigInput> = {
-      ...(name === 'vault-1' && { bootstrap }),
-      ...(isWest && { region: 'west', kind: 'replica' }),
-    };
+    // `setup` writes the same, but needs systemd. `test/release/packages` runs it.
+    const { written } = ownMember(parseMembers(this.#clusterFile(name), PAGE), PAGE, name);
+    const config = written as NodeConfigInput;
+    const slots = config.seal.slots.map((slot) =>
+      slot.kind === 'pkcs11' ? { ...slot, ...this.reach(name, slot.token) } : slot,
+    );
     const node = new NodeProcess(
       this.etcOf(name),
-      { ...config, ...differences },
+      { ...config, seal: { slots } },
       this.clockEnvironment,
     );
     this.nodes.set(name, node);
     return node;
+  }
+
+  /** The page's file with one machine's paths. A machine that it lacks is added as a voter. */
+  #clusterFile(machine: string): string {
+    const member = (name: string) => {
+      const host = this.hostOf(name);
+      const at = (port: number) => ({ listen: `${host}:${port}` });
+      const dataDir = '/var/lib/strongroom';
+      return JSON.stringify({
+        name,
+        host,
+        dataDir,
+        api: at(8200),
+        peer: at(8201),
+        metrics: at(8202),
+      });
+    };
+    const added = NAMES.includes(machine) ? '' : `, ${machine}.example.org`;
+    const text = clusterFileOfPage()
+      .replace('vault-3.example.org', `$&${added}`)
+      .replaceAll(/(vault-\d)\.example\.org/g, (_, name: string) => member(name));
+    return this.translate(text, machine);
   }
 
   /** Copies a join token to a machine, and starts its node. */
@@ -156,7 +167,6 @@ export class ProductionCluster implements AsyncDisposable {
     const etc = this.etcOf(machine);
     return text
       .replaceAll(/(vault-\d)\.example\.org/g, (_, name: string) => this.hostOf(name))
-      .replaceAll('0.0.0.0', this.hostOf(machine))
       .replaceAll('siem.example.org/strongroom', `${this.company.logServer}/${machine}`)
       .replaceAll('/etc/strongroom/node.yaml', join(etc, 'node.json'))
       .replaceAll('/etc/strongroom', etc)

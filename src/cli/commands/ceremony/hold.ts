@@ -5,9 +5,11 @@ import {
   abandonCeremony,
   beginCeremony,
   type CeremonyDeps,
+  type CeremonyEnvironment,
   CeremonyFolder,
   clusterEnvironment,
   endOf,
+  type Founding,
   isOffline,
   offlineEnvironment,
   parseScript,
@@ -32,6 +34,8 @@ export async function rehearse(cli: Cli, which: string): Promise<void> {
   const { io } = cli;
   const { text, source } = scriptFrom(which);
   const script = parseScript(text, source);
+  const applying = applyingStep(script);
+  if (applying !== undefined) await clusterFileOf(applying);
   const named = cli.options.text('folder');
   const folder = named === undefined ? folderForRehearsal(script) : new CeremonyFolder(named);
   folder.clearRehearsal();
@@ -50,6 +54,8 @@ export async function run(cli: Cli, which: string): Promise<void> {
   const named = cli.options.text('folder');
   const folder = named === undefined ? folderForCeremony() : new CeremonyFolder(named);
   await using environment = await realEnvironment(cli, parseScript(text, source));
+  // A changed cluster file or a missing password must show before the keys are made.
+  await environment.founding?.();
   const deps = partsOf(cli, folder, environment, false);
   await withResumeHint(deps, () =>
     beginCeremony(deps, { script: text, source, rehearsal: false, rehearsed }),
@@ -83,7 +89,10 @@ export async function abandon(cli: Cli, path: string, reason: string): Promise<v
   await abandonCeremony(deps, { reason, isForced: options.flag('force') });
 }
 
-async function realEnvironment(cli: Cli, script: Script | undefined) {
+async function realEnvironment(
+  cli: Cli,
+  script: Script | undefined,
+): Promise<CeremonyEnvironment & AsyncDisposable> {
   const { io, options } = cli;
   const config = options.text('config') ?? '';
   if (script !== undefined && isOffline(script)) {
@@ -93,7 +102,31 @@ async function realEnvironment(cli: Cli, script: Script | undefined) {
       async [Symbol.asyncDispose]() {},
     };
   }
-  return environmentOfCluster(cli, await tokensOfConfig(io, config), config);
+  const environment = environmentOfCluster(cli, await tokensOfConfig(io, config), config);
+  const step = script && applyingStep(script);
+  if (step === undefined) return environment;
+  let founding: Promise<Founding> | undefined;
+  return { ...environment, founding: () => (founding ??= foundingOf(cli, step)) };
+}
+
+const applyingStep = ({ steps }: Script) =>
+  steps.find(({ action }) => action === 'apply-cluster-file');
+
+async function foundingOf({ io, options }: Cli, step: Script['steps'][number]): Promise<Founding> {
+  const { prepareFounding } = await import('../../founding/founding.ts');
+  const target = { ...resolveTarget(io, options), namespace: '' };
+  return prepareFounding(io, await clusterFileOf(step), (token) =>
+    io.connect({ ...target, token }),
+  );
+}
+
+async function clusterFileOf({ file, sha256 }: Script['steps'][number]) {
+  const { readClusterFile } = await import('../../founding/founding.ts');
+  const found = readClusterFile(file);
+  if (found.sha256 === sha256) return found;
+  throw usageError(`Cannot use ${file}: it has changed since the script was made`, {
+    next: 'put the agreed file back, or make the script again and rehearse it',
+  });
 }
 
 function environmentOfCluster(

@@ -53,6 +53,7 @@ export const ceremonyCommands: CommandTable = {
     args: { '[kind]': 'such as found-cluster' },
     flags: {
       '--dual-control': 'let found-cluster turn dual control on',
+      '--cluster-file <file>': 'let found-cluster apply its settings, and admit its members',
       '--slot <name>': 'put this slot into a script that is about one slot',
     },
     run: async (cli, kind) => (await loadPapers()).script(cli, kind),

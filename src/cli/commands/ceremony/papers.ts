@@ -57,6 +57,9 @@ export async function script(cli: Cli, kind: string | undefined): Promise<void> 
     throw usageError(
       '--dual-control is only for found-cluster: later ceremonies ask for consent by themselves',
     );
+  const clusterFile = cli.options.text('cluster-file');
+  if (clusterFile !== undefined && kind !== 'found-cluster')
+    throw usageError('--cluster-file is only for found-cluster');
   if (kind === undefined) {
     cli.print({ document: [...kindNames], table: () => `${kindNames.join('\n')}\n` });
     return;
@@ -65,7 +68,8 @@ export async function script(cli: Cli, kind: string | undefined): Promise<void> 
   if (shipped === undefined)
     throw usageError(`Unknown script "${kind}": choose one of ${kindNames.join(', ')}`);
   const slot = cli.options.text('slot');
-  const text = slot === undefined ? shipped : withSlot(shipped, slot);
+  const applying = clusterFile === undefined ? '' : await stepFor(clusterFile);
+  const text = (slot === undefined ? shipped : withSlot(shipped, slot)) + applying;
   if (!cli.options.flag('dual-control')) {
     cli.io.out(text);
     return;
@@ -76,6 +80,19 @@ export async function script(cli: Cli, kind: string | undefined): Promise<void> 
       "dualControl: true # Changes of keys and members need the custodians' consent.\nroles:",
     ),
   );
+}
+
+async function stepFor(clusterFile: string): Promise<string> {
+  const { readClusterFile } = await import('../../founding/founding.ts');
+  return `
+  - id: cluster-file
+    do: apply-cluster-file
+    file: ${JSON.stringify(clusterFile)}
+    sha256: "${readClusterFile(clusterFile).sha256}"
+    by: witness
+    say: The settings of the cluster file are applied, and its members are admitted.
+    expect: An administrator has logged in, and every member has joined or is invited.
+`;
 }
 
 function withSlot(text: string, slot: string): string {

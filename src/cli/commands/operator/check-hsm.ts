@@ -8,6 +8,10 @@ import { renderTable, safeForTerminal } from '../../output/table.ts';
 const QUICK_TYPES = ['ecdsa-p256', 'ecdsa-p384', 'ed25519', 'rsa-2048'] as const;
 const OTHER_TYPES = ['ecdsa-p521', 'rsa-3072', 'rsa-4096'] as const;
 
+export const wrongPinFlag = {
+  '--after-wrong-pin': 'log in although the token has counted a wrong PIN',
+};
+
 export const checkHsmCommand: CommandTable = {
   'operator check-hsm': {
     about: 'find out what works with an HSM, using temporary keys; needs no cluster',
@@ -17,7 +21,7 @@ export const checkHsmCommand: CommandTable = {
         isRequired: true,
       }),
       '--all-key-types': 'also try P-521, RSA-3072 and RSA-4096, which can take minutes',
-      '--after-wrong-pin': 'log in although the token has counted a wrong PIN',
+      ...wrongPinFlag,
     },
     isLocal: true,
     run: checkHsm,

@@ -3,12 +3,12 @@ import type { CommandTable } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
 import { flag } from '../../input/flag.ts';
 import { readSecretText } from '../../input/secret-text.ts';
+import { printOnce } from '../../output/print-once.ts';
 import { newDestination } from '../../output/write-file.ts';
 import { printed } from '../../vault-compat/flags.ts';
 import { vaultForm } from '../../vault-compat/form.ts';
 import { onDemand } from '../../vault-compat/on-demand.ts';
 import { pgpKey } from '../../vault-compat/pgp-keys.ts';
-import { printOnce } from './seal.ts';
 
 /** Creates a root token with the root key, for a cluster that has lost its last root token. */
 export const generateRootCommand: CommandTable = {

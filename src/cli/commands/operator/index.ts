@@ -7,6 +7,7 @@ import { nodeId } from '../node-id.ts';
 import { autopilotCommands } from './autopilot.ts';
 import { backupCommand } from './backup.ts';
 import { checkHsmCommand } from './check-hsm.ts';
+import { checkMachineCommand } from './check-machine.ts';
 import { compromiseCommands } from './compromise.ts';
 import { consentCommand } from './consent.ts';
 import { consistencyCommands } from './consistency.ts';
@@ -86,7 +87,7 @@ const clusterCommands: CommandTable = {
 
 /** The commands below the headings of `operator --help`. */
 export const operatorSections: Readonly<Record<string, readonly CommandTable[]>> = {
-  'Seal and unseal:': [sealCommands, slotCommands, checkHsmCommand],
+  'Seal and unseal:': [sealCommands, slotCommands, checkHsmCommand, checkMachineCommand],
   'Back up and restore:': [backupCommand, snapshotCommands('operator')],
   'Manage and upgrade nodes:': [membersCommands, clusterCommands, raftCommands, autopilotCommands],
   'Manage regions:': [regionsCommands, consistencyCommands, switchRegionCommand],

@@ -1,7 +1,7 @@
 import type { Cli } from '../../cli.ts';
 import { flag } from '../../input/flag.ts';
 import { readLines } from '../../input/secret-text.ts';
-import type { ApiClient } from '../../io.ts';
+import type { ApiClient, Target } from '../../io.ts';
 import { resolveTarget } from '../../requests/target.ts';
 
 export const ownNodeFlags = {
@@ -12,16 +12,21 @@ export const ownNodeFlags = {
 
 /** Connects to this machine's node, with the key that proves access to its data directory. */
 export async function withOwnNode<T>(
-  { io, options }: Cli,
+  cli: Cli,
   use: (node: ApiClient, controlKey: string) => Promise<T>,
 ): Promise<T> {
-  const { localNode } = await import('../../../server/index.ts');
-  const own = localNode(String(options.text('config')));
-  const controlKey = await own.controlKey();
+  const file = String(cli.options.text('config'));
+  const controlKey = await (await localNodeOf(file)).controlKey();
+  await using client = await cli.io.connect(await ownNodeTarget(cli, file));
+  return await use(client, controlKey);
+}
+
+export async function ownNodeTarget({ io, options }: Cli, configFile: string): Promise<Target> {
+  const own = await localNodeOf(configFile);
   const target = resolveTarget(io, options);
   // Only `--address` overrides the node's configuration, because the environment may name any node of the cluster.
   const isNamed = options.has('address');
-  await using client = await io.connect({
+  return {
     ...target,
     addresses: isNamed ? target.addresses : [own.address],
     ca: own.insecurePlaintext
@@ -32,6 +37,8 @@ export async function withOwnNode<T>(
     serverName: options.has('ca-cert') ? undefined : own.serverName,
     insecurePlaintext: options.flag('insecure-plaintext') || own.insecurePlaintext,
     token: undefined,
-  });
-  return await use(client, controlKey);
+  };
 }
+
+const localNodeOf = async (file: string) =>
+  (await import('../../../server/index.ts')).localNode(file);

@@ -4,6 +4,7 @@ import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
 import { flag } from '../../input/flag.ts';
+import { printOnce } from '../../output/print-once.ts';
 import { renderKeyValues } from '../../output/table.ts';
 import { newDestination } from '../../output/write-file.ts';
 import { printed } from '../../vault-compat/flags.ts';
@@ -13,7 +14,6 @@ import { slotTable } from '../status.ts';
 import { sharesOf } from './generate-root.ts';
 import { explainBoxes, holderFlag, holdersOf, sharingOf, storedBoxes } from './holders.ts';
 import { printRotations } from './rotations.ts';
-import { printOnce } from './seal.ts';
 
 const sharesFlags = {
   '--key-shares <count>': flag.count('number of key shares of a shamir slot'),

@@ -1,12 +1,12 @@
-import type { ResponseOf } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { exitStatus } from '../../errors/exit-status.ts';
 import { usageError } from '../../errors/usage.ts';
 import { flag } from '../../input/flag.ts';
 import { readSecretText } from '../../input/secret-text.ts';
-import { renderKeyValues } from '../../output/table.ts';
-import { newDestination, writeNewSecret } from '../../output/write-file.ts';
+import { printOnce } from '../../output/print-once.ts';
+import { newDestination } from '../../output/write-file.ts';
+import { resolveTarget } from '../../requests/target.ts';
 import { printed } from '../../vault-compat/flags.ts';
 import { vaultForm } from '../../vault-compat/form.ts';
 import { pgpKey, pgpKeys } from '../../vault-compat/pgp-keys.ts';
@@ -23,6 +23,8 @@ export const sealCommands: CommandTable = {
       ...holderFlag,
       '--dual-control': "require the holders' consent to changes of keys and members",
       '--out <file>': 'write them to a new file (mode 0600) as JSON instead',
+      '--cluster-file <file>':
+        'also apply its settings, admit its members, and revoke the root token; needs --out',
       '--status': 'only check whether it is initialised (exit status 0) or not (2)',
     },
     run: init,
@@ -87,6 +89,8 @@ async function init(cli: Cli): Promise<number> {
   const { options } = cli;
   if (options.flag('status')) return initStatus(cli);
   const out = options.text('out');
+  const clusterFile = options.text('cluster-file');
+  if (clusterFile !== undefined) return initFromFile(cli, clusterFile, out);
   if (out !== undefined) newDestination(out);
   // An earlier release would ignore the field, and refuses this operation.
   if (options.flag('dual-control')) await cli.call('seal.getDualControl', {});
@@ -99,42 +103,32 @@ async function init(cli: Cli): Promise<number> {
   return exitStatus.ok;
 }
 
+async function initFromFile(cli: Cli, path: string, out: string | undefined): Promise<number> {
+  const { io, options } = cli;
+  if (out === undefined)
+    throw usageError('--cluster-file needs --out, where the root token is until it is revoked');
+  if (['key-shares', 'key-threshold', 'holder', 'dual-control'].some((name) => options.has(name)))
+    throw usageError('--cluster-file is for a cluster without custodians: hold a ceremony instead');
+  const { readClusterFile } = await import('../../founding/founding.ts');
+  const { foundCluster } = await import('../../founding/found-cluster.ts');
+  const target = { ...resolveTarget(io, options), namespace: '' };
+  const founded = await foundCluster(cli, readClusterFile(path), out, (token) =>
+    io.connect({ ...target, token }),
+  );
+  cli.printDone(
+    founded
+      ? 'The cluster is founded.'
+      : 'Nothing was changed, because the cluster is already initialised.',
+    { founded },
+  );
+  return exitStatus.ok;
+}
+
 async function initStatus(cli: Cli): Promise<number> {
   const { initialized } = await cli.call('seal.status', {});
   const isInitialized = initialized === true;
   cli.printDone(isInitialized ? 'Initialized' : 'Not initialized', { initialized: isInitialized });
   return isInitialized ? exitStatus.ok : exitStatus.server;
-}
-
-type OneTimeSecrets = Partial<ResponseOf<'seal.init'>>;
-
-/** Shows secrets that are returned only once, or writes them to a file. If that fails, they are shown. */
-export async function printOnce(
-  cli: Cli,
-  response: OneTimeSecrets,
-  out: string | undefined,
-): Promise<void> {
-  if (out !== undefined) {
-    try {
-      await writeNewSecret(cli.io, out, `${JSON.stringify(response, undefined, 2)}\n`);
-      cli.io.err(`Written to ${out === '-' ? 'standard output' : out}\n`);
-      return;
-    } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
-      cli.io.err(`Warning: ${why}; shown here instead\n`);
-    }
-  }
-  const { rootToken, clusterId, shares = [] } = response;
-  cli.print({
-    document: response,
-    table: () =>
-      renderKeyValues({
-        ...Object.fromEntries(shares.map((share, at) => [`share_${at + 1}`, share])),
-        ...(rootToken === undefined ? {} : { root_token: rootToken }),
-        ...(clusterId === undefined ? {} : { cluster_id: clusterId }),
-      }),
-  });
-  cli.io.err('Store them safely now: they are not shown again.\n');
 }
 
 async function unsealing({ io, options }: Cli, from?: string) {

@@ -1,5 +1,6 @@
 import type { ActionName } from '../transcript/index.ts';
 import type { Action } from '../work.ts';
+import { applyClusterFile } from './apply-cluster-file.ts';
 import { attestKey } from './attest-key.ts';
 import { inspectAuthorityKey, makeAuthorityKey } from './authority-key.ts';
 import { changePin } from './change-pin.ts';
@@ -33,6 +34,7 @@ export const actionTable: { readonly [Name in ActionName]: Action<Name> } = {
   'prove-shares': proveShares,
   drill,
   found,
+  'apply-cluster-file': applyClusterFile,
   'add-slot': addSlot,
   'remove-slot': removeSlot,
   'rotate-kek': rotateKek,

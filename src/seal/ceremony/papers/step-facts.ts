@@ -62,6 +62,13 @@ const descriptions: {
     ['Id of the root key', rootId],
     ['Holder of the first token', firstToken],
   ],
+  'apply-cluster-file': ({ sha256, administrator, members }) => [
+    ["Cluster file's SHA-256", grouped(sha256)],
+    ['Administrator who has logged in', administrator || 'none'],
+    ...members.map(
+      ({ name, kind, region, state }): Fact => [`${name}, ${kind} in ${region}`, state],
+    ),
+  ],
   'add-slot': ({ slot, kind }) => [['Slot added', `${slot} (${kind})`]],
   'remove-slot': ({ slot }) => [['Slot removed', slot]],
   'rotate-kek': (rotation) => [['Slot', rotation.slot], ...rotationFacts(rotation)],

@@ -157,6 +157,27 @@ const checks: { readonly [Name in ActionName]: Check<Name> } = {
       ? ['the script turns dual control on, and it is off']
       : [];
   },
+  'apply-cluster-file': (
+    { sha256, hasSettings, failures, administrator, members },
+    known,
+    record,
+  ) => [
+    ...(known.script.steps.some((step) => step.id === record.step && step.sha256 === sha256)
+      ? []
+      : ['the cluster file is not the one that the script names']),
+    ...failures.map((failure) => ({ excusable: `a setting was not applied: ${failure}` })),
+    ...(hasSettings && administrator === ''
+      ? [
+          {
+            excusable:
+              'no user of the file could log in and write policies, so the first token stays valid',
+          },
+        ]
+      : []),
+    ...members
+      .filter(({ state }) => state !== 'joined' && state !== 'invited')
+      .map(({ name }) => ({ excusable: `member "${name}" has not joined` })),
+  ],
   'new-shares': ({ shares }, known) => {
     known.shares.push(...shares);
     return shares.length > 0 ? [] : ['no shares were created'];

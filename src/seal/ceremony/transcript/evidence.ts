@@ -143,6 +143,16 @@ export type SealState = {
 /** A consent under dual control, with the numbers of the shares that gave it. */
 export type ConsentEvidence = { readonly id: string; readonly given: readonly number[] };
 
+/** How far a member of the cluster file has come. `invited` has a join token, and `absent` has not asked to join. */
+export type Admission = {
+  readonly name: string;
+  readonly kind: string;
+  readonly region: string;
+  readonly state: 'joined' | 'invited' | 'waiting' | 'absent';
+  /** The id of the request to which the custodians have to consent, or have. */
+  readonly consent?: string;
+};
+
 /** The slots that are being retired, and whose HSM could not be used for this step. */
 export type Gone = { readonly gone?: readonly string[] };
 
@@ -173,6 +183,15 @@ export type Evidence = {
     readonly shares: readonly SharesEvidence[];
     /** The person to whom the first token is sealed. */
     readonly firstToken: string;
+  };
+  readonly 'apply-cluster-file': {
+    readonly sha256: string;
+    readonly hasSettings: boolean;
+    /** The settings that were not applied, each with the reason. */
+    readonly failures: readonly string[];
+    /** The path of a user of the file who has logged in, and may write policies. Empty if there is none. */
+    readonly administrator: string;
+    readonly members: readonly Admission[];
   };
   readonly 'add-slot': {
     readonly slot: string;

@@ -20,6 +20,7 @@ export {
   timeText,
 } from './drafts.ts';
 export type {
+  Admission,
   AttestedKey,
   AuthorityKeyEvidence,
   ConsentEvidence,

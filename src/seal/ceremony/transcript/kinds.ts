@@ -7,8 +7,8 @@ interface ActionTraits {
   readonly ofEngines?: 'may' | 'must';
   /** Whether the step names a second slot as the destination. */
   readonly to?: 'must';
-  /** Whether the step may name the file to read. Otherwise people are asked for it. */
-  readonly file?: 'may';
+  /** Whether the step may name the file to read. Otherwise people are asked for it. `pinned` needs it, with its digest. */
+  readonly file?: 'may' | 'pinned';
   /** Whether the step names the key of an authority, or its type as well. */
   readonly key?: 'named' | 'typed';
   /** Whether everybody has to approve the step first. */
@@ -37,6 +37,7 @@ export const actions = {
   'prove-shares': { slot: 'may', changes: false },
   drill: { slot: 'none', changes: true },
   found: { slot: 'none', changes: true, makesKey: true },
+  'apply-cluster-file': { slot: 'none', file: 'pinned', changes: true },
   'add-slot': { slot: 'must', changes: true, makesKey: true },
   'remove-slot': { slot: 'must', changes: true, needsBackup: 'after' },
   'rotate-kek': { slot: 'must', changes: true, makesKey: true },

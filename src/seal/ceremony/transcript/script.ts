@@ -42,6 +42,8 @@ export interface Step {
   readonly to: string;
   /** The file to read. Empty if people name it. */
   readonly file: string;
+  /** The digest that the file must have, or empty. */
+  readonly sha256: string;
   /** The key of an authority, or empty. */
   readonly key: string;
   /** The type of a new key. Ignored by actions that create none. */
@@ -134,7 +136,13 @@ function missingAction({ kind, steps }: Script): ActionName | undefined {
 /** Checks that offline steps and those of a cluster are not mixed, and that drafting and signing alternate. */
 function misplacedStep(script: Script): string | undefined {
   let hasDraft = false;
-  for (const { id, action } of script.steps) {
+  for (const [at, { id, action }] of script.steps.entries()) {
+    const isAfterFounding = script.steps.slice(0, at).some((step) => step.action === 'found');
+    if (
+      action === 'apply-cluster-file' &&
+      (!isAfterFounding || at < script.steps.findLastIndex((step) => step.action === action))
+    )
+      return `step "${id}": a script has one "${action}", after "found"`;
     if (actionsAnywhere.includes(action)) continue;
     const isSigning = action === 'sign-draft';
     if ((isSigning || isDrafting(action)) !== isOffline(script)) {
@@ -229,6 +237,7 @@ class Reader {
       'slot',
       'to',
       'file',
+      'sha256',
       'key',
       'type',
       ...termNames,
@@ -252,10 +261,6 @@ class Reader {
     const takesTo = 'to' in actions[action];
     if (to !== undefined && !takesTo) this.fail(to, `"${action}" takes no "to"`);
     if (to === undefined && takesTo) this.fail(node, `"${action}" needs "to", the other slot`);
-    const file = fields.get('file');
-    if (file !== undefined && !('file' in actions[action])) {
-      this.fail(file, `"${action}" takes no "file"`);
-    }
     return {
       id,
       action,
@@ -264,10 +269,20 @@ class Reader {
       expect: this.text(fields.get('expect')),
       slot: this.text(slot),
       to: this.text(to),
-      file: this.text(file),
+      ...this.#file(action, fields),
       ...this.#authorityKey(node, action, fields),
       terms: this.#terms(action, fields),
     };
+  }
+
+  #file(action: ActionName, fields: Fields): Pick<Step, 'file' | 'sha256'> {
+    const traits = actions[action];
+    const takes = 'file' in traits ? traits.file : undefined;
+    if (takes === 'pinned')
+      return { file: this.text(fields.need('file')), sha256: this.text(fields.need('sha256')) };
+    const extra = [...(takes ? [] : ['file']), 'sha256'].find((name) => fields.get(name));
+    if (extra !== undefined) this.fail(fields.get(extra), `"${action}" takes no "${extra}"`);
+    return { file: this.text(fields.get('file')), sha256: '' };
   }
 
   #terms(action: ActionName, fields: Fields): DraftTerms {

@@ -56,19 +56,35 @@ interface CheckRequest {
 }
 
 export async function checkHsms(request: CheckRequest): Promise<readonly HsmReport[]> {
-  const random = new SystemRandom();
-  const guard = cautiousGuard(createPinGuard(random), request.isAfterWrongPin);
   const log: Logger = {
     ...quietLogger,
     warn: ({ output }, message) =>
       request.progress(typeof output === 'string' ? `${message}:\n${output}` : message),
   };
-  const options = { clock: systemClock, random, log, metrics: quietMetrics, guard };
+  const options = tokenOptions(request.isAfterWrongPin, log);
   const reports: HsmReport[] = [];
   for (const slot of [...request.slots, ...request.hsms])
     reports.push(await new HsmCheck(slot, request, options).run(request.slots.includes(slot)));
   return reports;
 }
+
+/** Returns a function that only logs in to a token, and describes it. */
+export function checkLogins(isAfterWrongPin: boolean): (slot: Pkcs11SlotConfig) => Promise<string> {
+  const options = tokenOptions(isAfterWrongPin, quietLogger);
+  return async (slot) => {
+    await using token = await openToken(slot.token, slot.pin, options);
+    return deviceOf(token);
+  };
+}
+
+function tokenOptions(isAfterWrongPin: boolean, log: Logger): TokenOptions {
+  const random = new SystemRandom();
+  const guard = cautiousGuard(createPinGuard(random), isAfterWrongPin);
+  return { clock: systemClock, random, log, metrics: quietMetrics, guard };
+}
+
+const deviceOf = ({ info }: Token): string =>
+  `${info.manufacturer}, ${info.model}, serial ${info.serial}`;
 
 /** Repeated checks with a wrong PIN would leave only the last try, and then no node logs in any more. */
 function cautiousGuard(guard: PinGuard, isAfterWrongPin: boolean): PinGuard {
@@ -128,8 +144,7 @@ class HsmCheck {
     await using token = await this.#openToken();
     const { firmware, objects } = await token.inventory();
     this.#objectsBefore = objects.length;
-    const { manufacturer, model, serial } = token.info;
-    return `${manufacturer}, ${model}, serial ${serial}, firmware ${firmware}`;
+    return `${deviceOf(token)}, firmware ${firmware}`;
   }
 
   async #checkSeal(): Promise<boolean> {

@@ -39,9 +39,7 @@ export class OwnCertificate {
 
   /** @throws StrongroomError `config.unreadable`, `config.invalid` */
   static async open(files: Files, deps: OwnCertificateDeps): Promise<OwnCertificate> {
-    const found = await read(files);
-    check(found, files);
-    return new OwnCertificate(files, deps, found);
+    return new OwnCertificate(files, deps, await readOwnCertificate(files));
   }
 
   /** Reloads the certificate from its files. Open connections are not affected. */
@@ -68,6 +66,13 @@ export class OwnCertificate {
     if (endsAtMs > clock.wallMs()) return;
     log.warn({ file: this.#files.certificateFile }, 'The certificate of api.tls has expired');
   }
+}
+
+/** @throws StrongroomError `config.unreadable`, `config.invalid` */
+export async function readOwnCertificate(files: Files): Promise<ServerIdentity> {
+  const found = await read(files);
+  check(found, files);
+  return found;
 }
 
 async function read({ certificateFile, keyFile }: Files): Promise<ServerIdentity> {
