@@ -11,4 +11,6 @@ if systemctl is-active --quiet strongroom; then
   echo "The node runs its previous release until you restart it: systemctl restart strongroom"
 elif [ ! -e /etc/strongroom/node.yaml ]; then
   echo "To make this machine a node, see: strongroom setup --help"
+elif ! systemctl is-enabled --quiet strongroom; then
+  echo "The node is configured, but disabled. To start it: systemctl enable --now strongroom"
 fi

@@ -6,7 +6,11 @@ import { flagsOf, type StrongroomRow } from '../../src/cli/command-table.ts';
 import { strongroomCommands } from '../../src/cli/commands/index.ts';
 import { programRow } from '../../src/cli/commands/program-row.ts';
 import { completionScript } from '../../src/cli/input/completion.ts';
+import { sourceDateOf } from '../build-identity.mjs';
 import { nfpm, run } from './tools.ts';
+
+/** Debian demands an address. The project has none, so this one is reserved for that case (RFC 2606). */
+const MAINTAINER = 'The Strongroom authors <nobody@strongroom.invalid>';
 
 /** @param work has `LICENSES.txt` and `sbom.cdx.json` of the executable. */
 export function buildLinuxPackages(
@@ -24,12 +28,23 @@ export function buildLinuxPackages(
     join(work, 'zsh'),
     `#compdef strongroom\n${zsh}_bash_complete -o default -F _strongroom\n`,
   );
-  writeFileSync(join(work, 'strongroom.1.gz'), gzipSync(manPage(version)));
+  writeFileSync(join(work, 'strongroom.1.gz'), gzipSync(manPage(version), { level: 9 }));
+  writeFileSync(join(work, 'changelog.gz'), gzipSync(debianChangelog(version), { level: 9 }));
   for (const packager of ['deb', 'rpm'])
     run([nfpm(), 'package', '--packager', packager, '--target', out], {
       cwd: work,
-      env: { VERSION: version, ARCH: arch },
+      env: { VERSION: version, ARCH: arch, MAINTAINER },
     });
+}
+
+function debianChangelog(version: string): string {
+  const date = new Date(sourceDateOf('.')).toUTCString().replace('GMT', '+0000');
+  return `strongroom (${version}) stable; urgency=medium
+
+  * CHANGELOG.md, beside this file, lists the changes of each release.
+
+ -- ${MAINTAINER}  ${date}
+`;
 }
 
 function manPage(version: string): string {

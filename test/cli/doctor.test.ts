@@ -35,6 +35,7 @@ const sound: Answers = {
   'cluster.host': () => ({ takenAtMs: Date.now(), nodeRelease: '24.24.0' }),
   'seal.status': { slots: [slot], caKey: 'ok', nodes: [{ node: 1, restartReady: true }] },
   'seal.getDualControl': { enabled: true },
+  'consent.list': { requests: [] },
   'damage.find': {},
   'recovery.begin': {},
   'token.lookupSelf': { policies: ['root'] },
@@ -90,6 +91,29 @@ it('passes no check of every node while one is unreachable', async () => {
     hsm: 'ok',
   });
   expect(out).not.toMatch(/^ok .*\b(?:every|all|no) nodes?\b/im);
+});
+
+it('names the consent for which the successor of an unreachable node waits', async () => {
+  const gone = { name: 'd', kind: 'replica', role: 'unreachable', healthy: false };
+  const request = { id: 'f00d', operation: 'cluster.join', facts: { name: 'd', kind: 'replica' } };
+  const { out } = await run(['doctor'], {
+    ...sound,
+    'cluster.status': { members: [...members, gone] },
+    'consent.list': { requests: [request] },
+  });
+  expect(out).toContain('strongroom operator consent f00d --identity FILE');
+  expect(out).not.toContain('join-token --name');
+});
+
+it('warns before the certificate for clients expires, and only lists that check if there is one', async () => {
+  const endingIn = (days: number) => ({ apiCertificateEndsMs: Date.now() + days * DAY_MS });
+  expect(
+    await doctor({ 'cluster.configuration': onNodeB(endingIn(19), endingIn(21)) }),
+  ).toMatchObject({
+    status: 0,
+    troubles: { 'api-certificates': expect.stringMatching(/^[^;]* node b is valid until [^;]*$/) },
+  });
+  expect((await doctor()).results).not.toHaveProperty('api-certificates');
 });
 
 it('suggests local reads for a remote region, without failing', async () => {

@@ -54,7 +54,10 @@ export function readValue(source: YamlSource, member: Member & Declared): unknow
   if (type === 'uint32' || type === 'uint64') {
     if (text === '-1' && spec.httpOff !== undefined) return spec.httpOff;
     if (isDuration(field)) return durationMs(text ?? '') ?? refuse('a duration, such as 90s or 7d');
-    return /^\d{1,15}$/.test(text ?? '') ? Number(text) : refuse('a whole number');
+    if (/^\d{1,15}$/.test(text ?? '')) return Number(text);
+    // A size may have a unit, as in the HTTP API.
+    const converted = spec.fromHttp?.(text);
+    return typeof converted === 'number' ? converted : refuse('a whole number');
   }
   if (type === 'bool' && /^(?:true|yes|on)$/i.test(text ?? '')) return true;
   if (type === 'bool' && /^(?:false|no|off)$/i.test(text ?? '')) return false;

@@ -4,11 +4,10 @@ import { safeForTerminal, textOf } from '../output/table.ts';
 import { durationText } from '../output/times.ts';
 import type { Check } from './check.ts';
 import type { Facts, OfNode } from './facts.ts';
-import { addVoter, repairNode } from './member-advice.ts';
+import { addVoter, repairNode, VOTERS_MIN, waitingNodes } from './member-advice.ts';
 import { addHsm, repairShares, repairSlot, toUnsealItself } from './seal-advice.ts';
 
 const DAY_MS = 86_400_000;
-const VOTERS_MIN = 3;
 /** The largest acceptable difference between clocks, which decide when tokens, leases and certificates expire. */
 const CLOCKS_APART_MS = 1_000;
 /** The same for the clock of the machine that runs this check, which is often less exact. */
@@ -136,13 +135,14 @@ export const clusterChecks: readonly Check[] = [
     async look(facts) {
       const { members } = await facts.query('cluster.status', {});
       const voters = members.filter(({ kind }) => kind === 'voter');
+      const waiting = await waitingNodes(facts);
       const few =
         voters.length >= VOTERS_MIN
           ? []
           : [
               {
                 found: `There ${voters.length === 1 ? 'is one voter' : `are ${voters.length} voters`}`,
-                mend: addVoter(members),
+                mend: addVoter(members, waiting),
               },
             ];
       const ill = members.filter(({ healthy }) => healthy !== true);
@@ -150,7 +150,7 @@ export const clusterChecks: readonly Check[] = [
         ...few,
         ...ill.map((member) => ({
           found: `Node ${safeForTerminal(member.name)} is unhealthy: ${safeForTerminal(member.reason) || 'no reason given'}`,
-          mend: repairNode(member),
+          mend: repairNode(member, waiting),
         })),
       ];
     },

@@ -5,6 +5,7 @@ import { isLike020 } from '../input/compat.ts';
 import { safeForTerminal } from '../output/table.ts';
 import { accessChecks } from './access-checks.ts';
 import { alertCheck } from './alert-check.ts';
+import { apiCertificateCheck } from './api-certificate-check.ts';
 import { azureRolesCheck } from './azure-roles-check.ts';
 import { backupSealCheck } from './backup-seal-check.ts';
 import type { Check, Trouble } from './check.ts';
@@ -16,7 +17,7 @@ import { earlierMeaningsCheck } from './earlier-meanings-check.ts';
 import { Facts } from './facts.ts';
 import { importedWrapCheck } from './imported-wrap-check.ts';
 import { kmipCheck, kmipPortsCheck } from './kmip-check.ts';
-import { RECONNECT, whyUnchecked } from './member-advice.ts';
+import { RECONNECT, waitingNodes, whyUnchecked } from './member-advice.ts';
 import { pluginCheck } from './plugin-check.ts';
 import { protectionCheck } from './protection-check.ts';
 import { recordsCheck } from './records-check.ts';
@@ -49,6 +50,7 @@ export const checks: readonly Check[] = [
   upgradeCheck,
   vaultVersionCheck,
   importedWrapCheck,
+  apiCertificateCheck,
   ...accessChecks,
   earlierMeaningsCheck,
 ];
@@ -121,7 +123,8 @@ async function resultOf(check: Check, facts: Facts): Promise<Result> {
 
 async function uncheckedNodes(facts: Facts): Promise<readonly Trouble[]> {
   const { members } = await facts.query('cluster.status', {});
-  return members.flatMap((member) => whyUnchecked(member) ?? []);
+  const waiting = await waitingNodes(facts);
+  return members.flatMap((member) => whyUnchecked(member, waiting) ?? []);
 }
 
 function mendOf(error: StrongroomError): string {

@@ -9,7 +9,7 @@ export const exitStatus = {
   server: 2,
   /**
    * The command ran, but its check failed: `audit verify`, `ceremony verify`, `policy test`, `policy fmt --check`,
-   * `scan`, `doctor`, `kv diff`, `config diff`, `operator scrub`, `operator salvage`. With `--reason`: the write waits for approval.
+   * `scan`, `doctor`, `kv diff`, `config diff`, `operator scrub`, `operator salvage`, `operator check-machine`, `setup`. With `--reason`: the write waits for approval.
    */
   failedCheck: 3,
   /** No node could be reached in time. */

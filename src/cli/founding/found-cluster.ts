@@ -1,6 +1,6 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import * as z from 'zod';
-import { rethrowUnless, StrongroomError } from '../../lib/index.ts';
+import { jsonObjectIn, rethrowUnless, StrongroomError } from '../../lib/index.ts';
 import type { Founding } from '../../seal/ceremony/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
@@ -10,7 +10,7 @@ import { safeForTerminal } from '../output/table.ts';
 import { newDestination } from '../output/write-file.ts';
 import { type ClusterFile, type Connect, prepareFounding, rootCli } from './founding.ts';
 
-const savedSecrets = z.object({ rootToken: z.string() });
+const savedSecrets = z.object({ rootToken: z.string(), clusterId: z.string() });
 
 export const hasCustodians = ({ members }: ClusterFile): boolean =>
   members.some(({ config }) => config.seal.slots.some(({ kind }) => kind === 'shamir'));
@@ -34,7 +34,7 @@ export async function foundCluster(
     });
   const mark = `${out}.unfinished`;
   await using anybody = await rootCli(io, () => connect(''));
-  const { initialized } = await anybody.call('seal.status', {});
+  const { initialized, clusterId } = await anybody.call('seal.status', {});
   if (initialized && !existsSync(mark)) return false;
   const founding = await prepareFounding(io, file, connect);
   if (!initialized) {
@@ -44,13 +44,16 @@ export async function foundCluster(
     writeFileSync(mark, '');
   }
 
-  const { rootToken } = savedSecrets.parse(JSON.parse(readTextFile(out)));
+  const saved = savedSecrets.safeParse(jsonObjectIn(readTextFile(out))).data;
+  if (saved === undefined || (initialized && saved.clusterId !== clusterId))
+    throw usageError(`Cannot continue the founding: ${out} is not that of this cluster`);
+  const { rootToken } = saved;
   await using root = await rootCli(io, () => connect(rootToken));
   const isRevoked = await root.call('token.lookupSelf', {}).then(
     () => apply(root, founding, rootToken),
     (error: unknown) => {
       // An earlier attempt was interrupted after the revocation.
-      rethrowUnless(error, ['auth.bad-token']);
+      rethrowUnless(error, ['auth.permission-denied']);
       return true;
     },
   );

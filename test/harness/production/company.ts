@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, isIP } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Terminal } from './terminal.ts';
@@ -53,7 +53,7 @@ export class Company implements AsyncDisposable {
   /** Writes a server's `fullchain.pem` and `key.pem`, and the CA's certificate, into a folder. */
   async certify(folder: string, address: string, days = SERVER_DAYS): Promise<void> {
     await this.#terminal.type(`${NEW_KEY} -days ${days} -subj /CN=${address} \\
-      -CA company-ca.pem -CAkey company-ca.key -addext subjectAltName=IP:${address} \\
+      -CA company-ca.pem -CAkey company-ca.key -addext subjectAltName=${isIP(address) ? 'IP' : 'DNS'}:${address} \\
       -addext basicConstraints=critical,CA:FALSE -keyout ${folder}/key.pem -out ${folder}/fullchain.pem
       [ -e ${folder}/company-ca.pem ] || cp company-ca.pem ${folder}`);
   }

@@ -119,7 +119,7 @@ export class ProductionCluster implements AsyncDisposable {
   async install(name: string): Promise<NodeProcess> {
     mkdirSync(join(this.etcOf(name), 'log'), { recursive: true });
     await this.company.certify(name, this.hostOf(name));
-    // `setup` writes the same, but needs systemd. `test/release/packages` runs it.
+    // `setup` writes the same, but needs systemd. `test/release/production` runs it.
     const { written } = ownMember(parseMembers(this.#clusterFile(name), PAGE), PAGE, name);
     const config = written as NodeConfigInput;
     const slots = config.seal.slots.map((slot) =>

@@ -10,6 +10,21 @@ import { DAY_MS, passDays, REPLICA, restart, VOTERS } from './chores.ts';
 
 export const nodeCases: readonly Case<ProductionCluster>[] = [
   {
+    name: 'a certificate for clients expires soon',
+    checks: ['api-certificates'],
+    async play(c, mend) {
+      const certify = async (days?: number) => {
+        await c.company.certify(REPLICA, c.hostOf(REPLICA), days);
+        await c.node(REPLICA).signal('SIGHUP');
+      };
+      await certify(10);
+      await mend('api-certificates', /on node vault-4 is valid until/, async (advice) => {
+        advice.says(/replace its two files.*SIGHUP/);
+        await certify();
+      });
+    },
+  },
+  {
     name: 'a node has a profile for testing',
     checks: ['profile'],
     async play(c, mend) {

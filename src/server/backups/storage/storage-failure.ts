@@ -29,7 +29,8 @@ const reasons: Readonly<Record<string, string>> = {
   ENOTDIR: 'it was not found',
   EACCES: 'permission denied (EACCES)',
   EPERM: 'permission denied (EPERM)',
-  EROFS: 'the backup storage is read-only (EROFS)',
+  EROFS:
+    'the backup storage is read-only (EROFS); under systemd, the unit needs ReadWritePaths= for it',
 };
 
 /** Describes an error by its code, because messages of file systems and sockets contain paths and addresses. */

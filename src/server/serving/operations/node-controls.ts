@@ -28,6 +28,7 @@ interface NodeDeps {
   readonly clock: Clock;
   readonly log: Logger;
   readonly logLevels: LogLevels;
+  readonly certificate: { readonly endsAtMs: number } | undefined;
   readonly kmipStates: () => KmipStates | undefined;
 }
 
@@ -65,7 +66,10 @@ export function createNodeControls(deps: NodeDeps): ClusterControls['nodeItself'
         nodeRelease: process.versions.node,
       };
     },
-    configuration: async () => describeConfig(deps.live.current, deps.kmipStates()),
+    configuration: async () => ({
+      ...describeConfig(deps.live.current, deps.kmipStates()),
+      apiCertificateEndsMs: deps.certificate?.endsAtMs ?? 0,
+    }),
     async versions() {
       return { versions: knownVersions(deps.records) };
     },

@@ -19,6 +19,8 @@ export interface OwnCertificateDeps {
  */
 export class OwnCertificate {
   readonly identity: PortIdentity;
+  /** When the certificate in use expires. */
+  endsAtMs = 0;
   readonly #files: Files;
   readonly #deps: OwnCertificateDeps;
   readonly #ends;
@@ -61,9 +63,9 @@ export class OwnCertificate {
 
   #reportExpiry({ certificate }: ServerIdentity): void {
     const { clock, log } = this.#deps;
-    const endsAtMs = Date.parse(new X509Certificate(certificate).validTo);
-    this.#ends.set(endsAtMs / 1000);
-    if (endsAtMs > clock.wallMs()) return;
+    this.endsAtMs = Date.parse(new X509Certificate(certificate).validTo);
+    this.#ends.set(this.endsAtMs / 1000);
+    if (this.endsAtMs > clock.wallMs()) return;
     log.warn({ file: this.#files.certificateFile }, 'The certificate of api.tls has expired');
   }
 }

@@ -59,6 +59,11 @@ const configuration = {
   apiListen: { type: 'string', about: 'Address for clients' },
   apiAddress: { type: 'string', about: 'Its address for clients' },
   apiPlaintext: { type: 'bool', about: 'Whether clients connect without TLS' },
+  apiCertificateEndsMs: {
+    type: 'uint64',
+    since: '0.4.0',
+    about: 'When the certificate of api.tls that it serves expires; 0: it has none',
+  },
   peerAddress: { type: 'string', about: 'Its address for other nodes' },
   metricsListen: { type: 'string', about: 'Address for metrics; empty: none' },
   logLevel: { type: 'string', about: 'The log level in its configuration' },
