@@ -26,7 +26,7 @@ async function prepare(names: readonly string[]) {
   for (const name of names) {
     mkdirSync(join(carried, name));
     await company.certify(name, `${name}.example.org`);
-    for (const label of ['east', 'west']) writeFileSync(join(carried, name, `${label}.pin`), PIN);
+    for (const label of ['east', 'west']) writeFileSync(join(carried, name, `${label}.pin`), PIN, { mode: 0o600 });
     writeFileSync(join(carried, name, 'cluster.yaml'), clusterFileOfPage());
   }
   const machines = await bootMachines(names.map((name) => `${name}.example.org`), {
@@ -67,7 +67,8 @@ describe.runIf(hasRoot())('with the package under systemd', () => {
     const people = await People.gather(folder, {});
     const [address = '', script = '', ...holding] = commandsOf('Found the cluster').trim().split('\n');
     const passwords = Object.entries(PASSWORDS).map(([name, value]) => `${name}='${value}'`);
-    const ana = (command: string) => first.sh(`${address} STRONGROOM_TIMEOUT=2m ${passwords.join(' ')}\n${command}`);
+    // The HSM's binding cannot be unpacked in /tmp, which is mounted with `noexec`.
+    const ana = (command: string) => first.sh(`${address} STRONGROOM_TIMEOUT=2m TMPDIR=/root ${passwords.join(' ')}\n${command}`);
     await ana(script);
     people.seat(readFileSync(join(folder, 'found.yaml'), 'utf8'));
     const held = ana(`(${holding.map((command) => `${command} --answers answers.json`).join('; ')}) > held 2>&1 || ! cat held`);

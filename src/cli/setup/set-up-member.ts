@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { hex, sha256, utf8Bytes } from '../../lib/index.ts';
@@ -51,27 +51,22 @@ export async function setUpMember(cli: Cli, path: string): Promise<number> {
   const written = { ...member.written, ...(options.has('join') && { bootstrap: false }) };
   const text = withHead(stringify(written, { aliasDuplicateObjects: false }));
   const permissions = unitPermissions(config);
-  const isNew = !existsSync(join(config.dataDir, 'identity.json'));
-  const isChanged = !options.flag('check') && isChangedBy(text, config);
-  const token = options.flag('check') ? undefined : await joinTokenOf(cli, config, isNew);
-
   const group = options.text('hsm-group');
   const flags = options.flag('after-wrong-pin') ? ['--after-wrong-pin'] : [];
-  const format = options.flag('check') ? cli.format : 'table';
-  const { status, out, err } = checkAsService({ text, permissions, group }, [
-    ...flags,
-    '--format',
-    format,
-  ]);
-  io.err(err);
-  if (options.flag('check')) {
-    io.out(out);
+  const check = (format: string, print: (report: string) => void) => {
+    const { status, out, err } = checkAsService({ text, permissions, group }, [...flags, '--format', format]);
+    io.err(err);
+    print(out);
     return status;
-  }
-  io.err(out);
-  if (status !== exitStatus.ok && !options.flag('force')) {
+  };
+  if (options.flag('check')) return check(cli.format, (report) => io.out(report));
+
+  const isNew = !existsSync(join(config.dataDir, 'identity.json'));
+  const isChanged = isChangedBy(text, config);
+  const token = await joinTokenOf(cli, config, isNew);
+  if (check('table', (report) => io.err(report)) !== exitStatus.ok && !options.flag('force')) {
     io.err('Nothing was changed. Correct this and repeat the command, or add --force.\n');
-    return status;
+    return exitStatus.failedCheck;
   }
 
   if (group !== undefined) addServiceToGroup(group);
@@ -98,16 +93,14 @@ function isChangedBy(text: string, { name }: NodeConfig): boolean {
   if (!existsSync(CONFIG_FILE)) return false;
   const present = readFileSync(CONFIG_FILE, 'utf8');
   const body = present.split('\n').slice(2).join('\n');
-  const why =
-    present !== withHead(body)
-      ? 'it was written or changed by hand'
-      : parseNodeConfig(body, CONFIG_FILE).name !== name
-        ? 'it is that of another member'
-        : undefined;
-  if (why === undefined) return present !== text;
-  throw usageError(`Cannot replace ${CONFIG_FILE}: ${why}`, {
-    next: 'put what you need of it into the cluster file, and move it away',
-  });
+  const refusal = (why: string) =>
+    usageError(`Cannot replace ${CONFIG_FILE}: ${why}`, {
+      next: 'put what you need of it into the cluster file, and move it away',
+    });
+  if (present !== withHead(body)) throw refusal('it was written or changed by hand');
+  if (parseNodeConfig(body, CONFIG_FILE).name !== name)
+    throw refusal('it is that of another member');
+  return present !== text;
 }
 
 async function joinTokenOf({ io, options }: Cli, config: NodeConfig, isNew: boolean) {
@@ -142,6 +135,8 @@ async function started(
     return await node.call('seal.status', {});
   };
   const { initialized } = await until(cli, `answer at ${config.api.advertise}`, status);
+  // A node that answers has joined. It may not delete its spent token itself.
+  if (isInvited && config.join !== undefined) rmSync(config.join.tokenFile, { force: true });
   if (config.bootstrap && !isInvited) {
     if (!initialized && hasCustodians(file)) return 'runs, and waits for the founding ceremony.';
     const isFounded = !hasCustodians(file) && (await foundCluster(cli, file, INIT_FILE, connect));

@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import * as z from 'zod';
-import { errorMessage, isStoreAddress, TcpPort } from '../../lib/index.ts';
+import { allowUnpackingIn, errorMessage, isStoreAddress, TcpPort } from '../../lib/index.ts';
 import { receiverOf } from '../audit/audit-targets.ts';
 import { once, removeUnlessLocked } from '../backups/storage/backup-storage.ts';
 import { openBackupStorage, storageConfigOf } from '../backups/storage/open-backup-storage.ts';
@@ -59,6 +59,7 @@ export async function checkMachine(
   { isAfterWrongPin }: { readonly isAfterWrongPin: boolean },
 ): Promise<readonly MachineFinding[]> {
   const { api, backups, audit } = config;
+  allowUnpackingIn(config.dataDir);
   const own = api.advertise ?? api.listen;
   const peers = (config.join?.addresses ?? []).filter((address) => address !== own);
   const checks: readonly Check[] = [

@@ -168,6 +168,7 @@ export class ProductionCluster implements AsyncDisposable {
     return text
       .replaceAll(/(vault-\d)\.example\.org/g, (_, name: string) => this.hostOf(name))
       .replaceAll('siem.example.org/strongroom', `${this.company.logServer}/${machine}`)
+      .replaceAll('-c cluster.yaml', '-c /etc/strongroom/node.yaml')
       .replaceAll('/etc/strongroom/node.yaml', join(etc, 'node.json'))
       .replaceAll('/etc/strongroom', etc)
       .replaceAll('/var/lib/strongroom', join(etc, 'data'))

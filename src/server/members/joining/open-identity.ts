@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import {
   type Cancellation,
   type Clock,
+  errorMessage,
   type Random,
   StrongroomError,
   writeAtomically,
@@ -96,7 +97,11 @@ export async function openIdentity(
   await saveNodeTls(config.dataDir, made.tls);
   // The identity is written last, because it marks the node as complete. Without it, the next start begins again.
   await writeIdentity(config.dataDir, made.identity);
-  if (config.join !== undefined) await rm(config.join.tokenFile, { force: true });
+  // The token is spent, so it may stay in a folder that is read-only, as /etc is under systemd.
+  if (config.join !== undefined)
+    await rm(config.join.tokenFile, { force: true }).catch((error: unknown) =>
+      options.log.info({ error: errorMessage(error) }, 'Could not delete the used join token'),
+    );
   await forgetJoinRequest(config.dataDir);
   return made;
 }
