@@ -26,20 +26,29 @@ async function prepare(names: readonly string[]) {
   for (const name of names) {
     mkdirSync(join(carried, name));
     await company.certify(name, `${name}.example.org`);
-    for (const label of ['east', 'west']) writeFileSync(join(carried, name, `${label}.pin`), PIN, { mode: 0o600 });
+    for (const label of ['east', 'west'])
+      writeFileSync(join(carried, name, `${label}.pin`), PIN, { mode: 0o600 });
     writeFileSync(join(carried, name, 'cluster.yaml'), clusterFileOfPage());
   }
-  const machines = await bootMachines(names.map((name) => `${name}.example.org`), {
-    '/release': await releaseFolder(),
-    '/var/lib/softhsm/tokens': tokens,
-    '/carried': carried,
-    '/mnt/backups': backups,
-    '/opt/node': dirname(process.execPath),
-  });
-  const nodes = machines.filter(({ host }) => host.startsWith('vault-')).map(({ host, sh }) => {
-    const [name = ''] = host.split('.');
-    return { host, sh: (script: string) => sh(`hostname ${name}; cd /carried/${name}\n${script}`) };
-  });
+  const machines = await bootMachines(
+    names.map((name) => `${name}.example.org`),
+    {
+      '/release': await releaseFolder(),
+      '/var/lib/softhsm/tokens': tokens,
+      '/carried': carried,
+      '/mnt/backups': backups,
+      '/opt/node': dirname(process.execPath),
+    },
+  );
+  const nodes = machines
+    .filter(({ host }) => host.startsWith('vault-'))
+    .map(({ host, sh }) => {
+      const [name = ''] = host.split('.');
+      return {
+        host,
+        sh: (script: string) => sh(`hostname ${name}; cd /carried/${name}\n${script}`),
+      };
+    });
   for (const { sh } of nodes)
     await sh(`apt-get install -y /release/${basename(await releaseFile('deb'))}
       mkdir /opt/hsm; ln -s /usr/lib/softhsm/libsofthsm2.so /opt/hsm/pkcs11.so
@@ -47,33 +56,53 @@ async function prepare(names: readonly string[]) {
       systemctl daemon-reload`);
   const first = nodes[0] as Machine;
   for (const label of ['east', 'west'])
-    await first.sh(`runuser -u strongroom -g softhsm -- softhsm2-util --init-token --free --label ${label} --pin ${PIN} --so-pin 87654321`);
+    await first.sh(
+      `runuser -u strongroom -g softhsm -- softhsm2-util --init-token --free --label ${label} --pin ${PIN} --so-pin 87654321`,
+    );
   writeFileSync(join(carried, 'siem.cjs'), LOG_SERVER);
-  await machines.find(({ host }) => host.startsWith('siem.'))?.sh('systemd-run /opt/node/node /carried/siem.cjs');
+  await machines
+    .find(({ host }) => host.startsWith('siem.'))
+    ?.sh('systemd-run /opt/node/node /carried/siem.cjs');
   return { nodes, first, carried };
 }
 
 describe.runIf(hasRoot())('with the package under systemd', () => {
   test('the page on production gives a cluster in which doctor finds no trouble', async () => {
-    const { nodes, first, carried } = await prepare(['vault-1', 'vault-2', 'vault-3', 'vault-4', 'siem']);
+    const { nodes, first, carried } = await prepare([
+      'vault-1',
+      'vault-2',
+      'vault-3',
+      'vault-4',
+      'siem',
+    ]);
     const [install = '', setUp = ''] = commandsOf('Start the first node').split('\n');
     await first.sh(`${install}; chmod 755 /mnt/backups`);
     await expect(first.sh(setUp)).rejects.toThrow(/backups.to +trouble.*Nothing was changed/s);
-    await first.sh('test ! -e /etc/strongroom/node.yaml; install -d -o strongroom /mnt/backups/strongroom');
+    await first.sh(
+      'test ! -e /etc/strongroom/node.yaml; install -d -o strongroom /mnt/backups/strongroom',
+    );
     expect(await first.sh(`${setUp} --check`)).toMatch(/backups.to +ok.*audit target siem +ok/s);
     expect(await first.sh(setUp)).toContain('waits for the founding ceremony');
 
     const folder = join(carried, 'vault-1');
     const people = await People.gather(folder, {});
-    const [address = '', script = '', ...holding] = commandsOf('Found the cluster').trim().split('\n');
+    const [address = '', script = '', ...holding] = commandsOf('Found the cluster')
+      .trim()
+      .split('\n');
     const passwords = Object.entries(PASSWORDS).map(([name, value]) => `${name}='${value}'`);
     // The HSM's binding cannot be unpacked in /tmp, which is mounted with `noexec`.
-    const ana = (command: string) => first.sh(`${address} STRONGROOM_TIMEOUT=2m TMPDIR=/root ${passwords.join(' ')}\n${command}`);
+    const ana = (command: string) =>
+      first.sh(`${address} STRONGROOM_TIMEOUT=2m TMPDIR=/root ${passwords.join(' ')}\n${command}`);
     await ana(script);
     people.seat(readFileSync(join(folder, 'found.yaml'), 'utf8'));
-    const held = ana(`(${holding.map((command) => `${command} --answers answers.json`).join('; ')}) > held 2>&1 || ! cat held`);
+    const held = ana(
+      `(${holding.map((command) => `${command} --answers answers.json`).join('; ')}) > held 2>&1 || ! cat held`,
+    );
     const consent = () => first.sh("grep -o 'strongroom operator consent .* --identity' held");
-    await Promise.race([held, expect.poll(consent, { interval: 1_000, timeout: 600_000 }).toBeTruthy()]);
+    const untilAsked = async () => {
+      await expect.poll(consent, { interval: 1_000, timeout: 600_000 }).toBeTruthy();
+    };
+    await Promise.race([held, untilAsked()]);
     for (const name of people.custodians.slice(0, 2))
       await ana(`${(await consent()).trim()} ${name}.json --passphrase-from @passphrase --yes`);
     await held;
@@ -105,10 +134,18 @@ describe.runIf(hasRoot())('with the package under systemd', () => {
     const printed = await first.sh(`cp east.pin /etc/strongroom/hsm-pin
       ANA_PASSWORD='${PASSPHRASE}' BEN_PASSWORD='${PASSPHRASE}' strongroom setup cluster.yaml 2>&1; test ! -e init.json`);
     expect(printed).toMatch(/root token is revoked.*serves at vault-1.example.org:443/s);
-    await first.sh(`echo '${PASSPHRASE}' | strongroom -a ${first.host}:443 --ca-cert /var/lib/strongroom/tls/ca.pem login --method userpass username=ana password=-`);
+    await first.sh(
+      `echo '${PASSPHRASE}' | strongroom -a ${first.host}:443 --ca-cert /var/lib/strongroom/tls/ca.pem login --method userpass username=ana password=-`,
+    );
 
-    await first.sh('test -s /usr/share/strongroom/prometheus/strongroom.rules.yaml; apt-get remove -y strongroom');
-    expect(await first.sh(`apt-get install -y /release/${basename(await releaseFile('deb'))}`)).toContain('systemctl enable --now strongroom');
-    expect(await first.sh('apt-get purge -y strongroom; test ! -e /etc/strongroom/hsm-pin')).toContain('/var/lib/strongroom is kept');
+    await first.sh(
+      'test -s /usr/share/strongroom/prometheus/strongroom.rules.yaml; apt-get remove -y strongroom',
+    );
+    expect(
+      await first.sh(`apt-get install -y /release/${basename(await releaseFile('deb'))}`),
+    ).toContain('systemctl enable --now strongroom');
+    expect(
+      await first.sh('apt-get purge -y strongroom; test ! -e /etc/strongroom/hsm-pin'),
+    ).toContain('/var/lib/strongroom is kept');
   });
 });

@@ -21,26 +21,44 @@ async function site() {
   const folder = temporaryFolder();
   const network = `127.${randomInt(1, 255)}.${randomInt(1, 255)}`;
   const hosts = { a: `${network}.1`, b: `${network}.2` };
-  const write = (name: string, text: string | Buffer) => writeFileSync(join(folder, name), text, { mode: 0o600 });
+  const write = (name: string, text: string | Buffer) =>
+    writeFileSync(join(folder, name), text, { mode: 0o600 });
   const pin = 'a-long-pin-271828';
-  const { module, environment } = await initSoftHsmToken({ directory: join(folder, 'hsm'), label: 'one', pin, soPin: SO_PIN });
+  const { module, environment } = await initSoftHsmToken({
+    directory: join(folder, 'hsm'),
+    label: 'one',
+    pin,
+    soPin: SO_PIN,
+  });
   write('pin', pin);
   write('join-key', 'k'.repeat(32));
   const hsm = { name: 'hsm', kind: 'pkcs11', module, token: 'one', pinFile: 'pin', environment };
   const member = (name: keyof typeof hosts) => {
     const host = hosts[name];
-    return { name, host, dataDir: name, api: { listen: `${host}:8200` }, peer: { listen: `${host}:8201` } };
+    return {
+      name,
+      host,
+      dataDir: name,
+      api: { listen: `${host}:8200` },
+      peer: { listen: `${host}:8201` },
+    };
   };
   const describeWith = (fields: object) =>
     stringify({
-      regions: [{ name: 'east', voters: [member('a')] }, { name: 'west', replicas: [member('b')] }],
+      regions: [
+        { name: 'east', voters: [member('a')] },
+        { name: 'west', replicas: [member('b')] },
+      ],
       metrics: null,
       join: { keyFile: 'join-key', hosts: ['vault.example.org'] },
       seal: { slots: [hsm] },
       settings,
       ...fields,
     });
-  const client = { STRONGROOM_ADDR: `${hosts.a}:8200`, STRONGROOM_CACERT: join(folder, 'a/tls/ca.pem') };
+  const client = {
+    STRONGROOM_ADDR: `${hosts.a}:8200`,
+    STRONGROOM_CACERT: join(folder, 'a/tls/ca.pem'),
+  };
   const terminal = new Terminal(folder, 'ana', { ...client, ...PASSWORDS, STRONGROOM_MEMBER: 'a' });
   const start = async (name: string, file = 'cluster.yaml') => {
     const node = await launchHere({
@@ -66,17 +84,24 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
     write('cluster.yaml', describeWith({ settings: { ...settings, ...refused } }));
     await Promise.all([start('a'), start('b')]);
     await until('strongroom operator init --status', 'Not init');
-    expect((await terminal.run(`BEN_PASSWORD= ${INIT}`)).err).toContain('env:BEN_PASSWORD is missing');
+    expect((await terminal.run(`BEN_PASSWORD= ${INIT}`)).err).toContain(
+      'env:BEN_PASSWORD is missing',
+    );
     await until('strongroom operator init --status', 'Not init');
 
     expect((await terminal.run(INIT)).err).toMatch(/Cannot apply the settings: \S+mounts\/nothing/);
     const saved = readFileSync(join(folder, 'init.json'), 'utf8');
     const { rootToken } = JSON.parse(saved);
     // As an editor on Windows saves it.
-    write('cluster.yaml', Buffer.from(`\ufeff${describeWith({}).replaceAll('\n', '\r\n')}`, 'utf16le'));
+    write(
+      'cluster.yaml',
+      Buffer.from(`\ufeff${describeWith({}).replaceAll('\n', '\r\n')}`, 'utf16le'),
+    );
     expect(await terminal.type(INIT)).toBe('The cluster is founded.');
     expect(existsSync(join(folder, 'init.json'))).toBe(false);
-    expect((await terminal.run(`STRONGROOM_TOKEN=${rootToken} strongroom token lookup`)).err).toContain('was revoked');
+    expect(
+      (await terminal.run(`STRONGROOM_TOKEN=${rootToken} strongroom token lookup`)).err,
+    ).toContain('was revoked');
     // As after an interruption that follows the revocation.
     write('init.json', saved);
     write('init.json.unfinished', '');
@@ -91,7 +116,10 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
 
   test('keeps the root token if none of its users may write policies, and invites members without a join key', async () => {
     const { folder, write, describeWith, terminal, start, until } = await site();
-    const reader = { 'sys/auth/userpass': { type: 'userpass' }, 'auth/userpass/users/ana': { password: 'env:ANA_PASSWORD' } };
+    const reader = {
+      'sys/auth/userpass': { type: 'userpass' },
+      'auth/userpass/users/ana': { password: 'env:ANA_PASSWORD' },
+    };
     write('cluster.yaml', describeWith({ join: { tokenFile: 'b.token' }, settings: reader }));
     await start('a');
     await until('strongroom operator init --status', 'Not init');
@@ -106,11 +134,19 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
     const seal = { slots: [hsm, { name: 'shares', kind: 'shamir' }] };
     const agreed = describeWith({ seal });
     write('cluster.yaml', agreed);
-    write('other.yaml', agreed.replace('name: b\n', 'name: c\n').replace('dataDir: b', 'dataDir: c').replaceAll(/(?<=127\.\d+\.\d+\.)2\b/g, '3'));
+    write(
+      'other.yaml',
+      agreed
+        .replace('name: b\n', 'name: c\n')
+        .replace('dataDir: b', 'dataDir: c')
+        .replaceAll(/(?<=127\.\d+\.\d+\.)2\b/g, '3'),
+    );
     await Promise.all([start('a'), start('b'), start('c', 'other.yaml')]);
     await until('strongroom operator init --status', 'Not init');
     expect((await terminal.run(INIT)).err).toContain('without its custodians');
-    await terminal.type('strongroom ceremony script found-cluster --dual-control --cluster-file cluster.yaml > found.yaml');
+    await terminal.type(
+      'strongroom ceremony script found-cluster --dual-control --cluster-file cluster.yaml > found.yaml',
+    );
     people.seat(readFileSync(join(folder, 'found.yaml'), 'utf8'), { excuse: 'not rehearsed' });
     const hold = 'strongroom ceremony run found.yaml -c cluster.yaml';
     write('cluster.yaml', agreed.replace('8h', '9h'));
@@ -125,15 +161,22 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
       },
     });
     await consents;
-    expect(held).toMatchObject({ status: 0, err: expect.stringMatching(/b: joined.*first token: is revoked/s) });
+    expect(held).toMatchObject({
+      status: 0,
+      err: expect.stringMatching(/b: joined.*first token: is revoked/s),
+    });
     await terminal.type(LOG_IN);
-    const { members } = JSON.parse(await terminal.type('strongroom operator members list --format json'));
+    const { members } = JSON.parse(
+      await terminal.type('strongroom operator members list --format json'),
+    );
     expect(members).toMatchObject([{ name: 'a' }, { name: 'b', kind: 'replica', region: 'west' }]);
     await until('strongroom operator dual-control requests', 'cluster.join');
     await terminal.type('strongroom ceremony verify ceremony --roster people.cards --live');
     await terminal.type('strongroom ceremony page ceremony/transcript.jsonl --out page.html');
     expect(readFileSync(join(folder, 'page.html'), 'utf8')).toContain('b, replica in west');
-    expect((await terminal.run('strongroom ceremony open ceremony --identity ana.json')).err).toContain('There is nothing for ana');
+    expect(
+      (await terminal.run('strongroom ceremony open ceremony --identity ana.json')).err,
+    ).toContain('There is nothing for ana');
   });
 
   test("shows a machine's mistakes before its node starts", async () => {
@@ -146,9 +189,16 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
       audit: { targets: [target] },
     });
     const check = async (flags = '') => {
-      const { status, out } = await terminal.run(`${flags} strongroom operator check-machine -c cluster.yaml --format json`);
+      const { status, out } = await terminal.run(
+        `${flags} strongroom operator check-machine -c cluster.yaml --format json`,
+      );
       const checks: readonly Record<string, string>[] = JSON.parse(out).checks;
-      return { status, ...Object.fromEntries(checks.map((one) => [one['check'], `${one['result']}: ${one['detail']}`])) };
+      return {
+        status,
+        ...Object.fromEntries(
+          checks.map((one) => [one['check'], `${one['result']}: ${one['detail']}`]),
+        ),
+      };
     };
     const like = (pattern: RegExp) => expect.stringMatching(pattern);
     write('cluster.yaml', describeWith(fields(siem)));

@@ -9,7 +9,12 @@ import { checkWrite, type FileEntry, readEntries } from '../config-file/read-ent
 import { YamlSource } from '../config-file/yaml-source.ts';
 import { usageError } from '../errors/usage.ts';
 import type { CliIo } from '../io.ts';
-import type { ClusterFile } from './founding.ts';
+
+export interface FirstSettings {
+  /** The cluster file. */
+  readonly path: string;
+  readonly settings: readonly FileEntry[];
+}
 
 /** The mounts of a new cluster that have settings. */
 const FIRST_MOUNTS = new Map([['secret', 'kv']]);
@@ -29,7 +34,7 @@ export function readSettings(path: string): readonly FileEntry[] {
  * Checks that every credential can be read. A person at the terminal types those whose variable is not set.
  * @returns the variables, with those that were typed.
  */
-export async function askForCredentials(io: CliIo, file: ClusterFile): Promise<CliIo['env']> {
+export async function askForCredentials(io: CliIo, file: FirstSettings): Promise<CliIo['env']> {
   const env = { ...io.env };
   const call = () => Promise.reject(usageError('a new cluster has no secrets to refer to'));
   for (const { key, line, credentials, addresses } of file.settings)
@@ -58,7 +63,7 @@ async function typedTwice(io: CliIo, what: string): Promise<string | undefined> 
 export async function applySettings(
   open: (token: string) => Promise<Cli>,
   token: string,
-  file: ClusterFile,
+  file: FirstSettings,
 ): ReturnType<Founding['applySettings']> {
   if (file.settings.length === 0) return { failures: [], administrator: '' };
   await using root = await open(token);

@@ -7,17 +7,20 @@ import { Options } from '../input/options.ts';
 import { readRequiredLines } from '../input/secret-text.ts';
 import type { ApiClient, CliIo } from '../io.ts';
 import { admitMembers } from './admit-members.ts';
-import { applySettings, askForCredentials, readSettings } from './first-settings.ts';
+import {
+  applySettings,
+  askForCredentials,
+  type FirstSettings,
+  readSettings,
+} from './first-settings.ts';
 
 /** Connects to the root namespace of the new cluster. "" sends no token. */
 export type Connect = (token: string) => Promise<ApiClient>;
 
-export interface ClusterFile {
-  readonly path: string;
+export interface ClusterFile extends FirstSettings {
   /** That of its text in UTF-8 with Unix line ends, so that it is the same in every checkout. */
   readonly sha256: string;
   readonly members: readonly ClusterMember[];
-  readonly settings: ReturnType<typeof readSettings>;
 }
 
 /** Reads a cluster file, and checks all that needs no cluster. @throws StrongroomError */

@@ -54,7 +54,11 @@ export async function setUpMember(cli: Cli, path: string): Promise<number> {
   const group = options.text('hsm-group');
   const flags = options.flag('after-wrong-pin') ? ['--after-wrong-pin'] : [];
   const check = (format: string, print: (report: string) => void) => {
-    const { status, out, err } = checkAsService({ text, permissions, group }, [...flags, '--format', format]);
+    const { status, out, err } = checkAsService({ text, permissions, group }, [
+      ...flags,
+      '--format',
+      format,
+    ]);
     io.err(err);
     print(out);
     return status;
