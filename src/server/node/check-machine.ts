@@ -9,6 +9,7 @@ import { get } from 'node:https';
 import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
+import { checkServerIdentity } from 'node:tls';
 import { promisify } from 'node:util';
 import * as z from 'zod';
 import { allowUnpackingIn, errorMessage, isStoreAddress, TcpPort } from '../../lib/index.ts';
@@ -191,7 +192,9 @@ async function compareClock(address: string) {
   const sentAtMs = Date.now();
   const request = get(`https://${address}/v1/sys/health`, {
     ca,
+    // That name only selects the cluster's certificate, which is for the node's hosts.
     servername: NODE_SERVER_NAME,
+    checkServerIdentity: (_, certificate) => checkServerIdentity(hostOf(address), certificate),
     signal,
     agent: false,
   });
