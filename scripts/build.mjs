@@ -66,6 +66,16 @@ const withoutCloudLogins = {
   },
 };
 
+/** bcrypt would hold the main thread for 100 ms at a time, and has no option for that. */
+const shortBcryptTurns = {
+  name: 'short-bcrypt-turns',
+  setup({ onLoad }) {
+    onLoad({ filter: /node_modules.bcryptjs.index\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(/(?<=var MAX_EXECUTION_TIME = )100/, '2'),
+    }));
+  },
+};
+
 /** Makes a program load quickly that starts often. */
 const quickToLoad = {
   name: 'quick-to-load',
@@ -278,7 +288,7 @@ async function bundle(outdir, entryPoints, inNodeModules = external, options = {
     sourcesContent: false,
     metafile: true,
     logLevel: 'warning',
-    plugins: [ownNativeCode, httpAlone, withoutCloudLogins],
+    plugins: [ownNativeCode, httpAlone, withoutCloudLogins, shortBcryptTurns],
     ...options,
   });
   return Object.keys(metafile.inputs);

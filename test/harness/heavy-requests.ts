@@ -116,6 +116,23 @@ export const heavyRequests = {
       });
     };
   },
+  'the preview of a policy of 15,000 paths': async (send) => {
+    await send('PUT sys/policies/acl/large', largePolicy());
+    await send('POST identity/group', { name: 'team', policies: ['large'] });
+    return () => send('POST sys/policies/preview/large', largePolicy());
+  },
+  'who-can, after a policy of 15,000 paths was written': async (send) => async () => {
+    await send('PUT sys/policies/acl/large', largePolicy());
+    await send('GET sys/who-can?path=kv/data/a');
+  },
+  'a wrong password for an imported bcrypt hash': async (send) => {
+    await send('POST sys/auth/people', { type: 'userpass' });
+    return async () => {
+      const name = unique();
+      await send(`POST auth/people/users/${name}`, { password_hash: `$2a$12$${'a'.repeat(53)}` });
+      await send(`POST auth/people/login/${name}`, { password: 'wrong' }).catch(() => undefined);
+    };
+  },
   '50 lists of 10,000 names at once': async (send) => {
     const kv = await mount(send, 'kv-v2');
     await inBatches(range(10_000), (at) => send(`POST ${kv}/data/app-${at}`, { data: { a: 'b' } }));

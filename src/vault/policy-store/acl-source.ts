@@ -29,6 +29,8 @@ import { needsParsing, rulesInSteps, rulesOf } from './stored-rules.ts';
 const SETS_MAX = 4096;
 /** How often `prepare` starts again because a policy has changed meanwhile. After that, `aclOf` does the work at once. */
 const PREPARE_ATTEMPTS_MAX = 3;
+/** A preview needs the most sets for one holder: its own and its ceiling, as they are, before and after the change. */
+const PAUSES_MAX = 8;
 
 /** The rules of a policy, or its record if the text has to be parsed. It stays the same object until the policy changes. */
 type CachedPolicy = readonly PolicyRule[] | PolicyRecord;
@@ -151,6 +153,14 @@ export class AclSource {
 
   *#prepareInSteps(holder: Holder, policies: readonly string[]): Steps<undefined> {
     const { namespace, identity } = holder;
+    const ceiling = identity?.agent?.isAlwaysLimited === true ? identity.agent.ceiling : undefined;
+    if (ceiling !== undefined) yield* this.#cacheInSteps({ namespace, names: ceiling, identity });
+    yield* this.#cacheInSteps(holder, (acl) => this.#finish(namespace, policies, identity, acl));
+    return undefined;
+  }
+
+  *#cacheInSteps(holder: Holder, onCached?: (acl: Acl) => void): Steps<undefined> {
+    const { namespace } = holder;
     try {
       for (let attempt = 0; attempt < PREPARE_ATTEMPTS_MAX; attempt++) {
         const generation = this.#generation;
@@ -158,7 +168,8 @@ export class AclSource {
         this.#refresh();
         // Rules that have changed during a pause must not be cached, because nothing would remove them.
         if (generation !== this.#generation && !this.#isCurrent(namespace, built.set)) continue;
-        this.#finish(namespace, policies, identity, this.#remember(holder, built));
+        const acl = this.#remember(holder, built);
+        onCached?.(acl);
         break;
       }
     } catch (error) {
@@ -214,6 +225,10 @@ export class AclSource {
   }
 
   #aclNow(holder: Holder): Acl {
+    if (mayPause && !this.#sets.has(idOf(holder))) {
+      const ready = inSlices(this.#cacheInSteps(holder), { tenant: tenantOf(holder.namespace) });
+      if (ready !== undefined) throw new Unprepared(ready);
+    }
     return this.#remember(holder, atOnce(this.#build(holder)));
   }
 
@@ -297,6 +312,38 @@ export class AclSource {
     if (source !== undefined) this.#compiled.set(source, compiled);
     return compiled;
   }
+}
+
+let mayPause = false;
+
+class Unprepared extends Error {
+  readonly ready: Promise<unknown>;
+
+  constructor(ready: Promise<unknown>) {
+    super('The rules are being prepared');
+    this.ready = ready;
+  }
+}
+
+/**
+ * Runs a function that only reads, and that needs the rules of whoever it finds. Where large policies would hold the main
+ * thread, it is stopped, and runs again once they have been compiled in slices.
+ */
+export async function whenRulesReady<Found>(find: () => Found): Promise<Found> {
+  for (let attempt = 0; attempt < PAUSES_MAX; attempt++) {
+    let ready: Promise<unknown>;
+    mayPause = true;
+    try {
+      return find();
+    } catch (error) {
+      if (!(error instanceof Unprepared)) throw error;
+      ({ ready } = error);
+    } finally {
+      mayPause = false;
+    }
+    await ready;
+  }
+  return find();
 }
 
 /** No other namespace issues root tokens, but one that has arrived in a transfer can contain any record. */

@@ -1,4 +1,4 @@
-export { AclSource } from './acl-source.ts';
+export { AclSource, whenRulesReady } from './acl-source.ts';
 export { renewDefaultPoliciesAgain } from './default-policy.ts';
 export {
   name as policyNameField,

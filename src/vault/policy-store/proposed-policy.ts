@@ -1,11 +1,11 @@
-import { atOnce } from '../../lib/index.ts';
+import { mapInSteps, type Steps } from '../../lib/index.ts';
 import type { ReadContext } from '../plugin/operations/contexts.ts';
 import { DEFAULT_POLICY_NAME, ROOT_POLICY_NAME } from '../policy/default-policies.ts';
 import type { PolicyRule } from '../policy/policy-rule.ts';
 import { unstoredPolicy } from './default-policy.ts';
 import { currentVersion, versionsOf } from './policy-history.ts';
 import { isProtected, policies } from './policy-operations.ts';
-import { recordOf, rulesOf } from './stored-rules.ts';
+import { recordOf, rulesInSteps } from './stored-rules.ts';
 
 /** A change of a policy that isn't written yet. */
 export interface ProposedPolicy {
@@ -21,28 +21,44 @@ export interface ProposedPolicy {
 }
 
 /** Compares a text with the stored policy. @param text "" for a deletion. @throws StrongroomError */
-export function proposedPolicy(c: ReadContext, input: string, text: string): ProposedPolicy {
+export function* proposedPolicy(
+  c: ReadContext,
+  input: string,
+  text: string,
+): Steps<ProposedPolicy> {
   const name = policies.spelled(input);
   const isDeletion = text.trim() === '';
   if (name === ROOT_POLICY_NAME || (isDeletion && name === DEFAULT_POLICY_NAME))
     throw isProtected(isDeletion ? 'deleted' : 'written');
   const stored = policies.read(c, name);
   const versions = versionsOf(c, name, stored);
-  const before = stored === undefined ? [] : rulesOf(stored, c.earlierReleases);
+  const before = stored === undefined ? [] : yield* rulesInSteps(stored, c.earlierReleases);
   const after = isDeletion
     ? (unstoredPolicy(name)?.rules ?? [])
-    : rulesOf(atOnce(recordOf(text, stored, versions, c.earlierReleases)), c.earlierReleases);
+    : yield* rulesInSteps(
+        yield* recordOf(text, stored, versions, c.earlierReleases),
+        c.earlierReleases,
+      );
+  const textsBefore = yield* mapInSteps(before, (rule) => JSON.stringify(rule));
+  const textsAfter = yield* mapInSteps(after, (rule) => JSON.stringify(rule));
   return {
     name,
     version: currentVersion(versions),
     current: stored?.text ?? '',
     before,
     after,
-    changedRules: [...without(after, before), ...without(before, after)],
+    changedRules: [
+      ...without(after, textsAfter, textsBefore),
+      ...without(before, textsBefore, textsAfter),
+    ],
   };
 }
 
-function without(rules: readonly PolicyRule[], others: readonly PolicyRule[]) {
-  const known = new Set(others.map((rule) => JSON.stringify(rule)));
-  return rules.filter((rule) => !known.has(JSON.stringify(rule)));
+function without(
+  rules: readonly PolicyRule[],
+  texts: readonly string[],
+  others: readonly string[],
+) {
+  const known = new Set<string | undefined>(others);
+  return rules.filter((_, at) => !known.has(texts[at]));
 }

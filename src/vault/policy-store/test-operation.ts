@@ -4,7 +4,6 @@ import { message, type ResponseFields } from '../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import { requesterOf } from '../plugin/operations/requester.ts';
 import { Acl } from '../policy/acl.ts';
-import { compilePolicy } from '../policy/compile-policy.ts';
 import { parsePolicyInSteps } from '../policy/parse-policy.ts';
 import { type PolicyRule, reportedCapabilities } from '../policy/policy-rule.ts';
 import { refusedQuestion } from '../policy/refused-question.ts';
@@ -80,7 +79,7 @@ function* resultsOf(
 ): Steps<readonly ResponseFields<typeof result>[]> {
   const tests = testsInPolicy(policy);
   if (tests.length === 0) return [];
-  const acl = yield* Acl.build([yield* compilePolicy(rules)]);
+  const acl = yield* Acl.ofOne(rules);
   return yield* mapInSteps(tests, (test) => {
     const { line, text } = test;
     if ('problem' in test) return { line, text, passed: false, reason: test.problem };

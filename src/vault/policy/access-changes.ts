@@ -33,7 +33,12 @@ export function* accessChanges(
   patterns: readonly string[],
 ): Generator<AccessChange | undefined> {
   const sides = [...before.sides, ...after.sides];
-  const others = [...new Set(sides.flatMap(({ acl }) => acl.grants.map(({ path }) => path)))];
+  const paths = new Set<string>();
+  for (const { acl } of sides) {
+    for (const { path } of acl.grants) paths.add(path);
+    yield undefined;
+  }
+  const others = [...paths];
   const depth = others.reduce((most, path) => Math.max(most, path.split('/').length), 0) + 1;
   // Rules that decide about several overlaps are reported at the first, which is the widest.
   const seen = new Set<string>();

@@ -147,6 +147,11 @@ export class Acl {
     return atOnce(Acl.build(compileAll(policies, names)));
   }
 
+  /** Like `of`, for one policy and in steps. */
+  static *ofOne(rules: readonly PolicyRule[], name?: string): Steps<Acl> {
+    return yield* Acl.build([yield* compilePolicy(rules, name)]);
+  }
+
   /** Combines shared rules with more rules as one set. Paths that match `refused` are always denied. */
   static over(
     shared: Acl,

@@ -8,6 +8,7 @@ import { notFound, requireUnlocked } from '../namespaces/namespace-registry.ts';
 import { checkMessage } from '../plugin/messages/message.ts';
 import type { Plugin, RecordChange, SecretEvent } from '../plugin/plugin.ts';
 import type { AclQuestion } from '../policy/acl.ts';
+import { whenRulesReady } from '../policy-store/index.ts';
 import { type Caller, countedNamespace } from '../records/caller.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import { type NamespaceRef, tenantOf } from '../records/namespace-record.ts';
@@ -115,13 +116,17 @@ async function* changesOf(
   /** The first revision at which the mount was missing, or replaced by another with the same name. */
   let goneAt: number | undefined;
   const watched = { prefix, isMounted: () => isMounted(deps, namespace, mount) };
+  const findWatcher = () => {
+    requireNamespace(deps, namespace);
+    return authorise();
+  };
   for await (const part of inParts(
     watchMount(backend.store, watched, from, request.signal, needs),
   )) {
     const isQuiet = part.changes.every(({ kind }) => kind === 'progress');
     const admitted = await freshenWatch(deps, { ...request, mount: mount.path }, { isQuiet });
-    requireNamespace(deps, namespace);
-    const watcher = authorise();
+    // A policy may have changed since the last batch.
+    const watcher = tenant === '' ? findWatcher() : await whenRulesReady(findWatcher);
     if (!isMounted(deps, namespace, mount)) goneAt ??= backend.store.revision;
     const barrier = records.barrier();
     const events: SecretEvent[] = [];

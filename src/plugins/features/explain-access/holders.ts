@@ -9,7 +9,7 @@ import {
 } from '../../../vault/identity/index.ts';
 import { mountsOf, type Plugin, type ReadContext, systemKind } from '../../../vault/index.ts';
 import { type Acl, withoutApprovals } from '../../../vault/policy/index.ts';
-import type { AclSource } from '../../../vault/policy-store/index.ts';
+import { type AclSource, whenRulesReady } from '../../../vault/policy-store/index.ts';
 import { type KnownIdentity, systemArea } from '../../../vault/records/index.ts';
 import type { RecordArea } from '../../../vault/storage/index.ts';
 import type { Authenticator } from '../../../vault/tokens/index.ts';
@@ -72,7 +72,7 @@ export async function scanHolders(
     const { names, more } =
       'kind' in area ? await storage.list(area, [], page) : pageIn(area, last, left);
     for (const name of names) {
-      const found = find(name);
+      const found = await whenRulesReady(() => find(name));
       if (found !== undefined && !(await take(kind, found))) return `${key}/${name}`;
       if (pauses.isOver) await pauses.next();
     }

@@ -1,9 +1,11 @@
+import { inSlices } from '../../../lib/index.ts';
 import {
   CallerRights,
   defineOperation,
   message,
   type Operation,
   type ReadContext,
+  requesterOf,
   revision,
 } from '../../../vault/index.ts';
 import {
@@ -114,7 +116,10 @@ export function previewPolicy(deps: PreviewDeps): Operation {
     run: {
       kind: 'read',
       async handle(context, { name, policy, after }) {
-        const proposed = proposedPolicy(context, name, policy);
+        const proposed = await inSlices(
+          proposedPolicy(context, name, policy),
+          requesterOf(context),
+        );
         const holdersChecked = new CallerRights(context).may('sys/who-can', 'read', true);
         const preview = new Preview(deps, context, proposed);
         if (after === '') await preview.addPolicy();
@@ -148,8 +153,9 @@ class Preview {
 
   async addPolicy(): Promise<void> {
     const { name, before, after } = this.#proposed;
-    const acl = (rules: readonly PolicyRule[]) => Acl.of([asWritten(rules)], [name]);
-    await this.#add('policy', { id: '', name, acl: acl(before) }, acl(after));
+    const acl = (rules: readonly PolicyRule[]) =>
+      inSlices(Acl.ofOne(asWritten(rules), name), requesterOf(this.#context));
+    await this.#add('policy', { id: '', name, acl: await acl(before) }, await acl(after));
   }
 
   /** @returns the position for the next request; "" at the end. */
@@ -260,6 +266,7 @@ class Preview {
 /** Treats templates as plain text. */
 function asWritten(rules: readonly PolicyRule[]): readonly PolicyRule[] {
   return rules.map((rule) => {
+    if (rule.templated === undefined) return rule;
     const { templated: _, ...plain } = rule;
     return plain;
   });

@@ -1,3 +1,5 @@
+import { nextSlice } from '../../../lib/index.ts';
+
 /** How long a search runs before other requests get a turn. */
 const TIME_SLICE_MS = 4;
 
@@ -17,7 +19,7 @@ export class SearchPauses {
   }
 
   async next(): Promise<void> {
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextSlice();
     this.#endsAt = performance.now() + this.#sliceMs;
   }
 }
