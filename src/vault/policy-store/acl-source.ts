@@ -138,15 +138,17 @@ export class AclSource {
     if (this.#ready(namespace, policies, identity) !== undefined || isRoot(namespace, policies))
       return undefined;
     const holder = { namespace, names: namesOf(policies, identity), identity, login };
-    const id = idOf(holder);
-    const other = this.#building.get(id);
+    const other = this.#building.get(idOf(holder));
     if (other !== undefined)
       return other.then(() => this.prepare(namespace, policies, identity, login));
+    return this.#startBuilding(holder, this.#prepareInSteps(holder, policies));
+  }
+
+  #startBuilding(holder: Holder, steps: Steps<undefined>): Promise<undefined> | undefined {
+    const id = idOf(holder);
     // No signal stops the work, because other requests may wait for it.
-    const requester = { tenant: tenantOf(namespace) };
-    const building = inSlices(this.#prepareInSteps(holder, policies), requester)?.finally(() =>
-      this.#building.delete(id),
-    );
+    const requester = { tenant: tenantOf(holder.namespace) };
+    const building = inSlices(steps, requester)?.finally(() => this.#building.delete(id));
     if (building !== undefined) this.#building.set(id, building);
     return building;
   }
@@ -226,7 +228,8 @@ export class AclSource {
 
   #aclNow(holder: Holder): Acl {
     if (mayPause && !this.#sets.has(idOf(holder))) {
-      const ready = inSlices(this.#cacheInSteps(holder), { tenant: tenantOf(holder.namespace) });
+      const ready =
+        this.#building.get(idOf(holder)) ?? this.#startBuilding(holder, this.#cacheInSteps(holder));
       if (ready !== undefined) throw new Unprepared(ready);
     }
     return this.#remember(holder, atOnce(this.#build(holder)));

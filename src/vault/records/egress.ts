@@ -30,11 +30,11 @@ type NetworkList = readonly string[];
 
 /**
  * Stored with the addresses of a setting, as `isOutsideOnlyAfter` decides. Unless it is false, they must not lead to the
- * node's own machine. A list has the networks of the tenant's profile at the time when the addresses were written.
+ * node's own machine. Addresses that were written under a profile's networks have those, and the time.
  */
-export type OutsideOnly = boolean | NetworkList;
+export type OutsideOnly = boolean | { readonly networks: NetworkList; readonly atMs: number };
 
-type RevokedLease = Pick<LeaseRecord, 'networks' | 'movedUnder'>;
+type RevokedLease = Pick<LeaseRecord, 'networks' | 'movedUnder'> & { readonly issuedAtMs?: number };
 
 /** Gives each namespace its way out of the node. A vault has one. */
 export class EgressSource {
@@ -69,6 +69,7 @@ export class Egress {
   readonly #namespace: Uuid;
   /** While a lease is revoked: the networks under which it was issued. */
   readonly #issuedUnder: NetworkList | undefined;
+  readonly #issuedAtMs: number;
   /** While the lease of a deleted namespace is revoked: the last networks of that namespace. */
   readonly #movedUnder: NetworkList | undefined;
 
@@ -76,6 +77,7 @@ export class Egress {
     this.#source = source;
     this.#namespace = namespace;
     this.#issuedUnder = lease && (lease.networks ?? []);
+    this.#issuedAtMs = lease?.issuedAtMs ?? 0;
     this.#movedUnder = lease?.movedUnder;
   }
 
@@ -104,8 +106,9 @@ export class Egress {
   ): Reach {
     const { isOutsideOnly } = setting;
     const { allowAddresses } = this.#source;
-    if (isOutsideOnly === true) return this.outside();
-    if (isOutsideOnly) return this.#limited([], allowAddresses, { writtenUnder: isOutsideOnly });
+    if (typeof isOutsideOnly === 'object' && isOutsideOnly.atMs >= this.#issuedAtMs)
+      return this.#limited([], allowAddresses, { writtenUnder: isOutsideOnly.networks });
+    if (isOutsideOnly) return this.outside();
     if (this.#isRoot && (this.#issuedUnder ?? []).length === 0) return anywhere;
     // Records of earlier releases lack some fields.
     const hosts = addresses.filter(Boolean).flatMap((address) => hostOf(address) ?? []);

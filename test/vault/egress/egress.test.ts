@@ -177,6 +177,17 @@ describe('the rule for addresses', () => {
     expect(allowedBy(egress.reach(exception, ['127.0.0.1:1']))).toEqual(['127.0.0.2', '10.0.0.1']);
   });
 
+  it("lets a lease that is younger than its connection's address use all networks of its time", async () => {
+    const { uuid, limit } = await tenantWith();
+    await limit({ networks: items('127.0.0.2') });
+    const setting = { isOutsideOnly: { networks: ['192.0.2.0/24'], atMs: 5 } };
+    const allowed = (issuedAtMs: number) => {
+      const egress = v.core.egress.of(uuid).toRevoke({ networks: ['10.0.0.0/8'], issuedAtMs });
+      return allowedBy(egress.reach(setting, ['db.test']));
+    };
+    expect([allowed(4), allowed(6)]).toEqual([['127.0.0.2'], ['127.0.0.2', '10.0.0.1']]);
+  });
+
   it("allows nothing to a tenant's mount that was only read from storage", async () => {
     const egress = closedEgress.of((await tenantWith()).uuid);
     expect(allowedBy(egress.reach(exception, ['127.0.0.1:1']))).toEqual([]);

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { rootNamespace } from '../../../src/vault/namespaces/namespace-registry.ts';
-import { AclSource } from '../../../src/vault/policy-store/acl-source.ts';
+import { AclSource, whenRulesReady } from '../../../src/vault/policy-store/acl-source.ts';
 import { RecordCache } from '../../../src/vault/storage/record-cache.ts';
 import { startVault } from '../../harness/vault.ts';
 
@@ -98,6 +98,19 @@ it('requests that need the same large policy at once prepare it once, and later 
     undefined,
   ]);
   expect(new Set(tokens.map((policies) => acls.aclOf(rootNamespace, policies))).size).toBe(1);
+});
+
+it('searches that find the same large policy pause for one compilation', async () => {
+  await using v = await startVault();
+  await v.call('policy.put', { name: 'large', policy: largePolicy('read') });
+  using records = new RecordCache(v.store, v.barrier);
+  const compile = vi.fn((_name, rules) => rules);
+  const acls = new AclSource(records, compile);
+  const find = vi.fn(() => acls.aclOf(rootNamespace, ['large']).capabilities('a/1'));
+  const found = await Promise.all([whenRulesReady(find), whenRulesReady(find)]);
+  expect(found).toEqual([expect.arrayContaining(['read']), found[0]]);
+  expect(find).toHaveBeenCalledTimes(4);
+  expect(compile).toHaveBeenCalledOnce();
 });
 
 it('preparing an unchanged policy ends, although the cache is cleared at each pause', async () => {

@@ -30,7 +30,7 @@ interface AddressChange<Address extends string, Bound extends string> {
  * Changes of other fields neither grant nor end it.
  */
 export function isOutsideOnlyAfter<Address extends string, Bound extends string = never>(
-  c: Pick<WriteContext, 'namespace' | 'caller'>,
+  c: Pick<WriteContext, 'namespace' | 'caller' | 'nowMs'>,
   change: AddressChange<Address, Bound>,
 ): OutsideOnly {
   if (!lacksException(c, change)) return false;
@@ -38,7 +38,7 @@ export function isOutsideOnlyAfter<Address extends string, Bound extends string 
   if (before && addresses.every((name) => isDeepStrictEqual(before[name], after[name])))
     return before.isOutsideOnly || true;
   const networks = c.namespace.profile?.networks ?? [];
-  return networks.length === 0 || networks;
+  return networks.length === 0 || { networks, atMs: c.nowMs };
 }
 
 function lacksException<Address extends string, Bound extends string>(
