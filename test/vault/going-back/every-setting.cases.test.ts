@@ -1,6 +1,6 @@
 /** Changes and deletes every declared kind of setting after a snapshot, and restores it (docs/design/going-back.md). */
 import { isDeepStrictEqual } from 'node:util';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { type Payload, SeededRandom } from '../../../src/lib/index.ts';
 import { cases, triesAll } from '../../harness/all-cases.ts';
 import { createEverySetting, sampleVaultOptions } from '../../harness/settings/every-setting.ts';
@@ -71,6 +71,8 @@ it.each(rounds)(
     const allValues = () => Promise.all(settings.map((one) => valuesAt(vault, one)));
     using states = twoStates(vault);
     await states.save();
+    // Without a waiting time, a deletion destroys a namespace's key. A real snapshot has the key, but these states don't.
+    vi.spyOn(vault.backend.namespaceKeys, 'destroy').mockResolvedValue();
     const saved = await allValues();
 
     const deleted =
