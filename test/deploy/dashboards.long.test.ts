@@ -92,6 +92,13 @@ it.skipIf(!hasMonitoring || !softHsmInstalled)(
     await client.call('leak.report', { path: 'secret/open' });
     await expect.poll(silent, { interval: 1_000 }).toEqual([]);
 
+    // Only a tenant near a limit has a series.
+    await client.call('tenant.putProfile', { name: 'small', maxMounts: 1 });
+    await client.call('tenant.putConfig', { defaultProfile: 'small' });
+    await client.call('namespace.create', { path: 'shop' });
+    await client.call('namespace.mount', { path: 'kv', type: 'kv' }, { namespace: 'shop' });
+    await expect.poll(() => ask('strongroom_tenant_usage_ratio == 1')).not.toEqual([]);
+
     const shown = (
       await Promise.all(targets.map(async (one) => (await fetch(`http://${one}/metrics`)).text()))
     ).join('\n');
