@@ -106,6 +106,10 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
     write('init.json', saved);
     write('init.json.unfinished', '');
     await terminal.type(`${INIT}; test ! -e init.json`);
+    // As after a crash before the root token was saved.
+    write('init.json.unfinished', '');
+    expect((await terminal.run(INIT)).err).toContain('its root token is not in init.json');
+    await terminal.type('rm init.json.unfinished');
     await terminal.type(`${LOG_IN}; strongroom config diff --partial cluster.yaml`);
     await until('strongroom operator members list', 'west');
 
@@ -114,11 +118,20 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
     expect((await terminal.run('strongroom config diff --partial cluster.yaml')).status).toBe(3);
   });
 
-  test('keeps the root token if none of its users may write policies, and invites members without a join key', async () => {
+  test('keeps the root token if its users may write policies only with approval, and invites members without a join key', async () => {
     const { folder, write, describeWith, terminal, start, until } = await site();
     const reader = {
       'sys/auth/userpass': { type: 'userpass' },
-      'auth/userpass/users/ana': { password: 'env:ANA_PASSWORD' },
+      'sys/policies/acl/administrator': {
+        policy: `path "sys/policies/*" {
+          capabilities = ["update"]
+          control_group { factor "two" { identity { group_names = ["nobody"] \n approvals = 1 } } }
+        }`,
+      },
+      'auth/userpass/users/ana': {
+        password: 'env:ANA_PASSWORD',
+        token_policies: ['administrator'],
+      },
     };
     write('cluster.yaml', describeWith({ join: { tokenFile: 'b.token' }, settings: reader }));
     await start('a');
@@ -126,7 +139,14 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
     expect((await terminal.run(INIT)).err).toContain('The root token stays in init.json');
     await start('b');
     const { rootToken } = JSON.parse(readFileSync(join(folder, 'init.json'), 'utf8'));
-    await until(`STRONGROOM_TOKEN=${rootToken} strongroom operator members list`, 'west');
+    const asRoot = `STRONGROOM_TOKEN=${rootToken} strongroom`;
+    await until(`${asRoot} operator members list`, 'west');
+
+    // As after an interruption that follows the settings.
+    await terminal.type(`${asRoot} delete auth/userpass/users/ana`);
+    write('init.json.unfinished', '{"administrator":""}');
+    await terminal.type(INIT);
+    expect((await terminal.run(`${asRoot} read auth/userpass/users/ana`)).status).not.toBe(0);
   });
 
   test('is applied by a ceremony, which asks for consent only to nodes that ask for what the file says', async () => {
@@ -156,6 +176,9 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
     let consents: Promise<void> | undefined;
     const held = await terminal.run(hold, {
       onOutput(all) {
+        // The ceremony applies the file that was agreed on, whatever is written to it meanwhile.
+        if (existsSync(join(folder, 'ceremony')))
+          write('cluster.yaml', agreed.replaceAll('users/ben', 'users/eve'));
         const [, ids] = /operator consent (.+) --identity/.exec(all) ?? [];
         if (ids !== undefined) consents ??= people.consent(ids.split(' '));
       },
@@ -166,6 +189,7 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
       err: expect.stringMatching(/b: joined.*first token: is revoked/s),
     });
     await terminal.type(LOG_IN);
+    expect(await terminal.type('strongroom list auth/userpass/users')).toMatch(/ben(?!.*eve)/s);
     const { members } = JSON.parse(
       await terminal.type('strongroom operator members list --format json'),
     );

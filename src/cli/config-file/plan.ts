@@ -45,6 +45,8 @@ export interface Plan extends Sides {
 }
 
 interface PlanOptions {
+  /** The text of the file, if it was read and approved earlier. */
+  readonly text?: string;
   /** What to do about settings that the file lacks. Only "prune" and "report" need to read all of them. */
   readonly others: 'prune' | 'report' | 'mention' | 'ignore';
   /** The paths of the settings whose credentials are written again. */
@@ -62,7 +64,7 @@ interface Sides {
 
 /** Compares a file with the cluster, and changes nothing. @throws StrongroomError `cli.invalid-file` */
 export async function makePlan(cli: Cli, file: string, options: PlanOptions): Promise<Plan> {
-  const sides = await readSides(cli, file);
+  const sides = await readSides(cli, file, options.text);
   const { live, wanted, existing, unresolved } = sides;
   const { others, resent = [] } = options;
   const unknown = resent.find((path) =>
@@ -114,8 +116,8 @@ export function isCompared(entry: Entry | FileEntry, field: string, current: Pay
   return field in current || (field in fields && field in get.response);
 }
 
-async function readSides(cli: Cli, file: string): Promise<Sides> {
-  const source = new YamlSource(file);
+async function readSides(cli: Cli, file: string, text: string | undefined): Promise<Sides> {
+  const source = new YamlSource(file, text);
   const live = new LiveSettings(cli);
   await live.readAll(pathsIn(source).map(({ name }) => name));
   const entries = [...readEntries(source, live.mounts).values()];

@@ -21,9 +21,8 @@ export class YamlSource {
   readonly #lines = new LineCounter();
 
   /** @throws StrongroomError `cli.invalid-file`, `cli.file-unreadable`, `cli.not-text` */
-  constructor(file: string) {
+  constructor(file: string, text = readRequiredLines(file)) {
     this.file = file;
-    const text = readRequiredLines(file);
     // The parser's own check of keys takes quadratic time.
     const options = { lineCounter: this.#lines, uniqueKeys: false, prettyErrors: false };
     const document = parseDocument(text, options);

@@ -13,18 +13,18 @@ import type { CliIo } from '../io.ts';
 export interface FirstSettings {
   /** The cluster file. */
   readonly path: string;
+  /** It is read once, because the file may change after its digest was checked. */
+  readonly text: string;
   readonly settings: readonly FileEntry[];
 }
 
 /** The mounts of a new cluster that have settings. */
 const FIRST_MOUNTS = new Map([['secret', 'kv']]);
 const USER = kindNamed('userpass.putUser');
-/** Whoever may write policies can give themselves every other right. */
-const PATH_OF_ADMINISTRATORS = 'sys/policies/acl/administrator';
 
 /** @throws StrongroomError `cli.invalid-file` */
-export function readSettings(path: string): readonly FileEntry[] {
-  const source = new YamlSource(path);
+export function readSettings(path: string, text: string): readonly FileEntry[] {
+  const source = new YamlSource(path, text);
   const entries = [...readEntries(source, FIRST_MOUNTS).values()];
   for (const entry of entries) checkWrite(source, entry);
   return entries;
@@ -67,7 +67,7 @@ export async function applySettings(
 ): ReturnType<Founding['applySettings']> {
   if (file.settings.length === 0) return { failures: [], administrator: '' };
   await using root = await open(token);
-  const failures = await write(root, file.path);
+  const failures = await write(root, file);
   for (const user of file.settings.filter(({ kind }) => kind === USER))
     if (await isAdministrator(open, user, file.path))
       return { failures, administrator: pathOf(user) };
@@ -75,9 +75,9 @@ export async function applySettings(
 }
 
 /** @returns the settings that were not applied, each with the reason. */
-async function write(cli: Cli, path: string): Promise<readonly string[]> {
+async function write(cli: Cli, { path, text }: FirstSettings): Promise<readonly string[]> {
   try {
-    const plan = await makePlan(cli, path, { others: 'ignore' });
+    const plan = await makePlan(cli, path, { others: 'ignore', text });
     requireFeasible(plan);
     const writer = new PlanWriter(cli, plan);
     await writer.prepare();
@@ -93,7 +93,7 @@ async function write(cli: Cli, path: string): Promise<readonly string[]> {
   }
 }
 
-/** Logs in as a user of the file, and asks what that token may do. */
+/** Logs in as a user of the file. Whoever may write one of their own policies can give themselves every other right. */
 async function isAdministrator(
   open: (token: string) => Promise<Cli>,
   { naming, credentials }: FileEntry,
@@ -103,19 +103,29 @@ async function isAdministrator(
   if (reference === undefined) return false;
   try {
     await using anybody = await open('');
-    const { token } = await anybody.call('userpass.login', {
+    const { token, policies, identityPolicies } = await anybody.call('userpass.login', {
       mount: String(naming['mount']),
       user: String(naming['user']),
       password: await readCredential(anybody, reference, path),
     });
     await using user = await open(token);
-    const { paths } = await user.call('token.capabilities', { paths: [PATH_OF_ADMINISTRATORS] });
+    let mayWrite = false;
+    for (const name of [...policies, ...identityPolicies])
+      mayWrite ||= await mayWritePolicy(user, name);
     // A batch token cannot be revoked. Nobody has it, and it expires.
     await user.call('token.revokeSelf', {}).catch(unlessRefused);
-    return paths.some(({ capabilities }) => capabilities.includes('update'));
+    return mayWrite;
   } catch (error) {
     return unlessRefused(error);
   }
+}
+
+/** Sends a text that is no policy, because `token.capabilities` also lists rights that need an approval. */
+function mayWritePolicy(user: Cli, name: string): Promise<boolean> {
+  return user.call('policy.put', { name, policy: '{' }).then(
+    () => true,
+    (error: unknown) => hasCode(error, 'policy.invalid') || unlessRefused(error),
+  );
 }
 
 function unlessRefused(error: unknown): false {

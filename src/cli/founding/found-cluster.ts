@@ -1,4 +1,4 @@
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import * as z from 'zod';
 import { jsonObjectIn, rethrowUnless, StrongroomError } from '../../lib/index.ts';
 import type { Founding } from '../../seal/ceremony/index.ts';
@@ -11,6 +11,10 @@ import { newDestination } from '../output/write-file.ts';
 import { type ClusterFile, type Connect, prepareFounding, rootCli } from './founding.ts';
 
 const savedSecrets = z.object({ rootToken: z.string(), clusterId: z.string() });
+const savedResult = z.object({
+  administrator: z.string(),
+  failures: z.string().array().optional(),
+});
 
 export const hasCustodians = ({ members }: ClusterFile): boolean =>
   members.some(({ config }) => config.seal.slots.some(({ kind }) => kind === 'shamir'));
@@ -23,7 +27,7 @@ export const hasCustodians = ({ members }: ClusterFile): boolean =>
  * @returns false if the cluster was founded before, and nothing was changed.
  */
 export async function foundCluster(
-  { io }: Cli,
+  { io }: Pick<Cli, 'io'>,
   file: ClusterFile,
   out: string,
   connect: Connect,
@@ -39,10 +43,17 @@ export async function foundCluster(
   const founding = await prepareFounding(io, file, connect);
   if (!initialized) {
     if (newDestination(out).kind !== 'file') throw usageError(`Cannot use ${out}: name a file`);
+    writeFileSync(mark, '', { flush: true });
     const secrets = await anybody.makeKeys('seal.init', { shares: 0, threshold: 0 });
     await printOnce(anybody, secrets, out);
-    writeFileSync(mark, '');
   }
+  if (!existsSync(out))
+    throw usageError(
+      `Cannot continue the founding: the cluster is initialised, but its root token is not in ${out}`,
+      {
+        next: `stop the node, empty its data directory, and begin again. If the cluster is in use, delete ${mark} instead`,
+      },
+    );
 
   const saved = savedSecrets.safeParse(jsonObjectIn(readTextFile(out))).data;
   if (saved === undefined || (initialized && saved.clusterId !== clusterId))
@@ -50,7 +61,7 @@ export async function foundCluster(
   const { rootToken } = saved;
   await using root = await rootCli(io, () => connect(rootToken));
   const isRevoked = await root.call('token.lookupSelf', {}).then(
-    () => apply(root, founding, rootToken),
+    () => apply(root, founding, rootToken, mark),
     (error: unknown) => {
       // An earlier attempt was interrupted after the revocation.
       rethrowUnless(error, ['auth.permission-denied']);
@@ -65,8 +76,10 @@ export async function foundCluster(
 }
 
 /** @returns whether the root token was revoked. */
-async function apply(root: Cli, founding: Founding, token: string): Promise<boolean> {
-  const { failures, administrator } = await founding.applySettings(token);
+async function apply(root: Cli, founding: Founding, token: string, mark: string): Promise<boolean> {
+  // Administrators may have changed the settings since an earlier attempt applied them.
+  const earlier = savedResult.safeParse(jsonObjectIn(readFileSync(mark, 'utf8'))).data;
+  const { failures = [], administrator } = earlier ?? (await founding.applySettings(token));
   if (failures.length > 0)
     throw new StrongroomError(
       'cli.invalid-file',
@@ -74,6 +87,7 @@ async function apply(root: Cli, founding: Founding, token: string): Promise<bool
         `Cannot apply the settings: ${failures.join('; ')}. Correct the file, and repeat this command`,
       ),
     );
+  writeFileSync(mark, JSON.stringify({ administrator }), { flush: true });
   for (const { name, state } of await founding.admitMembers(token))
     if (state === 'invited') root.io.err(`${name}.token admits ${name} within a day.\n`);
   if (administrator === '') return false;

@@ -27,7 +27,8 @@ export interface ClusterFile extends FirstSettings {
 export function readClusterFile(path: string): ClusterFile {
   const text = readRequiredLines(path);
   const members = parseMembers(text, path);
-  return { path, sha256: hex(sha256(utf8Bytes(text))), members, settings: readSettings(path) };
+  const settings = readSettings(path, text);
+  return { path, text, sha256: hex(sha256(utf8Bytes(text))), members, settings };
 }
 
 /** Reads the credentials of the settings, so that a missing one shows before anything changes. */

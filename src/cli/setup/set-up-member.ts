@@ -12,6 +12,7 @@ import type { Cli } from '../cli.ts';
 import { ownNodeTarget } from '../commands/operator/own-node.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { usageError } from '../errors/usage.ts';
+import { askForCredentials } from '../founding/first-settings.ts';
 import { foundCluster, hasCustodians } from '../founding/found-cluster.ts';
 import { type ClusterFile, type Connect, readClusterFile, rootCli } from '../founding/founding.ts';
 import { readSecretText } from '../input/secret-text.ts';
@@ -73,6 +74,9 @@ export async function setUpMember(cli: Cli, path: string): Promise<number> {
     return exitStatus.failedCheck;
   }
 
+  // Anybody can initialise a new node, so nothing may delay or stop the founding once it runs.
+  const founds = isNew && config.bootstrap && !options.has('join') && !hasCustodians(file);
+  const env = founds ? await askForCredentials(io, file) : io.env;
   if (group !== undefined) addServiceToGroup(group);
   if (token !== undefined) writeForService(token.file, `${token.text}\n`);
   writePermissions(permissions);
@@ -83,7 +87,7 @@ export async function setUpMember(cli: Cli, path: string): Promise<number> {
     );
   enableService();
   const { name, api } = config;
-  cli.printDone(`Node ${name} ${await started(cli, file, config, isNew)}`, {
+  cli.printDone(`Node ${name} ${await started(cli, { file, env }, config, isNew)}`, {
     name,
     address: api.advertise,
   });
@@ -108,7 +112,11 @@ function isChangedBy(text: string, { name }: NodeConfig): boolean {
 }
 
 async function joinTokenOf({ io, options }: Cli, config: NodeConfig, isNew: boolean) {
-  const { name, bootstrap, join } = config;
+  const { name, bootstrap, join, dataDir } = config;
+  if (!isNew && options.has('join'))
+    io.err(
+      `The join token is not used, because this node stays in the cluster whose data is in ${dataDir}.\n`,
+    );
   if (join === undefined || !isNew) return undefined;
   if (options.has('join'))
     return {
@@ -124,7 +132,7 @@ async function joinTokenOf({ io, options }: Cli, config: NodeConfig, isNew: bool
 /** Waits for the node, and founds the cluster if that is its task. @returns the end of a sentence about the node. */
 async function started(
   cli: Cli,
-  file: ClusterFile,
+  { file, env }: { readonly file: ClusterFile; readonly env: Cli['io']['env'] },
   config: NodeConfig,
   wasNew: boolean,
 ): Promise<string> {
@@ -143,9 +151,11 @@ async function started(
   if (isInvited && config.join !== undefined) rmSync(config.join.tokenFile, { force: true });
   if (config.bootstrap && !isInvited) {
     if (!initialized && hasCustodians(file)) return 'runs, and waits for the founding ceremony.';
-    const isFounded = !hasCustodians(file) && (await foundCluster(cli, file, INIT_FILE, connect));
+    const founder = { io: { ...io, env } };
+    const isFounded =
+      !hasCustodians(file) && (await foundCluster(founder, file, INIT_FILE, connect));
     // With a join key, a first voter that has lost its disk joins its cluster again.
-    if (!isFounded && wasNew && config.join?.keyFile === undefined) reportInitialised(cli, wasNew);
+    if (!isFounded) reportInitialised(cli, wasNew && config.join?.keyFile === undefined);
   }
   if (config.seal.slots.every(({ kind }) => kind === 'shamir'))
     return 'runs. After each start, its custodians unseal it.';

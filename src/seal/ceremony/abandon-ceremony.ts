@@ -50,9 +50,9 @@ export async function abandonCeremony(
     const canResume = endOf(writer.records) === undefined;
     if (canResume && !isForced) await requireNoHalfChange(deps, script, writer.records);
     // Otherwise the administrator could still make the change.
-    const consent = folder.awaitedConsent();
-    if (consent !== undefined)
-      await environment.call('consent.withdraw', { id: consent.id }, await firstToken());
+    const { consents = [] } = folder.foundingProgress();
+    for (const id of [folder.awaitedConsent()?.id ?? [], consents].flat())
+      await environment.call('consent.withdraw', { id }, await firstToken());
     folder.saveAwaitedConsent(undefined);
     writer.write({ kind: 'exception', step: '', what: ABANDONED, reason });
   }

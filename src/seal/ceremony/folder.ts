@@ -25,6 +25,15 @@ import {
   spoken,
 } from './transcript/index.ts';
 
+const FOUNDING_FILE = 'founding-progress.json';
+
+interface FoundingProgress {
+  /** Set once all settings are applied. "" if no administrator could log in. */
+  readonly administrator?: string;
+  /** The ids of the consents to members that the custodians were asked for. */
+  readonly consents?: readonly string[];
+}
+
 /** A secret that only one person can open. */
 export interface SealedBox {
   readonly name: string;
@@ -190,6 +199,16 @@ export class CeremonyFolder {
   saveAwaitedConsent(consent: ConsentEvidence | undefined): void {
     if (consent === undefined) rmSync(this.#consentFile, { force: true });
     else this.#saveJson(this.#consentFile, consent);
+  }
+
+  /** What the step that applies a cluster file has done so far. */
+  foundingProgress(): FoundingProgress {
+    const file = join(this.path, FOUNDING_FILE);
+    return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as FoundingProgress) : {};
+  }
+
+  addFoundingProgress(more: FoundingProgress): void {
+    this.#saveJson(join(this.path, FOUNDING_FILE), { ...this.foundingProgress(), ...more });
   }
 
   #saveJson(file: string, value: object): void {

@@ -18,7 +18,7 @@ const POLL_MS = 1_000;
  * members in one round, with their own command, so the ceremony never handles a share.
  */
 export const applyClusterFile: Action<'apply-cluster-file'> = async (work) => {
-  const { environment, table, step } = work;
+  const { environment, folder, table, step } = work;
   const founding = await environment.founding?.();
   if (founding === undefined) {
     table.report([['The cluster file', 'was checked, and a rehearsal does not apply it']]);
@@ -32,7 +32,13 @@ export const applyClusterFile: Action<'apply-cluster-file'> = async (work) => {
   }
   const token = await work.firstToken();
   invariant(token !== undefined, 'A script applies its cluster file after the founding', {});
-  const { failures, administrator } = await founding.applySettings(token);
+  // Administrators may have changed the settings since an earlier attempt applied them.
+  const { administrator: earlier } = folder.foundingProgress();
+  const { failures, administrator } =
+    earlier === undefined
+      ? await founding.applySettings(token)
+      : { failures: [], administrator: earlier };
+  if (failures.length === 0) folder.addFoundingProgress({ administrator });
   const members = await admitted(work, founding, token);
   table.report([
     [
@@ -49,7 +55,7 @@ export const applyClusterFile: Action<'apply-cluster-file'> = async (work) => {
 };
 
 async function admitted(
-  { table, clock }: Work,
+  { table, clock, folder }: Work,
   founding: Founding,
   token: string,
 ): Promise<readonly Admission[]> {
@@ -73,11 +79,12 @@ async function admitted(
         const consent = consents.get(member.name);
         return consent === undefined ? member : { ...member, consent };
       });
-    if (waiting.some(({ name, consent }) => consents.get(name) !== consent))
-      askForConsent(
-        table,
-        waiting.map(({ consent = '' }) => consent),
-      );
+    if (waiting.some(({ name, consent }) => consents.get(name) !== consent)) {
+      const ids = waiting.map(({ consent = '' }) => consent);
+      const { consents: asked = [] } = folder.foundingProgress();
+      folder.addFoundingProgress({ consents: [...new Set([...asked, ...ids])] });
+      askForConsent(table, ids);
+    }
     for (const { name, consent = '' } of waiting) consents.set(name, consent);
     await table.wait(`Not admitted yet: ${waiting.map(({ name }) => name).join(', ')}`);
     waitedAtMs = clock.monotonicMs();
