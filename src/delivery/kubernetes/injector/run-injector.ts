@@ -26,11 +26,12 @@ export interface InjectorOptions {
 
 /** Limit for an admission request, above the maximum size of an object in a cluster. */
 const BODY_BYTES_MAX = 8 * 1024 * 1024;
-const LOOK_MS = 3_600_000;
+/** Pods with our annotations can't start while the registration is missing. */
+const LOOK_MS = 5_000;
 
 /** Adds an agent to new pods until the signal fires. */
 export async function runInjector(options: InjectorOptions, signal: AbortSignal): Promise<void> {
-  const { service, listen, clock, log } = options;
+  const { service, listen, log } = options;
   const { certificate: cert, privateKey: key } = await webhookIdentity(service, options);
   const server = createServer({ cert, key, minVersion: 'TLSv1.2' }, (request, response) => {
     answer(request, response, options).catch((error: unknown) => {
@@ -45,22 +46,43 @@ export async function runInjector(options: InjectorOptions, signal: AbortSignal)
   const address = server.address();
   if (typeof address === 'object' && address !== null) options.onListening?.(address.port);
   log.info({}, 'Waiting for pods');
-  while (!signal.aborted) {
-    await sleep(clock, LOOK_MS, signal);
-    if (!signal.aborted) await renew(server, options);
-  }
+  await keepTrusted(server, cert, options, signal);
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
 }
 
-async function renew(server: Server, { service, log, ...ports }: InjectorOptions): Promise<void> {
-  try {
-    const { certificate: cert, privateKey: key } = await webhookIdentity(service, ports);
-    server.setSecureContext({ cert, key, minVersion: 'TLSv1.2' });
-  } catch (error) {
-    if (!(error instanceof StrongroomError)) throw error;
-    // The next attempt is in an hour, and the certificate is still valid for months.
-    log.warn({ error: error.message }, 'Cannot renew the certificate of the webhook');
+/** Renews the certificate in time, and registers it again if somebody has replaced the webhook's configuration. */
+async function keepTrusted(
+  server: Server,
+  first: string,
+  options: InjectorOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const { service, clock, log } = options;
+  let served = first;
+  let registered = first;
+  let failure = '';
+  for (;;) {
+    await sleep(clock, LOOK_MS, signal);
+    if (signal.aborted) return;
+    try {
+      const { certificate: cert, privateKey: key } = await webhookIdentity(service, options);
+      // A new certificate is served one look later, when every API server has loaded its registration.
+      if (cert !== served && cert === registered) {
+        server.setSecureContext({ cert, key, minVersion: 'TLSv1.2' });
+        served = cert;
+      }
+      registered = cert;
+      failure = '';
+    } catch (error) {
+      if (!(error instanceof StrongroomError)) throw error;
+      if (error.message !== failure)
+        log.warn(
+          { error: error.message },
+          'Cannot renew or register the certificate of the webhook',
+        );
+      failure = error.message;
+    }
   }
 }
 

@@ -12,6 +12,13 @@ export interface WebhookService {
 export interface WebhookIdentity {
   readonly certificate: string;
   readonly privateKey: string;
+  /** The certificate that this one replaced, which another replica may still serve; empty if there is none. */
+  readonly previous: string;
+}
+
+interface StoredIdentity extends WebhookIdentity {
+  readonly isGood: boolean;
+  readonly version: string;
 }
 
 interface CertificatePorts {
@@ -23,7 +30,8 @@ interface CertificatePorts {
 const DAYS = 365;
 /** The certificate is replaced when less time is left. */
 const LEFT_MS = 120 * 86_400_000;
-export const WEBHOOK = 'pods.secrets.strongroom';
+const PREVIOUS = 'previous.crt';
+const WEBHOOK = 'pods.secrets.strongroom';
 
 /**
  * The certificate by which the API server recognizes the webhook. It is created here, shared by all replicas, replaced
@@ -34,8 +42,9 @@ export async function webhookIdentity(
   ports: CertificatePorts,
 ): Promise<WebhookIdentity> {
   const stored = await storedIdentity(service, ports);
-  const identity =
-    stored?.isGood === true ? stored : await renewed(service, ports, stored?.version);
+  const identity = stored?.isGood === true ? stored : await renewed(service, ports, stored);
+  const caBundle = base64(`${identity.certificate}\n${identity.previous}`);
+  // The API server stores nothing if this changes nothing.
   await ports.api.request('Cannot register the certificate with the API server', {
     method: 'PATCH',
     patch: 'apply',
@@ -45,16 +54,16 @@ export async function webhookIdentity(
       apiVersion: 'admissionregistration.k8s.io/v1',
       kind: 'MutatingWebhookConfiguration',
       metadata: { name: service.name },
-      webhooks: [{ name: WEBHOOK, clientConfig: { caBundle: base64(identity.certificate) } }],
+      webhooks: [{ name: WEBHOOK, clientConfig: { caBundle } }],
     },
   });
-  return { certificate: identity.certificate, privateKey: identity.privateKey };
+  return identity;
 }
 
 async function storedIdentity(
   { namespace, name }: WebhookService,
   { api, clock }: CertificatePorts,
-): Promise<(WebhookIdentity & { readonly isGood: boolean; readonly version: string }) | undefined> {
+): Promise<StoredIdentity | undefined> {
   const path = `/api/v1/namespaces/${namespace}/secrets/${name}`;
   try {
     const found = await api.request('Cannot read the certificate', { method: 'GET', path });
@@ -64,7 +73,7 @@ async function storedIdentity(
     const endsAtMs = Date.parse(new X509Certificate(certificate).validTo);
     const { resourceVersion = '' } = found['metadata'] as { readonly resourceVersion?: string };
     const isGood = endsAtMs - clock.wallMs() > LEFT_MS;
-    return { certificate, privateKey, isGood, version: resourceVersion };
+    return { certificate, privateKey, previous: text(PREVIOUS), isGood, version: resourceVersion };
   } catch (error) {
     if (hasCode(error, 'kubeapi.refused') && error.details['status'] === 404) return undefined;
     throw error;
@@ -75,8 +84,9 @@ async function storedIdentity(
 async function renewed(
   service: WebhookService,
   ports: CertificatePorts,
-  resourceVersion: string | undefined,
+  stored: StoredIdentity | undefined,
 ): Promise<WebhookIdentity> {
+  const { version: resourceVersion, certificate: previous = '' } = stored ?? {};
   const { namespace, name } = service;
   const names = [`${name}.${namespace}.svc`, `${name}.${namespace}.svc.cluster.local`];
   const made = await createServiceCertificate({ names, days: DAYS, ...ports });
@@ -86,7 +96,11 @@ async function renewed(
     kind: 'Secret',
     metadata: { name, namespace, ...(resourceVersion === undefined ? {} : { resourceVersion }) },
     type: 'kubernetes.io/tls',
-    data: { 'tls.crt': base64(made.certificatePem), 'tls.key': base64(made.privateKeyPem) },
+    data: {
+      'tls.crt': base64(made.certificatePem),
+      'tls.key': base64(made.privateKeyPem),
+      [PREVIOUS]: base64(previous),
+    },
   };
   try {
     await ports.api.request('Cannot store the certificate', {
@@ -100,7 +114,7 @@ async function renewed(
     if (others !== undefined) return others;
     throw error;
   }
-  return { certificate: made.certificatePem, privateKey: made.privateKeyPem };
+  return { certificate: made.certificatePem, privateKey: made.privateKeyPem, previous };
 }
 
 function base64(text: string): string {
