@@ -92,7 +92,7 @@ export class Api {
     const ca = file('ca-cert', readCa) ?? (folder === undefined ? own?.ca : filesIn(folder));
     const cert = file('client-cert');
     const key = file('client-key');
-    const servername = setting('tls-server-name');
+    const servername = setting('tls-server-name') ?? own?.serverName;
     this.#options = {
       agent: false,
       timeout: parseDuration(io.env['VAULT_CLIENT_TIMEOUT'] || '60s'),
