@@ -1,5 +1,11 @@
 import { tmpdir } from 'node:os';
-import { InvariantError, type Payload, StrongroomError, systemClock } from '../lib/index.ts';
+import {
+  hasCode,
+  InvariantError,
+  type Payload,
+  StrongroomError,
+  systemClock,
+} from '../lib/index.ts';
 import type { NodeConfig, NodeConfigInput } from '../server/config/index.ts';
 import { type DevFlags, devNode } from './commands/dev-server.ts';
 import type { CliIo } from './io.ts';
@@ -17,6 +23,22 @@ export async function runDevServer(
   using node = devNode(io, flags);
   const config = parseNodeConfig(JSON.stringify({ ...added, ...node.config }), 'for development');
   return await runServer(() => config, io, node);
+}
+
+/**
+ * Runs a node from its file, or from `STRONGROOM_FALLBACK_CONFIG` if it cannot start with that file. Kubernetes replaces
+ * a pod only after those before it are ready, so several pods with a wrong file would never get the corrected one.
+ */
+export async function runConfigured(file: string, io: CliIo): Promise<number> {
+  const { readNodeConfig } = await import('../server/index.ts');
+  const fallback = io.env['STRONGROOM_FALLBACK_CONFIG'];
+  try {
+    return await runServer(() => readNodeConfig(file), io);
+  } catch (error) {
+    if (!fallback || !hasCode(error, 'config.invalid', 'config.unreadable')) throw error;
+    io.err(`${error.message}\nTrying ${fallback} instead.\n`);
+    return await runServer(() => readNodeConfig(fallback), io);
+  }
 }
 
 /** Optional behaviour of a node that is not part of its configuration. */
@@ -64,11 +86,14 @@ export async function runServer(
   using _survival = surviveLostConnections(log);
   // This timer keeps the process alive while the node waits to join, because nothing else does.
   const alive = setInterval(() => {}, 2 ** 30);
+  const signalName = () => String((stopSignal.reason as Error).message);
+  const limitStop = () => setTimeout(() => process.exit(FAILED), STOP_MS_MAX).unref();
+  let stopLimit: NodeJS.Timeout | undefined;
   const stopping = new Promise<'requested'>((resolve) => {
     const stop = () => {
-      log.info({ signal: String((stopSignal.reason as Error).message) }, 'Stopping');
+      log.info({ signal: signalName() }, 'Stopping');
       resolve('requested');
-      setTimeout(() => process.exit(FAILED), STOP_MS_MAX).unref();
+      stopLimit = limitStop();
     };
     stopSignal.addEventListener('abort', stop, { once: true });
     // The stop signal may have fired while the node was still being loaded.
@@ -91,7 +116,13 @@ export async function runServer(
         setUp: purpose?.setUp,
       });
       await purpose?.greet();
-      const ended = await Promise.race([stopping, node.stopped]);
+      let ended = await Promise.race([stopping, node.stopped]);
+      // Orchestrators send SIGTERM. A person who presses Ctrl-C does not want to wait.
+      if (ended === 'requested' && signalName().includes('SIGTERM')) {
+        clearTimeout(stopLimit);
+        ended = await Promise.race([node.waitForTurn().then(() => stopping), node.stopped]);
+        limitStop();
+      }
       if (ended === 'requested') {
         await node.stop();
         return 0;

@@ -1,6 +1,6 @@
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
-import { runDevServer, runServer } from '../run-server.ts';
+import { runConfigured, runDevServer } from '../run-server.ts';
 import { vaultForm } from '../vault-compat/form.ts';
 import { serverFlags, serverModes } from '../vault-compat/server/flags.ts';
 import { devFlagsOf } from './dev-server.ts';
@@ -29,8 +29,7 @@ export const serverCommand: CommandTable = {
         throw usageError('Cannot start a node without a configuration', {
           next: 'pass it with -c FILE; for development, "strongroom server --dev" needs none',
         });
-      const { readNodeConfig } = await import('../../server/index.ts');
-      process.exit(await runServer(() => readNodeConfig(config), io));
+      process.exit(await runConfigured(config, io));
     },
     vault: vaultForm({
       about: 'start a server',

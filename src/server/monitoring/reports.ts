@@ -8,6 +8,7 @@ import { noSpaceReason } from '../cluster/leadership/fitness.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { LastContacts } from '../cluster/peers/last-contacts.ts';
 import type { NodeReport } from '../cluster/peers/peer-request.ts';
+import { STOPPING } from '../members/stop-turn.ts';
 import type { OutageRestarts } from '../regions/outage-restarts.ts';
 import type { NodeHealth } from './node-health.ts';
 
@@ -26,6 +27,7 @@ interface ReportParts {
   readonly vault: Pick<RunningVault, 'serves' | 'outageLeftMs'> | undefined;
   /** Whether a worker may still have the root key, which the main process has dropped. */
   readonly isSealing: boolean;
+  readonly stopPhase: NodeReport['details']['stopPhase'];
 }
 
 /** This node's report about itself. */
@@ -35,14 +37,17 @@ export function reportOf(
   >,
   deps: ReportParts,
 ): NodeReport {
-  const { seal, regionalPins, health, vault, isSealing } = deps;
+  const { seal, regionalPins, health, vault, isSealing, stopPhase } = deps;
   const { participation, identity, version, sourceDateMs, clock } = parts;
   const position = participation.position();
   const { space } = parts;
   const lack = space.lack ?? space.others?.lack;
   // A node that serves may still be no good leader, and no reason to stop another voter.
   const reason =
-    health.fault() || position.reason || (lack === undefined ? '' : noSpaceReason(lack));
+    health.fault() ||
+    position.reason ||
+    (lack === undefined ? '' : noSpaceReason(lack)) ||
+    (stopPhase === undefined ? '' : STOPPING);
   const status = seal.status();
   const crowds = [...parts.gates].flatMap(({ crowd }) => crowd || []).join(', ');
   const log = participation.raft?.status();
@@ -67,6 +72,7 @@ export function reportOf(
       certificateBeginsMs: describeCertificate(parts.peers.tls().certificatePem).notBeforeMs,
       clock: { wallMs: clock.machineMs(), standing: clock.standing() },
       isGlassBroken: status.isGlassBroken,
+      ...(stopPhase === undefined ? {} : { stopPhase }),
       dataFormat: DATA_FORMAT,
       ...(sourceDateMs === undefined ? {} : { sourceDateMs }),
       isSealWrapClosed: seal.sealWrapState() === 'closed',

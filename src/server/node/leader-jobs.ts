@@ -13,6 +13,7 @@ import {
 } from '../cluster/leadership/preferred-region.ts';
 import { RESTORING_RECORD } from '../cluster/records/system-records.ts';
 import { knownVersions } from '../cluster/upgrades/known-versions.ts';
+import { STOPPING } from '../members/stop-turn.ts';
 import type { Service } from './service.ts';
 
 const FIT_LEADER_MS = 500;
@@ -25,7 +26,11 @@ export function fitLeader(service: Service, raft: RaftNode): BackgroundJob {
   const { seal, sinks, clock, log, metrics } = service;
   const check = leadOnlyFit({
     raft,
-    unfitness: () => unfitness(seal, sinks, service.space.lack, clockFault(clock)),
+    // Kubernetes no longer updates the files of a pod that stops, so only another leader learns who is still wanted.
+    unfitness: () =>
+      service.stopTurn.phase === undefined
+        ? unfitness(seal, sinks, service.space.lack, clockFault(clock))
+        : { because: STOPPING, graceMs: 0 },
     reports: async (signal) => (await service.reports(signal)).values(),
     preferred: () => preferredNodes(service),
     clock,

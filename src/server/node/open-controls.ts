@@ -19,7 +19,10 @@ import type { Rehearsals } from '../serving/import-rehearsal/rehearsals.ts';
 import type { ClusterAccess, ProcessDeps } from '../serving/open-vault.ts';
 import { createAuditControls } from '../serving/operations/audit-controls.ts';
 import { openBackups } from '../serving/operations/backup-controls.ts';
-import { createClusterControls } from '../serving/operations/cluster-controls.ts';
+import {
+  type ClusterControlsDeps,
+  createClusterControls,
+} from '../serving/operations/cluster-controls.ts';
 import { createExportControls } from '../serving/operations/export-controls.ts';
 import { createNodeControls, noteVersion } from '../serving/operations/node-controls.ts';
 import { createRecoveryControls } from '../serving/operations/recovery-controls.ts';
@@ -51,7 +54,7 @@ export function openControls(core: Core, controlKey: ControlKey): ProcessDeps {
     prepareUse: (name, signal) => prepareFormat(core, name, signal),
     custodians: custody.dualControl,
     seal: openSealControls(core, custody),
-    cluster: openClusterControls(core),
+    cluster: createClusterControls(clusterControlsDeps(core)),
     audit: createAuditControls({ ...core, key: gate.auditKey }),
     recovery: openRecoveryControls(core, custody, controlKey),
     backups: {
@@ -123,8 +126,8 @@ function openSealControls(core: Core, custody: Custody) {
   });
 }
 
-function openClusterControls(core: Core) {
-  return createClusterControls({
+export function clusterControlsDeps(core: Core): ClusterControlsDeps {
+  return {
     ...core,
     nodeItself: createNodeControls({
       ...core,
@@ -142,7 +145,7 @@ function openClusterControls(core: Core) {
     raft: core.participation.raft,
     keeper: () => core.late.keeper.ifSet(),
     leader: () => core.participation.leader(),
-  });
+  };
 }
 
 function openRecoveryControls(core: Core, custody: Custody, controlKey: ControlKey) {

@@ -3,8 +3,10 @@ import { runGuarded } from '../../lib/jobs/index.ts';
 import type { FileSink } from '../../plugins/audit-sinks/index.ts';
 import { openAuditLog } from '../audit/audit-log.ts';
 import { LastContacts } from '../cluster/peers/last-contacts.ts';
+import type { NodeReport } from '../cluster/peers/peer-request.ts';
 import { Scrubber } from '../cluster/scrub/scrubber.ts';
 import { CompromiseEnd } from '../keys/end-compromise.ts';
+import { StopTurn } from '../members/stop-turn.ts';
 import { NodeHealth } from '../monitoring/node-health.ts';
 import { collectReports, reportOf } from '../monitoring/reports.ts';
 import { OwnCertificate } from '../serving/ports/api-certificate.ts';
@@ -67,10 +69,17 @@ function openStatus(
   const health = new NodeHealth(foundation, { ...keys, sinks, isBootstrapped, vault });
   closers.own('health', late.health.set(health));
   const isSealing = () => late.workers.ifSet()?.isSealing === true;
-  const report = () =>
-    reportOf(foundation, { ...keys, health, vault: vault(), isSealing: isSealing() });
+  const report = (): NodeReport =>
+    reportOf(foundation, {
+      ...keys,
+      health,
+      vault: vault(),
+      isSealing: isSealing(),
+      stopPhase: stopTurn.phase,
+    });
   const reports = (signal: Cancellation, timeoutMs?: number) =>
     collectReports(foundation, report, contacts, signal, timeoutMs);
+  const stopTurn = new StopTurn(foundation, reports);
   late.formats.set({ records, reports });
-  return { health, isBootstrapped, report, reports };
+  return { health, isBootstrapped, report, reports, stopTurn };
 }

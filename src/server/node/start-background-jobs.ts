@@ -16,15 +16,19 @@ import {
   saveContacts,
   watchOwnRemoval,
 } from '../members/own-membership.ts';
+import { retireSurplus } from '../members/removal/retire-surplus.ts';
 import { renewCertificate, requestHosts } from '../members/renewal/renew-certificate.ts';
+import { wantedMembersFile } from '../members/wanted-members.ts';
 import { takeInventory } from '../monitoring/inventory.ts';
 import { refreshContacts } from '../monitoring/reports.ts';
 import { probeServing } from '../monitoring/serving-probe.ts';
 import { openChangeWebhooks } from '../monitoring/webhooks/change-webhooks.ts';
+import { removeMember } from '../serving/operations/cluster-controls.ts';
 import { countLag, reportDeliveries } from '../serving/usage-reports/delivery-reports.ts';
 import { noticeCuts, reportLogins } from '../serving/usage-reports/login-reports.ts';
 import { gatherRuleUses } from '../serving/usage-reports/rule-uses.ts';
 import { digestRounds, fitLeader, newestLeads, preferredLeads } from './leader-jobs.ts';
+import { clusterControlsDeps } from './open-controls.ts';
 import type { Service } from './service.ts';
 import { watchVoterSpace } from './voter-space-watch.ts';
 
@@ -40,7 +44,10 @@ export async function startBackgroundJobs(service: Service): Promise<void> {
     own(newestLeads(service, raft));
     own(preferredLeads(service, raft));
     own(digestRounds(service, raft));
+    const file = wantedMembersFile();
+    if (file !== undefined) own(followOrchestrator(service, raft, file));
   }
+  own(service.stopTurn);
   own(saveContacts(service));
   own(await watchAuditHeads(service));
   own(await signAuditHeads(service));
@@ -74,6 +81,14 @@ function keepMembership({ members, clock, log, metrics, late }: Service, raft: R
   const keeper = new MembershipKeeper({ raft, members: () => members.all(), clock, log, metrics });
   members.onChange(() => keeper.nudge());
   return late.keeper.set(keeper);
+}
+
+function followOrchestrator(service: Service, raft: RaftNode, file: string) {
+  const controls = clusterControlsDeps(service);
+  return retireSurplus(
+    { ...service, raft, remove: (node, signal) => removeMember(controls, node, signal) },
+    file,
+  );
 }
 
 function copyReportedVersion(service: Service) {

@@ -15,6 +15,7 @@ import { openIdentity } from '../members/joining/open-identity.ts';
 import { clearForRejoin } from '../members/removal/rejoin.ts';
 import { refuseRetired } from '../members/removal/removal.ts';
 import { retireIfRemoved } from '../members/removal/removal-watch.ts';
+import { explainUnreadiness } from '../monitoring/explain-unreadiness.ts';
 import { startMetricsServer } from '../monitoring/metrics-server.ts';
 import { listenForClients, setUpAlone } from '../serving/ports/api.ts';
 import { type Foundation, openFoundation } from './foundation.ts';
@@ -31,6 +32,8 @@ export interface RunningNode {
   readonly node: number;
   /** Resolves when the node ends by itself: disk failure, removal, divergence, broken invariant. */
   readonly stopped: Promise<{ readonly because: unknown }>;
+  /** Resolves when stopping this node is safe for the cluster: see `StopTurn`. */
+  waitForTurn(): Promise<void>;
   /**
    * Hands over leadership if the node has it, lets requests finish, and closes everything. A node that is out of
    * service stops answering first.
@@ -79,7 +82,11 @@ async function start(
   onStoreFailed: (error: Error) => void,
 ): Promise<RunningNode> {
   const { config, addresses, closers, setUp } = prepared;
-  const state = { ready: false, failed: false };
+  const state = { ready: false, failed: false, step: 'it is waiting to found or join a cluster' };
+  closers.own(
+    'readiness log',
+    explainUnreadiness(prepared, () => whyUnready(prepared, state)),
+  );
   // Opened early, so that a node that waits to join or to unseal can be monitored, too.
   await listenForMetrics(prepared, state);
   await finishSalvage(config.dataDir);
@@ -87,6 +94,7 @@ async function start(
   refuseRetired(config.dataDir);
   await withdrawOutdatedRecovery(config.dataDir);
   const { identity, tls } = await openIdentity(config, addresses, { ...prepared, signal });
+  state.step = 'it is opening its data';
   if (prepared.tracing !== undefined) prepared.tracing.node = identity.node;
   const log = prepared.log.child({ node: identity.node });
   const foundation = await openFoundation(
@@ -101,6 +109,7 @@ async function start(
     await listenForClients(service.api, foundation);
   }
   state.ready = true;
+  state.step = 'it is stopping';
   void foundation.stopped.then(() => {
     state.ready = false;
     state.failed = true;
@@ -111,6 +120,7 @@ async function start(
   return {
     node: identity.node,
     stopped: foundation.stopped.then(({ because }) => endOf(because, service)),
+    waitForTurn: () => service.stopTurn.wait(),
     async stop(next) {
       state.ready = false;
       if (next === 'begin-again') service.seal.retainRoot();
@@ -119,6 +129,19 @@ async function start(
       await closers.closeAll();
     },
   };
+}
+
+/** Says more than the health checks, whose reasons anybody can read. */
+function whyUnready(
+  { clock, late }: NodeProcess,
+  state: { readonly ready: boolean; readonly step: string },
+): string {
+  if (!state.ready) return clockFault(clock) || state.step;
+  const refusal = late.health.get().refusal();
+  if (refusal === '') return '';
+  const { initialized, sealed, reason } = late.seal.get().status();
+  const detail = initialized ? reason : 'it knows of no initialisation yet';
+  return sealed && detail !== '' ? `${refusal}: ${detail}` : refusal;
 }
 
 async function listenForMetrics(prepared: NodeProcess, state: { readonly ready: boolean }) {

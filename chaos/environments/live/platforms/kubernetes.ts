@@ -34,7 +34,8 @@ const GONE =
 const END_SCRIPTS: Readonly<Record<Ending, string>> = {
   // Process 1 ignores a SIGKILL from its own container, but not the kernel's for an exceeded limit.
   kill: 'prlimit --pid 1 --cpu=0',
-  stop: 'kill -TERM 1',
+  // After SIGTERM, a voter would wait until the others are a majority without it.
+  stop: 'kill -INT 1',
 };
 
 interface ContainerStatus {

@@ -28,6 +28,8 @@ const reportDetailsSchema = z.object({
   isGlassBroken: z.boolean().optional(),
   /** Whether the node's seal-wrapped mounts are closed. */
   isSealWrapClosed: z.boolean().optional(),
+  /** Set once an orchestrator has asked the node to stop: see `StopTurn`. */
+  stopPhase: z.enum(['waiting', 'leaving']).optional(),
   /** Why the node accepts no more data: one of its volumes is nearly full. */
   lacksRoom: z.string().optional(),
   /** How many bytes can be added until the node refuses data; undefined if it does not report that. */

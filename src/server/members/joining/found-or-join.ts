@@ -64,7 +64,7 @@ async function foundsWithOthers(
 ): Promise<boolean> {
   const own = api.advertise ?? api.listen;
   const others = addresses.filter((address) => address !== own);
-  for (let isFirst = true; ; isFirst = false) {
+  for (let logged = ''; ; ) {
     const responses = await clustersAt(others, signal);
     const found = responses.find(({ clusterId = '' }) => clusterId !== '');
     if (found !== undefined) {
@@ -75,11 +75,12 @@ async function foundsWithOthers(
       clusterId === undefined ? [address] : [],
     );
     if (silent.length === 0) return true;
-    if (isFirst)
+    if (silent.join() !== logged)
       log.info(
         { silent },
         'Bootstrapping a cluster as soon as all other nodes respond that they have none',
       );
+    logged = silent.join();
     await sleep(clock, PAUSE_MS, signal);
     signal.throwIfAborted();
   }

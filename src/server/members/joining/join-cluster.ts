@@ -131,7 +131,8 @@ async function untilAdmitted<T>(
         continue;
       }
       const isFinal = error instanceof StrongroomError && error.traits.retry === 'never';
-      if (isFinal && !hasCode(error, 'seal.uninitialized')) throw error;
+      // Dual control may be turned on during a request, as at the founding. The next request then asks the custodians.
+      if (isFinal && !hasCode(error, 'seal.uninitialized', 'seal.dual-control')) throw error;
       last = error;
       options.log.info({ address, error: String(error) }, 'Could not join yet, retrying');
       await sleep(options.clock, PAUSE_MS, options.signal);

@@ -225,7 +225,7 @@ function changeControls(deps: ClusterControlsDeps) {
   } satisfies Partial<ClusterControls>;
 }
 
-async function removeMember(
+export async function removeMember(
   deps: ClusterControlsDeps,
   node: number,
   signal: Cancellation,
