@@ -46,7 +46,7 @@ export async function importFromSnapshot(cli: Cli, file: string): Promise<number
   using http = new VaultHttp({
     addresses: httpAddresses(target),
     ca: target.ca,
-    serverName: target.serverName,
+    sni: target.serverName,
     token: target.token,
     consistency: target.consistency ?? ({ kind: 'linearizable' } as const),
     timeoutMs: target.deadlineMs,

@@ -102,7 +102,7 @@ async function importFromVault(cli: Cli): Promise<number> {
     {
       addresses: httpAddresses(target),
       ca: target.ca,
-      serverName: target.serverName,
+      sni: target.serverName,
       token: target.token,
       consistency: target.consistency ?? ({ kind: 'linearizable' } as const),
       timeoutMs: target.deadlineMs,

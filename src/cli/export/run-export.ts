@@ -125,7 +125,7 @@ async function exporting(
   using source = new VaultHttp({
     addresses: httpAddresses(own),
     ca: own.ca,
-    serverName: own.serverName,
+    sni: own.serverName,
     token: own.token,
     // An export must not miss recent changes, whatever the operator allows for programs.
     consistency: own.consistency ?? { kind: 'linearizable' },

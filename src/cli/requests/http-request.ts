@@ -56,7 +56,7 @@ async function requestFrom(
   using node = new VaultHttp({
     addresses: [`${target.insecurePlaintext ? 'http' : 'https'}://${address}`],
     ca: target.ca,
-    serverName: target.serverName,
+    sni: target.serverName,
     ...target.client,
     token: target.token,
     namespace: target.namespace,

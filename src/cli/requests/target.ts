@@ -51,7 +51,7 @@ export function resolveTarget(io: CliIo, options: Options, { allowsEmptyCa = fal
     addresses: parsed.map((address) => address.address),
     ca: caFile && pem && !insecure ? new CaFile(homePath(caFile), [pem]) : pem,
     // The name belongs to the environment's CA.
-    serverName: options.text('ca-cert') === undefined ? environment('TLS_SERVER_NAME') : undefined,
+    serverName: options.text('ca-cert') === undefined ? environment('TLS_SNI') : undefined,
     insecurePlaintext: insecure,
     token: checkedToken(environment('TOKEN')?.trim() ?? storedToken(io)),
     namespace: (options.text('namespace') ?? environment('NAMESPACE') ?? '').replace(

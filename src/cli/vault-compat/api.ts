@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { type ClientRequest, type IncomingMessage, request as plainRequest } from 'node:http';
 import { type RequestOptions, request as secureRequest } from 'node:https';
 import { join } from 'node:path';
-import { noticeIn } from '../../client/vault-http/index.ts';
+import { noticeIn, sniOptions } from '../../client/vault-http/index.ts';
 import {
   caOption,
   connectFailureIn,
@@ -58,6 +58,7 @@ export class Api {
   readonly #io: CliIo;
   readonly #printNotice = noticePrinter((text) => this.#io.err(text));
   readonly #options: RequestOptions;
+  readonly #sni: string | undefined;
   readonly #headers: Readonly<Record<string, string | string[]>>;
   readonly #printRequest: RequestPrinter | undefined;
   readonly #followsRedirects: boolean;
@@ -92,7 +93,8 @@ export class Api {
     const ca = file('ca-cert', readCa) ?? (folder === undefined ? own?.ca : filesIn(folder));
     const cert = file('client-cert');
     const key = file('client-key');
-    const servername = setting('tls-server-name') ?? own?.serverName;
+    const servername = setting('tls-server-name');
+    this.#sni = servername === undefined ? own?.serverName : undefined;
     this.#options = {
       agent: false,
       timeout: parseDuration(io.env['VAULT_CLIENT_TIMEOUT'] || '60s'),
@@ -263,7 +265,8 @@ export class Api {
     const headers = { ...this.#headers, ...this.#ownToken(), ...ownHeaders };
     const { signal } = this.#io;
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = send(url, { ...this.#options, method, signal, headers }, resolve);
+      const options = { ...this.#options, ...sniOptions(this.#sni, url.hostname) };
+      const request = send(url, { ...options, method, signal, headers }, resolve);
       write(request.on('error', (error) => reject(explained(error, url))));
     });
     const { location } = response.headers;

@@ -1,6 +1,7 @@
 export { noticeIn, outageAgeMs } from '../../lib/index.ts';
 export { errorsIn, isRefusal, rejectsToken, requireResponse } from './require-response.ts';
 export {
+  sniOptions,
   tlsOptions,
   VaultHttp,
   type VaultHttpOptions,

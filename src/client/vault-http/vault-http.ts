@@ -6,7 +6,7 @@ import {
   request as plainRequest,
 } from 'node:http';
 import { type RequestOptions, Agent as SecureAgent, request as secureRequest } from 'node:https';
-import type { ConnectionOptions } from 'node:tls';
+import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import {
   type Backoff,
   CaFile,
@@ -40,6 +40,8 @@ export interface VaultHttpOptions {
   readonly certificate?: string | undefined;
   readonly privateKey?: string | undefined;
   readonly serverName?: string | undefined;
+  /** The name to ask for in TLS. Unlike with `serverName`, the certificate is still checked for the address. */
+  readonly sni?: string | undefined;
   /** Turns certificate checks off. Set it only if the user has explicitly asked for that. */
   readonly skipsVerification?: boolean | undefined;
   readonly token?: string | undefined;
@@ -119,7 +121,7 @@ export class VaultHttp implements Disposable {
     this.#secure = new SecureAgent({ ...sockets, ...sessions, ...tlsOptions(options) });
     const connect = this.#secure.createConnection.bind(this.#secure);
     const withPresentCa: typeof connect = (to, done) =>
-      connect({ ...to, ...caOption(options.ca) }, done);
+      connect({ ...to, ...caOption(options.ca), ...sniOptions(options.sni, to.host ?? '') }, done);
     this.#secure.createConnection = withPresentCa;
     this.#clock = options.clock ?? waitingClock;
     this.#random = options.random ?? new SystemRandom();
@@ -272,6 +274,13 @@ export function tlsOptions(options: VaultHttpOptions): ConnectionOptions {
     ...(serverName === undefined ? {} : { servername: serverName }),
     ...(skipsVerification === true ? { rejectUnauthorized: false } : {}),
   };
+}
+
+/** Asks for the certificate with this name, and checks it for the host. */
+export function sniOptions(sni: string | undefined, host: string): ConnectionOptions {
+  if (sni === undefined) return {};
+  const plain = host.replace(/^\[(.*)\]$/, '$1');
+  return { servername: sni, checkServerIdentity: (_, found) => checkServerIdentity(plain, found) };
 }
 
 function parseAddress(address: string): URL {
