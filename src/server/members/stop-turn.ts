@@ -9,7 +9,12 @@ import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { hostOf } from '../cluster/certificates/index.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { NodeReport } from '../cluster/peers/peer-request.ts';
-import { isMajority, supportsMajority, wantedMembersFile } from './wanted-members.ts';
+import {
+  isCurrentVoter,
+  isMajority,
+  supportsMajority,
+  wantedMembersFile,
+} from './wanted-members.ts';
 
 const LOOK_MS = 1_000;
 /** Voters that are stopped together get their signals within this time, and then agree on their order. */
@@ -18,7 +23,9 @@ const REPORT_MS = 2_000;
 const REMINDER_MS = 60_000;
 /** How long a voter waits that supports no majority itself. An election ends well within this time. */
 const UNNEEDED_WAIT_MS = 30_000;
-/** How long a voter waits if only a change of members could help. A kubelet updates a file within 90 seconds. */
+/** The time in which a leader learns that fewer voters are wanted. A kubelet updates a file within 90 seconds. */
+const NOTICE_MS = 120_000;
+/** How long a voter waits if only a removal, or the return of a voter that has stopped, could help. */
 const SHRINK_WAIT_MS = 180_000;
 
 export const STOPPING = 'it stops as soon as the other voters are a majority without it';
@@ -46,6 +53,7 @@ export class StopTurn implements AsyncDisposable {
   #job: BackgroundJob | undefined;
   #phase: NodeReport['details']['stopPhase'];
   #waiting: { readonly sinceMs: number; readonly waitMsMax: number } | undefined;
+  #askedAtMs = 0;
   #logged = { because: '', atMs: 0 };
 
   constructor(parts: Needs<'members' | 'participation'>, reports: Reports) {
@@ -62,6 +70,7 @@ export class StopTurn implements AsyncDisposable {
   async wait(): Promise<void> {
     if (wantedMembersFile() === undefined) return;
     this.#phase = 'waiting';
+    this.#askedAtMs = this.#parts.clock.monotonicMs();
     const turn = deferred<void>();
     this.#job = new BackgroundJob(this.#parts, {
       name: 'stop-turn',
@@ -93,14 +102,14 @@ export class StopTurn implements AsyncDisposable {
   }
 
   async #look(signal: Cancellation): Promise<Obstacle | undefined> {
-    const { identity, members, participation } = this.#parts;
+    const { identity, members, participation, clock } = this.#parts;
     if (participation.raft === undefined) return undefined;
     const reports = await this.#reports(signal, REPORT_MS);
     const voters = participation.raft.status().membership.voters.map((node) => ({
       name: members.get(node)?.name ?? `node ${node}`,
       report: reports.get(node),
     }));
-    return obstacleOf(identity.name, voters);
+    return obstacleOf(identity.name, voters, clock.monotonicMs() - this.#askedAtMs);
   }
 
   async #waitsFor({ because, waitMsMax }: Obstacle): Promise<boolean> {
@@ -133,19 +142,26 @@ export class StopTurn implements AsyncDisposable {
 }
 
 /** Why the node with this name should not stop now; undefined if it may. */
-export function obstacleOf(own: string, voters: readonly Voter[]): Obstacle | undefined {
+export function obstacleOf(
+  own: string,
+  voters: readonly Voter[],
+  waitedMs: number,
+): Obstacle | undefined {
   const self = voters.find(({ name }) => name === own);
   const others = voters.filter((voter) => voter !== self);
   if (self === undefined || others.length === 0) return undefined;
   const supporting = others.filter(({ report }) => supportsMajority(report));
   const waiting = supporting.filter(({ report }) => report?.details.stopPhase === 'waiting');
-  const isNeeded = supportsMajority(self.report);
+  const isNeeded = isCurrentVoter(self.report);
   const waitMsMax = !isNeeded
     ? UNNEEDED_WAIT_MS
     : voters.length === 2 || waiting.length === supporting.length
       ? SHRINK_WAIT_MS
       : Number.POSITIVE_INFINITY;
   if (isMajority(supporting, voters)) {
+    // Updates and evictions stop one voter at a time. If these left now, the rest could not afford another loss.
+    if (waiting.length > 0 && waiting.length < supporting.length && waitedMs < NOTICE_MS)
+      return { because: 'several voters are stopping, so the leader may remove them', waitMsMax };
     // The lowest number goes first, because it is the one that returns if the set shrinks during an update.
     const first = waiting.find(({ name }) => name.localeCompare(own, 'en', { numeric: true }) < 0);
     return first && { because: `${first.name} stops first`, waitMsMax };

@@ -39,9 +39,13 @@ function numberIn(address: string, pattern: string): number {
   return /^\d+$/.test(digits) && address === before + digits + after ? Number(digits) : -1;
 }
 
-/** Whether a voter helps to commit entries now, and is not about to stop. A sealed voter does, too. */
-export function supportsMajority(report: NodeReport | undefined): boolean {
-  if (report === undefined || report.details.stopPhase === 'leaving') return false;
+/** Whether others can count on a voter. */
+export const supportsMajority = (report: NodeReport | undefined): boolean =>
+  isCurrentVoter(report) && report?.details.stopPhase !== 'leaving';
+
+/** Whether a voter helps to commit entries now. A sealed one does, too. */
+export function isCurrentVoter(report: NodeReport | undefined): boolean {
+  if (report === undefined) return false;
   const { role, leader, lagMs, details } = report;
   const isCurrent = leader !== 0 && lagMs === 0 && details.completeAtMs !== 0;
   return isCurrent && (role === 'leader' || role === 'follower');

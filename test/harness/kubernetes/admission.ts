@@ -45,19 +45,27 @@ function ask(clientConfig: Thing, services: ReadonlyMap<string, number>, asked: 
   const port = services.get(`${service.namespace}/${service.name}`);
   if (port === undefined) throw new Refusal(500, 'InternalError', 'no endpoints available');
   const review = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', request: asked };
-  return new Promise<Thing>((resolve, reject) => {
-    const options = {
-      host: '127.0.0.1',
-      port,
-      path: `${service.path}?timeout=10s`,
-      method: 'POST',
-      // The certificate is for its name within the cluster.
-      servername: `${service.name}.${service.namespace}.svc`,
-      ca: Buffer.from(caBundle, 'base64'),
-      agent: false,
-    } as const;
-    request(options, (response) => void json(response).then(resolve, reject))
-      .on('error', reject)
-      .end(JSON.stringify(review));
-  });
+  const askTrusting = (ca: string) =>
+    new Promise<Thing>((resolve, reject) => {
+      const options = {
+        host: '127.0.0.1',
+        port,
+        path: `${service.path}?timeout=10s`,
+        method: 'POST',
+        // The certificate is for its name within the cluster.
+        servername: `${service.name}.${service.namespace}.svc`,
+        ca,
+        agent: false,
+      } as const;
+      request(options, (response) => void json(response).then(resolve, reject))
+        .on('error', reject)
+        .end(JSON.stringify(review));
+    });
+  // Go tries every certificate of a bundle. OpenSSL would try only the first one with the issuer's name.
+  const bundle = Buffer.from(caBundle, 'base64')
+    .toString()
+    .split(/(?=-----BEGIN)/);
+  return Promise.any(bundle.map(askTrusting)).catch(({ errors }: AggregateError) =>
+    Promise.reject(errors[0]),
+  );
 }

@@ -77,3 +77,19 @@ it('a node that exited before it got its answer is recognised by its key when it
   await expect(joinCluster(other, own, options)).rejects.toMatchObject(lost);
   expect(asked[2]).not.toBe(asked[0]);
 });
+
+it('a node asks again if dual control was turned on during its request', async () => {
+  await using api = await ApiFixture.start();
+  const caFile = join(temporaryFolder(), 'ca.pem');
+  writeFileSync(caFile, api.identity.ca);
+  const codes = ['seal.dual-control', 'cluster.join-refused'] as const;
+  let requests = 0;
+  api.vault.handlers.set('cluster.join', () => {
+    throw new StrongroomError(codes[requests++] ?? 'node.internal', 'Refused');
+  });
+  const { signal } = new AbortController();
+  const options = { version: '1', clock: systemClock, log: quietLogger, signal };
+  await expect(
+    joinCluster(joining({ addresses: [api.address], caFile }), own, options),
+  ).rejects.toMatchObject({ code: 'cluster.join-refused' });
+});
