@@ -1,10 +1,12 @@
 /** `npm run generate`: writes the committed files that are generated from others. */
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
+import { chartSchemaFiles } from './chart-schema.ts';
 import { dashboardFiles } from './dashboards.ts';
 import { compileDescriptors, DESCRIPTORS } from './protocol/descriptors.ts';
 import { staleFiles } from './protocol/stale-files.ts';
 
-for (const [file, text] of [...staleFiles(), ...dashboardFiles()]) writeFileSync(file, text);
+for (const [file, text] of [...staleFiles(), ...dashboardFiles(), ...chartSchemaFiles()])
+  writeFileSync(file, text);
 writeFileSync(DESCRIPTORS, compileDescriptors());
-spawnSync('biome', ['format', '--write', 'deploy/grafana'], { stdio: 'inherit' });
+spawnSync('biome', ['format', '--write', 'deploy'], { stdio: 'inherit' });

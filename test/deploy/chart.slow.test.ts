@@ -1,228 +1,315 @@
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { expect, it } from 'vitest';
-import { parseAllDocuments } from 'yaml';
-import { freePorts } from '../../src/cli/local-cluster/index.ts';
-import { connect } from '../../src/client/index.ts';
-import { chartNamespace, renderedChart, valuesOf } from '../harness/kubernetes/chart.ts';
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { chartSchemaFiles } from '../../scripts/chart-schema.ts';
+import { parseMembers } from '../../src/server/config/cluster-file.ts';
+import { parseNodeConfig } from '../../src/server/config/index.ts';
+import { ChartPods } from '../harness/kubernetes/chart-pods.ts';
+import {
+  CHART,
+  hasHelm,
+  helm,
+  helmTemplate,
+  objectIn,
+  unpackEarlierChart,
+} from '../harness/kubernetes/helm.ts';
 import type { Thing } from '../harness/kubernetes/places.ts';
-import { KUBERNETES_PROGRAMS } from '../harness/kubernetes/real-cluster.ts';
-import { requirement } from '../harness/requirements.ts';
-import { Strongroom } from '../harness/strongroom-process.ts';
+import { samplesOf } from '../harness/manual/samples.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
-const values = valuesOf('chart');
-const chartWith = (server: Thing) =>
-  renderedChart({ ...values, server: { ...values.server, ...server } }, 'chart');
-const helm = `${KUBERNETES_PROGRAMS}/helm`;
-const hasHelm = requirement('Helm', existsSync(helm), 'install micromamba');
+const chartWith = (server: Thing) => helmTemplate({ server });
+const podWith = (server: Thing) => objectIn(chartWith(server), 'StatefulSet').spec.template;
+const notesWith = (values: Thing) =>
+  helm(['install', 'strongroom', CHART, '--dry-run=client'], values).split('NOTES:')[1];
+const kindsWith = (objects: readonly Thing[], words: RegExp) =>
+  new Set(objects.filter((one) => words.test(JSON.stringify(one))).map(({ kind }) => kind));
 
-it.runIf(hasHelm)('the charts are what Helm expects', () => {
-  const charts = ['deploy/kubernetes/chart', 'deploy/kubernetes/secrets-chart'];
-  const { status, stdout } = spawnSync(helm, ['lint', ...charts], { encoding: 'utf8' });
-  expect({ status, stdout }).toMatchObject({ status: 0 });
+function configIn(objects: readonly Thing[], pod = 'strongroom-0') {
+  const { data } = objects.find(({ kind }) => kind === 'ConfigMap');
+  return parseNodeConfig(data[`${pod}.yaml`], pod);
+}
+
+const hsm = (name: string) => ({
+  name,
+  kind: 'pkcs11',
+  module: '/m.so',
+  token: name,
+  pinFile: 'pin',
+});
+const cluster = {
+  regions: [
+    { name: 'east', voters: [0, 1, 2].map((at) => `east-${at}.east.example`) },
+    {
+      name: 'west',
+      voters: ['west-0.west.example'],
+      replicas: ['west-replica-0.west.example'],
+      slots: ['west'],
+      backups: null,
+      api: { tlsMin: '1.2' },
+    },
+    {
+      name: 'north',
+      replicas: ['2001:db8::1', { host: 'n.example', api: { listen: '0.0.0.0:443' } }],
+    },
+  ],
+  api: { tls: { certificateFile: 'tls.crt', keyFile: 'tls.key' } },
+  seal: { slots: [hsm('east'), hsm('west'), { name: 'shares', kind: 'shamir' }] },
+  audit: { files: [{ name: 'main', path: '/var/log/strongroom/audit.log' }] },
+  backups: { to: 's3://bucket/vault', everyMs: 86_400_000 },
+};
+
+it("the chart's schema follows from its values and the node's own", () => {
+  for (const [file, text] of chartSchemaFiles())
+    expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual(JSON.parse(text));
 });
 
-it.runIf(hasHelm)('Helm renders the chart of a cluster as these tests do', () => {
-  const server = {
-    readReplicas: 1,
-    joinKeySecret: 'own',
-    extraLabels: { 'azure.workload.identity/use': 'true' },
-    annotations: { team: 'bank' },
-    affinity: { podAntiAffinity: {} },
-    priorityClassName: 'high',
-    metricsFrom: [],
-    kmip: { ...values.server.kmip, enabled: true, alsoListen: [{ port: 5697, listener: 'next' }] },
-  };
-  const command = ['template', 'strongroom', 'deploy/kubernetes/chart', '-n', chartNamespace];
-  const { stdout } = spawnSync(helm, [...command, `--set-json=server=${JSON.stringify(server)}`], {
-    encoding: 'utf8',
+describe.runIf(hasHelm)('the chart of a cluster', () => {
+  it('is what Helm expects, like the other chart', () => {
+    expect(helm(['lint', CHART, 'deploy/kubernetes/secrets-chart'])).toContain('0 chart(s) failed');
   });
-  const rendered = parseAllDocuments(stdout).map((one) => one.toJS() as Thing);
-  const all = chartWith(server);
-  expect(rendered).toHaveLength(all.length);
-  expect(rendered).toEqual(expect.arrayContaining([...all]));
-  for (const { spec } of rendered.filter(({ kind }) => kind === 'StatefulSet'))
-    expect(spec.template).toMatchObject({
-      metadata: {
-        labels: { ...spec.selector.matchLabels, ...server.extraLabels },
-        annotations: server.annotations,
-      },
-      spec: { affinity: server.affinity, priorityClassName: 'high' },
-    });
-});
 
-it('a changed configuration replaces the pods, and more read replicas do not', () => {
-  const podWith = (server: Thing) =>
-    chartWith(server).find(({ kind }) => kind === 'StatefulSet')?.spec.template;
-  const config = { ...values.server.config, log: { level: 'debug' } };
-  expect(podWith({ config })).not.toEqual(podWith({}));
-  expect(podWith({ readReplicas: 2 })).toEqual(podWith({}));
-  const off = { includeConfigAnnotation: false };
-  expect(podWith({ ...off, config })).toEqual(podWith(off));
-});
-
-it("a variable of the values replaces the chart's own, because Kubernetes rejects duplicates", () => {
-  const all = chartWith({
-    extraEnvironmentVars: { STRONGROOM_ADDR: 'vault.example:8200' },
-    extraSecretEnvironmentVars: [
-      { envName: 'STRONGROOM_CACERT', secretName: 'ca', secretKey: 'path' },
-    ],
-  });
-  const [{ env }] =
-    all.find(({ kind }) => kind === 'StatefulSet')?.spec.template.spec.containers ?? [];
-  expect(env.map(({ name }: Thing) => name)).toEqual([
-    'POD',
-    'STRONGROOM_INSTANCE_ID',
-    'STRONGROOM_ADDR',
-    'STRONGROOM_CACERT',
-  ]);
-});
-
-it.each([
-  [{}, true],
-  [{ automountToken: false }, false],
-])("with the account settings %o, mounting the account's token is %s", (settings, isMounted) => {
-  const all = chartWith({ serviceAccount: { annotations: {}, ...settings } });
-  const pod = all.find(({ kind }) => kind === 'StatefulSet')?.spec.template.spec;
-  expect(pod.automountServiceAccountToken).toBe(isMounted);
-});
-
-it('the KMIP port is closed unless it is enabled', () => {
-  const withPort = (server: Thing) =>
-    chartWith(server)
-      .filter((one) => JSON.stringify(one).includes('kmip'))
-      .map(({ kind }) => kind);
-  expect(withPort({})).toEqual([]);
-  expect(new Set(withPort({ kmip: { ...values.server.kmip, enabled: true } }))).toEqual(
-    new Set(['ConfigMap', 'StatefulSet', 'Service', 'NetworkPolicy']),
-  );
-});
-
-it('a second KMIP port serves the same mount with another listener', () => {
-  const all = chartWith({
-    kmip: { enabled: true, mount: 'keys', alsoListen: [{ port: 5697, listener: 'next' }] },
-  });
-  const withPort = all.filter((one) => /:5697\b/.test(JSON.stringify(one)));
-  expect(new Set(withPort.map(({ kind }) => kind))).toEqual(
-    new Set(['ConfigMap', 'StatefulSet', 'Service', 'NetworkPolicy']),
-  );
-  const configs = Object.values<string>(withPort.find(({ kind }) => kind === 'ConfigMap')?.data);
-  expect(configs.join()).toMatch(/5697'\s+mount: "keys"\s+namespace: ""\s+listener: "next"/);
-});
-
-it('nobody reaches the metrics if no namespace is named for them', () => {
-  const policy = chartWith({ metricsFrom: [] }).find(({ kind }) => kind === 'NetworkPolicy');
-  expect(JSON.stringify(policy)).not.toContain('metrics');
-});
-
-it('the chart of a cluster refers only to its own objects', () => {
-  const all = chartWith({ readReplicas: 2 });
-  const names = (kind: string) =>
-    all.filter((one) => one.kind === kind).map(({ metadata }) => metadata.name);
-  expect(names('StatefulSet')).toEqual(['strongroom', 'strongroom-replica']);
-  for (const { spec } of all.filter(({ kind }) => kind === 'StatefulSet')) {
-    const pod = spec.template.spec;
-    expect(names('Service')).toContain(spec.serviceName);
-    expect(names('ServiceAccount')).toContain(pod.serviceAccountName);
-    const volumes: Thing[] = [...pod.volumes, ...spec.volumeClaimTemplates];
-    const known = volumes.map(({ name, metadata }) => name ?? metadata.name);
-    for (const container of [...pod.initContainers, ...pod.containers])
-      for (const { name } of container.volumeMounts) expect(known).toContain(name);
-    const given = volumes.flatMap(({ secret, configMap }) => [secret?.secretName, configMap?.name]);
-    const there = [...names('Secret'), ...names('ConfigMap')];
-    expect(given.filter((name) => name !== undefined && !there.includes(name))).toEqual([]);
-  }
-  for (const { metadata } of all) expect(metadata.namespace).toBe(chartNamespace);
-});
-
-it("the pods' own commands start a cluster that initialises itself", async () => {
-  const folder = temporaryFolder();
-  const pods = ['strongroom-0', 'strongroom-1', 'strongroom-2', 'strongroom-replica-0'];
-  const ports = await freePorts(3 * pods.length);
-  const addressOf = new Map(
-    pods.flatMap((pod, at) =>
-      [8200, 8201, 8202].map((port, kind) => [
-        `${pod}.strongroom-internal.${chartNamespace}.svc:${port}`,
-        `127.0.0.1:${ports[3 * at + kind]}`,
-      ]),
-    ),
-  );
-  // Stands for the image's command.
-  const bin = join(folder, 'bin');
-  mkdirSync(bin);
-  writeFileSync(
-    join(bin, 'strongroom'),
-    `#!/bin/sh\nexec node '${resolve('dist/cli/main.js')}' "$@"\n`,
-  );
-  chmodSync(join(bin, 'strongroom'), 0o755);
-
-  const all = chartWith({
-    readReplicas: 1,
-    seal: [{ name: 'dev', kind: 'dev', path: join(folder, 'dev.key') }],
-  });
-  const find = (kind: string, name: string) =>
-    all.find((one) => one.kind === kind && one.metadata.name === name);
-  const config: string = find('ConfigMap', 'strongroom')?.data['node.yaml'];
-  const key = Buffer.from(find('Secret', 'strongroom-join')?.data['join-key'], 'base64');
-  for (const pod of pods) {
-    const own = join(folder, pod);
-    for (const path of ['template', 'etc', 'data', 'join'])
-      mkdirSync(join(own, path), { recursive: true });
-    writeFileSync(join(own, 'join', 'join-key'), key);
-    const here = (text: string) => {
-      const moved = text
-        .replaceAll('/template/', `${own}/template/`)
-        .replaceAll('/etc/strongroom', `${own}/etc`)
-        .replaceAll('/var/lib/strongroom', `${own}/data`)
-        .replaceAll('/join/', `${own}/join/`);
-      return [...addressOf].reduce((all, [name, address]) => all.replaceAll(name, address), moved);
+  it('labels and places its pods as the values say', () => {
+    const server = {
+      extraLabels: { 'azure.workload.identity/use': 'true' },
+      annotations: { team: 'bank' },
+      affinity: { podAntiAffinity: {} },
+      priorityClassName: 'high',
     };
-    const set = find('StatefulSet', pod.replace(/-\d+$/, ''))?.spec.template.spec;
-    const run = async ([program, ...args]: readonly string[]) => {
-      const path = `${bin}:${process.env['PATH']}`;
-      const child = spawn(program ?? '', args.map(here), {
-        env: { ...process.env, PATH: path, POD: pod },
-        stdio: 'ignore',
+    for (const { spec } of chartWith(server).filter(({ kind }) => kind === 'StatefulSet'))
+      expect(spec.template).toMatchObject({
+        metadata: {
+          labels: { ...spec.selector.matchLabels, ...server.extraLabels },
+          annotations: server.annotations,
+        },
+        spec: { affinity: server.affinity, priorityClassName: 'high' },
       });
-      expect(await once(child, 'exit')).toEqual([0, null]);
-    };
-    writeFileSync(join(own, 'template', 'node.yaml'), config);
-    await run(set.initContainers[0].command);
-    const file = join(own, 'etc', 'node.yaml');
-    const filled = here(readFileSync(file, 'utf8')).replaceAll(
-      /listen: '0\.0\.0\.0:\d+', advertise: '([^']+)'/g,
-      "listen: '$1'",
-    );
-    writeFileSync(file, filled);
-    const [container] = set.containers;
-    Strongroom.start(...(container.args as string[]).map(here));
-    const hook = container.lifecycle?.postStart.exec.command as readonly string[] | undefined;
-    if (hook !== undefined)
-      await run(hook.map((text) => text.replace('"$POD.strongroom', `"${pod}.strongroom`)));
-  }
+  });
 
-  const [first = ''] = pods;
-  const out = join(folder, first, 'data', 'init.json');
-  await expect.poll(() => existsSync(out) && readFileSync(out, 'utf8')).toContain('rootToken');
-  const { rootToken } = JSON.parse(readFileSync(out, 'utf8')) as { readonly rootToken: string };
-  const ca = readFileSync(join(folder, first, 'data', 'tls', 'ca.pem'), 'utf8');
-  const addresses = [...addressOf].flatMap(([name, at]) => (name.endsWith(':8200') ? [at] : []));
-  await using client = await connect({ addresses, ca, token: rootToken });
-  await expect
-    .poll(async () => {
-      const { members } = await client.call('cluster.status', {});
-      return members
-        .map(({ name, role, healthy }) => `${name} ${healthy ? role : 'unhealthy'}`)
-        .sort((a, b) => a.localeCompare(b));
-    })
-    .toEqual([
-      expect.stringMatching(/^strongroom-0 (?:follower|leader)$/),
-      expect.stringMatching(/^strongroom-1 (?:follower|leader)$/),
-      expect.stringMatching(/^strongroom-2 (?:follower|leader)$/),
-      'strongroom-replica-0 replica',
+  it('replaces the pods for a changed configuration, but not for other numbers of pods', () => {
+    const config = { log: { level: 'debug' } };
+    const usual = podWith({});
+    expect(podWith({ config })).not.toEqual(usual);
+    expect(podWith({ readReplicas: 2, ha: { replicas: 5 } })).toEqual(usual);
+    const off = { includeConfigAnnotation: false };
+    expect(podWith({ ...off, config })).toEqual(podWith(off));
+  });
+
+  it("lets a variable of the values replace the chart's own, because Kubernetes rejects duplicates", () => {
+    const [{ env }] = podWith({
+      extraEnvironmentVars: { STRONGROOM_ADDR: 'vault.example:8200' },
+      extraSecretEnvironmentVars: [
+        { envName: 'STRONGROOM_CACERT', secretName: 'ca', secretKey: 'path' },
+      ],
+    }).spec.containers;
+    const names = env.map(({ name }: Thing) => name);
+    expect(names).toEqual([...new Set(names)]);
+    expect(env).toContainEqual({ name: 'STRONGROOM_ADDR', value: 'vault.example:8200' });
+  });
+
+  it("mounts the account's token unless that is switched off", () => {
+    expect(podWith({}).spec.automountServiceAccountToken).toBe(true);
+    const serviceAccount = { automountToken: false };
+    expect(podWith({ serviceAccount }).spec.automountServiceAccountToken).toBe(false);
+  });
+
+  it('opens KMIP ports only if they are enabled', () => {
+    expect(kindsWith(chartWith({}), /kmip/)).toEqual(new Set());
+    const all = chartWith({
+      kmip: { enabled: true, mount: 'keys', alsoListen: [{ port: 5697, listener: 'next' }] },
+    });
+    for (const port of [/kmip/, /:5697\b/])
+      expect(kindsWith(all, port)).toEqual(
+        new Set(['ConfigMap', 'StatefulSet', 'Service', 'NetworkPolicy']),
+      );
+    expect(configIn(all).kmip?.alsoListen).toMatchObject([
+      { listen: '0.0.0.0:5697', mount: 'keys', namespace: '', listener: 'next' },
     ]);
-  rmSync(out);
+  });
+
+  it('lets nobody reach the metrics if no namespace is named for them, and other regions reach its nodes', () => {
+    const peersFrom = [{ ipBlock: { cidr: '10.1.0.0/16' } }];
+    const policy = objectIn(chartWith({ metricsFrom: [], peersFrom }), 'NetworkPolicy');
+    expect(JSON.stringify(policy)).not.toContain('metrics');
+    expect(policy.spec.ingress.at(-1)).toMatchObject({
+      from: [{ podSelector: {} }, ...peersFrom],
+      ports: [{ port: 'peer' }],
+    });
+  });
+
+  it('refers only to its own objects', () => {
+    const all = helmTemplate({
+      server: { auditStorage: { enabled: true }, ingress: { enabled: true } },
+      serverTelemetry: { serviceMonitor: { enabled: true } },
+    });
+    const sets = all.filter(({ kind }) => kind === 'StatefulSet');
+    expect(sets.map(({ metadata }) => metadata.name)).toEqual(['strongroom', 'strongroom-replica']);
+    for (const { spec } of sets) {
+      const pod = spec.template.spec;
+      expect(objectIn(all, 'Service', spec.serviceName).metadata.labels).toEqual(
+        objectIn(all, 'ServiceMonitor').spec.selector.matchLabels,
+      );
+      expect(objectIn(all, 'ServiceAccount', pod.serviceAccountName)).toBeDefined();
+      const volumes: Thing[] = [...pod.volumes, ...spec.volumeClaimTemplates];
+      const known = volumes.map(({ name, metadata }) => name ?? metadata.name);
+      for (const container of [...pod.initContainers, ...pod.containers])
+        for (const { name } of container.volumeMounts) expect(known).toContain(name);
+      const sources = volumes.flatMap(({ secret, configMap }) => [
+        ...(secret ? [objectIn(all, 'Secret', secret.secretName)] : []),
+        ...(configMap ? [objectIn(all, 'ConfigMap', configMap.name)] : []),
+      ]);
+      expect(sources).not.toContain(undefined);
+    }
+    const [{ backend }] = objectIn(all, 'Ingress').spec.rules[0].http.paths;
+    expect(objectIn(all, 'Service', backend.service.name).spec.ports).toMatchObject([
+      backend.service.port,
+    ]);
+    expect(configIn(all).audit.files).toMatchObject([{ path: '/var/log/strongroom/audit.log' }]);
+    for (const { metadata } of all) expect(metadata.namespace).toBe('vault');
+  });
+
+  it('runs further containers, under other user ids or those of OpenShift', () => {
+    const client = { name: 'hsm', image: 'hsm' };
+    const { spec } = podWith({
+      extraContainers: [client],
+      extraInitContainers: [{ ...client, name: 'first' }],
+      statefulSet: {
+        securityContext: { pod: { runAsUser: 1_000_640_000 }, container: 'runAsGroup: 7' },
+      },
+    });
+    expect(spec).toMatchObject({
+      securityContext: { runAsUser: 1_000_640_000, runAsNonRoot: true },
+      initContainers: [{ name: 'configure' }, { name: 'first' }],
+      containers: [{ securityContext: { runAsGroup: 7, readOnlyRootFilesystem: true } }, client],
+    });
+    expect(JSON.stringify(helmTemplate({ global: { openshift: true } }))).not.toContain('10001');
+  });
+
+  it('merges settings into its own, and refuses those that would break the pods', () => {
+    const api = { tlsMin: '1.2', tls: { certificateFile: 'a', keyFile: 'b' } };
+    expect(configIn(chartWith({ config: { api } })).api).toMatchObject({
+      ...api,
+      listen: '0.0.0.0:8200',
+    });
+    for (const config of [{ dataDir: '/tmp' }, { name: 'a' }, { peer: { listen: '0.0.0.0:1' } }])
+      expect(() => chartWith({ config })).toThrow('leave them out');
+  });
+
+  it('asks read replicas and other releases before it founds a cluster', () => {
+    const join = { addresses: ['west.example:8200'] };
+    const server = { ha: { replicas: 1 }, readReplicas: 1, config: { join, bootstrap: true } };
+    expect(configIn(chartWith(server))).toMatchObject({
+      bootstrap: true,
+      join: {
+        addresses: [
+          'strongroom-0.strongroom-internal.vault.svc:8200',
+          'west.example:8200',
+          'strongroom-replica-0.strongroom-internal.vault.svc:8200',
+        ],
+      },
+    });
+    expect(configIn(chartWith({ readReplicas: 40 })).join?.addresses).toHaveLength(32);
+  });
+
+  it('founds no cluster in a release that joins another one', () => {
+    const config = { join: { addresses: ['east.example:8200'] } };
+    expect(() => chartWith({ config })).toThrow('the same join key');
+    const all = chartWith({ config, joinKeySecret: 'shared' });
+    expect(configIn(all).bootstrap).toBe(false);
+    expect(JSON.stringify(all)).not.toContain('operator init');
+  });
+
+  it('gives each pod the configuration that the cluster file gives that member', () => {
+    const members = parseMembers(JSON.stringify(cluster), 'test');
+    for (const region of ['east', 'west']) {
+      const server = { region, joinKeySecret: 'shared' };
+      const all = helmTemplate({ cluster, server }, { release: region });
+      const own = members.filter(({ config }) => config.region === region);
+      const sets = all.filter(({ kind }) => kind === 'StatefulSet');
+      expect(sets[0].spec.replicas + sets[1].spec.replicas).toBe(own.length);
+      for (const { config } of own) {
+        const { join: found, ...others } = configIn(all, config.name);
+        const { join: wanted, ...rest } = config;
+        expect(others).toEqual(rest);
+        expect(new Set(found?.addresses)).toEqual(new Set(wanted?.addresses));
+      }
+    }
+  });
+
+  it("renders the README's regions", () => {
+    const samples = samplesOf(readFileSync('deploy/kubernetes/README.md', 'utf8'));
+    const values = parse(samples.find(({ text }) => text.includes('regions:'))?.text ?? '');
+    const server = { ...values.server, region: 'west' };
+    const all = helmTemplate({ ...values, server }, { release: 'west' });
+    expect(configIn(all, 'west-replica-0').seal.slots).toMatchObject([{ name: 'hsm-west' }]);
+  });
+
+  it.each([
+    [{ cluster: { ...cluster, log: { levle: 'debug' } } }, 'levle'],
+    [{ cluster: { ...cluster, log: { level: 'loud' } } }, 'must be one of'],
+    [{ cluster: { seal: cluster.seal } }, 'regions'],
+    [{ cluster, server: { seals: [] } }, 'does not know these values: server.seals'],
+    [{ cluster, server: { region: 'south' } }, 'no such region'],
+    [{ cluster, server: { region: 'west' } }, 'write east-replica-0.west.example instead'],
+  ])('refuses the mistake %# beside a cluster file', (values, words) => {
+    expect(() => helmTemplate(values, { release: 'east' })).toThrow(words);
+  });
+
+  it('names unknown values without a cluster file, and still installs', () => {
+    const values = {
+      ui: { enabled: true },
+      server: {
+        backups: { to: '/backups' },
+        config: { log: { levle: 'debug' } },
+        seal: [{ ...hsm('a'), pin: 'x' }],
+        annotations: { any: 'name' },
+        resources: { limits: { cpu: 1 } },
+      },
+    };
+    const unknown = 'server.backups, server.config.log.levle, server.seal.pin, ui';
+    expect(notesWith(values)).toContain(`does not know these values: ${unknown}\n`);
+    expect(objectIn(helmTemplate(values), 'ConfigMap').metadata.annotations).toEqual({
+      'strongroom/unknown-values': unknown,
+    });
+    expect(notesWith({})).not.toContain('WARNING');
+  });
+
+  it('advises a ceremony if there are both an HSM and shares', () => {
+    expect(notesWith({ server: { seal: cluster.seal.slots } })).toContain('with a ceremony');
+  });
+
+  it('upgrades an installation of 0.3.0, also with only the values of that release', () => {
+    const earlier = unpackEarlierChart(temporaryFolder());
+    const reused = temporaryFolder();
+    // This is what `helm upgrade --reuse-values` renders.
+    cpSync(CHART, reused, { recursive: true });
+    cpSync(join(earlier, 'values.yaml'), join(reused, 'values.yaml'));
+    const values = {
+      server: { readReplicas: 1, kmip: { enabled: true }, service: { hosts: ['a.example'] } },
+    };
+    const [before, after] = [earlier, reused].map((chart) => helmTemplate(values, { chart }));
+    for (const { kind, metadata, spec } of before ?? []) {
+      const now = objectIn(after ?? [], kind, metadata.name);
+      expect({ ...now.spec, template: {} }).toEqual({ ...spec, template: {} });
+    }
+    // A pod of the earlier revision fills in this file.
+    const [old, fresh] = [before, after].map((objects) => {
+      const text: string = objectIn(objects ?? [], 'ConfigMap').data['node.yaml'];
+      const filled = parse(
+        text.replaceAll('@POD@', 'a').replace('@KIND@', 'voter').replace('@FIRST@', 'true'),
+      );
+      filled.join.addresses.length = 3;
+      return parseNodeConfig(JSON.stringify(filled), 'test');
+    });
+    expect(fresh).toEqual(old);
+  });
+
+  it("starts a cluster that initialises itself, with the pods' own commands", async () => {
+    const pods = await ChartPods.open();
+    await pods.apply({ server: { readReplicas: 1, seal: [pods.slot] } });
+    const names = ['strongroom-0', 'strongroom-1', 'strongroom-2', 'strongroom-replica-0'];
+    await pods.create(...names);
+    await pods.initialised();
+    await pods.expectMembers(...names);
+  });
 });

@@ -54,6 +54,11 @@ export class Strongroom {
     return new Strongroom(child).ended();
   }
 
+  /** Its standard output so far. */
+  get output(): string {
+    return this.#text.out;
+  }
+
   async ended() {
     await this.#closed;
     return { status: this.#child.exitCode, ...this.#text };
@@ -75,6 +80,11 @@ export class Strongroom {
   /** Like Ctrl-C. */
   interrupt(): void {
     this.#child.kill('SIGINT');
+  }
+
+  /** Like a service manager that stops it. */
+  terminate(): void {
+    this.#child.kill('SIGTERM');
   }
 
   /** Ends it like a machine that loses power. */

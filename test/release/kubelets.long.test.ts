@@ -10,6 +10,7 @@ import {
   expectStopAtLimit,
   type Installation,
 } from '../harness/game-day.ts';
+import { eventually, KubeletVault, WAIT } from '../harness/kubernetes/kubelet-vault.ts';
 import type { Thing } from '../harness/kubernetes/places.ts';
 import {
   hasKubelets,
@@ -20,67 +21,19 @@ import { samplesOf, stepsOf } from '../harness/manual/samples.ts';
 import { releaseFile } from '../harness/release.ts';
 
 const IMAGE = `strongroom:${programVersion()}`;
-/** Each look starts a process, and the cluster needs the processor. */
-const SLOWLY = { interval: 1_000, timeout: 300_000 };
-const WAIT = '--timeout=300s';
-const WRITES_BETWEEN_STEPS = 20;
 
 let cluster: RealCluster;
 let chart: string;
 /** What `helm install` printed. */
 let notes: string;
-let rootToken = '';
+let vault: KubeletVault;
 
 /** Runs a script on the operator's machine. */
 const sh = (script: string, input?: string) => cluster.shell(script, input);
-/** Runs a script in a pod of the vault, as root of the vault. All these pods see the folder `shared`. */
-const inPod = (script: string, pod = 'strongroom-2') =>
-  sh(
-    `kubectl exec -i ${pod} -c strongroom -- sh -e`,
-    `export STRONGROOM_TOKEN=${rootToken}; cd /shared; ${script}`,
-  );
+const inPod = (script: string) => vault.inPod(`cd /shared; ${script}`, 'strongroom-2');
 const apply = (...items: readonly Thing[]) =>
   sh('kubectl apply -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-const eventually = <T>(look: () => Promise<T>) => expect.poll(look, SLOWLY);
 const upgrade = (flags: string) => sh(`helm upgrade strongroom '${chart}' --reuse-values ${flags}`);
-
-async function voters(): Promise<readonly Thing[]> {
-  const { members } = JSON.parse(await inPod('strongroom operator members list --format json'));
-  return members.filter(({ healthy, role }: Thing) => healthy && /leader|follower/.test(role));
-}
-
-/** Waits until exactly this many pods are ready, and each of them is a healthy voter. */
-async function settled(count: number): Promise<void> {
-  const names = Array.from({ length: count }, (_, at) => `strongroom-${at}`);
-  const ready = `'{range .items[*]}{.metadata.name} {.status.containerStatuses[0].ready}{"\\n"}{end}'`;
-  await eventually(() => sh(`kubectl get pods -l app=strongroom -o jsonpath=${ready}`)).toBe(
-    names.map((name) => `${name} true\n`).join(''),
-  );
-  await eventually(async () => (await voters()).map(({ name }): string => name).sort()).toEqual(
-    names,
-  );
-}
-
-async function loseVolumes(...pods: readonly string[]): Promise<void> {
-  await sh(`kubectl delete pvc --wait=false ${pods.map((pod) => `data-${pod}`).join(' ')}`);
-  await sh(`kubectl delete pod ${pods.join(' ')}`);
-}
-
-/** The numbers of the writes that the vault has acknowledged to the writer. */
-const acknowledged = () =>
-  readFileSync(join(cluster.folder, 'writes'), 'utf8').match(/(?<=^200 \S+\/)\d+(?=\n)/gm) ?? [];
-
-async function expectNoLostWrite(): Promise<void> {
-  const written = acknowledged();
-  const stored = new Set((await inPod('strongroom kv list secret/log')).split(/\s+/));
-  expect(written.filter((number) => !stored.has(number))).toEqual([]);
-}
-
-async function expectMoreWrites(): Promise<void> {
-  const enough = acknowledged().length + WRITES_BETWEEN_STEPS;
-  await eventually(async () => acknowledged().length).toBeGreaterThan(enough);
-  await expectNoLostWrite();
-}
 
 /** The commands in the chart's notes that contain these words. */
 const noted = (words: RegExp) =>
@@ -109,18 +62,14 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
   beforeAll(async () => {
     chart = await releaseFile('chart');
     cluster = await startRealCluster(await releaseFile('image'));
-    await sh(
-      'kubectl create namespace vault; kubectl config set-context --current --namespace vault',
-    );
+    vault = await KubeletVault.open(cluster);
   }, 1_800_000);
   afterAll(() => cluster?.[Symbol.asyncDispose]());
   beforeEach(({ skip, onTestFailed }) => {
     skip(hasFailed, 'each step needs the ones before it');
     onTestFailed(async () => {
       hasFailed = true;
-      const state = `kubectl get pods -A -o wide; kubectl events -A --types=Warning | tail -n 20
-        kubectl logs -l app=strongroom --prefix --tail=30 --ignore-errors`;
-      process.stderr.write(await sh(state).catch(String));
+      await vault.printState();
     });
   });
 
@@ -162,8 +111,8 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
     };
     notes = await sh(`helm install strongroom '${chart}' --values -`, JSON.stringify({ server }));
     await sh(`kubectl rollout status statefulset/strongroom ${WAIT}`);
-    rootToken = JSON.parse(await sh(noted(/init\.json/))).rootToken;
-    await settled(3);
+    vault.rootToken = JSON.parse(await sh(noted(/init\.json/))).rootToken;
+    await vault.settled(3);
   });
 
   it('lets an operator log in as its notes say, through `kubectl port-forward`', async () => {
@@ -174,7 +123,7 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
       curl --silent --retry 60 --retry-connrefused --retry-delay 1 --cacert ca.pem https://localhost:8200/v1/sys/seal-status
       ${noted(/strongroom login/)} -
       strongroom kv put secret/first a=1`;
-    await sh(script, rootToken);
+    await sh(script, vault.rootToken);
     expect(await sh('kubectl exec strongroom-1 -- strongroom status')).toMatch(/sealed +false/);
   });
 
@@ -217,27 +166,21 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
     expectStopAtLimit(installation));
 
   it("loses no write when the leader's pod is deleted", async () => {
-    await sh(`
-      service=strongroom.vault.svc:8200
-      curl --silent --cacert ca.pem --rate 10/s --max-time 10 --header 'X-Vault-Token: ${rootToken}' \
-        --resolve $service:$(kubectl get service strongroom -o jsonpath='{.spec.clusterIP}') \
-        --json '{"data":{"a":"1"}}' --write-out '%{stderr}%{http_code} %{url}\\n' \
-        "https://$service/v1/secret/data/log/[1-100000]" > /dev/null 2> writes &
-      echo $! > writer; touch writes`);
-    await expectMoreWrites();
+    await vault.startWriter();
+    await vault.expectMoreWrites();
     await eventually(async () => {
-      const leader = (await voters()).find(({ role }) => role === 'leader');
+      const leader = (await vault.members()).find(({ role }) => role === 'leader');
       return await sh(`kubectl delete pod ${leader?.name}`);
     }).toContain('deleted');
-    await settled(3);
-    await expectMoreWrites();
+    await vault.settled(3);
+    await vault.expectMoreWrites();
   });
 
   it('readmits a pod that has lost its volume', async () => {
     // The first pod is the one that could found a second cluster.
-    await loseVolumes('strongroom-0');
-    await settled(3);
-    await expectMoreWrites();
+    await vault.loseVolumes('strongroom-0');
+    await vault.settled(3);
+    await vault.expectMoreWrites();
   });
 
   it('loses no write in an upgrade, after which the certificates have the new hosts', async () => {
@@ -249,9 +192,9 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
     const server = { affinity, service: { hosts: ['vault.example'] } };
     await upgrade(`--set-json 'server=${JSON.stringify(server)}'`);
     await sh(`kubectl rollout status statefulset/strongroom ${WAIT}`);
-    await settled(3);
-    await expectMoreWrites();
-    await sh('kill $(cat writer)');
+    await vault.settled(3);
+    await vault.expectMoreWrites();
+    await vault.stopWriter();
     const askEachPod = `
       for ip in $(kubectl get pods -l app=strongroom -o jsonpath='{.items[*].status.podIP}'); do
         curl -sS --cacert ca.pem --resolve vault.example:8200:$ip https://vault.example:8200/v1/sys/seal-status
@@ -261,30 +204,29 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
 
   it('recovers from the loss of two volumes as the manual says', async () => {
     await inPod('strongroom operator snapshot save backup');
-    await loseVolumes('strongroom-0', 'strongroom-1');
+    await vault.loseVolumes('strongroom-0', 'strongroom-1');
     const readme = readFileSync('deploy/kubernetes/README.md', 'utf8');
     const [command] =
       /(?<=kubectl exec -it POD -- )strongroom operator recover[^`]+/.exec(readme) ?? [];
     // It changes nothing while the remaining node still counts on its leader.
     await eventually(() => inPod(`${command} --yes`)).toContain('The cluster continues');
-    await settled(3);
-    await expectNoLostWrite();
+    await vault.settled(3);
+    await vault.expectNoLostWrite();
   });
 
-  it('scales down and up, whether a member is removed before or after its pod', async () => {
+  it('scales down and up, whether a member is removed by hand or by the leader', async () => {
     await upgrade('--set server.ha.replicas=5');
-    await settled(5);
+    await vault.settled(5);
     await inPod('strongroom operator members remove strongroom-4');
     const restarted =
       "kubectl get pod strongroom-4 -o jsonpath='{.status.containerStatuses[0].restartCount}'";
     // Twice, so the removal has outlasted a restart.
     await eventually(async () => Number(await sh(restarted))).toBeGreaterThan(1);
     await upgrade('--set server.ha.replicas=3');
-    await settled(3);
-    await inPod('strongroom operator members remove strongroom-3');
+    await vault.settled(3);
     await upgrade('--set server.ha.replicas=5');
-    await settled(5);
-    await expectNoLostWrite();
+    await vault.settled(5);
+    await vault.expectNoLostWrite();
   });
 
   it("creates credentials for the cluster with its pods' own account", async () => {
@@ -371,6 +313,13 @@ describe.runIf(hasKubelets())('the release on real kubelets', () => {
       ).toBe(`${url}\n`);
     };
     await arrives('first');
+    // A sync that replaces objects drops the injector's certificate.
+    await sh(`kubectl patch mutatingwebhookconfiguration strongroom-injector --type=json \
+      --patch '[{"op": "remove", "path": "/webhooks/0/clientConfig/caBundle"}]'`);
+    const second = { ...metadata, name: 'second', annotations };
+    await eventually(() =>
+      apply({ apiVersion: 'v1', kind: 'Pod', metadata: second, spec }),
+    ).toContain('created');
     // The file changes in the running pod. The variable changes because the deployment is restarted.
     await inPod('strongroom kv put secret/shop/db user=app password=second');
     await arrives('second');

@@ -39,7 +39,7 @@ const region = z.strictObject({
 });
 
 /** `docs/reference/cluster-file.md` explains every field. `config apply` checks the settings. */
-const clusterFileSchema = z.strictObject({
+export const clusterFileSchema = z.strictObject({
   regions: z
     .array(region)
     .refine(unique, 'has two regions with the same name')

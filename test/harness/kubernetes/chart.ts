@@ -7,41 +7,23 @@ import { GoTemplate, goFunction } from '../../../src/formats/go-template/index.t
 import type { ApiServer } from './api-server.ts';
 import { builtInKinds, pathOf, type Thing } from './places.ts';
 
-const charts = 'deploy/kubernetes';
-/** Helm's functions that the charts use. */
+const chart = 'deploy/kubernetes/secrets-chart';
+/** Helm's functions that the chart uses. */
 const functions = {
-  list: goFunction(['value...'], (...values) => values),
-  append: goFunction(['list', 'value'], (list, value) => [...list, value]),
-  has: goFunction(['value', 'list'], (value, list) => list.includes(value)),
-  concat: goFunction(['list...'], (...lists) => lists.flat()),
-  until: goFunction(['count'], (count) => Array.from({ length: count }, (_, at) => BigInt(at))),
-  int: goFunction(['int'], (value) => value),
-  b64enc: goFunction(['text'], (text) => Buffer.from(text).toString('base64')),
   sha256sum: goFunction(['text'], (text) => createHash('sha256').update(text).digest('hex')),
-  randAlphaNum: goFunction(['count'], (count) => 'x'.repeat(count)),
-  // Nothing is installed yet.
-  lookup: goFunction(['text', 'text', 'text', 'text'], () => undefined),
   toJson: goFunction(['value'], (value) => jsonOf(value, { isEscaped: true })),
   quote: goFunction(['text'], (value) => JSON.stringify(value)),
   dir: goFunction(['text'], (value) => posix.dirname(value)),
 };
-export const chartValues: Thing = valuesOf('secrets-chart');
+export const chartValues: Thing = parse(readFileSync(`${chart}/values.yaml`, 'utf8'));
 export const chartNamespace = 'strongroom';
-
-/** The values that a chart has by default. */
-export function valuesOf(chart: string): Thing {
-  return parse(readFileSync(`${charts}/${chart}/values.yaml`, 'utf8')) as Thing;
-}
 
 /**
  * The output of `helm template strongroom`.
  * @throws Error if Kubernetes couldn't read its YAML.
  */
-export function renderedChart(
-  values: Thing = chartValues,
-  chart = 'secrets-chart',
-): readonly Thing[] {
-  const folder = `${charts}/${chart}/templates`;
+export function renderedChart(values: Thing = chartValues): readonly Thing[] {
+  const folder = `${chart}/templates`;
   const templates = readdirSync(folder).filter((name) => name.endsWith('.yaml'));
   return templates.flatMap((name) => {
     const text = readFileSync(`${folder}/${name}`, 'utf8');

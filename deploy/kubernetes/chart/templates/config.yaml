@@ -1,53 +1,42 @@
 {{- $name := .Release.Name }}
-{{- $domain := printf "%s-internal.%s.svc" $name .Release.Namespace }}
+{{- $plan := include "strongroom.plan" . | fromJson }}
+{{- $unknown := include "strongroom.unknown" . | replace " " ", " }}
+{{- /* Files of earlier releases may have unknown values, but none of them has `cluster`. */}}
+{{- if and $unknown .Values.cluster }}{{ fail (printf "The chart does not know these values: %s" $unknown) }}{{ end }}
+{{- $pods := dict }}
 {{- $addresses := list }}
-{{- range $at := until (int .Values.server.ha.replicas) }}
-{{- $addresses = append $addresses (printf "%s-%d.%s:8200" $name $at $domain) }}
+{{- $counts := dict }}
+{{- range $set := list (list $name "voter" $plan.voters) (list (printf "%s-replica" $name) "replica" $plan.replicas) }}
+{{- $_ := set $counts (printf "%s-*.%s:8201" (first $set) $plan.domain) (last $set) }}
+{{- range $at := until (int (last $set)) }}
+{{- $_ := set $pods (printf "%s-%d" (first $set) $at) (index $set 1) }}
+{{- $addresses = append $addresses (printf "%s-%d.%s:8200" (first $set) $at $plan.domain) }}
 {{- end }}
-{{- $service := printf "%s.%s.svc" $name .Release.Namespace }}
-{{- /* "localhost" is for kubectl port-forward. */}}
-{{- $hosts := concat (list $name (printf "%s.%s" $name .Release.Namespace) $service (printf "%s.cluster.local" $service) "localhost") .Values.server.service.hosts }}
+{{- end }}
+{{- /* The first pod asks all of these before it founds a cluster. A node accepts 32. */}}
+{{- $addresses = concat (slice $addresses 0 (int $plan.voters)) $plan.others $addresses | uniq }}
+{{- $addresses = slice $addresses 0 (min 32 (len $addresses)) | toJson }}
+{{- $file := include "strongroom.nodeFile" $plan | replace "@ADDRESSES@" $addresses }}
+# What the newest values say. Running pods see changes here, whatever their revision.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
+{{- if $unknown }}
+  annotations:
+    strongroom/unknown-values: {{ $unknown | quote }}
+{{- end }}
 data:
-  # An init container fills in the pod's name and kind.
+  addresses.json: {{ $addresses | quote }}
+  members.json: {{ $counts | toJson | quote }}
+  # For pods without a configuration of their own: those of earlier charts, or without includeConfigAnnotation.
   node.yaml: |
-    name: @POD@
-    kind: @KIND@
-    bootstrap: @FIRST@
-    dataDir: /var/lib/strongroom
-    api: { listen: '0.0.0.0:8200', advertise: '@POD@.{{ $domain }}:8200' }
-    peer: { listen: '0.0.0.0:8201', advertise: '@POD@.{{ $domain }}:8201' }
-    metrics: { listen: '0.0.0.0:8202', advertise: '@POD@.{{ $domain }}:8202' }
-{{- if and .Values.server.kmip .Values.server.kmip.enabled }}
-    kmip:
-      listen: '0.0.0.0:5696'
-      advertise: '{{ $service }}:5696'
-      mount: {{ or .Values.server.kmip.mount "kmip" | toJson }}
-      namespace: {{ or .Values.server.kmip.namespace "" | toJson }}
-{{- $kmip := .Values.server.kmip }}
-{{- if $kmip.alsoListen }}
-      alsoListen:
-{{- range $also := $kmip.alsoListen }}
-        - listen: '0.0.0.0:{{ $also.port }}'
-          advertise: '{{ $service }}:{{ $also.port }}'
-          mount: {{ or $also.mount $kmip.mount "kmip" | toJson }}
-          namespace: {{ or $also.namespace $kmip.namespace "" | toJson }}
-          listener: {{ or $also.listener "" | toJson }}
-{{- end }}
-{{- end }}
-{{- end }}
-    join:
-      keyFile: /join/join-key
-      addresses: {{ $addresses | toJson }}
-      hosts: {{ $hosts | toJson }}
-    seal:
-      slots: {{ .Values.server.seal | toJson }}
-{{- range $field, $value := .Values.server.config }}
-    {{ $field }}: {{ $value | toJson }}
+    {{- $file | trim | nindent 4 }}
+  # For a pod that cannot start with its own configuration.
+{{- range $pod, $kind := $pods }}
+  {{ $pod }}.yaml: |
+    {{- $file | replace "@POD@" $pod | replace "@KIND@" $kind | replace "@FIRST@" (eq $pod (printf "%s-0" $name) | toString) | trim | nindent 4 }}
 {{- end }}
 {{- if not .Values.server.joinKeySecret }}
 ---

@@ -3,14 +3,15 @@
 {{- $extraNames := list }}
 {{- range $variable, $_ := $server.extraEnvironmentVars }}{{ $extraNames = append $extraNames $variable }}{{ end }}
 {{- range $server.extraSecretEnvironmentVars }}{{ $extraNames = append $extraNames .envName }}{{ end }}
-{{- $needsPeople := false }}
-{{- range $server.seal }}{{ if eq .kind "shamir" }}{{ $needsPeople = true }}{{ end }}{{ end }}
+{{- $plan := include "strongroom.plan" . | fromJson }}
+{{- $protects := ne (toJson ($server.protectMajority).enabled) "false" }}
+{{- $contexts := ($server.statefulSet).securityContext | default dict }}
+{{- /* A set without pods is rendered, too, because `kubectl apply` would otherwise leave its pods running. */}}
 {{- range $kind := list "voter" "replica" }}
 {{- $isVoter := eq $kind "voter" }}
-{{- $count := int $server.readReplicas }}
+{{- $count := int $plan.replicas }}
 {{- $set := printf "%s-replica" $name }}
-{{- if $isVoter }}{{ $count = int $server.ha.replicas }}{{ $set = $name }}{{ end }}
-{{- if gt $count 0 }}
+{{- if $isVoter }}{{ $count = int $plan.voters }}{{ $set = $name }}{{ end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -24,7 +25,8 @@ spec:
   # All at once: the first one founds the cluster when all others answer, and none is ready before a majority runs.
   podManagementPolicy: Parallel
   # One after the other, and the next only when the last serves clients again: unsealed, and with a leader.
-  updateStrategy: { type: RollingUpdate }
+  # Without `rollingUpdate`, a lost pod below those that were updated returns with its previous revision.
+  updateStrategy: { type: {{ $server.updateStrategyType | default "RollingUpdate" }} }
   minReadySeconds: 10
   selector:
     matchLabels: { app: {{ $name }}, kind: {{ $kind }} }
@@ -38,8 +40,9 @@ spec:
 {{- end }}
       annotations:
 {{- if $server.includeConfigAnnotation }}
-        # A pod reads its configuration when it starts, so a change has to replace it.
-        strongroom/config: {{ list $server.seal $server.config $server.service.hosts $server.kmip | toJson | sha256sum | quote }}
+        # The configuration is part of the pod, so a change replaces the pod, and reaches no pod of another revision.
+        strongroom/config: |
+          {{- include "strongroom.nodeFile" $plan | trim | nindent 10 }}
 {{- end }}
 {{- range $annotation, $value := $server.annotations }}
         {{ $annotation }}: {{ $value | quote }}
@@ -47,7 +50,7 @@ spec:
     spec:
       serviceAccountName: {{ $name }}
       automountServiceAccountToken: {{ ne (toJson $server.serviceAccount.automountToken) "false" }}
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: {{ ternary (($server.protectMajority).waitSeconds | default 604800 | int) 30 $protects }}
       imagePullSecrets: {{ $.Values.global.imagePullSecrets | toJson }}
       nodeSelector: {{ $server.nodeSelector | toJson }}
       tolerations: {{ $server.tolerations | toJson }}
@@ -55,12 +58,11 @@ spec:
 {{- if $server.priorityClassName }}
       priorityClassName: {{ $server.priorityClassName }}
 {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        seccompProfile: { type: RuntimeDefault }
+{{- $context := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- /* OpenShift assigns the ids. */}}
+{{- if not $.Values.global.openshift }}{{ $context = merge $context (dict "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001) }}{{ end }}
+{{- include "strongroom.merge" (list $context (include "strongroom.map" $contexts.pod | fromJson)) }}
+      securityContext: {{ $context | toJson }}
 {{- if $server.affinity }}
       affinity: {{ $server.affinity | toJson }}
 {{- else }}
@@ -81,19 +83,34 @@ spec:
             - |
               first=false
               if [ "$POD" = {{ $name }}-0 ]; then first=true; fi
-              sed "s/@POD@/$POD/g; s/@KIND@/{{ $kind }}/; s/@FIRST@/$first/" /template/node.yaml > /etc/strongroom/node.yaml
+              sed "s/@POD@/$POD/g; s/@KIND@/{{ $kind }}/; s/@FIRST@/$first/; s/@ADDRESSES@/`cat /strongroom/newest/addresses.json`/" \
+                /template/node.yaml > /etc/strongroom/node.yaml
+              # Relative paths start at the folder of a link.
+              ln -sf /strongroom/newest/$POD.yaml /etc/strongroom/newest.yaml
+{{- if $server.filesFrom }}
+              ln -sf /strongroom/files/* /etc/strongroom/
+{{- end }}
           env: &environment
             - name: POD
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             # A member that was removed joins again, unless it has worked in this very pod.
             - name: STRONGROOM_INSTANCE_ID
               valueFrom: { fieldRef: { fieldPath: metadata.uid } }
+            # Variables instead of settings, because an image of an earlier release ignores them.
+            - { name: STRONGROOM_FALLBACK_CONFIG, value: /etc/strongroom/newest.yaml }
+{{- if $protects }}
+            - { name: STRONGROOM_MEMBERS_FILE, value: /strongroom/newest/members.json }
+{{- end }}
             # For commands in the pod.
 {{- if not (has "STRONGROOM_ADDR" $extraNames) }}
-            - { name: STRONGROOM_ADDR, value: '$(POD).{{ $name }}-internal.{{ $.Release.Namespace }}.svc:8200' }
+            - { name: STRONGROOM_ADDR, value: '$(POD).{{ $plan.domain }}:8200' }
 {{- end }}
 {{- if not (has "STRONGROOM_CACERT" $extraNames) }}
             - { name: STRONGROOM_CACERT, value: /var/lib/strongroom/tls/ca.pem }
+{{- if and $plan.config.api.tls (not (has "STRONGROOM_TLS_SNI" $extraNames)) }}
+            # Under this name, a node shows the certificate of that CA instead of the one for clients.
+            - { name: STRONGROOM_TLS_SNI, value: node.strongroom.internal }
+{{- end }}
 {{- end }}
 {{- range $variable, $value := $server.extraEnvironmentVars }}
             - { name: {{ $variable }}, value: {{ $value | quote }} }
@@ -102,15 +119,21 @@ spec:
             - name: {{ .envName }}
               valueFrom: { secretKeyRef: { name: {{ .secretName }}, key: {{ .secretKey }} } }
 {{- end }}
-          securityContext: &locked
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+{{- $locked := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+{{- include "strongroom.merge" (list $locked (include "strongroom.map" $contexts.container | fromJson)) }}
+          securityContext: &locked {{ $locked | toJson }}
           # A namespace with a quota refuses containers without them.
           resources: {{ $server.resources | toJson }}
           volumeMounts:
             - { name: template, mountPath: /template, readOnly: true }
             - { name: config, mountPath: /etc/strongroom }
+            - &newest { name: strongroom-newest, mountPath: /strongroom/newest, readOnly: true }
+{{- if $server.filesFrom }}
+            - &files { name: strongroom-files, mountPath: /strongroom/files, readOnly: true }
+{{- end }}
+{{- range $server.extraInitContainers }}
+        - {{ . | toJson }}
+{{- end }}
       containers:
         - name: strongroom
           image: {{ printf "%s:%v" $server.image.repository $server.image.tag | quote }}
@@ -118,7 +141,7 @@ spec:
           args: [server, -c, /etc/strongroom/node.yaml]
           env: *environment
           securityContext: *locked
-{{- if and $isVoter (not $needsPeople) }}
+{{- if and $isVoter $plan.founds (not $plan.hasShares) }}
           lifecycle:
             postStart:
               exec:
@@ -128,8 +151,8 @@ spec:
                   - -c
                   - |
                     [ "$POD" = {{ $name }}-0 ] || exit 0
-                    export STRONGROOM_ADDR="$POD.{{ $name }}-internal.{{ $.Release.Namespace }}.svc:8200"
-                    export STRONGROOM_CACERT=/var/lib/strongroom/tls/ca.pem
+                    export STRONGROOM_ADDR="$POD.{{ $plan.domain }}:8200"
+                    export STRONGROOM_CACERT=/var/lib/strongroom/tls/ca.pem STRONGROOM_TLS_SNI=node.strongroom.internal
                     (until strongroom operator init --status; do
                       strongroom operator init --out /var/lib/strongroom/init.json
                       sleep 2
@@ -145,17 +168,19 @@ spec:
             - { name: kmip-{{ $also.port }}, containerPort: {{ $also.port }} }
 {{- end }}
 {{- end }}
-          # Over HTTP, because the kubelet can't ask a gRPC health service over TLS. Until it has joined, a node has no
-          # metrics port, so the first probe waits for the others.
+          # Over HTTP, because the kubelet can't ask a gRPC health service over TLS. A node that hangs is killed
+          # without waiting for its turn.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 2
             failureThreshold: 300
+            terminationGracePeriodSeconds: 30
           livenessProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 30
           # It serves clients: unsealed, with a leader, and not behind.
           readinessProbe:
             httpGet: { path: /healthz, port: metrics }
@@ -167,12 +192,34 @@ spec:
             - { name: join, mountPath: /join, readOnly: true }
             - { name: data, mountPath: /var/lib/strongroom }
             - { name: tmp, mountPath: /tmp }
+            - *newest
+{{- if $server.filesFrom }}
+            - *files
+{{- end }}
+{{- with $plan.auditFolder }}
+            - { name: audit, mountPath: {{ . | quote }} }
+{{- end }}
 {{- range $server.volumeMounts }}
             - {{ . | toJson }}
 {{- end }}
+{{- range $server.extraContainers }}
+        - {{ . | toJson }}
+{{- end }}
       volumes:
         - name: template
+{{- if $server.includeConfigAnnotation }}
+          downwardAPI:
+            items:
+              - { path: node.yaml, fieldRef: { fieldPath: "metadata.annotations['strongroom/config']" } }
+{{- else }}
           configMap: { name: {{ $name }} }
+{{- end }}
+        - name: strongroom-newest
+          configMap: { name: {{ $name }} }
+{{- with $server.filesFrom }}
+        - name: strongroom-files
+          projected: { defaultMode: 0440, sources: {{ . | toJson }} }
+{{- end }}
         - name: join
           secret:
             secretName: {{ if $server.joinKeySecret }}{{ $server.joinKeySecret }}{{ else }}{{ $name }}-join{{ end }}
@@ -195,5 +242,17 @@ spec:
         resources:
           requests:
             storage: {{ $server.dataStorage.size }}
+{{- if $plan.auditFolder }}
+{{- $audit := $server.auditStorage | default dict }}
+    - metadata:
+        name: audit
+      spec:
+        accessModes: [{{ $audit.accessMode | default $server.dataStorage.accessMode }}]
+{{- with $audit.storageClass }}
+        storageClassName: {{ . }}
+{{- end }}
+        resources:
+          requests:
+            storage: {{ $audit.size | default "10Gi" }}
 {{- end }}
 {{- end }}

@@ -31,6 +31,7 @@ kind: Service
 metadata:
   name: {{ $name }}-internal
   namespace: {{ .Release.Namespace }}
+  labels: { strongroom/metrics: {{ $name | quote }} }
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -40,7 +41,7 @@ spec:
     - { name: peer, port: 8201, targetPort: peer }
     - { name: metrics, port: 8202, targetPort: metrics }
 ---
-# No more than one voter is taken away at a time.
+# No more than one voter is evicted at a time. The voter itself then waits while the others lack a majority.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -73,6 +74,9 @@ spec:
     - from:
         - podSelector:
             matchLabels: { app: {{ $name }} }
+{{- range .Values.server.peersFrom }}
+        - {{ . | toJson }}
+{{- end }}
       ports:
         - { port: peer }
 {{- if .Values.server.metricsFrom }}

@@ -13,7 +13,7 @@ import { startControlPlane } from './control-plane.ts';
 import { HOST, jsonFile, SERVICES, shell, until } from './daemon.ts';
 
 const MACHINES = [1, 2, 3];
-const VOLUMES = 16;
+const VOLUMES = 48;
 
 process.stdin.once('end', () => process.exit()).resume();
 
