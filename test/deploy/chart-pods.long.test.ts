@@ -36,6 +36,8 @@ describe.runIf(hasHelm)("the chart's pods", () => {
       ],
       api: { tls: { certificateFile: 'tls.crt', keyFile: 'tls.key' } },
       seal: { slots: [pods.slot] },
+      join: { keyFile: 'join-key', hosts: ['strongroom.vault.svc', 'west.vault.svc', 'localhost'] },
+      settings: { 'sys/auth/approle': { type: 'approle' } },
     };
     const server = { joinKeySecret: 'join', filesFrom: [{ secret: { name: 'tls' } }] };
     await pods.apply({ cluster, server });
@@ -43,6 +45,7 @@ describe.runIf(hasHelm)("the chart's pods", () => {
     await pods.create(A, B, replica);
     await pods.initialised();
     await pods.expectMembers(A, B, replica);
+    await expect.poll(() => pods.exec(A, 'strongroom auth list'), SLOWLY).toContain('approle');
     await pods.exec(replica, 'strongroom kv put secret/db a=first');
     for (const read of ['strongroom read', 'strongroom vault read'])
       expect(await pods.exec(replica, `${read} secret/data/db`)).toContain('first');

@@ -53,6 +53,7 @@ const cluster = {
       replicas: ['2001:db8::1', { host: 'n.example', api: { listen: '0.0.0.0:443' } }],
     },
   ],
+  join: { keyFile: 'join-key', hosts: ['localhost', 'west.vault.svc', 'east.vault.svc'] },
   api: { tls: { certificateFile: 'tls.crt', keyFile: 'tls.key' } },
   seal: { slots: [hsm('east'), hsm('west'), { name: 'shares', kind: 'shamir' }] },
   audit: { files: [{ name: 'main', path: '/var/log/strongroom/audit.log' }] },
@@ -232,6 +233,7 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
         const { join: wanted, ...rest } = config;
         expect(others).toEqual(rest);
         expect(new Set(found?.addresses)).toEqual(new Set(wanted?.addresses));
+        expect(found?.hosts).toEqual(wanted?.hosts);
       }
     }
   });
@@ -248,6 +250,10 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
     [{ cluster: { ...cluster, log: { levle: 'debug' } } }, 'levle'],
     [{ cluster: { ...cluster, log: { level: 'loud' } } }, 'must be one of'],
     [{ cluster: { seal: cluster.seal } }, 'regions'],
+    [
+      { cluster: { ...cluster, join: {} } },
+      'keyFile: join-key, hosts: [east.vault.svc, localhost]',
+    ],
     [{ cluster, server: { seals: [] } }, 'does not know these values: server.seals'],
     [{ cluster, server: { region: 'south' } }, 'no such region'],
     [{ cluster, server: { region: 'west' } }, 'write east-replica-0.west.example instead'],

@@ -36,7 +36,7 @@ interface Step {
 }
 
 const FIRST: Wanted = { voters: 3, replicas: 1, update: 0, isWrong: false };
-const seed = Number(process.env['STRONGROOM_TEST_SEED'] ?? 1);
+const seed = Number(process.env['STRONGROOM_TEST_SEED'] ?? 11);
 
 let cluster: RealCluster;
 let vault: KubeletVault;
@@ -119,6 +119,11 @@ async function takeRootToken(): Promise<void> {
   vault.rootToken = JSON.parse(await vault.inPod('cat /var/lib/strongroom/init.json')).rootToken;
 }
 
+async function uninstall(): Promise<void> {
+  await cluster.shell(`helm uninstall strongroom; kubectl wait --for=delete pod/strongroom-0 ${WAIT}
+    kubectl delete pvc --all; rm shared/* volume-*/identity.json`);
+}
+
 /** Lost volumes stay on this machine, so this finds every cluster that any pod has ever founded. */
 function clusterIds(): ReadonlySet<string> {
   const files = globSync(join(cluster.folder, 'volume-*', 'identity.json'));
@@ -160,8 +165,41 @@ describe.runIf(hasKubelets())(`the chart on real kubelets, with the seed ${seed}
     const notes = await cluster.shell(`helm upgrade strongroom '${chart}' --reuse-values`);
     expect(notes).toMatch(/these values: ui\n.*auditStorage has no effect.*no ServiceMonitor/s);
     await rolledOut({ ...FIRST, voters: 1, replicas: 0 });
-    await cluster.shell(`helm uninstall strongroom; kubectl wait --for=delete pod/strongroom-0 ${WAIT}
-      kubectl delete pvc --all; rm shared/* volume-*/identity.json`);
+    await uninstall();
+  });
+
+  it('founds a cluster from its file, with its own certificate and without a root token', async () => {
+    await cluster.shell(`openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=vault -keyout own.key -out own.crt
+      kubectl create secret tls own --cert own.crt --key own.key
+      openssl rand -hex 16 | kubectl create secret generic ana --from-file=ana.password=/dev/stdin`);
+    const { server } = valuesOf(FIRST);
+    const policy =
+      'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
+    const values = {
+      cluster: {
+        regions: [{ name: 'east', voters: ['strongroom-0.strongroom-internal.vault.svc'] }],
+        api: { tls: { certificateFile: 'tls.crt', keyFile: 'tls.key' } },
+        join: { keyFile: 'join-key', hosts: ['strongroom.vault.svc', 'localhost'] },
+        seal: { slots: server.seal },
+        settings: {
+          'sys/policies/acl/administrator': { policy },
+          'sys/auth/userpass': { type: 'userpass' },
+          'auth/userpass/users/ana': {
+            password: '@ana.password',
+            token_policies: ['administrator'],
+          },
+        },
+      },
+      server: { ...server, filesFrom: ['own', 'ana'].map((name) => ({ secret: { name } })) },
+    };
+    await cluster.shell(`helm install strongroom '${chart}' --values -`, JSON.stringify(values));
+    await eventually(() => cluster.shell('kubectl logs strongroom-0 -c strongroom')).toContain(
+      'the root token is revoked',
+    );
+    expect(
+      await cluster.shell('kubectl exec strongroom-0 -c strongroom -- strongroom status'),
+    ).toMatch(/sealed +false/);
+    await uninstall();
   });
 
   it('heals a first installation with a wrong value when that is corrected', async () => {

@@ -136,6 +136,7 @@ export class ChartPods {
         POD_ADDRESS,
         (_, set, at, port) => `127.${this.#networkOf(set)}.${at}.1:${this.#ports[port]}`,
       )
+      .replaceAll('/proc/1/fd/2', `${own}/hook.log`)
       .replaceAll('/template/', `${own}/template/`)
       .replaceAll('/etc/strongroom', `${own}/etc`)
       .replaceAll('/var/lib/strongroom', `${own}/data`)

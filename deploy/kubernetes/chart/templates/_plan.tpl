@@ -58,7 +58,9 @@ pod's name. `helm upgrade --reuse-values` has no defaults for values that the in
 {{- end }}
 {{- /* "localhost" is for kubectl port-forward. */}}
 {{- $hosts := list $name (printf "%s.%s" $name .Release.Namespace) $service (printf "%s.cluster.local" $service) "localhost" }}
-{{- $_ := set $config.join "hosts" (concat $hosts ($server.service.hosts | default list) ($config.join.hosts | default list) | uniq) }}
+{{- if not .Values.cluster }}
+  {{- $_ := set $config.join "hosts" (concat $hosts ($server.service.hosts | default list) ($config.join.hosts | default list) | uniq) }}
+{{- end }}
 {{- $_ := set $config.join "addresses" "@ADDRESSES@" }}
 {{- $_ := set $plan "config" (omit $config "bootstrap") }}
 
@@ -115,6 +117,18 @@ pod's name. `helm upgrade --reuse-values` has no defaults for values that the in
 {{- range list $defaults $shared (omit $own "name" "voters" "replicas" "slots") }}
   {{- include "strongroom.merge" (list $config .) }}
 {{- end }}
+
+{{- /* The founding admits only a pod that asks for exactly what the file says, so the chart can add nothing here. */}}
+{{- $stated := dict "join" dict }}
+{{- range list $shared $own }}{{ include "strongroom.merge" (list $stated (pick . "join")) }}{{ end }}
+{{- $needed := concat (list (printf "%s.%s.svc" $root.Release.Name $root.Release.Namespace) "localhost") ($root.Values.server.service.hosts | default list) }}
+{{- range $needed }}
+  {{- if not (and ($stated.join).keyFile (has . (($stated.join).hosts | default list))) }}
+    {{- fail (printf "Region %q needs a join key, and the names by which clients reach its pods: join: { keyFile: join-key, hosts: [%s] }" $wanted (join ", " $needed)) }}
+  {{- end }}
+{{- end }}
+{{- $_ := unset $config.join "keyFile" }}
+
 {{- if ne $founding $wanted }}{{ $_ := set $config "bootstrap" false }}{{ end }}
 {{- with $own.slots }}
   {{- $reached := list }}

@@ -30,6 +30,10 @@ metadata:
 data:
   addresses.json: {{ $addresses | quote }}
   members.json: {{ $counts | toJson | quote }}
+{{- with .Values.cluster }}
+  cluster.yaml: |
+    {{- toYaml . | nindent 4 }}
+{{- end }}
   # For pods without a configuration of their own: those of earlier charts, or without includeConfigAnnotation.
   node.yaml: |
     {{- $file | trim | nindent 4 }}

@@ -87,6 +87,9 @@ spec:
                 /template/node.yaml > /etc/strongroom/node.yaml
               # Relative paths start at the folder of a link.
               ln -sf /strongroom/newest/$POD.yaml /etc/strongroom/newest.yaml
+{{- if $.Values.cluster }}
+              ln -sf /strongroom/newest/cluster.yaml /etc/strongroom/
+{{- end }}
 {{- if $server.filesFrom }}
               ln -sf /strongroom/files/* /etc/strongroom/
 {{- end }}
@@ -153,10 +156,17 @@ spec:
                     [ "$POD" = {{ $name }}-0 ] || exit 0
                     export STRONGROOM_ADDR="$POD.{{ $plan.domain }}:8200"
                     export STRONGROOM_CACERT=/var/lib/strongroom/tls/ca.pem STRONGROOM_TLS_SNI=node.strongroom.internal
+{{- if $.Values.cluster }}
+                    (until [ -e /var/lib/strongroom/ready.json ]; do sleep 1; done
+                    until strongroom operator init --cluster-file /etc/strongroom/cluster.yaml --out /var/lib/strongroom/init.json; do
+                      sleep 2
+                    done) > /proc/1/fd/2 2>&1 &
+{{- else }}
                     (until strongroom operator init --status; do
                       strongroom operator init --out /var/lib/strongroom/init.json
                       sleep 2
                     done) > /dev/null 2>&1 &
+{{- end }}
 {{- end }}
           ports:
             - { name: api, containerPort: 8200 }
