@@ -92,6 +92,13 @@ describe.runIf(hasHelm)("the chart's pods", () => {
     await write(pods, A);
   });
 
+  it('say in their log that they are sealed, and why', async () => {
+    const pods = await ChartPods.open();
+    await pods.apply({ server: { ha: { replicas: 1 } } });
+    await pods.create(A);
+    await logged(pods, A, 'it is sealed: it knows of no initialisation yet');
+  });
+
   it('stop only while the others are a majority, one at a time', async () => {
     const pods = await threeVoters();
     await pods.node(A).kill();

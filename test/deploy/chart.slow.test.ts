@@ -215,8 +215,11 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
   it('founds no cluster in a release that joins another one', () => {
     const config = { join: { addresses: ['east.example:8200'] } };
     expect(() => chartWith({ config })).toThrow('the same join key');
-    const all = chartWith({ config, joinKeySecret: 'shared' });
-    expect(configIn(all).bootstrap).toBe(false);
+    const all = chartWith({ config, joinKeySecret: 'shared', domain: 'west.example' });
+    expect(configIn(all)).toMatchObject({
+      bootstrap: false,
+      peer: { advertise: 'strongroom-0.west.example:8201' },
+    });
     expect(JSON.stringify(all)).not.toContain('operator init');
   });
 

@@ -5,7 +5,7 @@
 import { chmodSync, globSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { SeededRandom } from '../../src/lib/index.ts';
+import { programVersion, SeededRandom } from '../../src/lib/index.ts';
 import { unpackEarlierChart } from '../harness/kubernetes/helm.ts';
 import { eventually, KubeletVault, WAIT } from '../harness/kubernetes/kubelet-vault.ts';
 import type { Thing } from '../harness/kubernetes/places.ts';
@@ -70,6 +70,7 @@ function valuesOf({ voters, replicas, update, isWrong }: Wanted): Thing {
   const id = 1_000_640_000;
   return {
     server: {
+      image: { tag: programVersion() },
       ha: { replicas: voters },
       readReplicas: replicas,
       annotations: { update: String(update) },
@@ -217,6 +218,18 @@ describe.runIf(hasKubelets())(`the chart on real kubelets, with the seed ${seed}
     await vault.expectMoreWrites();
   });
 
+  it('holds an update back while a voter is missing', async () => {
+    const machines = '--selector kubernetes.io/hostname';
+    await cluster.shell(`kubectl cordon ${machines}; kubectl delete pod strongroom-0
+      kubectl rollout restart statefulset/strongroom`);
+    await eventually(() => cluster.shell('kubectl logs strongroom-2 -c strongroom')).toContain(
+      'no majority; strongroom-0 is unreachable',
+    );
+    await vault.expectMoreWrites('strongroom-1');
+    await cluster.shell(`kubectl uncordon ${machines}`);
+    await rolledOut(FIRST);
+  });
+
   for (const steps of drawRounds(new SeededRandom(seed))) {
     const { wanted } = steps.at(-1) ?? { wanted: FIRST };
     const story = steps.map(({ kind, pod }) => (/evict|lose/.test(kind) ? `${kind} ${pod}` : kind));
@@ -228,4 +241,10 @@ describe.runIf(hasKubelets())(`the chart on real kubelets, with the seed ${seed}
       await vault.expectMoreWrites();
     });
   }
+
+  it('lets its voters stop without waiting for each other once their names are deleted', async () => {
+    await cluster.shell('kubectl delete service/strongroom-internal statefulset/strongroom');
+    await cluster.shell('kubectl wait --for=delete pod --selector kind=voter --timeout=120s');
+    expect(await cluster.shell('kubectl get pods --selector kind=voter --output name')).toBe('');
+  });
 });

@@ -76,16 +76,16 @@ export class KubeletVault {
     await this.#cluster.shell('kill $(cat writer)');
   }
 
-  async expectNoLostWrite(): Promise<void> {
+  async expectNoLostWrite(pod?: string): Promise<void> {
     const written = this.#acknowledged();
-    const stored = new Set((await this.inPod('strongroom kv list secret/log')).split(/\s+/));
+    const stored = new Set((await this.inPod('strongroom kv list secret/log', pod)).split(/\s+/));
     expect(written.filter((number) => !stored.has(number))).toEqual([]);
   }
 
-  async expectMoreWrites(): Promise<void> {
+  async expectMoreWrites(pod?: string): Promise<void> {
     const enough = this.#acknowledged().length + WRITES_BETWEEN_STEPS;
     await eventually(async () => this.#acknowledged().length).toBeGreaterThan(enough);
-    await this.expectNoLostWrite();
+    await this.expectNoLostWrite(pod);
   }
 
   async printState(): Promise<void> {
