@@ -96,7 +96,8 @@ describe.runIf(hasHelm)("the chart's pods", () => {
     const pods = await ChartPods.open();
     await pods.apply({ server: { ha: { replicas: 1 } } });
     await pods.create(A);
-    await logged(pods, A, 'it is sealed: it knows of no initialisation yet');
+    await logged(pods, A, 'it is sealed');
+    expect(pods.node(A).output).toContain('it is sealed: it knows of no initialisation yet');
   });
 
   it('stop only while the others are a majority, one at a time', async () => {

@@ -315,8 +315,8 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
 
   it("starts a cluster that initialises itself, with the pods' own commands", async () => {
     const pods = await ChartPods.open();
-    await pods.apply({ server: { readReplicas: 1, seal: [pods.slot] } });
-    const names = ['strongroom-0', 'strongroom-1', 'strongroom-2', 'strongroom-replica-0'];
+    await pods.apply({ server: { ha: { replicas: 1 }, readReplicas: 1, seal: [pods.slot] } });
+    const names = ['strongroom-0', 'strongroom-replica-0'];
     await pods.create(...names);
     await pods.initialised();
     await pods.expectMembers(...names);

@@ -96,15 +96,19 @@ const apply = (wanted: Wanted) =>
 
 async function take({ kind, wanted, pod, seconds }: Step): Promise<void> {
   if (kind === 'lose volume') await vault.loseVolumes(pod);
-  else if (kind === 'evict') {
-    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod } };
-    const script = `kubectl create --raw /api/v1/namespaces/vault/pods/${pod}/eviction -f - 2>&1 || true`;
-    expect(await cluster.shell(script, JSON.stringify(eviction))).toMatch(
-      /Success|disruption budget|not found/,
-    );
-  } else await apply(wanted);
+  else if (kind === 'evict') await evict(pod);
+  else await apply(wanted);
   await cluster.shell(
     `kubectl rollout status statefulset/strongroom --timeout=${seconds}s || true`,
+  );
+}
+
+/** Kubernetes may refuse. */
+async function evict(pod: string): Promise<void> {
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod } };
+  const script = `kubectl create --raw /api/v1/namespaces/vault/pods/${pod}/eviction -f - 2>&1 || true`;
+  expect(await cluster.shell(script, JSON.stringify(eviction))).toMatch(
+    /Success|disruption budget|not found/,
   );
 }
 

@@ -12,6 +12,8 @@ import { temporaryFolder } from '../temporary-folder.ts';
 import { helmTemplate, objectIn } from './helm.ts';
 import type { Thing } from './places.ts';
 
+const eventually = <T>(look: () => T) => expect.poll(look, { interval: 500 });
+
 const POD_ADDRESS = /([a-z-]+)-(\d+|\*)\.[a-z]+-internal\.vault\.svc:820(\d)/g;
 
 export class ChartPods {
@@ -66,7 +68,8 @@ export class ChartPods {
       );
       const container = { ...main, env };
       const init = await this.#run(pod, container, spec.initContainers[0].command).ended();
-      expect(init).toMatchObject({ status: 0, err: '' });
+      if (init.status !== 0 || init.err !== '')
+        throw new Error(`Cannot create ${pod}: ${init.err}`);
       this.#pods.set(pod, { container, node: this.#start(pod, container) });
       const hook = main.lifecycle?.postStart.exec.command;
       if (hook !== undefined) await this.#run(pod, container, hook).ended();
@@ -92,7 +95,7 @@ export class ChartPods {
   async initialised(pod = 'strongroom-0'): Promise<void> {
     const read = () =>
       JSON.parse(readFileSync(join(this.folder, pod, 'data', 'init.json'), 'utf8'));
-    await expect.poll(read).toHaveProperty('rootToken');
+    await eventually(read).toHaveProperty('rootToken');
 
     writeFileSync(join(this.folder, 'token'), read().rootToken);
   }
@@ -113,9 +116,7 @@ export class ChartPods {
         healthy && role !== 'learner' ? name : `${name} (not healthy)`,
       );
     };
-    await expect
-      .poll(async () => new Set(await list()), { interval: 1_000 })
-      .toEqual(new Set(pods));
+    await eventually(async () => new Set(await list())).toEqual(new Set(pods));
   }
 
   #start(pod: string, container: Thing): Strongroom {

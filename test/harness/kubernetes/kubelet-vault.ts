@@ -1,3 +1,4 @@
+import { deepEqual } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -79,7 +80,10 @@ export class KubeletVault {
   async expectNoLostWrite(pod?: string): Promise<void> {
     const written = this.#acknowledged();
     const stored = new Set((await this.inPod('strongroom kv list secret/log', pod)).split(/\s+/));
-    expect(written.filter((number) => !stored.has(number))).toEqual([]);
+    deepEqual(
+      written.filter((number) => !stored.has(number)),
+      [],
+    );
   }
 
   async expectMoreWrites(pod?: string): Promise<void> {
