@@ -131,16 +131,13 @@ describe.runIf(hasHelm)("the chart's pods", () => {
     await logged(pods, C, 'the leader may remove them');
     await pods.apply({ server: { seal: [pods.slot], ha: { replicas: 1 } } });
     await Promise.all([B, C].map((pod) => pods.node(pod).ended()));
+    for (const pod of [B, C])
+      expect(existsSync(join(pods.folder, pod, 'data', 'removed.json'))).toBe(true);
     await pods.expectMembers(A);
     await write(pods, A);
 
     await pods.apply({ server: { seal: [pods.slot] } });
     await pods.create(B, C);
-    for (const pod of [B, C])
-      void pods
-        .node(pod)
-        .ended()
-        .then(({ err }) => err.includes('was removed') && pods.restart(pod));
     await pods.expectMembers(A, B, C);
   });
 });

@@ -54,6 +54,7 @@ export class StopTurn implements AsyncDisposable {
   #phase: NodeReport['details']['stopPhase'];
   #waiting: { readonly sinceMs: number; readonly waitMsMax: number } | undefined;
   #askedAtMs = 0;
+  #hadVote = false;
   #logged = { because: '', atMs: 0 };
 
   constructor(parts: Needs<'members' | 'participation'>, reports: Reports) {
@@ -109,6 +110,11 @@ export class StopTurn implements AsyncDisposable {
       name: members.get(node)?.name ?? `node ${node}`,
       report: reports.get(node),
     }));
+    const hasVote = voters.some(({ name }) => name === identity.name);
+    // A member that sees its own removal deletes its keys, and can join again later.
+    if (this.#hadVote && !hasVote)
+      return { because: 'the leader is removing this node', waitMsMax: UNNEEDED_WAIT_MS };
+    this.#hadVote = hasVote;
     return obstacleOf(identity.name, voters, clock.monotonicMs() - this.#askedAtMs);
   }
 

@@ -23,7 +23,7 @@ import { takeInventory } from '../monitoring/inventory.ts';
 import { refreshContacts } from '../monitoring/reports.ts';
 import { probeServing } from '../monitoring/serving-probe.ts';
 import { openChangeWebhooks } from '../monitoring/webhooks/change-webhooks.ts';
-import { removeMember } from '../serving/operations/cluster-controls.ts';
+import { removeMember, takeVote } from '../serving/operations/cluster-controls.ts';
 import { countLag, reportDeliveries } from '../serving/usage-reports/delivery-reports.ts';
 import { noticeCuts, reportLogins } from '../serving/usage-reports/login-reports.ts';
 import { gatherRuleUses } from '../serving/usage-reports/rule-uses.ts';
@@ -86,7 +86,12 @@ function keepMembership({ members, clock, log, metrics, late }: Service, raft: R
 function followOrchestrator(service: Service, raft: RaftNode, file: string) {
   const controls = clusterControlsDeps(service);
   return retireSurplus(
-    { ...service, raft, remove: (node, signal) => removeMember(controls, node, signal) },
+    {
+      ...service,
+      raft,
+      demote: (member, signal) => takeVote(controls, member, signal),
+      remove: (node, signal) => removeMember(controls, node, signal),
+    },
     file,
   );
 }

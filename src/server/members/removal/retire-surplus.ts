@@ -18,6 +18,7 @@ interface RetirementDeps extends Needs<'members' | 'records'> {
   readonly raft: RaftNode;
   readonly contacts: Pick<LastContacts, 'of'>;
   readonly reports: (signal: Cancellation) => Promise<Reports>;
+  readonly demote: (member: Member, signal: Cancellation) => Promise<void>;
   readonly remove: (node: number, signal: Cancellation) => Promise<void>;
 }
 
@@ -46,7 +47,10 @@ export function retireSurplus(deps: RetirementDeps, file: string): BackgroundJob
       const { node: self, membership } = raft.status();
       const stopped = surplus.filter((member) => member.node !== self && isStopped(member));
       const wanted = members.all().filter(({ node }) => !noticed.has(node));
-      const next = stopped.find(({ node }) => mayRetire(node, membership.voters, wanted, reports));
+      const due = stopped.filter(({ node }) => mayRetire(node, membership.voters, wanted, reports));
+      // All lose their votes first, because a member believes its removal only if most voters that it knows confirm it.
+      const voter = due.find(({ kind }) => kind === 'voter');
+      const next = voter ?? due[0];
       const blocked = next === undefined ? stopped.map(({ name }) => name).join(', ') : '';
       if (blocked !== '' && blocked !== logged)
         log.warn(
@@ -55,8 +59,11 @@ export function retireSurplus(deps: RetirementDeps, file: string): BackgroundJob
         );
       logged = blocked;
       if (next === undefined) return 'again';
-      await deps.remove(next.node, signal);
-      log.warn({ member: next.name, file }, 'Removed a member that is no longer wanted');
+      if (voter !== undefined) await deps.demote(voter, signal);
+      else {
+        await deps.remove(next.node, signal);
+        log.warn({ member: next.name, file }, 'Removed a member that is no longer wanted');
+      }
       return 0;
     },
   });

@@ -368,7 +368,7 @@ async function handOverLeadership(
 }
 
 /** Resolves once the node has no vote any more and a majority of the others knows that. */
-async function takeVote(
+export async function takeVote(
   deps: ClusterControlsDeps,
   member: Member,
   signal: Cancellation,
