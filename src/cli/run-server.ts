@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import {
   hasCode,
@@ -120,7 +121,8 @@ export async function runServer(
       // Orchestrators send SIGTERM. A person who presses Ctrl-C does not want to wait.
       if (ended === 'requested' && signalName().includes('SIGTERM')) {
         clearTimeout(stopLimit);
-        ended = await Promise.race([node.waitForTurn().then(() => stopping), node.stopped]);
+        const waited = Promise.race([node.waitForTurn(), once(process, 'SIGINT')]);
+        ended = await Promise.race([waited.then(() => stopping), node.stopped]);
         limitStop();
       }
       if (ended === 'requested') {

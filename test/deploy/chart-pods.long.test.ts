@@ -122,6 +122,45 @@ describe.runIf(hasHelm)("the chart's pods", () => {
     expect(await pods.node(C).ended()).toMatchObject({ status: 0 });
   });
 
+  it('join again after a removal that they missed, although most voters that they knew are gone', async () => {
+    const pods = await threeVoters();
+    const scale = (replicas: number) =>
+      pods.apply({ server: { seal: [pods.slot], ha: { replicas } } });
+    await pods.node(C).kill();
+    await scale(2);
+    await pods.expectMembers(A, B);
+    await scale(1);
+    pods.node(B).terminate();
+    await pods.node(B).ended();
+    await pods.expectMembers(A);
+
+    await scale(3);
+    await pods.create(C);
+    await logged(pods, C, 'was removed from this cluster');
+    await pods.node(C).ended();
+    pods.restart(C);
+    await pods.expectMembers(A, C);
+  });
+
+  it('found no cluster beside voters that are no longer listed, and end their wait at SIGINT', async () => {
+    const pods = await threeVoters();
+    await pods.loseVolumes(A);
+    await pods.apply({ server: { seal: [pods.slot], ha: { replicas: 1 } } });
+    pods.node(C).terminate();
+    await pods.create(A);
+    await logged(pods, A, 'A cluster already exists');
+
+    await logged(pods, C, 'Waiting to stop');
+    pods.node(C).interrupt();
+    expect(await pods.node(C).ended()).toMatchObject({ status: 0 });
+    expect(pods.node(C).output).not.toContain('Stopping, although');
+
+    await Promise.all([A, B].map((pod) => pods.node(pod).kill()));
+    await pods.create(A);
+    await logged(pods, A, 'A cluster already exists');
+    expect(existsSync(join(pods.folder, A, 'data', 'identity.json'))).toBe(false);
+  });
+
   it('shrink to one voter, also during an update, and grow again', async () => {
     const pods = await threeVoters();
     for (const pod of [C, B, A]) pods.node(pod).terminate();

@@ -9,9 +9,11 @@ import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { hostOf } from '../cluster/certificates/index.ts';
 import type { Needs } from '../cluster/needs.ts';
 import type { NodeReport } from '../cluster/peers/peer-request.ts';
+import type { Member } from '../cluster/records/member.ts';
 import {
   isCurrentVoter,
   isMajority,
+  isResolvable,
   supportsMajority,
   wantedMembersFile,
 } from './wanted-members.ts';
@@ -106,7 +108,8 @@ export class StopTurn implements AsyncDisposable {
     const { identity, members, participation, clock } = this.#parts;
     if (participation.raft === undefined) return undefined;
     const reports = await this.#reports(signal, REPORT_MS);
-    const voters = participation.raft.status().membership.voters.map((node) => ({
+    const { membership } = participation.raft.status();
+    const voters = membership.voters.map((node) => ({
       name: members.get(node)?.name ?? `node ${node}`,
       report: reports.get(node),
     }));
@@ -115,7 +118,11 @@ export class StopTurn implements AsyncDisposable {
     if (this.#hadVote && !hasVote)
       return { because: 'the leader is removing this node', waitMsMax: UNNEEDED_WAIT_MS };
     this.#hadVote = hasVote;
-    return obstacleOf(identity.name, voters, clock.monotonicMs() - this.#askedAtMs);
+    const obstacle = obstacleOf(identity.name, voters, clock.monotonicMs() - this.#askedAtMs);
+    if (obstacle?.waitMsMax !== SHRINK_WAIT_MS) return obstacle;
+    const others = members.all().filter(({ node }) => node !== identity.node);
+    const isExpected = await isVoterExpected(others, membership.voters, reports);
+    return isExpected ? { ...obstacle, waitMsMax: Number.POSITIVE_INFINITY } : obstacle;
   }
 
   async #waitsFor({ because, waitMsMax }: Obstacle): Promise<boolean> {
@@ -175,6 +182,22 @@ export function obstacleOf(
   const missing = others.filter((voter) => !supporting.includes(voter)).map(describe);
   const left = `without this node, ${supporting.length} of ${voters.length} voters would work, which is no majority`;
   return { because: [left, ...missing].join('; '), waitMsMax };
+}
+
+/** Whether another voter is on its way: a learner that answers, or a missing voter whose pod exists. */
+export async function isVoterExpected(
+  others: readonly Pick<Member, 'node' | 'kind' | 'peerAddress'>[],
+  voters: readonly number[],
+  reports: ReadonlyMap<number, NodeReport | undefined>,
+): Promise<boolean> {
+  for (const { node, peerAddress } of others.filter(({ kind }) => kind === 'voter')) {
+    const report = reports.get(node);
+    const hasVote = voters.includes(node);
+    if (hasVote && supportsMajority(report)) continue;
+    if (!hasVote && report !== undefined) return true;
+    if (await isResolvable(hostOf(peerAddress))) return true;
+  }
+  return false;
 }
 
 function describe({ name, report }: Voter): string {

@@ -5,6 +5,7 @@ import { copiedVersion, REPORTED_VERSION_RECORD, watchForNode } from '../../vaul
 import { auditSeed, HeadSigner } from '../audit/heads/head-signer.ts';
 import { HeadWatch } from '../audit/heads/head-watch.ts';
 import { startBackups } from '../backups/start-backups.ts';
+import { surplusNoticeChanges } from '../cluster/lost-majority/sign-notices.ts';
 import { noteFormatsInUse } from '../cluster/upgrades/formats-in-use.ts';
 import { keyJobs } from '../keys/key-jobs.ts';
 import { MembershipKeeper } from '../members/membership-keeper.ts';
@@ -90,7 +91,11 @@ function followOrchestrator(service: Service, raft: RaftNode, file: string) {
       ...service,
       raft,
       demote: (member, signal) => takeVote(controls, member, signal),
-      remove: (node, signal) => removeMember(controls, node, signal),
+      async remove(node, signal) {
+        // A member that has stopped needs this proof, because the voters that it knows may be gone when it returns.
+        const notice = await surplusNoticeChanges(service.records, node, service.clock.wallMs());
+        await removeMember(controls, node, signal, notice);
+      },
     },
     file,
   );

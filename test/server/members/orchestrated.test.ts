@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { NodeReport } from '../../../src/server/cluster/peers/peer-request.ts';
 import type { Member } from '../../../src/server/cluster/records/member.ts';
 import { mayRetire } from '../../../src/server/members/removal/retire-surplus.ts';
-import { obstacleOf } from '../../../src/server/members/stop-turn.ts';
+import { isVoterExpected, obstacleOf } from '../../../src/server/members/stop-turn.ts';
 import { surplusOf } from '../../../src/server/members/wanted-members.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
@@ -49,6 +49,21 @@ describe('a voter that is asked to stop', () => {
     expect(waitOf('uuuuw', 4, 0)).toBe(0);
     expect(waitOf('www', 0, 0)).toBe(0);
   });
+
+  it.each([
+    ['a learner that answers', 'b', [], '127.0.0.1', true],
+    ['a silent learner whose name resolves', 'd', [], 'localhost', true],
+    ['a silent learner without a name', 'd', [], '127.0.0.1', false],
+    ['a missing voter whose name resolves', 'd', [0], 'localhost', true],
+    ['a missing voter without a name', 'd', [0], '127.0.0.1', false],
+    ['a voter that waits, too', 'w', [0], 'localhost', false],
+  ])(
+    'beside %s (%s, voters %j, at %s) expects another voter: %s',
+    async (_, state, voters, host, is) => {
+      const other = { node: 0, kind: 'voter', peerAddress: `${host}:1` } as const;
+      expect(await isVoterExpected([other], voters, new Map(reportsOf(state).entries()))).toBe(is);
+    },
+  );
 
   it('still waits for the others once it has reported that it is leaving', () => {
     expect(waitOf('ull', 2)).toBe(Number.POSITIVE_INFINITY);

@@ -8,11 +8,14 @@ import {
   type EndNotice,
   encodeNotice,
   NOTICE_RECORDS,
+  noticeRecord,
   signNotice,
 } from '../records/end-notice.ts';
 import type { SystemRecords } from '../records/system-records.ts';
 
 const NOTICES_MAX = 1_000;
+/** Far below `NOTICES_MAX`, so that frequent scaling cannot hide the notice of a lost node. */
+const SURPLUS_NOTICES_MAX = 100;
 
 export interface NoticeDeps {
   readonly records: SystemRecords;
@@ -41,11 +44,26 @@ export async function markGoneNodes(
   seal: Pick<Seal, 'markGone'>,
   signal: Cancellation,
 ): Promise<void> {
-  for (const { name, node, notice } of await noticesThat(records, ({ isMarked }) => !isMarked)) {
+  const unmarked = await noticesThat(records, ({ isMarked, isSurplus }) => !isMarked && !isSurplus);
+  for (const { name, node, notice } of unmarked) {
     await seal.markGone(node);
     await replace(records, name, { ...notice, isMarked: true }, signal);
     log.info({ gone: node }, 'Marked a node in the HSMs as permanently lost');
   }
+}
+
+/** The changes that store the notice for a surplus member, and delete the oldest such notices. */
+export async function surplusNoticeChanges(
+  records: SystemRecords,
+  node: number,
+  atMs: number,
+): Promise<Map<string, Uint8Array | undefined>> {
+  const stored = await noticesThat(records, ({ isSurplus = false }) => isSurplus);
+  const newestFirst = stored.sort((a, b) => b.notice.atMs - a.notice.atMs);
+  const changes = new Map<string, Uint8Array | undefined>(
+    newestFirst.slice(SURPLUS_NOTICES_MAX - 1).map(({ name }) => [name, undefined]),
+  );
+  return changes.set(noticeRecord(node), encodeNotice({ atMs, isSurplus: true }));
 }
 
 async function noticesThat(records: SystemRecords, isWanted: (notice: EndNotice) => boolean) {

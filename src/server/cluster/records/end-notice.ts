@@ -10,12 +10,14 @@ const noticeSchema = z.object({
   signature: z.string().max(200).optional(),
   /** Whether the node has been marked as gone in the HSMs, too. */
   isMarked: z.boolean().optional(),
+  /** Whether the node was not lost, but removed because an orchestrator no longer wanted it. */
+  isSurplus: z.boolean().optional(),
 });
 
 /**
- * States that a node was written off while the cluster had no majority. Nodes that were lost together believe one
- * another, so a node that comes back needs more than another node's word to retire. That is why the CA signs this
- * notice.
+ * States that a node was written off while the cluster had no majority, or removed as surplus. Nodes that left together
+ * believe one another, so a node that comes back needs more than another node's word to retire. That is why the CA signs
+ * this notice.
  */
 export type EndNotice = z.infer<typeof noticeSchema>;
 

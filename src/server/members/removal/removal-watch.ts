@@ -21,14 +21,17 @@ export async function retireIfRemoved(
   return because;
 }
 
-/** Retires this node for good if it was written off while the cluster had no majority. @returns why the node ends */
+/** Retires this node for good if the CA has signed that it was written off, or removed as surplus. @returns why the node ends */
 export async function retireIfWrittenOff(
   { config, identity, members, peers, exchange, log }: Needs<'members' | 'peers' | 'exchange'>,
   signal: Cancellation,
 ): Promise<Error | undefined> {
+  let isSurplus = false;
   const isProof = (text: string) => {
     const notice = decodeNotice(text);
-    return notice !== undefined && isSigned(identity, notice, peers.tls().caPem);
+    if (notice === undefined || !isSigned(identity, notice, peers.tls().caPem)) return false;
+    isSurplus = notice.isSurplus === true;
+    return true;
   };
   const { node } = identity;
   const query = (other: number, limit: Cancellation) => exchange.calls.report(other, limit);
@@ -37,7 +40,9 @@ export async function retireIfWrittenOff(
   const because = removed(node);
   log.error(
     { code: because.code },
-    'The cluster continued without this node, which was declared permanently lost',
+    isSurplus
+      ? because.message
+      : 'The cluster continued without this node, which was declared permanently lost',
   );
   return because;
 }

@@ -229,6 +229,7 @@ export async function removeMember(
   deps: ClusterControlsDeps,
   node: number,
   signal: Cancellation,
+  otherChanges: ReadonlyMap<string, Uint8Array | undefined> = new Map(),
 ): Promise<void> {
   // A client that gave up waiting may repeat the request, and must not get the error that there is no such member.
   const isGoing = deps.members.get(node) === undefined && wasMember(deps, node);
@@ -238,7 +239,9 @@ export async function removeMember(
     // The node loses its vote first, which may still be needed, because without a record it cannot talk to others.
     if (member.kind === 'voter') await takeVote(deps, member, signal);
     const forgotten = [memberRecord(node), grantedHostsRecord(node)];
-    await write(deps, new Map(forgotten.map((name) => [name, undefined])), signal);
+    const changes = new Map(otherChanges);
+    for (const name of forgotten) changes.set(name, undefined);
+    await write(deps, changes, signal);
   }
   deps.keeper()?.nudge();
   const gone = () => {

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createServer } from 'node:tls';
@@ -47,12 +47,12 @@ function quickClock(): Clock {
   };
 }
 
-function founder(addresses: readonly string[] | undefined) {
+function founder(addresses: readonly string[] | undefined, dataDir = temporaryFolder()) {
   const tokenFile = join(temporaryFolder(), 'token');
   const config = parseNodeConfig(
     JSON.stringify({
       name: 'a',
-      dataDir: '/data',
+      dataDir,
       api: { listen: '127.0.0.1:1' },
       peer: { listen: '127.0.0.1:2' },
       bootstrap: true,
@@ -73,6 +73,17 @@ it('a node with an empty volume founds no second cluster beside the one that run
   );
   writeFileSync(node.tokenFile, 'a join token');
   expect(await node.founds()).toBe(false);
+});
+
+it('a node that has seen a cluster founds none until its marker is deleted', async () => {
+  const dataDir = temporaryFolder();
+  const marker = join(dataDir, 'existing-cluster');
+  await using other = await member();
+  await expect(founder([other.address], dataDir).founds()).rejects.toThrow(clusterId);
+  const alone = founder(['127.0.0.1:1'], dataDir);
+  await expect(alone.founds()).rejects.toThrow(`delete ${marker}`);
+  rmSync(marker);
+  expect(await alone.founds()).toBe(true);
 });
 
 it('the first node founds a cluster, at once or when nobody answers', async () => {
