@@ -1,4 +1,4 @@
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -18,7 +18,7 @@ import type { Thing } from '../harness/kubernetes/places.ts';
 import { samplesOf } from '../harness/manual/samples.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
-const chartWith = (server: Thing) => helmTemplate({ server });
+const chartWith = (server: Thing) => helmTemplate({ valuesVersion: 2, server });
 const podWith = (server: Thing) => objectIn(chartWith(server), 'StatefulSet').spec.template;
 const notesWith = (values: Thing) =>
   helm(['install', 'strongroom', CHART, '--dry-run=client'], values).split('NOTES:')[1];
@@ -140,6 +140,7 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
 
   it('refers only to its own objects', () => {
     const all = helmTemplate({
+      valuesVersion: 2,
       server: { auditStorage: { enabled: true }, ingress: { enabled: true } },
       serverTelemetry: { serviceMonitor: { enabled: true } },
     });
@@ -183,7 +184,9 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
       initContainers: [{ name: 'configure' }, { name: 'first' }],
       containers: [{ securityContext: { runAsGroup: 7, readOnlyRootFilesystem: true } }, client],
     });
-    expect(JSON.stringify(helmTemplate({ global: { openshift: true } }))).not.toContain('10001');
+    expect(
+      JSON.stringify(helmTemplate({ valuesVersion: 2, global: { openshift: true } })),
+    ).not.toContain('10001');
   });
 
   it('merges settings into its own, and refuses those that would break the pods', () => {
@@ -281,6 +284,85 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
       'strongroom/unknown-values': unknown,
     });
     expect(notesWith({})).not.toContain('WARNING');
+  });
+
+  it('ignores and names the values that 0.3.0 ignored, unless the file opts in', () => {
+    const containers = [{ name: 'hsm', image: 'hsm' }];
+    const values = {
+      global: { openshift: true },
+      server: {
+        auditStorage: { enabled: true },
+        extraContainers: containers,
+        extraInitContainers: containers,
+        ingress: { enabled: true },
+        joinKeySecret: 'join',
+        statefulSet: { securityContext: { pod: { runAsUser: 7 } } },
+        updateStrategyType: 'OnDelete',
+      },
+      serverTelemetry: { serviceMonitor: { enabled: true } },
+    };
+    const all = helmTemplate(values);
+    const { metadata } = objectIn(all, 'ConfigMap');
+    const ignored = metadata.annotations['strongroom/ignored-values'];
+    expect(ignored.split(', ')).toHaveLength(8);
+    expect(notesWith(values)).toContain(`unless you set valuesVersion: 2: ${ignored}\n`);
+    delete metadata.annotations;
+    expect(all).toEqual(helmTemplate({ server: { joinKeySecret: 'join' } }));
+    expect(kindsWith(all, /MEMBERS_FILE|604800/)).toEqual(new Set());
+    for (const optIn of [{ valuesVersion: 2 }, { cluster }])
+      expect(JSON.stringify(helmTemplate(optIn, { release: 'east' }))).toContain('MEMBERS_FILE');
+  });
+
+  it('refuses fewer voters while the installed pods would stop at once', () => {
+    const chart = temporaryFolder();
+    cpSync(CHART, chart, { recursive: true });
+    // Without a cluster, `lookup` finds nothing, so this copy looks into the values.
+    const file = join(chart, 'templates', 'nodes.yaml');
+    const lookups = /lookup "\S+" ("\w+") \$\.Release\.Namespace \$\w+/g;
+    writeFileSync(file, readFileSync(file, 'utf8').replace(lookups, 'get $$.Values $1'));
+    const [earlier, current] = [helmTemplate({}), chartWith({})].map((all) =>
+      objectIn(all, 'StatefulSet'),
+    );
+    const upgrade = (set: Thing, pods: Thing, replicas: number, valuesVersion = 2) => {
+      const installed = { StatefulSet: set, Pod: pods.spec.template };
+      return helmTemplate({ ...installed, valuesVersion, server: { ha: { replicas } } }, { chart });
+    };
+    for (const set of [earlier, current])
+      expect(() => upgrade(set, earlier, 1)).toThrow('Upgrade with 3 voters first');
+    expect(() => upgrade(earlier, earlier, 3)).not.toThrow();
+    expect(() => upgrade(earlier, earlier, 1, 1)).not.toThrow();
+    expect(() => upgrade(current, current, 1)).not.toThrow();
+  });
+
+  it('renders without any pod', () => {
+    const all = chartWith({ ha: { replicas: 0 } });
+    expect(objectIn(all, 'ConfigMap').data['addresses.json']).toBe('[]');
+  });
+
+  it('keeps `bootstrap: false` beside a cluster file', () => {
+    const server = { config: { bootstrap: false }, joinKeySecret: 'shared' };
+    const all = helmTemplate({ cluster, server }, { release: 'east' });
+    expect(configIn(all, 'east-0').bootstrap).toBe(false);
+  });
+
+  it('moves the audit file only in pods with its volume, which also start after a rollback to 0.3.0', async () => {
+    const pods = await ChartPods.open();
+    const shared = (name: string) => join(pods.folder, 'strongroom', name);
+    const own = () => readFileSync(join(pods.folder, 'strongroom-1', 'etc', 'node.yaml'), 'utf8');
+    const mountPath = temporaryFolder();
+    const server = { auditStorage: { enabled: true, mountPath } };
+    await pods.apply({ server });
+    const earlier = readFileSync(shared('strongroom-1.yaml'), 'utf8');
+    expect(objectIn(chartWith(server), 'ConfigMap').data['node.yaml']).not.toContain(mountPath);
+    rmSync(shared('addresses.json'));
+    writeFileSync(
+      shared('node.yaml'),
+      earlier.replace(mountPath, join(pods.folder, 'strongroom-1', 'data')),
+    );
+    await pods.create('strongroom-1');
+    const config = parseNodeConfig(own(), 'test');
+    expect(config.join?.addresses).toHaveLength(3);
+    expect(config.audit.files).toMatchObject([{ path: `${mountPath}/audit.log` }]);
   });
 
   it('advises a ceremony if there are both an HSM and shares', () => {

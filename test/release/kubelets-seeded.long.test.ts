@@ -69,6 +69,7 @@ function drawRounds(random: SeededRandom): readonly (readonly Step[])[] {
 function valuesOf({ voters, replicas, update, isWrong }: Wanted): Thing {
   const id = 1_000_640_000;
   return {
+    valuesVersion: 2,
     server: {
       image: { tag: programVersion() },
       ha: { replicas: voters },
@@ -167,7 +168,11 @@ describe.runIf(hasKubelets())(`the chart on real kubelets, with the seed ${seed}
       JSON.stringify(values),
     );
     await takeRootToken();
-    const notes = await cluster.shell(`helm upgrade strongroom '${chart}' --reuse-values`);
+    const upgrade = `helm upgrade strongroom '${chart}' --reuse-values`;
+    expect(await cluster.shell(upgrade)).toContain(
+      'valuesVersion: 2: server.auditStorage, server.ingress, serverTelemetry.serviceMonitor',
+    );
+    const notes = await cluster.shell(`${upgrade} --set valuesVersion=2`);
     expect(notes).toMatch(/these values: ui\n.*auditStorage has no effect.*no ServiceMonitor/s);
     await rolledOut({ ...FIRST, voters: 1, replicas: 0 });
     await uninstall();

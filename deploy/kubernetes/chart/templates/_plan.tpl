@@ -10,7 +10,7 @@ pod's name. `helm upgrade --reuse-values` has no defaults for values that the in
 {{- $_ := set $plan "domain" ($server.domain | default (printf "%s-internal.%s.svc" $name .Release.Namespace)) }}
 
 {{- /* The volumes of an installed StatefulSet can't change. */}}
-{{- $hasAuditVolume := ($server.auditStorage).enabled }}
+{{- $hasAuditVolume := and (include "strongroom.optedIn" .) ($server.auditStorage).enabled }}
 {{- range list (printf "%s-replica" $name) $name }}
   {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace . }}
     {{- $hasAuditVolume = gt (len .spec.volumeClaimTemplates) 1 }}
@@ -30,11 +30,6 @@ pod's name. `helm upgrade --reuse-values` has no defaults for values that the in
   {{- $_ := set $config "kmip" (set $kmip "alsoListen" $more) }}
 {{- end }}
 {{- include "strongroom.merge" (list $config (deepCopy ($server.config | default dict))) }}
-{{- range ($config.audit).files }}
-  {{- if and $plan.auditFolder (eq .path "/var/lib/strongroom/audit.log") }}
-    {{- $_ := set . "path" (printf "%s/audit.log" $plan.auditFolder) }}
-  {{- end }}
-{{- end }}
 {{- if .Values.cluster }}{{ include "strongroom.describe" (list . $plan $config) }}{{ end }}
 
 {{- /* Two releases that both found a cluster could do so at the same moment. */}}
@@ -112,7 +107,7 @@ pod's name. `helm upgrade --reuse-values` has no defaults for values that the in
 {{- end }}
 {{- $_ := set $plan "domain" ($domain | default $plan.domain) }}
 
-{{- $defaults := dict "region" $wanted "bootstrap" true }}
+{{- $defaults := dict "region" $wanted "bootstrap" (dig "bootstrap" true $config) }}
 {{- if $others }}{{ $_ := set $defaults "join" (dict "addresses" $others) }}{{ end }}
 {{- range list $defaults $shared (omit $own "name" "voters" "replicas" "slots") }}
   {{- include "strongroom.merge" (list $config .) }}

@@ -4,6 +4,7 @@
 {{- /* Files of earlier releases may have unknown values, but none of them has `cluster`. */}}
 {{- if and $unknown .Values.cluster }}{{ fail (printf "The chart does not know these values: %s" $unknown) }}{{ end }}
 {{- $pods := dict }}
+{{- /* The first pod asks all of these before it founds a cluster. A node accepts 32. */}}
 {{- $addresses := list }}
 {{- $counts := dict }}
 {{- range $set := list (list $name "voter" $plan.voters) (list (printf "%s-replica" $name) "replica" $plan.replicas) }}
@@ -12,10 +13,11 @@
 {{- $_ := set $pods (printf "%s-%d" (first $set) $at) (index $set 1) }}
 {{- $addresses = append $addresses (printf "%s-%d.%s:8200" (first $set) $at $plan.domain) }}
 {{- end }}
+{{- if eq (index $set 1) "voter" }}{{ range $plan.others }}{{ $addresses = append $addresses . }}{{ end }}{{ end }}
 {{- end }}
-{{- /* The first pod asks all of these before it founds a cluster. A node accepts 32. */}}
-{{- $addresses = concat (slice $addresses 0 (int $plan.voters)) $plan.others $addresses | uniq }}
-{{- $addresses = slice $addresses 0 (min 32 (len $addresses)) | toJson }}
+{{- $addresses = uniq $addresses }}
+{{- if gt (len $addresses) 32 }}{{ $addresses = slice $addresses 0 32 }}{{ end }}
+{{- $addresses = toJson $addresses }}
 {{- $file := include "strongroom.nodeFile" $plan | replace "@ADDRESSES@" $addresses }}
 # What the newest values say. Running pods see changes here, whatever their revision.
 apiVersion: v1
@@ -23,9 +25,15 @@ kind: ConfigMap
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
-{{- if $unknown }}
+{{- $ignored := include "strongroom.ignored" . }}
+{{- if or $unknown $ignored }}
   annotations:
-    strongroom/unknown-values: {{ $unknown | quote }}
+{{- with $unknown }}
+    strongroom/unknown-values: {{ quote . }}
+{{- end }}
+{{- with $ignored }}
+    strongroom/ignored-values: {{ quote . }}
+{{- end }}
 {{- end }}
 data:
   addresses.json: {{ $addresses | quote }}
@@ -38,6 +46,7 @@ data:
   node.yaml: |
     {{- $file | trim | nindent 4 }}
   # For a pod that cannot start with its own configuration.
+{{- with $plan.auditFolder }}{{ $file = replace (quote "/var/lib/strongroom/audit.log") (printf "%s/audit.log" . | quote) $file }}{{ end }}
 {{- range $pod, $kind := $pods }}
   {{ $pod }}.yaml: |
     {{- $file | replace "@POD@" $pod | replace "@KIND@" $kind | replace "@FIRST@" (eq $pod (printf "%s-0" $name) | toString) | trim | nindent 4 }}

@@ -1,10 +1,25 @@
 {{- $name := .Release.Name }}
 {{- $server := .Values.server }}
+{{- $optedIn := include "strongroom.optedIn" . }}
+{{- /* The chart of 0.3.0 ignored these, so a file of that time may have them without meaning them. */}}
+{{- if not $optedIn }}{{ $server = omit $server "extraContainers" "extraInitContainers" "statefulSet" "updateStrategyType" }}{{ end }}
 {{- $extraNames := list }}
 {{- range $variable, $_ := $server.extraEnvironmentVars }}{{ $extraNames = append $extraNames $variable }}{{ end }}
 {{- range $server.extraSecretEnvironmentVars }}{{ $extraNames = append $extraNames .envName }}{{ end }}
 {{- $plan := include "strongroom.plan" . | fromJson }}
-{{- $protects := ne (toJson ($server.protectMajority).enabled) "false" }}
+{{- $protects := and (not (empty $optedIn)) (ne (toJson ($server.protectMajority).enabled) "false") }}
+{{- /* A pod without the variable stops at once, whatever the new values say. No voter at all needs no majority. */}}
+{{- with and $protects $plan.voters (lookup "apps/v1" "StatefulSet" $.Release.Namespace $name) }}
+  {{- $installed := . }}
+  {{- range $at := untilStep (int $plan.voters) (int .spec.replicas) 1 }}
+    {{- $pod := printf "%s-%d" $name $at }}
+    {{- range list $installed (lookup "v1" "Pod" $.Release.Namespace $pod) }}
+      {{- if and . (not (contains "STRONGROOM_MEMBERS_FILE" (toJson .spec))) }}
+        {{- fail (printf "Cannot lower the number of voters yet, because %s would stop without protecting the majority. Upgrade with %v voters first, and wait until all pods are replaced" $pod $installed.spec.replicas) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- $contexts := ($server.statefulSet).securityContext | default dict }}
 {{- /* A set without pods is rendered, too, because `kubectl apply` would otherwise leave its pods running. */}}
 {{- range $kind := list "voter" "replica" }}
@@ -60,7 +75,7 @@ spec:
 {{- end }}
 {{- $context := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") }}
 {{- /* OpenShift assigns the ids. */}}
-{{- if not $.Values.global.openshift }}{{ $context = merge $context (dict "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001) }}{{ end }}
+{{- if not (and $optedIn $.Values.global.openshift) }}{{ $context = merge $context (dict "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001) }}{{ end }}
 {{- include "strongroom.merge" (list $context (include "strongroom.map" $contexts.pod | fromJson)) }}
       securityContext: {{ $context | toJson }}
 {{- if $server.affinity }}
@@ -83,8 +98,15 @@ spec:
             - |
               first=false
               if [ "$POD" = {{ $name }}-0 ]; then first=true; fi
-              sed "s/@POD@/$POD/g; s/@KIND@/{{ $kind }}/; s/@FIRST@/$first/; s/@ADDRESSES@/`cat /strongroom/newest/addresses.json`/" \
-                /template/node.yaml > /etc/strongroom/node.yaml
+              template=/template/node.yaml
+              # After a rollback to the chart of 0.3.0, only the shared file has the addresses.
+              addresses=`cat /strongroom/newest/addresses.json 2> /dev/null` || template=/strongroom/newest/node.yaml
+              sed "s/@POD@/$POD/g; s/@KIND@/{{ $kind }}/; s/@FIRST@/$first/; s/@ADDRESSES@/$addresses/" \
+                $template > /etc/strongroom/node.yaml
+{{- with $plan.auditFolder }}
+              # The shared file keeps the usual path, because pods without this volume may read it.
+              sed -i 's|"/var/lib/strongroom/audit.log"|"{{ . }}/audit.log"|' /etc/strongroom/node.yaml
+{{- end }}
               # Relative paths start at the folder of a link.
               ln -sf /strongroom/newest/$POD.yaml /etc/strongroom/newest.yaml
 {{- if $.Values.cluster }}
