@@ -28,7 +28,7 @@ import {
 const FOUNDING_FILE = 'founding-progress.json';
 
 interface FoundingProgress {
-  /** Set once all settings are applied. "" if no administrator could log in. */
+  /** Set once all settings are applied, and this administrator has logged in. */
   readonly administrator?: string;
   /** The ids of the consents to members that the custodians were asked for. */
   readonly consents?: readonly string[];
@@ -89,6 +89,7 @@ export class CeremonyFolder {
     }
     this.#attempt(() => {
       mkdirSync(this.path, { recursive: true, mode: 0o700 });
+      rmSync(join(this.path, FOUNDING_FILE), { force: true });
       writeFileSync(this.transcript, '', { mode: OWNER_ONLY });
     });
   }

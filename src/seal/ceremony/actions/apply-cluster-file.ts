@@ -38,7 +38,7 @@ export const applyClusterFile: Action<'apply-cluster-file'> = async (work) => {
     earlier === undefined
       ? await founding.applySettings(token)
       : { failures: [], administrator: earlier };
-  if (failures.length === 0) folder.addFoundingProgress({ administrator });
+  if (failures.length === 0 && administrator !== '') folder.addFoundingProgress({ administrator });
   const members = await admitted(work, founding, token);
   table.report([
     [

@@ -44,7 +44,7 @@ export async function markGoneNodes(
   seal: Pick<Seal, 'markGone'>,
   signal: Cancellation,
 ): Promise<void> {
-  const unmarked = await noticesThat(records, ({ isMarked, isSurplus }) => !isMarked && !isSurplus);
+  const unmarked = await noticesThat(records, ({ isMarked }) => !isMarked);
   for (const { name, node, notice } of unmarked) {
     await seal.markGone(node);
     await replace(records, name, { ...notice, isMarked: true }, signal);
@@ -63,7 +63,8 @@ export async function surplusNoticeChanges(
   const changes = new Map<string, Uint8Array | undefined>(
     newestFirst.slice(SURPLUS_NOTICES_MAX - 1).map(({ name }) => [name, undefined]),
   );
-  return changes.set(noticeRecord(node), encodeNotice({ atMs, isSurplus: true }));
+  // It counts as marked, so that no leader of any release puts it into the HSMs.
+  return changes.set(noticeRecord(node), encodeNotice({ atMs, isSurplus: true, isMarked: true }));
 }
 
 async function noticesThat(records: SystemRecords, isWanted: (notice: EndNotice) => boolean) {

@@ -14,7 +14,7 @@ import type { Logger } from '../../../lib/telemetry/index.ts';
 import { clusterAt, hostOf } from '../../cluster/certificates/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import { removedFolder } from '../removal/rejoin.ts';
-import { isResolvable, unlistedHosts } from '../wanted-members.ts';
+import { isResolvable, unlistedHosts, wantedMembersFile } from '../wanted-members.ts';
 
 /** How long to look for an existing cluster. Nodes that start at the same time may answer a little later. */
 const QUERY_MS = 15_000;
@@ -36,30 +36,34 @@ export async function founds(config: NodeConfig, options: Options): Promise<bool
   // A node that was removed from a cluster would found a second one at the same addresses.
   if (existsSync(removedFolder(dataDir))) return false;
   const { log } = options;
-  // The marker outlasts a restart, after which the members may be silent or no longer listed.
+  // An orchestrator restarts the node by itself, and by then the members may be silent or no longer listed.
+  const isMarked = wantedMembersFile() !== undefined;
   const marker = joinPath(dataDir, 'existing-cluster');
-  if (!existsSync(marker)) {
+  let found = isMarked && existsSync(marker) ? await readFile(marker, 'utf8') : undefined;
+  if (found === undefined) {
     log.info(
       { addresses: join.addresses },
       'Checking whether there is a cluster before bootstrapping one',
     );
-    const found =
+    const other =
       join.keyFile === undefined
         ? await findClusterInTime(join.addresses, options)
         : await findClusterAmongAll(config, join.addresses, options);
-    if (found === undefined) return true;
-    await writeAtomically(marker, `${found.address} belongs to cluster ${found.clusterId}`, 0o600);
+    if (other === undefined) return true;
+    found = `${other.address} belongs to cluster ${other.clusterId}`;
+    if (isMarked) await writeAtomically(marker, found, 0o600);
   }
-  const found = await readFile(marker, 'utf8');
-  const startOver = `If that cluster is gone for good, delete ${marker} and restart this node to bootstrap an empty one`;
+  const startOver = isMarked
+    ? `. If that cluster is gone for good, delete ${marker} and restart this node to bootstrap an empty one`
+    : '';
   log.warn(
     { found },
-    `A cluster already exists: joining it instead of bootstrapping one. ${startOver}`,
+    `A cluster already exists: joining it instead of bootstrapping one${startOver}`,
   );
   if (join.keyFile !== undefined || existsSync(join.tokenFile)) return false;
   throw new StrongroomError(
     'cluster.join-refused',
-    `Cannot start node "${name}": its data directory is empty, and ${found}, so it does not bootstrap a new cluster. Remove its old member from that cluster, create a join token there, and put it into ${join.tokenFile}. ${startOver}`,
+    `Cannot start node "${name}": its data directory is empty, and ${found}, so it does not bootstrap a new cluster. Remove its old member from that cluster, create a join token there, and put it into ${join.tokenFile}${startOver}`,
   );
 }
 

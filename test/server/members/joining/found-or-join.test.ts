@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createServer } from 'node:tls';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { type Clock, SystemRandom, systemClock } from '../../../../src/lib/index.ts';
 import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
 import {
@@ -75,12 +75,15 @@ it('a node with an empty volume founds no second cluster beside the one that run
   expect(await node.founds()).toBe(false);
 });
 
-it('a node that has seen a cluster founds none until its marker is deleted', async () => {
+it('under an orchestrator, a node that has seen a cluster founds none until its marker is deleted', async () => {
   const dataDir = temporaryFolder();
   const marker = join(dataDir, 'existing-cluster');
   await using other = await member();
   await expect(founder([other.address], dataDir).founds()).rejects.toThrow(clusterId);
   const alone = founder(['127.0.0.1:1'], dataDir);
+  expect(await alone.founds()).toBe(true);
+  vi.stubEnv('STRONGROOM_MEMBERS_FILE', join(dataDir, 'members.json'));
+  await expect(founder([other.address], dataDir).founds()).rejects.toThrow(clusterId);
   await expect(alone.founds()).rejects.toThrow(`delete ${marker}`);
   rmSync(marker);
   expect(await alone.founds()).toBe(true);
