@@ -34,8 +34,8 @@ export function countedNamespace(caller: Caller, requested: NamespaceRef): Names
 /** What a role's templates may know of the caller. A guest's names could equal those of the tenant's own people. */
 export function templateFactsOf({ guest, identity, record }: Caller): {
   readonly identity: KnownIdentity | undefined;
-  readonly displayName: string | undefined;
+  readonly displayName: string;
 } {
-  if (guest !== undefined) return { identity: guest, displayName: undefined };
+  if (guest !== undefined) return { identity: guest, displayName: '' };
   return { identity, displayName: record.displayName };
 }

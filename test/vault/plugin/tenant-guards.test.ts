@@ -9,7 +9,7 @@ function isGuarded(
   author: string,
   request: { readonly url?: string },
   before?: { readonly url: string; readonly isOutsideOnly: boolean },
-): boolean {
+) {
   const c = { namespace: { path: TENANT }, caller: { namespace: { path: author } } };
   const after = { url: 'ldap://127.0.0.1', ...before, ...request };
   return isOutsideOnlyAfter(c as WriteContext, { addresses: ['url'], request, before, after });

@@ -69,7 +69,7 @@ export const configOperations = [
 /** @throws StrongroomError `request.invalid`, `kubernetes.bad-reviewer` */
 export function validConfig(
   input: KubernetesConfig,
-  c: Pick<WriteContext, 'namespace' | 'caller'>,
+  c: Pick<WriteContext, 'namespace' | 'caller' | 'nowMs'>,
   request: Payload,
   before?: KubernetesConfig,
 ): KubernetesConfig {

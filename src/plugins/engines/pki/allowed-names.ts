@@ -7,7 +7,7 @@ import type { Role } from './role-fields.ts';
 
 /** The requester of a certificate, for roles that allow names based on who asks. */
 export interface Requester {
-  readonly displayName: string | undefined;
+  readonly displayName: string;
   readonly identity: ProcedureContext['caller']['identity'];
 }
 
@@ -140,7 +140,7 @@ class Domains {
     );
     if (role.allowLocalhost && isLocal) return true;
     const { displayName } = this.#requester;
-    const hasName = role.allowTokenDisplayname && displayName !== undefined;
+    const hasName = role.allowTokenDisplayname && displayName !== '';
     if (hasName && (name === displayName || isOf(displayName.toLowerCase()))) return true;
     return filled(role.allowedDomains, role.allowedDomainsTemplate, this.#requester)
       .map((domain) => domain.toLowerCase())
