@@ -104,9 +104,13 @@ it('searches that find the same large policy pause for one compilation', async (
   await using v = await startVault();
   await v.call('policy.put', { name: 'large', policy: largePolicy('read') });
   using records = new RecordCache(v.store, v.barrier);
-  const compile = vi.fn((_name, rules) => rules);
+  const compile = vi.fn<NonNullable<ConstructorParameters<typeof AclSource>[1]>>(
+    (_name, rules) => rules,
+  );
   const acls = new AclSource(records, compile);
-  const find = vi.fn(() => acls.aclOf(rootNamespace, ['large']).capabilities('a/1'));
+  const find = vi.fn<() => readonly string[]>(() =>
+    acls.aclOf(rootNamespace, ['large']).capabilities('a/1'),
+  );
   const found = await Promise.all([whenRulesReady(find), whenRulesReady(find)]);
   expect(found).toEqual([expect.arrayContaining(['read']), found[0]]);
   expect(find).toHaveBeenCalledTimes(4);
