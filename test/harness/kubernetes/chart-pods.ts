@@ -71,7 +71,10 @@ export class ChartPods {
       if (init.status !== 0 || init.err !== '')
         throw new Error(`Cannot create ${pod}: ${init.err}`);
       this.#pods.set(pod, { container, node: this.#start(pod, container) });
-      const hook = main.lifecycle?.postStart.exec.command;
+      // A container ends the loops that its hook leaves in the background. Here they end with the pod's folder.
+      const hook = main.lifecycle?.postStart.exec.command.map((word: string) =>
+        word.replaceAll(/\bsleep \d/g, `[ -d '${join(this.folder, pod)}' ] || exit; $&`),
+      );
       if (hook !== undefined) await this.#run(pod, container, hook).ended();
     }
   }
