@@ -93,7 +93,7 @@ async function write(cli: Cli, { path, text }: FirstSettings): Promise<readonly 
   }
 }
 
-/** Logs in as a user of the file. Whoever may write one of their own policies can give themselves every other right. */
+/** A user counts as an administrator if they can log in and edit one of their own policies, because that grants every right. */
 async function isAdministrator(
   open: (token: string) => Promise<Cli>,
   { naming, credentials }: FileEntry,

@@ -17,7 +17,7 @@ export interface Caller {
   readonly actor?: KnownIdentity;
   /** Set if `acl` includes the policies that groups of the request's namespace, or of one on the way to it, add. */
   readonly withoutGuestRights?: Caller;
-  /** Who the caller is for those groups. Undefined if the caller's own policies lead into the namespace, too. */
+  /** The caller's identity in those groups. Undefined if the request doesn't count as a guest's (`GuestRights.callerIn`). */
   readonly guest?: KnownIdentity | undefined;
 }
 
@@ -31,7 +31,7 @@ export function countedNamespace(caller: Caller, requested: NamespaceRef): Names
   return caller.guest === undefined ? caller.namespace : requested;
 }
 
-/** What a role's templates may know of the caller. A guest's names could equal those of the tenant's own people. */
+/** Returns the values for a role's templates. A guest's names are left out, because a tenant's user may have the same ones. */
 export function templateFactsOf({ guest, identity, record }: Caller): {
   readonly identity: KnownIdentity | undefined;
   readonly displayName: string;

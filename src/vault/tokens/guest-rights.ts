@@ -85,8 +85,8 @@ export class GuestRights {
   }
 
   /**
-   * The caller with all rights that they have in a namespace. Somebody whose own policies lead there is no guest, so a
-   * tenant cannot bring an operator under its limits by putting them into a group.
+   * The caller with all rights that they have in a namespace. A caller whose own policies cover it is not a guest, so a
+   * tenant cannot apply its limits to an operator by adding them to a group.
    */
   callerIn(caller: Caller, target: NamespaceRef): Caller {
     const extended = this.stepsOf(caller, target).at(-1);
