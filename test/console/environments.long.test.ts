@@ -139,7 +139,6 @@ describe.skipIf(chromiumPath === undefined)('environments in the console', { tim
     await page.getByRole('button', { name: 'Promote' }).click();
     await page.getByLabel('Select all').check();
     await press(page, 'Promote to prod');
-    await press(page, 'Request approval');
     await page.getByLabel('Reason').fill('Release');
     await press(page, 'Send request');
     await page.getByText('Waiting for approval').waitFor();
@@ -157,14 +156,15 @@ describe.skipIf(chromiumPath === undefined)('environments in the console', { tim
     };
     await approve('Release', 'KEY Set Hidden "staging"');
     await screenshot(page, 'approved');
-    await press(page, 'Apply');
+    await page.getByRole('link', { name: 'the page of the request' }).click();
+    await page.getByRole('dialog').first().waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Apply' }).click();
     await page.getByRole('button', { name: 'Undo promotion' }).waitFor();
     await screenshot(page, 'applied');
     expect(await data('bank/prod/app')).toEqual({ KEY: 'staging' });
 
     await page.getByRole('button', { name: 'Undo promotion' }).click();
     await press(page, 'Undo');
-    await press(page, 'Request approval');
     await page.getByLabel('Reason').fill('Regression');
     await press(page, 'Send request');
     await page.getByRole('link', { name: 'the page of the request' }).click();

@@ -71,20 +71,13 @@ async function welcome(by: Visitor, name: string): Promise<Visitor> {
 
 /** Requests the approval that the page asks for, has it approved, and opens the response. */
 async function haveApproved({ page }: Visitor, approver: Visitor, reason: string) {
-  await page.getByRole('button', { name: 'Request approval' }).click();
   await page.getByLabel('Reason').fill(reason);
   await page.getByRole('button', { name: 'Send request' }).click();
   await page.getByText('Waiting for approval').waitFor();
   await approver.open('/ui/approvals');
   await approver.page.getByRole('link', { name: reason }).click();
   await approver.page.getByRole('button', { name: 'Approve', exact: true }).click();
-  if (page.url().includes('/ui/edit/')) {
-    await page.getByRole('button', { name: 'Apply' }).click();
-    return await page.getByText('The change was applied').first().waitFor();
-  }
-  await page.getByRole('button', { name: 'Open the response' }).click();
-  await page.getByRole('button', { name: 'Open', exact: true }).click();
-  await page.getByText('This cannot be opened again').waitFor();
+  await page.getByRole('button', { name: /^(?:Apply|Open the response)$/ }).click();
 }
 
 async function search({ page }: Visitor, text: string) {
@@ -185,7 +178,9 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
 
     await ben.open('/ui/secret/secret/shop/prod/app');
     await ben.page.getByRole('button', { name: 'Show all values' }).click();
+    await ben.page.getByRole('button', { name: 'Request approval' }).click();
     await haveApproved(ben, cleo, 'Ticket 4711');
+    await ben.page.getByRole('button', { name: 'Open', exact: true }).click();
     await ben.page.getByRole('button', { name: 'Show DB_PASSWORD' }).click();
     await ben.page.getByText('canary').waitFor();
   });
@@ -214,6 +209,7 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
     await ben.page.getByText('This requires approval').waitFor();
     expect(await stored()).toEqual({ DB_PASSWORD: 'canary' });
     await haveApproved(ben, cleo, 'Ticket 4712');
+    await ben.page.getByText('Version 2, written').waitFor();
     expect(await stored()).toEqual({ DB_PASSWORD: 'next' });
   });
 
@@ -428,8 +424,10 @@ describe.skipIf(chromiumPath === undefined)('the forms of the built program', { 
       await ben.open('/ui/databases');
       await ben.page.getByRole('button', { name: 'Get credentials: shop-write' }).click();
       await haveApproved(ben, cleo, 'Ticket 4713');
-      await ben.page.getByRole('button', { name: 'Show username' }).click();
-      await ben.page.getByText(/^v-.*shop-wri/).waitFor();
+      await ben.page
+        .getByText(/^v-.*shop-wri/)
+        .first()
+        .waitFor();
     },
   );
 

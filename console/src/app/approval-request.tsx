@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import { address } from '../components/address.ts';
-import { wantedApproval } from '../components/notice.tsx';
 import { useStore } from '../components/store.ts';
 import { useResponse } from '../components/use-response.ts';
+import { wantedApproval } from '../components/wanted-approval.ts';
 
 /** Opens after a refusal that others can lift. Its dialogs are loaded when they are first needed. */
 export function ApprovalRequest() {

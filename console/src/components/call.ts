@@ -5,6 +5,7 @@ import { untilNodeAnswers } from './other-node.ts';
 import { CallError, post } from './post.ts';
 import { endSession, session, whenOpen } from './session.ts';
 import { showWarnings } from './toast.tsx';
+import { afterApproval } from './wanted-approval.ts';
 
 export interface CallOptions {
   /** Wraps the response: the vault stores it for this time, and returns a token that opens it once. */
@@ -22,7 +23,8 @@ export type OperationFor<Answer> = [Answer] extends [never] ? never : string;
  * Runs an operation of the API with the rights of the session. Request and answer have the field names of its
  * declaration, which are those of the reference in camel case: `ttlMs` for `ttl_ms`. Bytes are base64.
  *
- * If the session has ended, the user first logs in again on top of the page, and then the call continues.
+ * If the session has ended, the user first logs in again on top of the page, and then the call continues. A write
+ * that needs approval waits in the same way.
  *
  * @throws CallError
  */
@@ -41,7 +43,14 @@ export async function call(
   message: object = {},
   options: CallOptions = {},
 ): Promise<unknown> {
-  const response = await send(operation, message, options);
+  const response = await send(operation, message, options).catch((error: unknown) => {
+    if (!(error instanceof CallError) || error.code !== 'auth.approval-needed') throw error;
+    error.request = { operation, message };
+    // The dialog neither wraps a response nor leaves the open namespace.
+    const isPlain = options.wrapMs === undefined && options.namespace === undefined;
+    if (error.details['effect'] !== 'write' || !isPlain) throw error;
+    return afterApproval(error.request, error);
+  });
   if (CHANGES_SECRET.test(operation)) {
     const { warnings = [] } = response as { readonly warnings?: readonly string[] };
     const about = 'path' in message ? `${String(message.path)}: ` : '';
@@ -63,22 +72,31 @@ async function send(operation: string, message: object, options: CallOptions): P
     ...(afterRevision === 0 ? {} : { 'x-strongroom-after': `${afterRevision}` }),
     ...(wrapMs === undefined ? {} : { 'x-vault-wrap-ttl': `${Math.ceil(wrapMs / 1000)}` }),
   };
-  const sentMs = performance.now();
-  try {
-    return await post(path, message, headers).catch(async (error: unknown) => {
+  return await inSession(() => {
+    const sentMs = performance.now();
+    return post(path, message, headers).catch(async (error: unknown) => {
       const isLost = error instanceof CallError && error.code === 'console.unreachable';
       if (!isLost || UNREPEATABLE.test(operation) || !(await isBackSoon())) throw error;
       const age = `${Math.ceil(performance.now() - sentMs)}`;
       return await post(path, message, { ...headers, 'x-strongroom-request-age-ms': age });
     });
+  });
+}
+
+/** Sends a request, and sends it again after a new login if the session has expired. */
+export async function inSession<Response>(request: () => Promise<Response>): Promise<Response> {
+  const before = session.value;
+  try {
+    return await request();
   } catch (error) {
-    if (!(error instanceof CallError)) throw error;
-    if (error.code === 'auth.approval-needed') error.request = { operation, message };
     const { kind } = session.value;
-    if (!error.isEnded || (kind !== 'open' && kind !== 'ended')) throw error;
+    const isEnded = error instanceof CallError && error.isEnded;
+    if (!isEnded || (kind !== 'open' && kind !== 'ended')) throw error;
+    // A late refusal of the previous token must not end the new session.
+    if (kind === 'open' && session.value !== before) return await inSession(request);
     endSession();
     await whenOpen();
-    return await post(path, message, headers);
+    return await request();
   }
 }
 

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { Icon } from './icon.tsx';
 import { PolicyManagers } from './policy-managers.tsx';
 import type { CallError } from './post.ts';
-import { Store } from './store.ts';
+import { wantedApproval } from './wanted-approval.ts';
 
 /** A message for the user. Screen readers announce a `problem` at once. */
 export function Notice(props: {
@@ -18,9 +18,6 @@ export function Notice(props: {
     </div>
   );
 }
-
-/** A request that the user wants others to approve. `app/approval-request.tsx` shows the form for it. */
-export const wantedApproval = new Store<CallError['request']>(undefined);
 
 /** Shows an error in the vault's own words. For a refusal, it also names who can grant access. */
 export function Problem({ error }: { readonly error: CallError | undefined }) {

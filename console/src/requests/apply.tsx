@@ -1,8 +1,9 @@
 import { addressOf, go, setUnsaved } from '../components/address.ts';
 import { call } from '../components/call.ts';
-import { Notice } from '../components/notice.tsx';
+import { Notice, Problem } from '../components/notice.tsx';
 import { Store, useStore } from '../components/store.ts';
 import { asCallError, useAction } from '../components/use-response.ts';
+import { wantedApproval } from '../components/wanted-approval.ts';
 
 interface Outcome {
   readonly accessor: string;
@@ -20,11 +21,20 @@ export function isChange(operation: string): boolean {
 
 /** Lets the requester run an approved change. The state is "unknown" if they may not see requests. */
 export function Apply({ accessor, state }: { readonly accessor: string; readonly state: string }) {
-  const { isDoing, run } = useAction();
+  const { isDoing, error, run } = useAction();
   const last = useStore(lastOutcome);
   const outcome = last?.accessor === accessor ? last : undefined;
   const isPending = outcome === undefined || outcome.kind === 'problem';
   const finish = async () => {
+    const resume = wantedApproval.value?.resume;
+    if (resume !== undefined) {
+      const response = responseOf(accessor);
+      // The dialog stays open while approvals are missing. The waiting call handles every other outcome.
+      await response.catch((failure: unknown) => {
+        if (asCallError(failure).code === 'approval.not-possible') throw failure;
+      });
+      return resume(response);
+    }
     const result = await apply(accessor);
     lastOutcome.set(result);
     if (result.kind === 'problem') return;
@@ -33,6 +43,7 @@ export function Apply({ accessor, state }: { readonly accessor: string; readonly
   };
   return (
     <>
+      <Problem error={error} />
       {outcome !== undefined && <Notice kind={outcome.kind}>{outcome.text}.</Notice>}
       {isPending && (state === 'approved' || state === 'unknown') && (
         <Notice kind={state === 'approved' ? 'done' : 'fact'}>
@@ -46,10 +57,14 @@ export function Apply({ accessor, state }: { readonly accessor: string; readonly
   );
 }
 
+async function responseOf(accessor: string) {
+  const { body } = await call('approval.apply', { accessor });
+  return JSON.parse(body).data;
+}
+
 async function apply(accessor: string): Promise<Outcome> {
   try {
-    const { body } = await call('approval.apply', { accessor });
-    const { passedOver = [], more = false, warnings = [] } = JSON.parse(body).data;
+    const { passedOver = [], more = false, warnings = [] } = await responseOf(accessor);
     const isPartial = passedOver.length > 0 || more;
     const text = [`The change was applied${isPartial ? ' only in part' : ''}`, ...warnings].join(
       '. ',

@@ -1,15 +1,15 @@
 import { useState } from 'preact/hooks';
 import { addressOf, go } from '../components/address.ts';
-import { capabilitiesAt, may } from '../components/call.ts';
+import { call, capabilitiesAt, may } from '../components/call.ts';
 import { copyPlain, copySecret } from '../components/clipboard.ts';
-import { Dialog, FormDialog } from '../components/dialog.tsx';
+import { Dialog } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
-import { namespaceHeaders } from '../components/namespace-headers.ts';
-import { Notice, wantedApproval } from '../components/notice.tsx';
-import { post } from '../components/post.ts';
+import { Form } from '../components/form.tsx';
+import { Notice } from '../components/notice.tsx';
 import { useStore } from '../components/store.ts';
 import { useLiveResponse } from '../components/use-live-response.ts';
 import { useResponse } from '../components/use-response.ts';
+import { wantedApproval } from '../components/wanted-approval.ts';
 import { lengthOf } from '../components/when.tsx';
 import { Apply, isChange } from './apply.tsx';
 import { rememberKey } from './keys.ts';
@@ -32,29 +32,27 @@ export function ApprovalDialogs() {
   if (created?.of === wanted)
     return <Keys approval={created.approval} operation={wanted.operation} onClose={close} />;
   return (
-    <FormDialog
-      title="Request approval"
-      button="Send request"
-      onClose={close}
-      onDone={() => wantedApproval.set(wanted)}
-      onSubmit={async (typed) => {
-        const { operation, message } = wanted;
-        const request = JSON.stringify(message);
-        const about = { operation, request, reason: typed('reason'), form: '' };
-        setCreated({
-          of: wanted,
-          approval: await post('call/approval.ask', about, namespaceHeaders()),
-        });
-      }}
-    >
-      <TextField
-        label="Reason"
-        name="reason"
-        hint="Shown to approvers, and recorded in the audit log."
-        required
-        autofocus
-      />
-    </FormDialog>
+    <Dialog title="Request approval" onClose={close}>
+      <Form
+        button="Send request"
+        onCancel={close}
+        onSubmit={async (typed) => {
+          const { operation, message } = wanted;
+          const request = JSON.stringify(message);
+          const about = { operation, request, reason: typed('reason'), form: '' };
+          setCreated({ of: wanted, approval: await call('approval.ask', about) });
+        }}
+      >
+        <p>This requires approval.</p>
+        <TextField
+          label="Reason"
+          name="reason"
+          hint="Shown to approvers, and recorded in the audit log."
+          required
+          autofocus
+        />
+      </Form>
+    </Dialog>
   );
 }
 
@@ -73,9 +71,10 @@ function Keys({
   const link = new URL(addressOf('approvals', accessor), location.href).href;
   const [rights] = useResponse(() => capabilitiesAt([FOLLOW]), []);
   const mayFollow = rights.kind === 'here' && may(rights.value, FOLLOW, 'update');
+  const isApplied = isChange(operation) || wantedApproval.value?.resume !== undefined;
   return (
     <Dialog title="Approval requested" onClose={onClose}>
-      {mayFollow && <Progress approval={approval} />}
+      {mayFollow && <Progress approval={approval} isApplied={isApplied} />}
       {mayFollow && isChange(operation) ? (
         <p>
           Send the link to the approvers. You can also apply the change later on{' '}
@@ -89,7 +88,7 @@ function Keys({
           {lengthOf(ttlMs)}.
         </p>
       )}
-      {rights.kind === 'here' && !mayFollow && isChange(operation) && (
+      {rights.kind === 'here' && !mayFollow && isApplied && (
         <Apply accessor={accessor} state="unknown" />
       )}
       <footer>
@@ -107,7 +106,8 @@ function Keys({
 }
 
 /** Shows the request's progress, so that users who wait here need not handle the key. */
-function Progress({ approval: { token, accessor } }: { readonly approval: ApprovalRequest }) {
+function Progress(props: { readonly approval: ApprovalRequest; readonly isApplied: boolean }) {
+  const { token, accessor } = props.approval;
   const [request] = useLiveResponse('approval.get', { accessor });
   const state = request.kind === 'failed' ? undefined : request.value?.state;
   const open = () => {
@@ -117,8 +117,7 @@ function Progress({ approval: { token, accessor } }: { readonly approval: Approv
   if (state === 'waiting')
     return <Notice kind="fact">Waiting for approval. This page updates automatically.</Notice>;
   if (state === 'refused') return <Notice kind="warning">The request was refused.</Notice>;
-  if (request.kind !== 'failed' && isChange(request.value?.operation ?? ''))
-    return <Apply accessor={accessor} state={state ?? ''} />;
+  if (props.isApplied) return <Apply accessor={accessor} state={state ?? ''} />;
   if (state !== 'approved') return null;
   return (
     <Notice kind="done">

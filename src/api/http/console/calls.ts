@@ -28,8 +28,12 @@ export async function callOperation(call: HttpCall): Promise<HttpResponse> {
     const request = fromOutside(operation.name, messageIn(call, operation));
     const { wrapMs } = call;
     const response = await call.invoke(operation.name, request).catch((error: unknown) => {
+      if (hasCode(error, 'auth.approval-needed'))
+        throw withDetails(error, { effect: operation.effect });
       throw withRule(error, call, operation.name, request);
     });
+    if (wrapMs === undefined && operation.name === 'approval.apply')
+      return formatted(call, operation.response, withDeclaredBody(call, response));
     if (wrapMs === undefined) return formatted(call, operation.response, response);
     const body = wrappable(response, { path: operation.pathTemplate, ttlMs: wrapMs });
     const wrap = call.parts.runner.parts.vault.operations.get('wrapping.wrap');
@@ -134,9 +138,20 @@ function formatted(
   spec: OperationFace['response'],
   response: Payload,
 ): HttpResponse {
-  const { token = '' } = call;
+  return jsonResponse(200, pageJson(call, spec, response));
+}
+
+function pageJson({ token = '' }: HttpCall, spec: OperationFace['response'], response: Payload) {
   const isOwn = (text: string) => text.length === token.length && isSameSecret(token, text);
-  return jsonResponse(200, declaredJson(spec, response, isOwn));
+  return declaredJson(spec, response, isOwn);
+}
+
+/** Formats the response of an approved write like that of a direct one, because the page continues with it. */
+function withDeclaredBody(call: HttpCall, applied: Payload): Payload {
+  const { operations } = call.parts.runner.parts.vault;
+  const spec = operations.get(String(applied['operation']))?.response ?? {};
+  const { data } = JSON.parse(String(applied['body'])) as { readonly data: Payload };
+  return { ...applied, body: JSON.stringify({ data: pageJson(call, spec, data) }) };
 }
 
 export function jsonResponse(status: number, body: JsonObject): HttpResponse {
@@ -176,6 +191,9 @@ function withRule(error: unknown, call: HttpCall, operation: string, request: Pa
   const rule = call.parts.runner.parts.vault.ruleFor(operation, request);
   if (rule === undefined) return error;
   const needs = { needsPath: rule.path, needsCapabilities: rule.capabilities.join(', ') };
-  const { code, message, details } = error;
-  return new StrongroomError(code, message, { details: { ...details, ...needs } });
+  return withDetails(error, needs);
+}
+
+function withDetails({ code, message, details }: StrongroomError, more: Record<string, string>) {
+  return new StrongroomError(code, message, { details: { ...details, ...more } });
 }
