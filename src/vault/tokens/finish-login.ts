@@ -50,9 +50,12 @@ export function finishLogin(
   const entity = readEntity(storage, namespace.uuid, login.entityId);
   // Mounts and entities may have changed while the person looked for their phone.
   if (mount === undefined || entity === undefined || entity.disabled) return refused('unknown');
+  const proven = new Set<string>();
   for (const factor of login.wanted) {
     const input = codeFor(factor, request.codes);
     if (input === undefined) return refused('missing');
+    // Several rules may name one method, whose code works only once.
+    if (proven.has(input.method)) continue;
     const verdict = submitFactor(storage, {
       namespace: namespace.uuid,
       entity: entity.id,
@@ -60,6 +63,7 @@ export function finishLogin(
       ...input,
     });
     if (verdict !== 'right') return refused(verdict);
+    proven.add(input.method);
   }
   // Each login issues only one token, so the same code can't be used for another.
   dropWaiting(storage, location);
