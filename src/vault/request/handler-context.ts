@@ -69,6 +69,10 @@ export class HandlerContext<Storage extends StorageView | StorageTransaction | u
     return this.#allowed.request.approved?.revision;
   }
 
+  get isApproved() {
+    return this.#allowed.request.approved?.isApproved;
+  }
+
   get undeleted(): Payload | undefined {
     return this.#allowed.request.undeleted?.saved;
   }

@@ -63,7 +63,7 @@ export function namesInRules(name: string): readonly string[] {
 
 /** Requires the right to change each of these entities or groups, because their permissions are passed on. */
 export function requireRightTo(
-  c: Pick<WriteContext, 'caller' | 'namespace' | 'storage'>,
+  c: Pick<WriteContext, 'caller' | 'namespace' | 'storage' | 'isApproved'>,
   ids: readonly string[],
   kind: 'entity' | 'group' = 'entity',
   /** The alias that moves. Rules that restrict changes to it apply as well. */
@@ -87,6 +87,7 @@ export function requireRightTo(
       capability: 'update',
       sudo: false,
       isUse: true,
+      isApproved: c.isApproved,
       parameters: () => ({}),
     } as const;
     if (!caller.acl.allows(question))
