@@ -254,6 +254,7 @@ export function moreFor(owner: Owner): readonly Thing[] {
     ['gcp.editServiceAccounts', { add: ['another'] }],
     ['gcp.editLabels', { add: ['team:shop'] }],
     ['userpass.putPassword', { password: 'another' }],
+    ['userpass.startReset', { password: 'temporary' }],
     ['emergency.approve', request],
     ['emergency.refuse', request],
     ['emergency.review', request],

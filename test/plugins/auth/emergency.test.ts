@@ -226,3 +226,21 @@ it('a request needs an existing role and a reason, and is found only under its o
   expect((await as('bob', `POST /v1/auth/emergency/approve/db-admin-2/${id}`)).status).toBe(404);
   expect((await step('bob', 'approve', id)).status).toBe(200);
 });
+
+it('the right to ask for a role shows only the own requests for it', async () => {
+  await http.ask('POST /v1/auth/emergency/role/db-admin-2', { policies: 'db-admin' });
+  for (const user of ['eva', 'finn']) {
+    await http.ask(`POST /v1/auth/userpass/users/${user}`, {
+      password: 'right',
+      token_policies: 'help',
+    });
+    tokens[user] = await tokenOf(user);
+  }
+  const { json } = await as('eva', 'POST /v1/auth/emergency/ask/db-admin-2', { reason: 'Down' });
+  const own = (who: string, role: string) =>
+    as(who, `POST /v1/auth/emergency/own/${role}/${json.data.id}`);
+  expect((await own('eva', 'db-admin-2')).json.data.state).toBe('waiting');
+  expect((await own('finn', 'db-admin-2')).status).toBe(404);
+  expect((await own('eva', 'db-admin')).status).toBe(404);
+  expect((await own('eva', 'other')).status).toBe(403);
+});

@@ -35,7 +35,7 @@ const ANONYMOUS = `
   wrapping.lookup wrapping.publicKey wrapping.rewrap wrapping.unwrap`;
 const LOGINS = `
   approle.login aws.login azure.login cert.login emergency.login gcp.login github.login kubernetes.login ldap.login scep.login userpass.login
-  jwt.authUrl jwt.callback jwt.login oidc.authUrl oidc.callback oidc.login pluginauth.login`;
+  jwt.authUrl jwt.callback jwt.login oidc.authUrl oidc.callback oidc.login pluginauth.login userpass.finishReset`;
 /** Their answers, or their effects, are limited to what the caller may see. */
 const FOR_EVERY_TOKEN = `
   approval.apply approval.ask bookmark.list bookmark.put broker.finish broker.listUsable broker.reportBlocked broker.use

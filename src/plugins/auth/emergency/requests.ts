@@ -37,7 +37,7 @@ type IdentityView = Pick<ReadContext, 'storage' | 'namespace'>;
 const reason = { type: 'string', max: 1024, about: 'The reason that was given' } as const;
 
 export function requestOperations(): readonly Operation[] {
-  return [createOperation(), get(), list(), ...steps()];
+  return [createOperation(), get(), getOwn(), list(), ...steps()];
 }
 
 function createOperation(): Operation {
@@ -139,6 +139,30 @@ function get(): Operation {
         const found = readRequest({ storage, mount }, request.id);
         if (found !== undefined) return toResponse(c, request.id, found);
         throw pluginError(NOT_FOUND, 'Cannot find the request: it does not exist');
+      },
+    },
+  });
+}
+
+function getOwn(): Operation {
+  return defineOperation({
+    name: 'emergency.getOwn',
+    summary: "Shows one of the caller's own requests. Policies are checked at `ask/{role}`",
+    pathTemplate: 'auth/{mount}/own/{role}/{id}',
+    policyPath: (request) => `auth/${request.mount}/ask/${request.role.toLowerCase()}`,
+    capability: 'update',
+    auth,
+    request: { mount: mountField, role, id },
+    response: { revision, ...requestFields },
+    run: {
+      kind: 'read',
+      handle(c, request) {
+        const found = readRequest(c, request.id);
+        const { id: me, mergedIds = [] } = c.caller.identity ?? {};
+        const isOwn = found !== undefined && [me, ...mergedIds].includes(found.asked.entityId);
+        if (isOwn && found.role.name === request.role.toLowerCase())
+          return toResponse(c, request.id, found);
+        throw pluginError(NOT_FOUND, 'Cannot find the request: you have none with this id');
       },
     },
   });

@@ -10,7 +10,8 @@ import { grantKind } from '../login-records.ts';
 import { requireSamePolicies } from '../renewal.ts';
 import { grantOf } from '../token-settings.ts';
 import { isBcrypt, Passwords } from './password.ts';
-import { named, password, USER, userOperations, users } from './users.ts';
+import { resetKind, resetOperations } from './resets.ts';
+import { grantOfUser, named, password, USER, userOperations, users } from './users.ts';
 
 const auth = 'userpass';
 
@@ -21,11 +22,12 @@ export function userpass(): Plugin {
     kind: 'auth',
     type: auth,
     about: 'Logs users in with a username and a password.',
-    actions: ['putPassword'],
-    operations: [login(passwords), ...userOperations(passwords)],
+    actions: ['putPassword', 'startReset'],
+    operations: [login(passwords), ...userOperations(passwords), ...resetOperations(passwords)],
     errors: { 'userpass.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: {
       user: grantKind(USER, ['user', 'users/{name}']),
+      reset: resetKind,
     },
   };
 }
@@ -58,12 +60,7 @@ function login(passwords: Passwords): Operation {
             ...known,
             password: await passwords.hash(request.password, attempt),
           });
-        return c.issueToken({
-          ...grantOf(known),
-          meta: { username: name },
-          displayName: `userpass-${name}`,
-          alias: { name },
-        });
+        return c.issueToken(grantOfUser(name, known));
       },
       renew(c, { meta, policies }) {
         const known = users.read(c, meta['username'] ?? '');

@@ -3,6 +3,7 @@ import {
   defineOperation,
   foldedLogin,
   forgetGuessed,
+  MountRecords,
   NamedRecords,
   type Operation,
   requesterOf,
@@ -14,6 +15,7 @@ import {
 import { assignable } from '../assignable-policies.ts';
 import { mountField, nameField, roleNames } from '../names.ts';
 import {
+  grantOf,
   readableTokenSettings,
   settingsFrom,
   type TokenSettings,
@@ -21,12 +23,24 @@ import {
 } from '../token-settings.ts';
 import { type HashedPassword, isBcrypt, type Passwords } from './password.ts';
 
-/** Kind of the records. On disk: never renumber. */
+/** Kinds of the records. On disk: never renumber. */
 export const USER = 1;
+export const RESET = 2;
 
 export interface User extends TokenSettings {
   readonly password: HashedPassword;
 }
+
+interface Reset {
+  readonly temporary: HashedPassword;
+  /** The user's password at the start. Any change of it cancels the reset. */
+  readonly replaces: HashedPassword;
+  readonly expiresAtMs: number;
+  /** The issuer's entity, and the hex id of its namespace. */
+  readonly issuer?: { readonly namespace: string; readonly id: string };
+}
+
+export const resets = new MountRecords<Reset>(RESET);
 
 const path = 'auth/{mount}/users/{user}';
 export const named = {
@@ -66,6 +80,15 @@ export const users = new NamedRecords<User>({
   readableFields: readableTokenSettings,
 });
 
+export function grantOfUser(name: string, user: User) {
+  return {
+    ...grantOf(user),
+    meta: { username: name },
+    displayName: `userpass-${name}`,
+    alias: { name },
+  };
+}
+
 export function userOperations(passwords: Passwords): readonly Operation[] {
   return [
     users.put({
@@ -83,8 +106,8 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
     ...users.others({
       get: 'Shows the settings of a user, but never the password',
       delete: 'Deletes a user; existing tokens stay valid',
-      dropped: unlock,
-      droppedDamaged: unlock,
+      dropped: dropLockAndReset,
+      droppedDamaged: dropLockAndReset,
       describe(user) {
         const { password: _, ...rest } = user;
         return rest;
@@ -94,8 +117,9 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
 }
 
 /** A lock is deleted with its user. Creating a user must not lift it, because an import stores locks before users. */
-function unlock({ storage, mount, nowMs }: WriteContext, name: string): void {
+function dropLockAndReset({ storage, mount, nowMs }: WriteContext, name: string): void {
   unlessDamaged(() => forgetGuessed(storage, { mount, name: foldedLogin(name) }, nowMs));
+  resets.delete({ storage, mount }, name);
 }
 
 /** Each setting has its own path, so a policy can let people change their password and nothing else. */

@@ -75,8 +75,8 @@ const ownMethod = message('MfaOwnMethod', {
   id,
   name,
   issuer: form.issuer,
-  hasKey: { type: 'bool', about: 'Whether the caller has a key for it' },
-  isNeeded: { type: 'bool', about: 'Whether the caller needs one of its codes to log in' },
+  hasKey: { type: 'bool', about: 'Whether the person has a key for it' },
+  isNeeded: { type: 'bool', about: 'Whether the person needs one of its codes to log in' },
 });
 export const listOwnRequest = message('MfaOwnListRequest', {});
 export const listOwnResponse = {

@@ -10,7 +10,9 @@ import {
 import { newFactorSecret } from '../../identity/factors/new-factor-secret.ts';
 import { submitFactor } from '../../identity/factors/submit-factor.ts';
 import { wantedFactors } from '../../identity/factors/waiting-login.ts';
+import { readGroup } from '../../identity/groups.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
+import { identityOf } from '../../identity/known-identity.ts';
 import type { ReadContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
@@ -34,7 +36,7 @@ interface OfferedFactor {
  * reached the person's phone can't lock them out. Removing a key requires a code, too, so a stolen token isn't enough.
  */
 export function ownFactorOperations(): readonly Operation[] {
-  return [listOwn(), offerOwn(), proveOwn(), removeOwn()];
+  return [listOwn(), listOfEntity(), offerOwn(), proveOwn(), removeOwn()];
 }
 
 function listOwn(): Operation {
@@ -45,29 +47,51 @@ function listOwn(): Operation {
     capability: 'read',
     request: messages.listOwnRequest,
     response: messages.listOwnResponse,
+    run: { kind: 'read', handle: (c) => methodsOf(c, callerOf(c)) },
+  });
+}
+
+function listOfEntity(): Operation {
+  return defineOperation({
+    name: 'mfa.listOfEntity',
+    summary:
+      'Lists the one-time password methods, and whether an entity has and needs a key for each',
+    pathTemplate: 'identity/entity/id/{id}/mfa',
+    capability: 'read',
+    request: { id: { type: 'string', max: 64, about: 'The id of the entity' } },
+    response: messages.listOwnResponse,
     run: {
       kind: 'read',
-      async handle(c) {
+      handle(c, { id }) {
         const { storage, namespace } = c;
-        const me = callerOf(c);
-        const found: FactorMethod[] = [];
-        const area = identityArea(namespace.uuid, identityKind.factorMethod);
-        for await (const { value } of storage.walk(area, []))
-          found.push(decodeRecord<FactorMethod>(value));
-        const held = new Set(
-          found
-            .filter(({ id }) => readSecret(storage, namespace.uuid, id, me.id) !== undefined)
-            .map(({ id }) => id),
+        const entity = readEntity(storage, namespace.uuid, id);
+        if (entity === undefined) throw notFound();
+        return methodsOf(
+          c,
+          identityOf(entity, (group) => readGroup(storage, namespace.uuid, group)),
         );
-        const needed = neededFactors(c, me, held);
-        return {
-          methods: found.map(({ id, name, issuer }) => {
-            return { id, name, issuer, hasKey: held.has(id), isNeeded: needed.has(id) };
-          }),
-        };
       },
     },
   });
+}
+
+async function methodsOf(c: ReadContext, person: KnownIdentity) {
+  const { storage, namespace } = c;
+  const found: FactorMethod[] = [];
+  const area = identityArea(namespace.uuid, identityKind.factorMethod);
+  for await (const { value } of storage.walk(area, []))
+    found.push(decodeRecord<FactorMethod>(value));
+  const held = new Set(
+    found
+      .filter(({ id }) => readSecret(storage, namespace.uuid, id, person.id) !== undefined)
+      .map(({ id }) => id),
+  );
+  const needed = neededFactors(c, person, held);
+  return {
+    methods: found.map(({ id, name, issuer }) => {
+      return { id, name, issuer, hasKey: held.has(id), isNeeded: needed.has(id) };
+    }),
+  };
 }
 
 /** Returns the methods that the caller can't log in without, because they have no key for an alternative. */
