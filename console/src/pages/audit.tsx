@@ -28,7 +28,6 @@ import {
   TIMES,
 } from '../operation/audit-search.ts';
 import { MissingRecords } from '../operation/missing-records.tsx';
-import { isRootNow, RootOnly } from '../operation/root-only.tsx';
 import { actionOf } from '../secret/actions.ts';
 
 const SHOWN = 50;
@@ -38,7 +37,7 @@ export function AuditPage({ query }: PageProps) {
   return (
     <>
       <PageHead title="Audit log" />
-      {isRootNow() ? <Search query={query} /> : <RootOnly page="audit" />}
+      <Search query={query} />
     </>
   );
 }
@@ -153,13 +152,7 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
               : 'No records found. In a folder, only secrets that still exist and that you may list are found.'
           }
           columns={[
-            {
-              title: 'Who',
-              isName: true,
-              show: ({ name: person, displayName }) => (
-                <span class="unbroken">{person || displayName || 'Unauthenticated'}</span>
-              ),
-            },
+            { title: 'Who', isName: true, show: Who },
             {
               title: 'What',
               show: (record) => (
@@ -231,12 +224,24 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
   );
 }
 
+function Who({ name, displayName, record }: AuditFound) {
+  const unnamed = JSON.parse(record).auth?.isFromAbove ? 'From a namespace above' : 'Not logged in';
+  return <span class="unbroken">{name || displayName || unnamed}</span>;
+}
+
+const OUTCOMES: Readonly<Record<string, readonly ['warning' | 'danger', string]>> = {
+  'auth.approval-needed': ['warning', 'Needs approval'],
+  'auth.permission-denied': ['danger', 'Denied'],
+};
+
 function Action({ one }: { readonly one: AuditFound }) {
   const { operation, error } = one;
+  if (JSON.parse(one.record).response?.mfaRequestId) return <>Asked for a second factor</>;
   if (error === '') return <>{actionOf(operation)}</>;
+  const [kind, text] = OUTCOMES[error] ?? ['danger', 'Failed'];
   return (
     <>
-      <State kind="danger">Failed</State> {actionOf(operation)}
+      <State kind={kind}>{text}</State> {actionOf(operation)}
     </>
   );
 }

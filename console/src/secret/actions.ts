@@ -56,6 +56,15 @@ const ACTIONS: Readonly<Record<string, string>> = {
   'approval.refuse': 'Request refused',
   'approval.review': 'Request reviewed',
   'emergency.ask': 'Emergency access requested',
+  'mfa.validate': 'Logged in',
+  'mfa.adminGenerate': 'Second factor created',
+  'mfa.adminDestroy': 'Second factor removed',
+  'userpass.startReset': 'Password reset started',
+  'userpass.finishReset': 'Password reset',
+  'token.revokeSelf': 'Logged out',
+  'token.lookupSelf': 'Session checked',
+  'namespace.reachableMounts': 'Engines listed',
+  'namespace.listedMounts': 'Login page opened',
   'leaver.end': 'Person offboarded',
   'kv.list': 'Folder listed',
   'kv1.list': 'Folder listed',
@@ -92,9 +101,11 @@ export function actionOf(operation: string): string {
   const known = ACTIONS[operation];
   if (known !== undefined) return known;
   const [area = '', verb = '', ...nouns] = operation
+    .replace(/By(?:Id|Name)$/, '')
     .split(/\.|(?=[A-Z])/)
     .map((word) => word.toLowerCase());
-  if (verb === 'login') return 'Logged in';
+  if (verb === 'login' || verb === 'callback') return 'Logged in';
+  if (operation.endsWith('.authUrl')) return 'Login started';
   const done = VERBS[verb];
   const words =
     done === undefined

@@ -40,10 +40,14 @@ export function nameInRecord(
     record = '',
   }: { readonly displayName?: string | undefined; readonly record?: string | undefined },
 ): string {
-  const { auth = {} } = (record === '' ? {} : JSON.parse(record)) as {
+  const parsed = (record === '' ? {} : JSON.parse(record)) as {
     readonly auth?: { readonly entityId?: string; readonly namespace?: string };
+    readonly response?: { readonly entityId?: string };
+    readonly namespace?: string;
   };
-  const { entityId, namespace = '' } = auth;
+  // A login has no caller yet. Its response names the person.
+  const login = { entityId: parsed.response?.entityId || undefined, namespace: parsed.namespace };
+  const { entityId, namespace = '' } = parsed.auth ?? login;
   const uuid = entityId === undefined ? undefined : uuidOf(storage, namespace);
   const entity = uuid && readEntity(storage, uuid, entityId ?? '');
   const aliases =
@@ -51,7 +55,7 @@ export function nameInRecord(
   return (
     givenName(entity) ??
     nameBehindChild(displayName, entity && { ...entity, aliases }) ??
-    withoutMethod(displayName)
+    (withoutMethod(displayName) || (aliases[0]?.name ?? ''))
   );
 }
 
