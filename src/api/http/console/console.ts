@@ -9,6 +9,7 @@ import { otherOrigins, reportServing } from './other-nodes.ts';
 import { reportRights } from './rights.ts';
 import { endingIdleSession, logOut, recordActivity, reportSession } from './session.ts';
 import { comeBack, leave } from './single-sign-on.ts';
+import { followBookmark } from './vault-bookmarks.ts';
 
 /** The path to which identity providers redirect browsers, for logins to the console and to applications alike. */
 const CALLBACK = '/ui/vault/auth/{path}/oidc/callback';
@@ -63,6 +64,8 @@ export function consoleRoutes(
     { verb: 'read', template: '/ui/serves', respond: (call) => reportServing(call, facts()) },
     { verb: 'read', template: '/ui', respond: async () => TO_CONSOLE },
     { verb: 'read', template: '/ui/', respond: page },
+    { verb: 'read', template: '/ui/vault', respond: followBookmark },
+    { verb: 'read', template: '/ui/vault/{path}', respond: followBookmark },
     { verb: 'read', template: '/ui/{path}', respond: page },
   ];
 }
