@@ -111,6 +111,11 @@ describe.skipIf(chromiumPath === undefined)('logging in to the console', { timeo
     await ana.page.getByRole('button', { name: 'Save' }).click();
     await ana.page.getByRole('dialog', { name: 'Log in again' }).waitFor();
     expect(await ana.faults()).toEqual([]);
+    // The rest of a secret that is being typed reaches no field or button.
+    const name = ana.page.getByRole('dialog').getByLabel('Name', { exact: true });
+    await name.waitFor();
+    await ana.page.keyboard.type('rest of it\n');
+    expect(await name.inputValue()).toBe('');
     // If the node stops in the middle, the session isn't lost.
     await ana.page.route('**/ui/api/session', (route) => route.abort());
     await logIn(ana, 'ana');

@@ -125,25 +125,6 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
     expect(visitor(ana).complaints).toEqual([]);
   });
 
-  it("grants emergency rights after another person's approval, and nobody approves their own request", async () => {
-    const [asker, boss] = [visitor(ana), visitor(ben)];
-    await asker.open('/ui/emergencies');
-    await asker.page.getByRole('button', { name: 'Request emergency access' }).click();
-    await asker.page.getByLabel('Role').selectOption('db-admin');
-    await asker.page.getByLabel('Reason').fill('The database is down');
-    await asker.page.keyboard.press('Enter');
-    await asker.page.getByText('You cannot approve your own request').waitFor();
-    expect(await asker.page.getByRole('button', { name: 'Approve' }).count()).toBe(0);
-    await boss.open(asker.page.url().slice(fixture.origin.length));
-    await boss.page.getByRole('button', { name: 'Approve' }).click();
-    await boss.page.getByText('1 of 1').waitFor();
-    // The page is notified.
-    await asker.page.getByRole('button', { name: 'Log in with emergency access' }).click();
-    await asker.page.getByText('You now have emergency access').waitFor();
-    await asker.page.getByRole('heading', { name: 'Secrets', exact: true }).waitFor();
-    expect([...asker.complaints, ...boss.complaints]).toEqual([]);
-  });
-
   it('offers each person the pages that they may use, and names the rights that the others need', async () => {
     const token = await fixture.tls.vault.tokenWith(
       'path "secret/data/db" { capabilities = ["read"] }',

@@ -20,40 +20,29 @@ describe.skipIf(chromiumPath === undefined)('people in the console', { timeout }
   afterEach(() => expect(root.complaints).toEqual([]));
   afterAll(() => fixture?.[Symbol.asyncDispose]());
 
-  it('get one folder and a link, choose a password, read, and are shut out when they leave', async () => {
+  it('accept the invitation of an earlier release, and are shut out when they leave', async () => {
     const { page } = root;
-    await root.goTo('People and access');
-    await page.getByRole('link', { name: 'Add a person' }).click();
+    const { ask, vault } = fixture.tls;
+    await root.move('/ui/add/person?folder=secret/team/');
     await page.getByLabel('Name', { exact: true }).fill('ana');
-    await choose(page, 'Access to secrets', 'team', 'secret/team/');
-    await page.getByText('Resulting policy').click();
-    await page.getByText('deny update on secret/data/team/example').last().waitFor();
-    expect(await root.faults()).toEqual([]);
     await page.getByRole('button', { name: 'Add ana' }).click();
-    await page.getByRole('button', { name: 'Copy link' }).click();
-    await page.getByText('The link was copied').waitFor();
-    const link = await root.clipboard();
-
+    await page.getByText('ana was added').waitFor();
+    await ask('POST auth/userpass/users/ana/password', { password: 'first' });
+    const body = JSON.stringify({ user: 'ana', password: 'first' });
+    const { token } = await vault.call('wrapping.wrap', {
+      body,
+      ttlMs: 60_000,
+      path: 'console/welcome',
+    });
     const ana = await fixture.visitor();
-    await ana.page.goto(link);
+    await ana.open(`/ui/welcome?method=userpass#${token}`);
     await ana.page.getByLabel('New password').fill('a horse in the rain');
-    const stored =
-      'location.href + document.cookie + JSON.stringify([localStorage, history.state])';
-    expect(await ana.page.evaluate(stored)).not.toContain(link.split('#')[1]);
     expect(await ana.faults()).toEqual([]);
     await ana.page.getByRole('button', { name: 'Set password' }).click();
     await ana.page.getByRole('link', { name: 'secret/team/' }).click();
     await ana.page.getByRole('link', { name: 'db' }).click();
-    await ana.page.getByRole('button', { name: 'Show password' }).click();
-    await ana.page.getByText('canary').waitFor();
-    expect(await ana.page.getByRole('link', { name: 'Access', exact: true }).count()).toBe(0);
-
-    // Somebody else who has the link, too, can't use it.
-    const other = await fixture.visitor();
-    await other.page.goto(link);
-    await other.page.getByLabel('New password').fill('a horse in the rain');
-    await other.page.getByRole('button', { name: 'Set password' }).click();
-    await other.page.getByText('This link has expired or was already used').waitFor();
+    await ana.page.getByRole('button', { name: 'Show password' }).waitFor();
+    expect((await ask('POST auth/userpass/login/ana', { password: 'first' })).status).toBe(400);
 
     await root.move('/ui/folder/secret/team/');
     await page.getByRole('link', { name: 'Who has access' }).click();
@@ -66,8 +55,8 @@ describe.skipIf(chromiumPath === undefined)('people in the console', { timeout }
     await ana.page.getByRole('dialog', { name: 'Log in again' }).waitFor();
     await root.move('/ui/access/secret/team/');
     await page.getByText('Only root tokens have access').waitFor();
-    expect([...ana.complaints, ...other.complaints]).toEqual([]);
-    await Promise.all([ana.context.close(), other.context.close()]);
+    expect(ana.complaints).toEqual([]);
+    await ana.context.close();
   });
 
   it('and programs get more folders, even beside hand-written rules', async () => {
@@ -78,8 +67,9 @@ describe.skipIf(chromiumPath === undefined)('people in the console', { timeout }
     await choose(page, 'Access to secrets', 'secret/new', 'secret/new/');
     await page.getByLabel('Permission for secret/new/').selectOption('change');
     await page.getByRole('button', { name: 'Add shop' }).click();
-    await page.getByRole('button', { name: 'Copy a new secret ID' }).click();
-    await page.getByText('The secret ID was copied').waitFor();
+    await page.getByRole('button', { name: 'Create a secret ID' }).click();
+    await page.getByRole('button', { name: 'Copy Secret ID' }).click();
+    await page.getByText('Secret ID was copied').waitFor();
     const { json } = await ask('GET auth/approle/role/shop/role-id');
     const ids = { role_id: json.data.role_id, secret_id: await root.clipboard() };
     const login = await ask('POST auth/approle/login', ids);

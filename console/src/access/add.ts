@@ -1,6 +1,8 @@
 import { call } from '../components/call.ts';
 import type { ResponseFields } from '../components/messages.ts';
-import { exists, invite, type LoginMethod, methodOfType, requireNewUser, taken } from './logins.ts';
+import { roleOf } from './holders.ts';
+import { type Invited, invite, randomPassword } from './invitation.ts';
+import { exists, type LoginMethod, methodOfType, taken } from './logins.ts';
 import { letNewApprovers } from './own-policy.ts';
 import { createPolicy } from './policies.ts';
 
@@ -17,13 +19,15 @@ export async function addPerson(input: {
   readonly known: readonly LoginMethod[];
   readonly policy: { readonly name: string; readonly text: string };
   readonly teams: readonly string[];
-}): Promise<{ readonly id: string; readonly link: string | undefined }> {
+}): Promise<{ readonly id: string; readonly link: Invited | undefined }> {
   const { name, known, policy, teams } = input;
   if (await exists('identity.getEntity', { name }))
     throw taken(`A person called "${name}" already exists`);
   const method = input.method ?? (await methodOfType('userpass', known));
   const hasPassword = method.type === 'userpass';
-  if (hasPassword) await requireNewUser(method, name);
+  const login = { mount: method.path, user: name };
+  if (hasPassword && (await exists('userpass.getUser', login)))
+    throw taken(`The user "${name}" already exists`);
   const hasPolicy = policy.text.trim() !== '';
   if (hasPolicy) await createOwnPolicy(policy);
   const { id } = await call('identity.putEntityByName', {
@@ -31,10 +35,12 @@ export async function addPerson(input: {
     policies: { items: hasPolicy ? [policy.name] : [] },
   });
   const alias = { name, canonicalId: id, mountAccessor: method.accessor };
-  const link = hasPassword ? await invite(method, name, true) : undefined;
+  const password = randomPassword();
+  if (hasPassword) await call('userpass.putUser', { ...login, password });
   await call('identity.putEntityAlias', alias);
   for (const team of teams) await changeMembers(team, (ids) => [...ids, id]);
-  return { id, link };
+  // The link comes last, because the login and the teams decide which second factors are needed.
+  return { id, link: hasPassword ? await invite(login, id, password) : undefined };
 }
 
 /** A group of an auth method, whose members are in the team whenever they log in. */
@@ -104,14 +110,13 @@ export async function addProgram(input: {
   const { name, platform, known, policy } = input;
   const method =
     platform.kind === 'anywhere' ? await methodOfType('approle', known) : platform.method;
-  const { path: mount, type } = method;
-  const key = type === 'approle' ? { role: name } : { name };
-  if (await exists(`${type}.getRole`, { mount, ...key }))
+  const { type } = method;
+  const key = roleOf(method, name);
+  if (await exists(`${type}.getRole`, key))
     throw taken(`A program called "${name}" already exists`);
   const hasPolicy = policy.text.trim() !== '';
   if (hasPolicy) await createOwnPolicy(policy);
   await call(`${type}.putRole`, {
-    mount,
     ...key,
     tokenPolicies: { items: hasPolicy ? [policy.name] : [] },
     ...boundTo(platform),

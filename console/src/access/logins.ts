@@ -1,4 +1,3 @@
-import { addressOf } from '../components/address.ts';
 import { call } from '../components/call.ts';
 import { CallError } from '../components/post.ts';
 
@@ -8,9 +7,6 @@ export interface LoginMethod {
   readonly description: string;
   readonly accessor: string;
 }
-
-/** How long somebody can open the link with which they choose a password. */
-export const INVITED_MS = 3 * 86_400_000;
 
 export const LOGIN_TYPES: Readonly<Record<string, string>> = {
   userpass: 'Name and password',
@@ -53,50 +49,13 @@ export async function methodOfType(
   });
 }
 
-/** The content of an invitation link. */
-export interface Invitation {
-  readonly user: string;
-  readonly password: string;
-}
-
-/**
- * Gives somebody a password that nobody has seen, and returns a link with which they replace it by their own. The
- * link works once.
- * @param isNew whether to create the login; otherwise only its password changes.
- */
-export async function invite(
-  { path: mount }: LoginMethod,
-  user: string,
-  isNew: boolean,
-): Promise<string> {
-  const password = random();
-  await call(isNew ? 'userpass.putUser' : 'userpass.putPassword', { mount, user, password });
-  const invitation: Invitation = { user, password };
-  const { token } = await call('wrapping.wrap', {
-    body: JSON.stringify(invitation),
-    ttlMs: INVITED_MS,
-    path: 'console/welcome',
-  });
-  const link = new URL(addressOf('welcome', '', { method: mount }), location.href);
-  // Browsers don't send the fragment to the server, and the page removes it from the address at once.
-  link.hash = token;
-  return link.href;
-}
-
-/** @throws CallError for the field `name` */
-export async function requireNewUser({ path: mount }: LoginMethod, user: string): Promise<void> {
-  if (await exists('userpass.getUser', { mount, user }))
-    throw taken(`The user "${user}" already exists`);
-}
-
 export async function exists(operation: string, message: object): Promise<boolean> {
-  try {
-    await call(operation, message);
-    return true;
-  } catch (error) {
-    if (error instanceof CallError && error.code.endsWith('not-found')) return false;
-    throw error;
-  }
+  return (await call(operation, message).catch(unlessMissing)) !== undefined;
+}
+
+/** For `catch`: returns undefined if the thing does not exist. */
+export function unlessMissing(error: unknown): undefined {
+  if (!(error instanceof CallError && error.code.endsWith('not-found'))) throw error;
 }
 
 /** The error for a name that is already in use, which a form shows at its name field. */
@@ -107,9 +66,4 @@ export function taken(message: string): CallError {
     details: { field: 'name' },
     isFinal: true,
   });
-}
-
-function random(): string {
-  const bytes = crypto.getRandomValues(new Uint8Array(24));
-  return btoa(String.fromCharCode(...bytes));
 }

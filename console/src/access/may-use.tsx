@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { addressOf } from '../components/address.ts';
-import { call } from '../components/call.ts';
+import { call, mayAt } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { Problem } from '../components/notice.tsx';
 import { Section } from '../components/section.tsx';
@@ -10,44 +10,50 @@ import { useDebounced } from '../components/use-debounced.ts';
 import { useAction, useResponse } from '../components/use-response.ts';
 import type { Mount } from '../secret/location.ts';
 import { AccessFields } from './access-fields.tsx';
+import { HeldPolicies } from './held-policies.tsx';
+import { type Holder, setHeld } from './holders.ts';
 import { letNewApprovers, replacePolicy, unchangedText } from './own-policy.ts';
-import { type HeldPolicy, policyText, type Reached, reachOf } from './policies.ts';
+import { type HeldPolicy, ownPolicyName, policyText, type Reached, reachOf } from './policies.ts';
 import { AccessPreview } from './policy-preview.tsx';
 import { grantableEngines } from './suggest.ts';
 
 /** The policy that belongs to one person, team or program alone. */
-export interface OwnPolicy {
+interface OwnPolicy {
   readonly kind: 'person' | 'team' | 'program';
   readonly name: string;
-  /** Replaces the holder's policies with these. */
-  readonly hold: (names: readonly string[]) => Promise<unknown>;
+  readonly holder: Holder;
 }
 
 const PAUSE_MS = 250;
 
 /** What somebody may use and why, with a way to change it. */
 export function MayUse(props: {
+  readonly kind: OwnPolicy['kind'];
+  readonly name: string;
+  readonly holder: Holder;
   readonly policies: readonly HeldPolicy[];
-  /** The holder's own policy; undefined if the user may not change it. */
-  readonly own: OwnPolicy | undefined;
   readonly onChange: () => void;
 }) {
-  const { policies, own, onChange } = props;
+  const { kind, holder, policies, onChange } = props;
+  const own = { kind, holder, name: ownPolicyName(kind, props.name) };
+  const held = policies.filter(({ team, login }) => !team && !login).map(({ name }) => name);
   const [loaded, again] = useResponse(async () => {
     const mounts = await grantableEngines();
-    return { mounts, reach: await reachOf(policies, mounts) };
+    const mayHold = held.includes(own.name) || (await mayAt(holder.path, 'update'));
+    const mayChange = mayHold && (await mayAt(`sys/policies/acl/${own.name}`, 'update'));
+    return { mounts, mayChange, reach: await reachOf(policies, mounts) };
   }, [JSON.stringify(policies)]);
   const [opened, setOpened] = useState<string | undefined>(undefined);
   const { error, run } = useAction();
   if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
   if (loaded.value === undefined) return null;
-  const { mounts, reach } = loaded.value;
+  const { mounts, mayChange, reach } = loaded.value;
   const change = (name: string) => run(async () => setOpened((await policyText(name)) ?? ''));
   return (
     <section>
       <header class="section-head">
         <h2>Access to secrets</h2>
-        {own !== undefined && (
+        {mayChange && (
           <button type="button" onClick={() => change(own.name)}>
             Change
           </button>
@@ -88,12 +94,11 @@ export function MayUse(props: {
           />
         </details>
       )}
-      {opened !== undefined && own !== undefined && (
+      <HeldPolicies label="Policies" holder={holder} names={held} onChange={onChange} />
+      {opened !== undefined && (
         <ChangeAccess
           own={own}
-          held={policies
-            .filter(({ team, login }) => team === '' && login === undefined)
-            .map(({ name }) => name)}
+          held={held}
           mounts={mounts}
           before={opened}
           onClose={() => setOpened(undefined)}
@@ -139,15 +144,14 @@ function ChangeAccess(props: {
   const [text, setText] = useState(before);
   const settled = useDebounced(text, PAUSE_MS);
   const save = async () => {
-    const others = held.filter((name) => name !== own.name);
     if (text.trim() === '') {
       await unchangedText(own.name, before, '');
-      await own.hold(others);
+      await setHeld(own.holder, own.name, false);
       await call('policy.delete', { name: own.name });
       return;
     }
     await replacePolicy(own.name, before, text);
-    if (!held.includes(own.name)) await own.hold([...others, own.name]);
+    await setHeld(own.holder, own.name, true);
     await letNewApprovers(before, text);
   };
   return (

@@ -11,7 +11,7 @@ export function NamesRow(props: {
   readonly problemOf?: (name: string) => string | undefined;
   readonly names: readonly string[];
   readonly suggest: (text: string) => Promise<readonly Suggestion[]>;
-  readonly onValue: (names: readonly string[]) => void;
+  readonly onValue: (names: readonly string[], changed: string) => void;
 }) {
   const { label, placeholder, hint, isRequired, problemOf, names, suggest, onValue } = props;
   const [labels, setLabels] = useState<Readonly<Record<string, string>>>({});
@@ -28,7 +28,7 @@ export function NamesRow(props: {
         }
         onPick={(name, suggestion) => {
           setLabels({ ...labels, [name]: suggestion.label ?? name });
-          onValue([...names, name]);
+          onValue([...names, name], name);
         }}
       />
       {names.length > 0 && (
@@ -40,7 +40,7 @@ export function NamesRow(props: {
                 type="button"
                 class="icon-only"
                 aria-label={`Remove ${labels[name] ?? name}`}
-                onClick={() => onValue(names.filter((candidate) => candidate !== name))}
+                onClick={() => onValue(names.toSpliced(names.indexOf(name), 1), name)}
               >
                 <Icon name="close" />
               </button>

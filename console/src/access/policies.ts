@@ -2,7 +2,7 @@ import { call } from '../components/call.ts';
 import { CallError } from '../components/post.ts';
 import { holdsSecrets, type Mount } from '../secret/location.ts';
 import { accessIn, engineOf, GET_CREDENTIALS, isDatabaseRole } from './folder-policy.ts';
-import { taken } from './logins.ts';
+import { taken, unlessMissing } from './logins.ts';
 import { targetsOfRule } from './rule-targets.ts';
 
 /** The text of a policy; undefined if there is none. @throws CallError */
@@ -12,12 +12,7 @@ export async function policyText(name: string): Promise<string | undefined> {
 
 /** A policy with its version; undefined if there is none. @throws CallError */
 export async function storedPolicy(name: string) {
-  try {
-    return await call('policy.get', { name });
-  } catch (error) {
-    if (error instanceof CallError && error.code.endsWith('not-found')) return undefined;
-    throw error;
-  }
+  return await call('policy.get', { name }).catch(unlessMissing);
 }
 
 /** The policy that belongs to one person, team or program alone. */

@@ -38,16 +38,19 @@ export function PolicyText(props: {
     <div class="policy">
       <div class="field">
         <label for={id}>{name === '' ? 'Rules' : `Policy ${name}`}</label>
-        <textarea
-          id={id}
-          name="policy"
-          rows={Math.min(30, Math.max(8, text.split('\n').length + 1))}
-          value={text}
-          readOnly={onText === undefined}
-          autocomplete="off"
-          spellcheck={false}
-          onInput={(event) => onText?.(event.currentTarget.value)}
-        />
+        <div class="json policy-text">
+          <pre aria-hidden="true">{highlighted(`${text}\n`)}</pre>
+          <textarea
+            id={id}
+            name="policy"
+            rows={1}
+            value={text}
+            readOnly={onText === undefined}
+            autocomplete="off"
+            spellcheck={false}
+            onInput={(event) => onText?.(event.currentTarget.value)}
+          />
+        </div>
       </div>
       {loaded.kind === 'failed' && !isUnknown && <Problem error={loaded.error} />}
       {tested !== undefined && tested.results.length + warnings.length > 0 && (
@@ -72,4 +75,24 @@ export function PolicyText(props: {
       )}
     </div>
   );
+}
+
+/** Strings, comments, and names before a label, a block or "=". */
+const TOKEN = /("(?:[^"\\\n]|\\.)*"?|(?:#|\/\/).*|\/\*[\s\S]*?(?:\*\/|$)|\b\w+(?= *["{=]))/;
+
+function highlighted(text: string) {
+  return text.split(TOKEN).map((part, at) =>
+    at % 2 === 0 ? (
+      part
+    ) : (
+      <span key={at} class={classOf(part)}>
+        {part}
+      </span>
+    ),
+  );
+}
+
+function classOf(token: string): string {
+  if (token === '"deny"' || token === '"sudo"') return 'powerful';
+  return token.startsWith('"') ? 'string' : /^\w/.test(token) ? 'keyword' : 'soft';
 }

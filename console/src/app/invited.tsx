@@ -1,6 +1,7 @@
-import type { ComponentType } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { Mark } from '../components/mark.tsx';
+import { Toast } from '../components/toast.tsx';
+import { useResponse } from '../components/use-response.ts';
 
 /**
  * The page for a new colleague, who can't log in yet. Its link ends with a key that works once. The browser doesn't send
@@ -8,22 +9,15 @@ import { Mark } from '../components/mark.tsx';
  */
 export function Invited({ method }: { readonly method: string }) {
   const [token] = useState(takeKey);
-  const [Page, setPage] = useState<ComponentType<WelcomeProps> | undefined>(undefined);
-  useEffect(() => {
-    void import('./welcome.tsx').then(({ Welcome }) => setPage(() => Welcome));
-  }, []);
+  const [loaded] = useResponse(() => import('./welcome.tsx'), []);
   return (
     <main class="alone">
       <Mark />
       <h1>Welcome to Strongroom</h1>
-      {Page !== undefined && <Page token={token} method={method} />}
+      {loaded.kind === 'here' && <loaded.value.Welcome token={token} method={method} />}
+      <Toast />
     </main>
   );
-}
-
-interface WelcomeProps {
-  readonly token: string;
-  readonly method: string;
 }
 
 function takeKey(): string {

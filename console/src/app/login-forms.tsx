@@ -5,7 +5,12 @@ import { Form } from '../components/form.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { namespaceHeaders } from '../components/namespace-headers.ts';
 import { CallError, post } from '../components/post.ts';
-import { loadSession, type WaitingLogin, type WantedFactor } from '../components/session.ts';
+import {
+  loadSession,
+  session,
+  type WaitingLogin,
+  type WantedFactor,
+} from '../components/session.ts';
 
 /** An auth method for people. */
 export type Method = Omit<ResponseFields<'namespace.listedMounts'>['auth'][number], 'options'>;
@@ -51,7 +56,7 @@ export function PasswordForm(props: {
         autocomplete="username"
         autocapitalize="none"
         required
-        autofocus
+        autofocus={isFirstLogin()}
       />
       <TextField
         label="Password"
@@ -79,7 +84,7 @@ export function TokenForm() {
         type="password"
         hint="It stays valid when you log out."
         required
-        autofocus
+        autofocus={isFirstLogin()}
       />
     </Form>
   );
@@ -89,6 +94,7 @@ export function TokenForm() {
 export function CodeForm(props: {
   readonly waiting: WaitingLogin;
   readonly onBack: (why: string) => void;
+  readonly onDone?: () => Promise<void>;
 }) {
   const { mfaRequestId: requestId, mfaConstraints: wanted } = props.waiting;
   const [chosen, setChosen] = useState<Readonly<Record<string, string>>>({});
@@ -109,6 +115,7 @@ export function CodeForm(props: {
       setCodes({});
       throw error;
     }
+    await props.onDone?.();
   };
   return (
     <Form
@@ -156,7 +163,10 @@ export function CodeForm(props: {
  * @returns the login if it still needs a second factor.
  * @throws CallError
  */
-async function finish(operation: string, message: object): Promise<WaitingLogin | undefined> {
+export async function finish(
+  operation: string,
+  message: object,
+): Promise<WaitingLogin | undefined> {
   const response = await post<Partial<WaitingLogin>>(
     `login/${operation}`,
     message,
@@ -166,6 +176,11 @@ async function finish(operation: string, message: object): Promise<WaitingLogin 
     return { mfaRequestId: response.mfaRequestId, mfaConstraints: response.mfaConstraints ?? [] };
   await loadSession();
   return undefined;
+}
+
+/** A session may expire while somebody types a secret, whose rest must not land in the login form. */
+function isFirstLogin(): boolean {
+  return session.value.kind !== 'ended';
 }
 
 function isWrong({ isEnded, code }: CallError): boolean {

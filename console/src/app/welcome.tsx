@@ -1,14 +1,19 @@
 import { useState } from 'preact/hooks';
-import type { Invitation } from '../access/logins.ts';
-import { PASSWORD_CHARACTERS_MIN, replacePassword } from '../access/own-password.ts';
+import { type Invitation, PASSWORD_CHARACTERS_MIN } from '../access/invitation.ts';
+import { addressOf, setUnsaved } from '../components/address.ts';
 import { call } from '../components/call.ts';
 import { TextField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
 import { Notice } from '../components/notice.tsx';
 import { CallError } from '../components/post.ts';
+import type { WaitingLogin } from '../components/session.ts';
+import { OfferedKey } from '../qr/offered-key.tsx';
+import { CodeForm, finish } from './login-forms.tsx';
+
+const OUTDATED = { field: 'password', text: 'This link no longer works. Ask for a new one.' };
 
 /**
- * Opened with the link for a new colleague, who chooses a password and is then logged in. The link is used up when
+ * Opened with an invitation or a reset link. The person chooses a password, and logs in. The link is used up when
  * they send the form, and not by opening the page, because some mail programs open links to check them.
  *
  * @param props.token opens the invitation once.
@@ -17,16 +22,51 @@ export function Welcome({ token, method }: { readonly token: string; readonly me
   const [invitation, setInvitation] = useState<Invitation | undefined>(undefined);
   const [password, setPassword] = useState('');
   const [isOver, setOver] = useState(false);
+  const [waiting, setWaiting] = useState<WaitingLogin>();
+  /** The new password, once a reset has stored it. A login that timed out starts again with it. */
+  const [stored, setStored] = useState<string>();
+  const enter = async ({ user, isReset }: Invitation) => {
+    if (isReset !== true) await call('userpass.putPassword', { mount: method, user, password });
+    setUnsaved(false);
+    // A new page, so that nothing of another user's session is left.
+    location.assign(addressOf(''));
+  };
   const begin = async () => {
     const found = invitation ?? (await opened(token));
     if (found === undefined) return setOver(true);
-    const { user, password: first } = found;
-    // If a later step fails, the user can send the form again.
+    // If a later step fails, the user can send the form again, but not open the link again.
     setInvitation(found);
-    await replacePassword({ mount: method, user }, first, password);
-    // A new page, so that nothing of another user's session is left.
-    location.assign('/ui/');
+    setUnsaved(true);
+    const login = { mount: method, user: found.user, password: stored ?? found.password };
+    const next = await (found.isReset === true && stored === undefined
+      ? finish('userpass.finishReset', { ...login, newPassword: password })
+      : finish('userpass.login', login));
+    if (found.isReset === true) setStored(password);
+    setWaiting(next);
+    // A key may be for another of the person's logins, and is then shown before they enter.
+    const showsKeys = found.isReset && stored === undefined && found.factorUrls?.length !== 0;
+    if (next === undefined && !showsKeys) await enter(found);
   };
+  const keys = invitation?.factorUrls?.map((url) => <OfferedKey key={url} url={url} />);
+  if (waiting !== undefined && invitation !== undefined)
+    return (
+      <div class="login">
+        <p>Logging in as {invitation.user} also takes a one-time code.</p>
+        {keys}
+        <CodeForm
+          waiting={waiting}
+          onBack={() => setWaiting(undefined)}
+          onDone={() => enter(invitation)}
+        />
+      </div>
+    );
+  if (stored !== undefined)
+    return (
+      <Form class="login" button="Log in" onSubmit={begin}>
+        <p>Your password is set.</p>
+        {keys}
+      </Form>
+    );
   if (token === '') return <p>Open the link from your colleague again.</p>;
   if (isOver)
     return (
@@ -42,9 +82,11 @@ export function Welcome({ token, method }: { readonly token: string; readonly me
         button="Set password"
         isReady={password.length >= PASSWORD_CHARACTERS_MIN}
         onSubmit={begin}
+        explain={({ code }) => (code === 'auth.wrong-credentials' ? OUTDATED : undefined)}
       >
         <TextField
           label="New password"
+          name="password"
           type="password"
           value={password}
           onValue={setPassword}

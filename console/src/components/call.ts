@@ -84,7 +84,7 @@ async function send(operation: string, message: object, options: CallOptions): P
 }
 
 /** Sends a request, and sends it again after a new login if the session has expired. */
-export async function inSession<Response>(request: () => Promise<Response>): Promise<Response> {
+async function inSession<Response>(request: () => Promise<Response>): Promise<Response> {
   const before = session.value;
   try {
     return await request();
@@ -116,6 +116,16 @@ export async function capabilitiesAt(
 ): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
   const { paths: allowed } = await call('token.capabilities', { paths });
   return new Map(allowed.map(({ path, capabilities }) => [path, new Set(capabilities)]));
+}
+
+export async function mayAt(path: string, capability: string): Promise<boolean> {
+  return may(await capabilitiesAt([path]), path, capability);
+}
+
+/** For `catch`: ignores the refusal of something that the page can do without. */
+export function unlessDenied(error: unknown): undefined {
+  const codes = ['auth.permission-denied', 'auth.approval-needed'];
+  if (!(error instanceof CallError && codes.includes(error.code))) throw error;
 }
 
 /** Returns which of these operations the session may use in this namespace. */

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import { AccessFields } from '../access/access-fields.tsx';
 import { addPerson, addProgram, addTeam, type ProgramPlatform } from '../access/add.ts';
 import { type Access, accessIn, policyFor, unnameable } from '../access/folder-policy.ts';
+import type { Invited } from '../access/invitation.ts';
 import { InviteLink } from '../access/invite-link.tsx';
 import { FOR_PEOPLE, LOGIN_TYPES, type LoginMethod, loginMethods } from '../access/logins.ts';
 import { NamesRow } from '../access/names-row.tsx';
@@ -56,7 +57,7 @@ export function AddPage({ path, query }: PageProps) {
 interface Added {
   readonly name: string;
   readonly id: string;
-  readonly link: string | undefined;
+  readonly link: Invited | undefined;
   readonly method: string;
 }
 

@@ -89,6 +89,7 @@ function One({ accessor }: { readonly accessor: string }) {
       title="Approval request"
       all={{ page: 'approvals', title: 'All requests' }}
       type="approval"
+      pathOf={(step) => `sys/control-group/${step === 'approve' ? 'authorize' : step}`}
       about={() => ({ accessor })}
       sentenceOf={sentenceOf}
       use={(request) => isChange(request.operation) && <Change request={request} />}
@@ -105,8 +106,9 @@ function One({ accessor }: { readonly accessor: string }) {
           <dt>Exact request</dt>
           <dd>
             <details open={!hasTable(request)}>
-              <summary>{request.operation}</summary>
-              <Details json={request.details} />
+              <summary>Operation and fields</summary>
+              {/* The requester has chosen this text, so it is set apart. */}
+              <code>{`${request.operation} ${request.details}`}</code>
             </details>
           </dd>
           {request.usedAtMs === 0 && (
@@ -146,9 +148,4 @@ function Change({ request }: { readonly request: Approval }) {
 function needOf({ approvals, groups, isMet }: Factor): string {
   const who = groups.length === 0 ? 'others' : groups.join(' or ');
   return `${approvals} from ${who}${isMet ? ' (done)' : ''}`;
-}
-
-/** Fields of the request. The caller has chosen their names, so they are clearly separated from the other text. */
-function Details({ json }: { readonly json: string }) {
-  return json === '' ? null : <code>{json}</code>;
 }

@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks';
 import { addressOf, go } from '../components/address.ts';
-import { call } from '../components/call.ts';
-import { Command } from '../components/command.tsx';
+import { call, mayAt } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { Empty } from '../components/empty.tsx';
 import { SelectField, TextField } from '../components/field.tsx';
@@ -27,9 +26,10 @@ type Emergency = ResponseFields<'emergency.list'>['requests'][number];
 type Method = ResponseFields<'namespace.reachableMounts'>['auth'][number];
 
 /** The page for emergency access requests. With an id ("emergency/052a2cb9-..."), it shows only that request. */
-export function EmergenciesPage({ path }: PageProps) {
+export function EmergenciesPage({ path, query }: PageProps) {
   const at = path.lastIndexOf('/');
-  return at < 0 ? <All /> : <One key={path} mount={path.slice(0, at)} id={path.slice(at + 1)} />;
+  if (at < 0) return <All />;
+  return <One mount={path.slice(0, at)} id={path.slice(at + 1)} role={query.get('role') ?? ''} />;
 }
 
 async function methods(): Promise<readonly Method[]> {
@@ -54,8 +54,8 @@ function All() {
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {loaded.kind === 'here' && found.length === 0 && (
         <Empty title="Access for emergencies">
-          Emergency access is not set up here, or you do not have permission to use it. Operators
-          set it up with <Command words={['auth', 'enable', 'emergency']} />
+          Emergency access is not set up here, or you do not have permission to use it.
+          Administrators enable it as an auth method.
         </Empty>
       )}
       {found.map(({ path }) => (
@@ -69,9 +69,9 @@ function All() {
 }
 
 function Requests({ mount }: { readonly mount: string }) {
-  const [loaded] = useLiveResponse('emergency.list', {
-    mount,
-  });
+  const [loaded] = useLiveResponse('emergency.list', { mount });
+  if (loaded.kind === 'failed' && loaded.error.code === 'auth.permission-denied')
+    return <p class="soft">To return to a request of yours, open the address of its page.</p>;
   if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
   if (loaded.value === undefined) return null;
   return (
@@ -99,7 +99,7 @@ function RequestDialog(props: { readonly mount: string; readonly onClose: () => 
     const about = { mount, role: typed('role'), reason: typed('reason') };
     const { id, key } = await call('emergency.ask', about);
     rememberKey(id, key);
-    go(addressOf('emergencies', `${mount}/${id}`));
+    go(addressOf('emergencies', `${mount}/${id}`, { role: about.role }));
   };
   if (loaded.kind === 'waiting') return null;
   return (
@@ -135,15 +135,23 @@ function RequestDialog(props: { readonly mount: string; readonly onClose: () => 
   );
 }
 
-function One({ mount, id }: { readonly mount: string; readonly id: string }) {
+function One({ mount, id, role }: Readonly<Record<'mount' | 'id' | 'role', string>>) {
   const me = useMe();
+  const [mayRead] = useResponse(() => mayAt(`auth/${mount}/requests/${id}`, 'read'), []);
+  if (mayRead.kind === 'waiting') return null;
+  // The right to ask for a role also shows one's own requests for it.
+  const isOwnOnly = role !== '' && !(mayRead.kind === 'here' && mayRead.value);
   const isOfMine = ({ asked }: Emergency) => me !== '' && asked?.entityId === me;
   return (
     <RequestPage<Emergency>
       title="Emergency"
       all={{ page: 'emergencies', title: 'All emergencies' }}
       type="emergency"
-      about={(request) => ({ mount, id, ...(request === undefined ? {} : { role: request.role }) })}
+      get={isOwnOnly ? 'getOwn' : 'get'}
+      pathOf={(step, request) => `auth/${mount}/${step}/${request.role}/${id}`}
+      about={(request) =>
+        request || isOwnOnly ? { mount, id, role: request?.role ?? role } : { mount, id }
+      }
       sentenceOf={sentenceOf}
       facts={({ approved, approvals, policies }) => (
         <>
@@ -182,8 +190,8 @@ function Use(props: { readonly mount: string; readonly id: string; readonly isAp
       <section class="panel">
         <h2>Save your key</h2>
         <p>
-          You need it to use emergency access after approval. It is shown only now, and is lost when
-          you close this page.
+          You need it to use emergency access after approval. It is shown only now. If you leave,
+          save the address of this page too.
         </p>
         <Once name="The key" value={stored} />
       </section>

@@ -1,12 +1,13 @@
 import { useState } from 'preact/hooks';
-import { PASSWORD_CHARACTERS_MIN, replacePassword } from '../access/own-password.ts';
+import { PASSWORD_CHARACTERS_MIN } from '../access/invitation.ts';
+import { finish } from '../app/login-forms.tsx';
 import { call, capabilitiesAt, may } from '../components/call.ts';
 import { TextField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
 import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { PolicyManagers } from '../components/policy-managers.tsx';
-import { loadSession, session } from '../components/session.ts';
+import { session } from '../components/session.ts';
 import { showToast } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
 
@@ -38,8 +39,9 @@ function Change({ login }: { readonly login: Login }) {
   const [present, setPresent] = useState('');
   const [next, setNext] = useState('');
   const change = async () => {
-    await replacePassword(login, present, next);
-    await loadSession();
+    // The login proves the current password, even if it then waits for a second factor.
+    await finish('userpass.login', { ...login, password: present });
+    await call('userpass.putPassword', { ...login, password: next });
     setPresent('');
     setNext('');
     showToast('Your password was changed');

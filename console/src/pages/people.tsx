@@ -1,8 +1,9 @@
 import { useState } from 'preact/hooks';
-import { FOR_PROGRAMS, LOGIN_TYPES, type LoginMethod, loginMethods } from '../access/logins.ts';
+import { findPrograms } from '../access/holders.ts';
+import { LOGIN_TYPES } from '../access/logins.ts';
 import { findHolders, type Holder, justBefore, nameOfHolder } from '../access/suggest.ts';
 import { addressOf } from '../components/address.ts';
-import { allowedOf, call, capabilitiesAt, may } from '../components/call.ts';
+import { allowedOf, call } from '../components/call.ts';
 import { Empty } from '../components/empty.tsx';
 import { Icon, type IconName } from '../components/icon.tsx';
 import { Problem } from '../components/notice.tsx';
@@ -209,24 +210,12 @@ async function holders(
 
 /** The roles of programs, of all auth methods together. */
 async function programs({ text }: ListQuery): Promise<Rows> {
-  const methods = (await loginMethods()).filter(({ type }) => FOR_PROGRAMS.includes(type));
-  const rolesOf = ({ path }: LoginMethod) => `auth/${path}/role/`;
-  const rights = methods.length === 0 ? new Map() : await capabilitiesAt(methods.map(rolesOf));
-  const listed = methods.filter((method) => may(rights, rolesOf(method), 'list'));
-  const found = await Promise.all(
-    listed.map(async ({ path: mount, type }) => {
-      const { keys } = await call<{ readonly keys: readonly string[] }>(`${type}.listRoles`, {
-        mount,
-      });
-      return keys.map((name) => ({
-        name,
-        href: addressOf('program', `${mount}/${name}`),
-        about: LOGIN_TYPES[type] ?? type,
-      }));
-    }),
-  );
-  const rows = found.flat().filter(({ name }) => name.startsWith(text));
-  return { rows: rows.sort((a, b) => (a.name < b.name ? -1 : 1)) };
+  const rows = (await findPrograms(text)).map(({ name, method: { path, type } }) => ({
+    name,
+    href: addressOf('program', `${path}/${name}`),
+    about: LOGIN_TYPES[type] ?? type,
+  }));
+  return { rows };
 }
 
 async function policies({ text, after }: ListQuery): Promise<Rows> {

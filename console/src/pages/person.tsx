@@ -1,39 +1,27 @@
 import { useState } from 'preact/hooks';
-import { changeMembers, type Group } from '../access/add.ts';
+import { changeMembers } from '../access/add.ts';
+import { HeldPolicies } from '../access/held-policies.tsx';
+import { identityHolder, loginHolder } from '../access/holders.ts';
+import { factorsOf, type Invited, invite } from '../access/invitation.ts';
 import { InviteLink } from '../access/invite-link.tsx';
 import { Leaver } from '../access/leaver.tsx';
-import { invite, LOGIN_TYPES, type LoginMethod, loginMethods } from '../access/logins.ts';
+import { LOGIN_TYPES, unlessMissing } from '../access/logins.ts';
 import { MayUse } from '../access/may-use.tsx';
 import { NamesRow } from '../access/names-row.tsx';
-import { type HeldPolicy, ownPolicyName } from '../access/policies.ts';
 import { nameOfHolder, suggestHolders } from '../access/suggest.ts';
 import { call, capabilitiesAt, may } from '../components/call.ts';
-import { Dialog } from '../components/dialog.tsx';
+import { ConfirmButton } from '../components/confirm-button.tsx';
+import { Dialog, FormDialog } from '../components/dialog.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import type { PageProps } from '../components/page-props.ts';
-import { CallError } from '../components/post.ts';
 import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
 
-type Alias = Entity['aliases'][number];
-type Entity = ResponseFields<'identity.getEntity'>;
-
-interface PersonDetails {
-  readonly person: Entity;
-  readonly groups: readonly Group[];
-  readonly methods: readonly LoginMethod[];
-  readonly ofLogins: readonly HeldPolicy[];
-  readonly rights: {
-    readonly change: boolean;
-    /** Whether the user may enable a disabled person again. */
-    readonly enable: boolean;
-    readonly remove: boolean;
-    readonly invite: (alias: Alias) => boolean;
-  };
-}
+type Alias = ResponseFields<'identity.getEntity'>['aliases'][number];
+type PersonDetails = Awaited<ReturnType<typeof load>>;
 
 /** The page of a person, with what they may use and why. */
 export function PersonPage({ path: id }: PageProps) {
@@ -57,15 +45,10 @@ export function PersonPage({ path: id }: PageProps) {
   );
 }
 
-function Opened({
-  person,
-  groups,
-  rights,
-  methods,
-  ofLogins,
-  onChange,
-}: PersonDetails & { readonly onChange: () => void }) {
-  const [link, setLink] = useState<string | undefined>(undefined);
+function Opened(props: PersonDetails & { readonly onChange: () => void }) {
+  const { person, groups, rights, logins, factors, onChange } = props;
+  const [resetting, setResetting] = useState<Alias>();
+  const [link, setLink] = useState<Invited>();
   const { isDoing, error, run } = useAction();
   const name = nameOfHolder(person);
   const teams = groups.filter(({ id }) => person.directGroupIds.includes(id));
@@ -74,26 +57,22 @@ function Opened({
     ...groups.flatMap((group) =>
       group.policies.map((policy) => ({ name: policy, team: group.name })),
     ),
-    ...ofLogins,
+    ...logins.flatMap(({ user, names }) =>
+      names.map((one) => ({ name: one, team: '', login: user })),
+    ),
   ];
-  const own = {
-    kind: 'person' as const,
-    name: ownPolicyName('person', name),
-    hold: (items: readonly string[]) =>
-      call('identity.putEntityById', { id: person.id, policies: { items } }),
-  };
+  const removeFactor = (methodId: string) =>
+    call('mfa.adminDestroy', { methodId, entityId: person.id }).then(onChange);
   const enable = () =>
     run(async () => {
       await call('identity.putEntityById', { id: person.id, disabled: false });
       onChange();
     });
-  const change = (names: readonly string[]) =>
+  const change = (names: readonly string[], team: string) =>
     run(async () => {
-      const had = teams.map((team) => team.name);
-      for (const team of names.filter((candidate) => !had.includes(candidate)))
-        await changeMembers(team, (ids) => [...ids, person.id]);
-      for (const team of had.filter((one) => !names.includes(one)))
-        await changeMembers(team, (ids) => ids.filter((entityId) => entityId !== person.id));
+      await changeMembers(team, (ids) =>
+        names.includes(team) ? [...ids, person.id] : ids.filter((id) => id !== person.id),
+      );
       showToast('Saved. The change applies immediately');
       onChange();
     });
@@ -109,10 +88,25 @@ function Opened({
           )}
         </Notice>
       )}
-      <MayUse policies={policies} own={rights.change ? own : undefined} onChange={onChange} />
+      <MayUse
+        policies={policies}
+        kind="person"
+        name={name}
+        holder={identityHolder('Entity', person.id)}
+        onChange={onChange}
+      />
+      {logins.map(({ mount, user, names }) => (
+        <HeldPolicies
+          key={mount}
+          label={`Policies of the login ${user}`}
+          holder={loginHolder(mount, user)}
+          names={names}
+          onChange={onChange}
+        />
+      ))}
       <section>
         <h2>Teams</h2>
-        {rights.change ? (
+        {rights.join ? (
           <NamesRow
             label="Member of"
             placeholder="Type a team name"
@@ -138,31 +132,62 @@ function Opened({
             {
               title: '',
               isRight: true,
-              show: (alias) => {
-                const method = methods.find(({ path }) => path === bare(alias.mountPath));
-                return (
-                  rights.invite(alias) &&
-                  method !== undefined && (
-                    <button
-                      type="button"
-                      class="quiet"
-                      disabled={isDoing}
-                      onClick={() =>
-                        run(async () => setLink(await invite(method, alias.name, false)))
-                      }
-                    >
-                      Reset password
-                    </button>
-                  )
-                );
-              },
+              show: (alias) =>
+                rights.invite(alias) && (
+                  <button type="button" onClick={() => setResetting(alias)}>
+                    Reset password
+                  </button>
+                ),
             },
           ]}
         />
       </section>
+      {factors.length > 0 && (
+        <section>
+          <h2>Second factor</h2>
+          <Table
+            caption="Second factor"
+            rows={factors}
+            keyOf={({ id }) => id}
+            columns={[
+              { title: 'Codes for', isName: true, show: (factor) => factor.name || factor.issuer },
+              { title: 'State', show: ({ hasKey }) => (hasKey ? 'Has a key' : 'Not set up') },
+              {
+                title: '',
+                isRight: true,
+                show: ({ id, hasKey }) =>
+                  hasKey &&
+                  rights.removeFactor && (
+                    <ConfirmButton
+                      verb="Remove"
+                      what="second factor"
+                      onConfirm={() => removeFactor(id)}
+                    >
+                      Their codes stop working. If they need one to log in, reset their password
+                      afterwards: the link then sets up a new key.
+                    </ConfirmButton>
+                  ),
+              },
+            ]}
+          />
+        </section>
+      )}
+      {resetting !== undefined && (
+        <FormDialog
+          title={`Reset the password of ${name}?`}
+          button="Create link"
+          onClose={() => setResetting(undefined)}
+          onDone={onChange}
+          onSubmit={async () => setLink(await invite(loginOf(resetting), person.id))}
+        >
+          <p>
+            You get a link with which they choose a new password. The current one works until then,
+            and a second factor that they have is still required.
+          </p>
+        </FormDialog>
+      )}
       {link !== undefined && (
         <Dialog title="Password reset link" onClose={() => setLink(undefined)}>
-          <p>The old password no longer works.</p>
           <InviteLink name={name} link={link} />
         </Dialog>
       )}
@@ -170,35 +195,35 @@ function Opened({
   );
 }
 
-async function load(id: string): Promise<PersonDetails> {
+async function load(id: string) {
   const person = await call('identity.getEntity', { id });
   const ids = [...new Set([...person.directGroupIds, ...person.inheritedGroupIds])];
   const passwords = person.aliases.map(passwordPath);
-  const [entity, policy, leaver] = [
-    `identity/entity/id/${id}`,
-    'sys/policies/acl/person',
-    `sys/leavers/${id}`,
-  ];
-  const [groups, methods, found] = await Promise.all([
+  const entity = `identity/entity/id/${id}`;
+  const leaver = `sys/leavers/${id}`;
+  const teams = 'identity/group/name/team';
+  const destroy = 'identity/mfa/method/totp/admin-destroy';
+  const [groups, factors, found] = await Promise.all([
     Promise.all(ids.map((entityId) => call('identity.getGroup', { id: entityId }).catch(() => []))),
-    loginMethods(),
-    capabilitiesAt([entity, policy, leaver, ...passwords, ...person.aliases.map(userPath)]),
+    factorsOf(id),
+    capabilitiesAt([entity, teams, destroy, leaver, ...passwords, ...person.aliases.map(userPath)]),
   ]);
-  const ofLogins = await Promise.all(
+  const logins = await Promise.all(
     person.aliases
       .filter((alias) => alias.mountType === 'userpass' && may(found, userPath(alias), 'read'))
       .map(policiesOfLogin),
   );
   return {
     person,
-    ofLogins: ofLogins.flat(),
+    logins: logins.filter(({ names }) => names.length > 0),
     groups: groups.flat(),
-    methods,
+    factors,
     rights: {
-      change: !person.disabled && may(found, entity, 'update') && may(found, policy, 'update'),
+      join: may(found, teams, 'update'),
+      removeFactor: may(found, destroy, 'update'),
       enable: person.disabled && may(found, entity, 'update'),
       remove: may(found, leaver, 'update'),
-      invite: (alias) =>
+      invite: (alias: Alias) =>
         alias.mountType === 'userpass' &&
         !person.disabled &&
         may(found, passwordPath(alias), 'update'),
@@ -207,26 +232,21 @@ async function load(id: string): Promise<PersonDetails> {
 }
 
 /** A login with a password can have policies of its own. */
-async function policiesOfLogin({ mountPath, name: user }: Alias): Promise<readonly HeldPolicy[]> {
-  try {
-    const { tokenPolicies } = await call('userpass.getUser', { mount: bare(mountPath), user });
-    return tokenPolicies.map((name) => ({ name, team: '', login: user }));
-  } catch (error) {
-    // An alias stays after its login was deleted.
-    if (error instanceof CallError && error.code.endsWith('not-found')) return [];
-    throw error;
-  }
+async function policiesOfLogin(alias: Alias) {
+  // An alias stays after its login was deleted.
+  const found = await call('userpass.getUser', loginOf(alias)).catch(unlessMissing);
+  return { ...loginOf(alias), names: found?.tokenPolicies ?? [] };
 }
 
-function userPath({ mountPath, name }: Alias): string {
-  return `auth/${bare(mountPath)}/users/${name}`;
+function userPath(alias: Alias): string {
+  const { mount, user } = loginOf(alias);
+  return `auth/${mount}/users/${user}`;
 }
 
 function passwordPath(alias: Alias): string {
   return `${userPath(alias)}/password`;
 }
 
-/** Strips "auth/" and the slash from a mount path, because some answers write it as "auth/userpass/". */
-function bare(mountPath: string): string {
-  return mountPath.replace(/^auth\/|\/$/g, '');
+function loginOf({ mountPath, name }: Alias) {
+  return { mount: mountPath.replace(/^auth\/|\/$/g, ''), user: name.toLowerCase() };
 }

@@ -1,11 +1,13 @@
 import { useState } from 'preact/hooks';
-import { taken } from '../access/logins.ts';
+import { AssignPolicy } from '../access/held-policies.tsx';
+import { FOR_PROGRAMS, taken, unlessMissing } from '../access/logins.ts';
 import { policyText } from '../access/policies.ts';
 import { AccessPreview, TextChanges } from '../access/policy-preview.tsx';
 import { PolicyText } from '../access/policy-text.tsx';
 import { type PolicyVersion, PolicyVersions } from '../access/policy-versions.tsx';
 import { addressOf, go, setUnsaved } from '../components/address.ts';
-import { call, capabilitiesAt, may } from '../components/call.ts';
+import { allowedOf, call, capabilitiesAt, may } from '../components/call.ts';
+import { ConfirmButton } from '../components/confirm-button.tsx';
 import { FormDialog } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
@@ -13,6 +15,7 @@ import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import type { PageProps } from '../components/page-props.ts';
 import { CallError } from '../components/post.ts';
+import { Section } from '../components/section.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
 
@@ -26,11 +29,7 @@ path "secret/metadata/team/*" {
 # test: deny update on secret/data/team/db
 `;
 
-interface PolicyDetails {
-  /** The oldest first; none if the policy never existed. */
-  readonly versions: readonly PolicyVersion[];
-  readonly mayChange: boolean;
-}
+type PolicyDetails = Awaited<ReturnType<typeof load>>;
 
 /** A change that the user is reviewing. */
 interface Proposal {
@@ -42,9 +41,16 @@ interface Proposal {
 /** The text of a policy with its tests and its history. Without a name, a new policy. */
 export function PolicyPage({ path: name }: PageProps) {
   const [loaded, again] = useResponse(() => load(name), []);
+  const remove = () => call('policy.delete', { name }).then(again);
   return (
     <>
-      <PageHead title={name || 'New policy'} />
+      <PageHead title={name || 'New policy'}>
+        {loaded.kind !== 'failed' && loaded.value?.mayDelete && (
+          <ConfirmButton verb="Delete" what="the policy" onConfirm={remove}>
+            Everybody who has it loses its permissions immediately. You can restore it here.
+          </ConfirmButton>
+        )}
+      </PageHead>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {loaded.kind !== 'failed' && loaded.value !== undefined && (
         <Editing name={name} {...loaded.value} onChange={again} />
@@ -54,7 +60,8 @@ export function PolicyPage({ path: name }: PageProps) {
 }
 
 function Editing(props: PolicyDetails & { readonly name: string; readonly onChange: () => void }) {
-  const { name: input, versions, mayChange, onChange } = props;
+  const { name: input, versions, mayChange, mayAssign, onChange } = props;
+  const [assigned, setAssigned] = useState(0);
   const latest = versions.at(-1);
   const saved = latest?.deleted === false ? latest : undefined;
   const [name, setName] = useState(input);
@@ -113,6 +120,15 @@ function Editing(props: PolicyDetails & { readonly name: string; readonly onChan
           {saved !== undefined && <PolicyText name={name} text={text} />}
         </>
       )}
+      {saved !== undefined && (
+        <section>
+          <h2>Who has it</h2>
+          {mayAssign && <AssignPolicy policy={name} onChange={() => setAssigned(assigned + 1)} />}
+          <Section title="Who would lose access without it">
+            {() => <AccessPreview key={`${saved.version} ${assigned}`} name={name} text="" />}
+          </Section>
+        </section>
+      )}
       {versions.length > 0 && (
         <PolicyVersions versions={versions} onRollBack={mayChange ? rollBack : undefined} />
       )}
@@ -149,17 +165,22 @@ async function putOver(name: string, policy: string, cas: number, reload: () => 
   }
 }
 
-async function load(name: string): Promise<PolicyDetails> {
+async function load(name: string) {
   const path = `sys/policies/acl/${name || 'new'}`;
-  const [versions, rights] = await Promise.all([versionsOf(name), capabilitiesAt([path])]);
-  return { versions, mayChange: may(rights, path, 'update') };
-}
-
-async function versionsOf(name: string): Promise<readonly PolicyVersion[]> {
-  try {
-    return name === '' ? [] : (await call('policy.history', { name })).versions;
-  } catch (error) {
-    if (error instanceof CallError && error.code === 'policy.not-found') return [];
-    throw error;
-  }
+  const holders = ['identity/entity/id/any', 'identity/group/id/any'];
+  const [history, rights, writes] = await Promise.all([
+    name === '' ? undefined : call('policy.history', { name }).catch(unlessMissing),
+    capabilitiesAt([path, ...holders]),
+    allowedOf(FOR_PROGRAMS.map((type) => `${type}.putRole`)),
+  ]);
+  const versions = history?.versions ?? [];
+  const exists = versions.at(-1)?.deleted === false;
+  return {
+    versions,
+    // The right to a new policy depends on the name that the user will type.
+    mayChange:
+      name === '' || may(rights, path, 'update') || (!exists && may(rights, path, 'create')),
+    mayDelete: exists && !/^default(?:-ceiling)?$/.test(name) && may(rights, path, 'delete'),
+    mayAssign: writes.length > 0 || holders.some((one) => may(rights, one, 'update')),
+  };
 }

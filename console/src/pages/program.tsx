@@ -1,23 +1,24 @@
-import { useState } from 'preact/hooks';
+import { programHolder, roleOf } from '../access/holders.ts';
 import { LOGIN_TYPES, type LoginMethod, loginMethods } from '../access/logins.ts';
 import { MayUse } from '../access/may-use.tsx';
-import { ownPolicyName } from '../access/policies.ts';
+import { SecretIds } from '../access/secret-ids.tsx';
 import { addressOf, go } from '../components/address.ts';
 import { call, capabilitiesAt, may } from '../components/call.ts';
-import { copyPlain, copySecret } from '../components/clipboard.ts';
+import { copyPlain } from '../components/clipboard.ts';
 import { Command } from '../components/command.tsx';
-import { FormDialog } from '../components/dialog.tsx';
+import { ConfirmButton } from '../components/confirm-button.tsx';
 import { Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import type { PageProps } from '../components/page-props.ts';
 import { CallError } from '../components/post.ts';
 import { showToast } from '../components/toast.tsx';
-import { useAction, useResponse } from '../components/use-response.ts';
+import { useResponse } from '../components/use-response.ts';
 
 interface Role {
   readonly tokenPolicies: readonly string[];
   readonly boundServiceAccountNames?: readonly string[];
   readonly boundServiceAccountNamespaces?: readonly string[];
+  readonly secretIdTtlMs?: number;
   readonly boundClaims?: string;
 }
 interface ProgramDetails {
@@ -26,82 +27,44 @@ interface ProgramDetails {
   readonly role: Role;
   /** The role id, if the program logs in with AppRole. */
   readonly roleId: string | undefined;
-  readonly rights: { readonly change: boolean; readonly remove: boolean; readonly secret: boolean };
+  readonly mayRemove: boolean;
 }
 
 /** A program, which is a role of an auth method: "approle/shop". */
 export function ProgramPage({ path }: PageProps) {
   const [loaded, again] = useResponse(() => load(path), []);
-  const [isRemoving, setRemoving] = useState(false);
   const details = loaded.kind === 'failed' ? undefined : loaded.value;
   const name = path.slice(path.lastIndexOf('/') + 1);
+  const remove = async (method: LoginMethod) => {
+    await call(`${method.type}.deleteRole`, roleOf(method, name));
+    showToast(`${name} was removed`);
+    go(addressOf('people', '', { show: 'programs' }));
+  };
   return (
     <>
       <PageHead title={name}>
-        {details?.rights.remove === true && (
-          <button type="button" class="danger" onClick={() => setRemoving(true)}>
-            Remove
-          </button>
+        {details?.mayRemove === true && (
+          <ConfirmButton verb="Remove" what={name} onConfirm={() => remove(details.method)}>
+            It can no longer log in. Its existing tokens stay valid until they expire.
+          </ConfirmButton>
         )}
       </PageHead>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {details !== undefined && <Opened {...details} onChange={again} />}
-      {isRemoving && details !== undefined && (
-        <FormDialog
-          title={`Remove ${name}?`}
-          button={`Remove ${name}`}
-          isDangerous
-          onClose={() => setRemoving(false)}
-          onSubmit={() =>
-            call(`${details.method.type}.deleteRole`, {
-              mount: details.method.path,
-              ...keyOf(details.method, name),
-            })
-          }
-          onDone={() => {
-            showToast(`${name} was removed`);
-            go(addressOf('people', '', { show: 'programs' }));
-          }}
-        >
-          <p>It can no longer log in. Its existing tokens stay valid until they expire.</p>
-        </FormDialog>
-      )}
     </>
   );
 }
 
-function Opened({
-  method,
-  name,
-  role,
-  roleId,
-  rights,
-  onChange,
-}: ProgramDetails & { readonly onChange: () => void }) {
-  const { isDoing, error, run } = useAction();
+function Opened(props: ProgramDetails & { readonly onChange: () => void }) {
+  const { method, name, role, roleId, onChange } = props;
   const { type, path: mount } = method;
-  const own = {
-    kind: 'program' as const,
-    name: ownPolicyName('program', name),
-    hold: (items: readonly string[]) =>
-      call(`${type}.putRole`, { mount, ...keyOf(method, name), tokenPolicies: { items } }),
-  };
-  const copySecretId = () =>
-    run(async () => {
-      const made = call('approle.createSecretId', {
-        mount,
-        role: name,
-      });
-      await copySecret(
-        'The secret ID',
-        made.then(({ secretId }) => secretId),
-      );
-    });
   return (
     <>
       <MayUse
         policies={role.tokenPolicies.map((policy) => ({ name: policy, team: '' }))}
-        own={rights.change ? own : undefined}
+        kind="program"
+        name={name}
+        holder={programHolder(method, name)}
         onChange={onChange}
       />
       <section>
@@ -139,21 +102,12 @@ function Opened({
         )}
         {roleId !== undefined && (
           <>
+            <p>The role ID is the program’s username, and a secret ID is its password.</p>
             <p>
-              Give the program both IDs. The role ID is its username and the secret ID is its
-              password. Each copy creates a new secret ID.
-            </p>
-            <p class="answers">
               <button type="button" onClick={() => void copyPlain('The role ID', roleId)}>
                 Copy role ID
               </button>
-              {rights.secret && (
-                <button type="button" class="strong" disabled={isDoing} onClick={copySecretId}>
-                  Copy a new secret ID
-                </button>
-              )}
             </p>
-            <Problem error={error} />
             <p class="soft">
               <Command
                 words={[
@@ -169,6 +123,9 @@ function Opened({
           </>
         )}
       </section>
+      {type === 'approle' && (
+        <SecretIds mount={mount} role={name} ttlMsMax={role.secretIdTtlMs ?? 0} />
+      )}
     </>
   );
 }
@@ -184,33 +141,14 @@ async function load(path: string): Promise<ProgramDetails> {
       isFinal: true,
     });
   const role = `auth/${mount}/role/${name}`;
-  const [policy, secret, roleIdAt] = [
-    'sys/policies/acl/program',
-    `${role}/secret-id`,
-    `${role}/role-id`,
-  ];
+  const roleIdAt = `${role}/role-id`;
   const [found, rights] = await Promise.all([
-    call<Role>(`${method.type}.getRole`, { mount, ...keyOf(method, name) }),
-    capabilitiesAt([role, policy, secret, roleIdAt]),
+    call<Role>(`${method.type}.getRole`, roleOf(method, name)),
+    capabilitiesAt([role, roleIdAt]),
   ]);
   const hasRoleId = method.type === 'approle' && may(rights, roleIdAt, 'read');
   const roleId = hasRoleId
     ? (await call('approle.getRoleId', { mount, role: name })).roleId
     : undefined;
-  return {
-    method,
-    name,
-    role: found,
-    roleId,
-    rights: {
-      change: may(rights, role, 'update') && may(rights, policy, 'update'),
-      remove: may(rights, role, 'delete'),
-      secret: may(rights, secret, 'update'),
-    },
-  };
-}
-
-/** The field that names a role. */
-function keyOf({ type }: LoginMethod, name: string): Readonly<Record<string, string>> {
-  return type === 'approle' ? { role: name } : { name };
+  return { method, name, role: found, roleId, mayRemove: may(rights, role, 'delete') };
 }

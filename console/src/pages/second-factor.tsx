@@ -1,8 +1,6 @@
 import { useState } from 'preact/hooks';
 import { call, capabilitiesAt, may } from '../components/call.ts';
-import { copySecret } from '../components/clipboard.ts';
 import { CodeField, wrongCodeAt } from '../components/code-field.tsx';
-import { Command } from '../components/command.tsx';
 import { Dialog, FormDialog } from '../components/dialog.tsx';
 import { Form } from '../components/form.tsx';
 import type { ResponseFields } from '../components/messages.ts';
@@ -12,7 +10,7 @@ import { State } from '../components/state.tsx';
 import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
-import { QrCode } from '../qr/qr-code.tsx';
+import { OfferedKey } from '../qr/offered-key.tsx';
 
 type Method = ResponseFields<'mfa.listOwn'>['methods'][number];
 
@@ -34,12 +32,7 @@ export function SecondFactorPage() {
           caption="One-time codes"
           rows={loaded.value.methods}
           keyOf={({ id }) => id}
-          empty={
-            <>
-              One-time codes are not enabled here. Operators can enable them with{' '}
-              <Command words={['write', 'identity/mfa/method/totp', 'issuer=NAME']} />
-            </>
-          }
+          empty="One-time codes are not enabled here. Ask an administrator to add an MFA method."
           columns={[
             { title: 'Codes for', isName: true, show: nameOf },
             { title: 'State', show: (factor) => <MethodState method={factor} /> },
@@ -115,13 +108,7 @@ function SetUp({ method, onClose, onDone }: DialogProps) {
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {url !== '' && (
         <>
-          <p>Scan this with an authenticator app on your phone, or paste the key into the app.</p>
-          <div class="offered-key">
-            <QrCode label="QR code of your key, to scan with your phone" text={url} />
-            <button type="button" onClick={() => void copySecret('The key', keyIn(url))}>
-              Copy key
-            </button>
-          </div>
+          <OfferedKey url={url} />
           <Form button="Finish" onCancel={onClose} onSubmit={prove} explain={wrongCodeAt('code')}>
             <CodeField
               label="Current code from the app"
@@ -134,10 +121,6 @@ function SetUp({ method, onClose, onDone }: DialogProps) {
       )}
     </Dialog>
   );
-}
-
-async function keyIn(url: string): Promise<string> {
-  return new URL(url).searchParams.get('secret') ?? '';
 }
 
 function Remove({ method, onClose, onDone }: DialogProps) {

@@ -1,12 +1,11 @@
-import { useState } from 'preact/hooks';
 import type { Group } from '../access/add.ts';
+import { identityHolder } from '../access/holders.ts';
 import { MayUse } from '../access/may-use.tsx';
-import { ownPolicyName } from '../access/policies.ts';
 import { nameOfHolder, suggestHolders } from '../access/suggest.ts';
 import { addressOf, go } from '../components/address.ts';
 import { call, capabilitiesAt, may } from '../components/call.ts';
 import { ComboField } from '../components/combo-field.tsx';
-import { FormDialog } from '../components/dialog.tsx';
+import { ConfirmButton } from '../components/confirm-button.tsx';
 import { Icon } from '../components/icon.tsx';
 import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
@@ -34,36 +33,23 @@ interface TeamDetails {
 /** A team with its members. In the API and in policies, it is a group. */
 export function TeamPage({ path: name }: PageProps) {
   const [loaded, again] = useResponse(() => load(name), []);
-  const [isRemoving, setRemoving] = useState(false);
+  const remove = async (id: string) => {
+    await call('identity.deleteGroup', { id });
+    showToast(`${name} was deleted`);
+    go(addressOf('people', '', { show: 'teams' }));
+  };
   const details = loaded.kind === 'failed' ? undefined : loaded.value;
   return (
     <>
       <PageHead title={name}>
         {details?.rights.remove === true && (
-          <button type="button" class="danger" onClick={() => setRemoving(true)}>
-            Delete the team
-          </button>
+          <ConfirmButton verb="Delete" what="the team" onConfirm={() => remove(details.team.id)}>
+            Its members immediately lose the team’s permissions. Their accounts are not removed.
+          </ConfirmButton>
         )}
       </PageHead>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {details !== undefined && <Opened {...details} onChange={again} />}
-      {isRemoving && (
-        <FormDialog
-          title={`Delete the team ${name}?`}
-          button="Delete"
-          isDangerous
-          onClose={() => setRemoving(false)}
-          onSubmit={() => call('identity.deleteGroup', { name })}
-          onDone={() => {
-            showToast(`${name} was deleted`);
-            go(addressOf('people', '', { show: 'teams' }));
-          }}
-        >
-          <p>
-            Its members immediately lose the team’s permissions. Their accounts are not removed.
-          </p>
-        </FormDialog>
-      )}
     </>
   );
 }
@@ -78,20 +64,20 @@ function Opened({
   const { id, name, memberEntityIds: ids } = team;
   const isExternal = team.type === 'external';
   const isChangeable = rights.change && !isExternal && ids.length <= MEMBERS_MAX;
-  const write = async (items: readonly string[]) => {
+  const setMember = async (member: string, isMember: boolean) => {
+    // Somebody else may have changed the members since the page was loaded.
+    const { memberEntityIds } = await call('identity.getGroup', { name });
+    const items = memberEntityIds.filter((one) => one !== member).concat(isMember ? [member] : []);
     await call('identity.putGroupById', { id, memberEntityIds: { items } });
     onChange();
-  };
-  const own = {
-    kind: 'team' as const,
-    name: ownPolicyName('team', name),
-    hold: (items: readonly string[]) => call('identity.putGroupById', { id, policies: { items } }),
   };
   return (
     <>
       <MayUse
         policies={team.policies.map((policy) => ({ name: policy, team: '' }))}
-        own={rights.change ? own : undefined}
+        kind="team"
+        name={name}
+        holder={identityHolder('Group', id)}
         onChange={onChange}
       />
       <section>
@@ -113,7 +99,7 @@ function Opened({
             onPick={(one) =>
               run(async () => {
                 const found = await call('identity.getEntity', { name: one });
-                await write([...ids, found.id]);
+                await setMember(found.id, true);
               })
             }
           />
@@ -138,9 +124,9 @@ function Opened({
                   aria-label={`Remove ${member.label} from the team`}
                   onClick={() =>
                     run(async () => {
-                      await write(ids.filter((other) => other !== member.id));
+                      await setMember(member.id, false);
                       showToast(`${member.label} was removed from the team`, () =>
-                        run(() => write(ids)),
+                        run(() => setMember(member.id, true)),
                       );
                     })
                   }
@@ -161,7 +147,7 @@ function Opened({
 
 async function load(name: string): Promise<TeamDetails> {
   const team = await call('identity.getGroup', { name });
-  const [group, policy] = [`identity/group/id/${team.id}`, 'sys/policies/acl/team'];
+  const group = `identity/group/id/${team.id}`;
   const [members, found] = await Promise.all([
     Promise.all(
       team.memberEntityIds.slice(0, MEMBERS_MAX).map((id) =>
@@ -174,15 +160,11 @@ async function load(name: string): Promise<TeamDetails> {
         ),
       ),
     ),
-    capabilitiesAt([group, policy]),
+    capabilitiesAt([group]),
   ]);
-  const mayChange = may(found, group, 'update');
   return {
     team,
     members: members.sort((a, b) => a.label.localeCompare(b.label)),
-    rights: {
-      change: mayChange && may(found, policy, 'update'),
-      remove: may(found, group, 'delete'),
-    },
+    rights: { change: may(found, group, 'update'), remove: may(found, group, 'delete') },
   };
 }

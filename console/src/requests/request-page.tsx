@@ -14,6 +14,10 @@ export function RequestPage<One extends Request>(props: {
   readonly all: { readonly page: string; readonly title: string };
   /** The prefix of the request's operations: `approval.get`, `approval.approve` and so on. */
   readonly type: 'approval' | 'emergency';
+  /** The operation that reads it, instead of `get`. */
+  readonly get?: string;
+  /** The path of a step in policies. */
+  readonly pathOf: (step: string, request: One) => string;
   /** Returns the fields that identify the request in its operations. */
   readonly about: (request: One | undefined) => object;
   readonly sentenceOf: (request: One) => string;
@@ -24,7 +28,7 @@ export function RequestPage<One extends Request>(props: {
 }) {
   const { title, all, type, about, sentenceOf, facts, use } = props;
   const [loaded, again] = useLiveResponse<One>(
-    `${type}.get` as OperationFor<One>,
+    `${type}.${props.get ?? 'get'}` as OperationFor<One>,
     about(undefined),
   );
   const request = loaded.kind === 'failed' ? undefined : loaded.value;
@@ -75,9 +79,8 @@ export function RequestPage<One extends Request>(props: {
           {use?.(request)}
           <Answers
             request={request}
-            approve={() => answer('approve')}
-            refuse={() => answer('refuse')}
-            review={(note) => answer('review', { note })}
+            pathOf={(step) => props.pathOf(step, request)}
+            answer={answer}
             onChange={again}
           />
         </>

@@ -1,5 +1,5 @@
-import { useState } from 'preact/hooks';
-import { FormDialog } from '../components/dialog.tsx';
+import { capabilitiesAt, may } from '../components/call.ts';
+import { ConfirmButton } from '../components/confirm-button.tsx';
 import { TextField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
 import type { ResponseFields } from '../components/messages.ts';
@@ -8,7 +8,7 @@ import { type Person, session } from '../components/session.ts';
 import { State } from '../components/state.tsx';
 import { useStore } from '../components/store.ts';
 import { showToast } from '../components/toast.tsx';
-import { useAction } from '../components/use-response.ts';
+import { useAction, useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
 
 /** The common fields of requests for a secret and for emergency rights. */
@@ -52,31 +52,35 @@ export function By({ person }: { readonly person: Request['asked'] }) {
  */
 export function Answers(props: {
   readonly request: Request;
-  readonly approve: () => Promise<unknown>;
-  readonly refuse: () => Promise<unknown>;
-  readonly review: (note: string) => Promise<unknown>;
+  readonly pathOf: (step: string) => string;
+  readonly answer: (step: string, fields?: object) => Promise<unknown>;
   readonly onChange: () => void;
 }) {
-  const { request, approve, refuse, review, onChange } = props;
+  const { request, pathOf, answer, onChange } = props;
   const me = useMe();
-  const [isRefusing, setRefusing] = useState(false);
+  const [rights] = useResponse(
+    () => capabilitiesAt(['approve', 'refuse', 'review'].map(pathOf)),
+    [],
+  );
+  const mayDo = (step: string) =>
+    rights.kind === 'here' && may(rights.value, pathOf(step), 'update');
   const { isDoing, error, run } = useAction();
   const { state, asked, approved } = request;
   const isMine = me !== '' && asked?.entityId === me;
   const hasAgreed = me !== '' && approved.some(({ entityId }) => entityId === me);
-  const act = async (work: () => Promise<unknown>, sentence: string) => {
-    await work();
+  const act = async (step: string, sentence: string, fields = {}) => {
+    await answer(step, fields);
     showToast(sentence);
     onChange();
   };
-  if (state === 'to-review' && me !== '')
+  if (state === 'to-review' && me !== '' && (isMine || mayDo('review')))
     return isMine ? (
       <Notice kind="fact">You used this request, so somebody else must review it.</Notice>
     ) : (
       <Form
         class="panel"
         button="Close as reviewed"
-        onSubmit={(typed) => act(() => review(typed('note')), 'The request was reviewed')}
+        onSubmit={(typed) => act('review', 'The request was reviewed', { note: typed('note') })}
       >
         <h2>Review</h2>
         <TextField
@@ -88,7 +92,7 @@ export function Answers(props: {
     );
   if (!isOpen(request)) return null;
   if (me === '') return <UnknownPerson />;
-  const mayApprove = state === 'waiting' && !isMine && !hasAgreed;
+  const mayApprove = state === 'waiting' && !isMine && !hasAgreed && mayDo('approve');
   return (
     <>
       {isMine && state === 'waiting' && (
@@ -104,31 +108,22 @@ export function Answers(props: {
             type="button"
             class="strong"
             disabled={isDoing}
-            onClick={() => run(() => act(approve, 'You have approved the request'))}
+            onClick={() => run(() => act('approve', 'You have approved the request'))}
           >
             Approve
           </button>
         )}
-        <button type="button" class="danger" onClick={() => setRefusing(true)}>
-          {isMine ? 'Withdraw' : 'Refuse'}
-        </button>
-      </div>
-      {isRefusing && (
-        <FormDialog
-          title={isMine ? 'Withdraw your request?' : 'Refuse this request?'}
-          button={isMine ? 'Withdraw' : 'Refuse'}
-          isDangerous
-          onClose={() => setRefusing(false)}
-          onSubmit={() =>
-            act(refuse, isMine ? 'Your request was withdrawn' : 'The request was refused')
-          }
-        >
-          <p>
+        {state !== 'to-review' && mayDo('refuse') && (
+          <ConfirmButton
+            verb={isMine ? 'Withdraw' : 'Refuse'}
+            what="this request"
+            onConfirm={() => act('refuse', `The request was ${isMine ? 'withdrawn' : 'refused'}`)}
+          >
             Nobody can approve or use it afterwards.{' '}
             {isMine ? 'You' : asked?.name || 'The requester'} can send a new request.
-          </p>
-        </FormDialog>
-      )}
+          </ConfirmButton>
+        )}
+      </div>
     </>
   );
 }

@@ -23,3 +23,25 @@ journey('A developer stores a secret, and changes it', {
     expect((await api('GET secret/data/shop/db')).data.data).toEqual({ password: 'second' });
   },
 });
+
+journey('A developer tags several secrets at once', {
+  rights: { 'secret/metadata/shop/*': 'read list update patch' },
+  async setUp({ api }) {
+    await api('POST sys/mounts/secret', { type: 'kv-v2' });
+    for (const name of ['db', 'mail']) await api(`POST secret/data/shop/${name}`, { data: {} });
+  },
+  async steps({ page, open, press, fill, see }) {
+    await open('/ui/vault/secrets/secret/kv/list/shop%2F');
+    for (const name of ['db', 'mail']) await page.getByLabel(`Select ${name}`).click();
+    await press('Tag');
+    await fill('Value', 'payments');
+    await page.keyboard.press('Enter');
+    await see('2 secrets were');
+  },
+  async check({ api }) {
+    for (const name of ['db', 'mail'])
+      expect((await api(`GET secret/metadata/shop/${name}`)).data.custom_metadata).toEqual({
+        owner: 'payments',
+      });
+  },
+});
