@@ -165,13 +165,15 @@ const mayImport = {
     'lib/telemetry',
   ],
   'plugins/audit-sinks': ['vault', 'outbound/egress', 'lib/jobs', 'lib', 'lib/telemetry'],
-  api: ['vault', 'lib/wire', 'lib', 'lib/telemetry'],
+  'formats/yaml': ['lib'],
+  api: ['vault', 'formats/setting-pages', 'formats/yaml', 'lib/wire', 'lib', 'lib/telemetry'],
   client: ['client/own-identity', 'lib', 'lib/wire'],
   // These also run in browsers, so they use nothing of Node.
   'formats/secret-files': ['lib'],
   'formats/database-setup': [],
   'formats/kmip-clients': [],
   'formats/qr-code': [],
+  'formats/setting-pages': [],
   'formats/line-diff': [],
   'formats/reports': [],
   // A door of its own: `strongroom run` starts without the agent.
@@ -249,6 +251,7 @@ const mayImport = {
     'formats/reports',
     'formats/secret-files',
     'formats/x509',
+    'formats/yaml',
     'seal/ceremony',
     'cli/local-cluster',
     'server/config',
@@ -389,6 +392,7 @@ const consoleMayImport = [
   'formats/reports',
   'formats/qr-code',
   'formats/secret-files',
+  'formats/setting-pages',
   'lib',
   'lib/wire',
 ];

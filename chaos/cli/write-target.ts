@@ -3,10 +3,14 @@ import { parse, resolve } from 'node:path';
 import { type Document, parseDocument } from 'yaml';
 import type { ChaosConsole, TargetOptions } from '../../src/cli/index.ts';
 import { writeSecret } from '../../src/cli/local-cluster/index.ts';
-import { exactDurationText } from '../../src/cli/output/times.ts';
 import { parseAddress } from '../../src/client/address.ts';
 import type { ResponseOf } from '../../src/client/index.ts';
-import { errorMessage, StrongroomError, shellWord } from '../../src/lib/index.ts';
+import {
+  errorMessage,
+  exactDurationText,
+  StrongroomError,
+  shellWord,
+} from '../../src/lib/index.ts';
 import { runTool } from '../environments/live/platforms/run-tool.ts';
 import { type TargetFile, targetSchema } from '../environments/live/target-schema.ts';
 import { policyFor } from '../environments/live/token-policy.ts';

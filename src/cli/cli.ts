@@ -1,4 +1,4 @@
-import { type Payload, shellWord } from '../lib/index.ts';
+import { exactDurationText, type Payload, shellWord } from '../lib/index.ts';
 import type { HandlerResponseOf, KnownName, RequestOf, ResponseOf } from '../lib/wire/index.ts';
 import { callEitherKv } from './errors/kv-refusals.ts';
 import { usageError } from './errors/usage.ts';
@@ -13,7 +13,7 @@ import {
   type View,
 } from './output/document.ts';
 import { renderKeyValues, safeForTerminal } from './output/table.ts';
-import { exactDurationText, timeText } from './output/times.ts';
+import { timeText } from './output/times.ts';
 import { ApprovalRequests } from './requests/approval-requests.ts';
 import { resolveTarget } from './requests/target.ts';
 

@@ -28,3 +28,18 @@ export function durationMs(text: string): number | undefined {
   // A short duration must not be rounded to 0, because 0 often means "unlimited".
   return ms > 0 ? Math.max(1, Math.round(ms)) : 0;
 }
+
+/** Formats a configured duration to the millisecond: `3h25m19s`. */
+export function exactDurationText(ms: number, unitsMax = Number.POSITIVE_INFINITY): string {
+  const parts: string[] = [];
+  let rest = Math.round(ms);
+  for (const unit of ['d', 'h', 'm', 's', 'ms']) {
+    const size = UNIT_MS[unit] ?? 1;
+    const count = Math.floor(rest / size);
+    if (count === 0) continue;
+    parts.push(`${count}${unit}`);
+    rest -= count * size;
+    if (parts.length === unitsMax) break;
+  }
+  return parts.length === 0 ? '0s' : parts.join('');
+}

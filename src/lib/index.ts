@@ -62,7 +62,7 @@ export {
 export { faultOfConsumer } from './consumer-name.ts';
 export { type Deferred, deferred } from './deferred.ts';
 export { type DerValue, derInside, derValueAt, derValues } from './der.ts';
-export { durationMs } from './duration.ts';
+export { durationMs, exactDurationText } from './duration.ts';
 export { errorMessage } from './errors/error-message.ts';
 export { type ErrorCode, errorTable, RESTORING_REFUSAL } from './errors/error-table.ts';
 export { afterUnknownOutcome, afterWrite, mayBeApplied, uncertainCode } from './errors/outcome.ts';

@@ -58,6 +58,20 @@ export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts'
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export { COMPROMISE_RECORD, type Compromise } from './core-operations/seal/compromise-record.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
+export {
+  defaultsFor,
+  fileFields,
+  fileName,
+  fileNames,
+  fileType,
+  fileValue,
+  HIDDEN,
+  isSame,
+  plainType,
+  printable,
+  withoutDefaults,
+} from './core-operations/settings/file-values.ts';
+export { listedSettings } from './core-operations/settings/listed-settings.ts';
 export { isEmpty, withoutHookPath } from './core-operations/settings/recorded-values.ts';
 export { restoreRequest } from './core-operations/settings/restore-request.ts';
 export { settingAt } from './core-operations/settings/setting-ref.ts';
@@ -267,12 +281,18 @@ export { withSpellings } from './plugin/settings/policy-spellings.ts';
 export type { NameForm } from './plugin/settings/record-options.ts';
 export { weakeningFields, withResetFields } from './plugin/settings/setting-fields.ts';
 export {
+  credentialFields,
   defaultsOf,
+  fieldsFor,
+  identifyingFields,
   mountField,
+  nameField,
+  pathFields,
   removedKeys,
   requestOf,
   type SettingKind,
   settingKinds,
+  updateOf,
   valuesOf,
 } from './plugin/settings/setting-kinds.ts';
 export { isOutsideOnlyAfter } from './plugin/settings/tenant-guards.ts';

@@ -1,9 +1,10 @@
+import { exactDurationText } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { flag } from '../input/flag.ts';
 import { printItems } from '../output/print-items.ts';
 import { safeForTerminal } from '../output/table.ts';
-import { exactDurationText, timeText } from '../output/times.ts';
+import { timeText } from '../output/times.ts';
 import { deletedItems } from '../requests/deleted-items.ts';
 
 const ITEM = 'an id from "deleted list", or the old path, such as transit or transit/keys/cards';

@@ -1,4 +1,4 @@
-import type { Payload } from '../../lib/index.ts';
+import { exactDurationText, type Payload } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
@@ -6,7 +6,7 @@ import { usageError } from '../errors/usage.ts';
 import { parseDuration } from '../input/durations.ts';
 import { flag } from '../input/flag.ts';
 import { renderKeyValues, renderSection, renderTable } from '../output/table.ts';
-import { exactDurationText, timeText } from '../output/times.ts';
+import { timeText } from '../output/times.ts';
 import { printed } from '../vault-compat/flags.ts';
 import { vaultForm } from '../vault-compat/form.ts';
 import {

@@ -1,4 +1,5 @@
 import {
+  exactDurationText,
   hasCode,
   type Payload,
   parseExactly,
@@ -20,7 +21,7 @@ import { folderPath, type SecretPath } from '../input/secret-path.ts';
 import { printNames } from '../output/print-items.ts';
 import { printValue } from '../output/print-value.ts';
 import { cellText, exactText, renderKeyValues, renderSection } from '../output/table.ts';
-import { exactDurationText, timeText } from '../output/times.ts';
+import { timeText } from '../output/times.ts';
 import { listAll, paging } from '../requests/list-all.ts';
 import { printed } from '../vault-compat/flags.ts';
 import { vaultForm, vaultOnly } from '../vault-compat/form.ts';

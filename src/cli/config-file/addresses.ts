@@ -1,23 +1,10 @@
 /** Addresses may contain passwords and tokens, so they are printed and compared in their own way. */
-import { isAddressField, withoutHookPath, withSafeAddresses } from '../../vault/index.ts';
+import { isAddressField } from '../../vault/index.ts';
 
-export const HIDDEN = '(hidden)';
 /** What the read of a database connection has in place of a password. */
 const MASK = '*****';
-/** Options of database drivers whose names only look secret. */
-const HARMLESS = /\bauth(?:Source|Mechanism)=[\w$-]+|(?<=[?&])\w+=(?:true|false)(?=&|$)/g;
 /** A URL, MySQL's form, or PostgreSQL's keywords. */
 const ADDRESS = /^(?:[\w+.-]+:\/\/[^\s;]+|(?:\S*@)?tcp\(\S+|(?:\w+=\S* +)*host=.*)$/;
-
-/** Hides the passwords and tokens in an address. Other values are returned unchanged. */
-export function printable(field: string, value: unknown): unknown {
-  if (typeof value !== 'string' || value === '' || !isAddressField(field)) return value;
-  const ofHook = withoutHookPath(field, value, () => HIDDEN);
-  if (ofHook !== value) return ofHook;
-  const hidden = (text: string) => withSafeAddresses({ [field]: text }, () => HIDDEN)[field];
-  const rest = value.replace(HARMLESS, '');
-  return hidden(rest) === rest ? value : hidden(value);
-}
 
 /** A wrong reference may lead to any secret, so its value is printed only if this holds. */
 export function looksLikeAddress(value: unknown): boolean {

@@ -1,7 +1,7 @@
 /** A file holds only references to credentials. They are read just before the first write, and never printed. */
 import { dirname, resolve } from 'node:path';
 import { homePath, jsonObjectIn, typedLine, utf8Text } from '../../lib/index.ts';
-import { isAddressField, type SettingKind } from '../../vault/index.ts';
+import { credentialFields, isAddressField, type SettingKind } from '../../vault/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { secretPath } from '../input/secret-path.ts';
@@ -11,12 +11,6 @@ export const REFERENCE_FORMS = 'env:NAME, "@FILE" or kv:MOUNT/PATH#FIELD';
 const REFERENCE = /^(?:env:(?<variable>\w+)|@(?<file>.+)|kv:(?<secret>.+)#(?<field>.+))$/;
 
 type Reader = Pick<Cli, 'io' | 'call'>;
-
-/** If a kind declares none, a sensitive field that its read lacks still counts, so that it is never printed. */
-export function credentialFields({ declared, fields, get }: SettingKind): readonly string[] {
-  const isHidden = (name: string) => fields[name]?.sensitive && !(name in get.response);
-  return declared.credentials?.fields ?? Object.keys(fields).filter(isHidden);
-}
 
 /** An address may also come by reference, because it can contain a password. */
 export function isReference(kind: SettingKind, field: string, text: string): boolean {

@@ -1,5 +1,7 @@
 /** Which of a cluster's settings belong in a file, and in what order. */
-import { essentialValues, withoutDefaults } from './field-forms.ts';
+
+import { nameField, withoutDefaults } from '../../vault/index.ts';
+import { essentialValues } from './entry-values.ts';
 import {
   CATALOGUE,
   ENTITY,
@@ -9,7 +11,6 @@ import {
   keyByName,
   kinds,
   mountKeyOf,
-  nameField,
   nameOf,
   POLICY,
 } from './kinds.ts';

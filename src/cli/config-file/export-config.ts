@@ -1,13 +1,19 @@
+import { yamlOf } from '../../formats/yaml/index.ts';
 import { type Payload, StrongroomError } from '../../lib/index.ts';
+import {
+  credentialFields,
+  fileFields,
+  fileName,
+  identifyingFields,
+  printable,
+  withoutDefaults,
+} from '../../vault/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { eachAtOnce } from '../migration/index.ts';
-import { yamlOf } from '../output/yaml.ts';
-import { printable } from './addresses.ts';
-import { credentialFields } from './credentials.ts';
 import { describedSettings, inFileOrder } from './described-settings.ts';
-import { essentialValues, fileFields, fileName, withoutDefaults } from './field-forms.ts';
-import { identifyingFields, POLICY, pathOf } from './kinds.ts';
+import { essentialValues } from './entry-values.ts';
+import { POLICY, pathOf } from './kinds.ts';
 import { type LiveEntry, LiveSettings, READS_AT_ONCE, refusalOf } from './live-settings.ts';
 import { uncheckedText } from './plan-text.ts';
 

@@ -3,12 +3,13 @@ import { invariant, type Payload } from '../../lib/index.ts';
 import { allPlugins } from '../../server/index.ts';
 import {
   compileTemplate,
+  identifyingFields,
   mountField,
-  type Operation,
+  nameField,
   operationsOf,
+  pathFields,
   type SettingKind,
   settingKinds,
-  templateParts,
 } from '../../vault/index.ts';
 
 /** One setting, which need not exist. */
@@ -93,21 +94,6 @@ export function keyOf({ kind, naming }: Located, values: Payload = {}): string {
   return names.length === 0 ? path : `${path} (${names.map(String).join(', ')})`;
 }
 
-/** The fields that distinguish settings with the same path. A file has a list of them. */
-export function identifyingFields(kind: SettingKind): readonly string[] {
-  return kind.declared.identifiedBy ?? kind.declared.alsoNamedBy ?? [];
-}
-
-/** The fields in an operation's path, except the mount. */
-export function pathFields({ pathTemplate }: Operation): readonly string[] {
-  return templateParts(pathTemplate).filter((part, at) => at % 2 === 1 && part !== 'mount');
-}
-
-/** The field with a setting's own name; undefined if a mount or namespace has only one such setting. */
-export function nameField(kind: SettingKind): string | undefined {
-  return pathFields(kind.put).at(-1) ?? identifyingFields(kind).at(-1);
-}
-
 export function nameOf({ kind, naming, values }: Omit<Entry, 'key'>): string {
   const field = nameField(kind) ?? '';
   const name = naming[field] ?? values[field];
@@ -128,18 +114,6 @@ export function mountKeyOf({ kind: { put }, naming }: Located): string | undefin
 
 export function isMount(kind: SettingKind): boolean {
   return kind === ENGINE || kind === AUTH;
-}
-
-/** The operation that changes an existing setting. */
-export function updateOf({ declared, put }: SettingKind): Operation {
-  return operations.get(declared.updatedBy ?? '') ?? put;
-}
-
-/** Leaves out the fields that an operation doesn't take. */
-export function fieldsFor({ request }: Operation, fields: Payload): Payload {
-  return Object.fromEntries(
-    Object.entries(fields).filter(([name, value]) => name in request && value !== undefined),
-  );
 }
 
 /** "a" and "a/b" for "a/b/c". */

@@ -1,21 +1,20 @@
-import { hasCode, isPayload, type Payload, StrongroomError } from '../../lib/index.ts';
+import { hasCode, type Payload, StrongroomError } from '../../lib/index.ts';
 import {
+  fieldsFor,
   isEmpty,
+  listedSettings,
   mountField,
-  type Operation,
+  nameField,
   type SettingKind,
   valuesOf,
+  withoutDefaults,
 } from '../../vault/index.ts';
 import type { Cli } from '../cli.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { eachAtOnce } from '../migration/index.ts';
-import { withoutDefaults } from './field-forms.ts';
 import {
-  CATALOGUE,
   type Entry,
-  fieldsFor,
   foldersOf,
-  ISSUER,
   isMount,
   keyOf,
   kinds,
@@ -23,18 +22,13 @@ import {
   type Located,
   locate,
   mountKeyOf,
-  NAMESPACE,
-  nameField,
   nameOf,
-  POLICY,
   parentOf,
-  pathFields,
 } from './kinds.ts';
 import { liveMount, mountsIn } from './mount-types.ts';
 import { GeneratedIds } from './references.ts';
 
 export const READS_AT_ONCE = 32;
-const PAGE = 1000;
 
 export interface Target extends Located {
   /** The request that reads it. */
@@ -195,35 +189,11 @@ export class LiveSettings {
     const parent = parentOf(kind);
     const folders = parent ? await this.#targetsIn({ kind: parent, naming }) : [{ naming }];
     const targets = [];
+    const send = (operation: string, request: Payload) =>
+      this.#cli.call<string>(operation, request);
     for (const folder of folders)
-      for await (const item of this.#items(kind.list, folder.naming, field))
-        targets.push(listedTarget(kind, folder.naming, item));
-    return targets.filter((target) => target !== undefined);
-  }
-
-  /** The items of a list and of its folders. A plain name becomes the `field` of an item. */
-  async *#items(
-    list: Operation,
-    naming: Payload,
-    field: string,
-    folder = '',
-  ): AsyncIterable<Payload> {
-    const request = { ...naming, [field]: folder, limit: PAGE, anyOrder: true, byName: true };
-    for (let after = ''; ; ) {
-      const page = await this.#cli.call<string>(list.name, fieldsFor(list, { ...request, after }));
-      const items: unknown[] =
-        Object.keys(list.response)
-          .map((name) => page[name])
-          .find(Array.isArray) ?? [];
-      for (const listed of items) {
-        const item = isPayload(listed) ? listed : { key: listed };
-        after = String(item['key'] ?? item[field] ?? item[list.http?.keyedBy ?? '']);
-        if (after.endsWith('/') && field in list.request)
-          yield* this.#items(list, naming, field, folder + after);
-        else yield { [field]: folder + after, ...item };
-      }
-      if (page['more'] !== true || items.length === 0) return;
-    }
+      for await (const target of listedSettings(send, kind, folder.naming)) targets.push(target);
+    return targets;
   }
 
   async #findMounts(paths: readonly string[]): Promise<void> {
@@ -251,29 +221,4 @@ function unlessAbsent(error: unknown): undefined {
   const { traits, code } = refusalOf(error);
   if (traits.grpc === 'NOT_FOUND' || code === 'request.invalid') return undefined;
   throw error;
-}
-
-function listedTarget(kind: SettingKind, folder: Payload, item: Payload): Target | undefined {
-  if (kind.declared.identifiedBy) return { kind, naming: folder, target: { id: item['id'] } };
-  if (kind === POLICY && item['name'] === 'root') return undefined;
-  if (kind === CATALOGUE) {
-    const naming = {
-      kind: item['kind'] === 'secrets' ? 'secret' : item['kind'],
-      name: item['type'],
-    };
-    const isRegistered = Boolean(item['sha256']);
-    return isRegistered
-      ? { kind, naming, target: { ...naming, version: item['version'] } }
-      : undefined;
-  }
-  if (kind === ISSUER) {
-    const naming = { ...folder, issuerRef: item['issuerName'] || item['issuerId'] };
-    return { kind, naming, target: naming };
-  }
-  const naming = { ...folder };
-  for (const field of pathFields(kind.put))
-    naming[field] ??= String(item[field]).replace(/\/$/, '');
-  // The list has paths from the root namespace.
-  if (kind === NAMESPACE) naming['path'] = String(naming['path']).split('/').at(-1);
-  return { kind, naming, target: naming };
 }

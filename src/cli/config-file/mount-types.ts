@@ -1,15 +1,12 @@
 import { invalidRequest, isPayload, type Payload } from '../../lib/index.ts';
-import type { SettingKind } from '../../vault/index.ts';
+import { fileType, type SettingKind } from '../../vault/index.ts';
 import { AUTH, type Entry, isMount, type Mounts, nameOf, plugins } from './kinds.ts';
-
-/** A plain "kv" means version 1 in the HTTP API and version 2 on the command line, so a file names the version. */
-const KV_NAMES: Readonly<Record<string, string>> = { kv1: 'kv-v1', kv: 'kv-v2' };
 
 /** The types of the built-in plug-ins, by their names in a file. */
 export function mountTypes(kind: SettingKind): ReadonlyMap<string, string> {
   const wanted = kind === AUTH ? 'auth' : 'secrets';
   const builtIn = plugins.filter((plugin) => plugin.kind === wanted && !plugin.hostsExternal);
-  return new Map(builtIn.map(({ type, mountedAs }) => [KV_NAMES[type] ?? mountedAs ?? type, type]));
+  return new Map(builtIn.map((plugin) => [fileType(plugin), plugin.type]));
 }
 
 export function typeOf({ kind, values }: Pick<Entry, 'kind' | 'values'>): string {
@@ -45,7 +42,7 @@ export function writtenMount(values: Payload): Payload {
 }
 
 function withType(values: Payload, type: unknown): Payload {
-  const isKv = Object.values(KV_NAMES).includes(String(type));
+  const isKv = /^kv-v[12]$/.test(String(type));
   if (!isKv || !isPayload(values['options'])) return { ...values, type };
   const { version: _, ...options } = values['options'];
   return { ...values, type, options };

@@ -1,10 +1,16 @@
 import { type Payload, stringifyExactly } from '../../lib/index.ts';
-import { isEmpty, type SettingKind } from '../../vault/index.ts';
+import {
+  credentialFields,
+  fileName,
+  fileValue,
+  HIDDEN,
+  isEmpty,
+  printable,
+  type SettingKind,
+} from '../../vault/index.ts';
 import { diffText } from '../output/policy-preview.ts';
 import { safeForTerminal } from '../output/table.ts';
-import { HIDDEN, looksLikeAddress, namesServer, printable } from './addresses.ts';
-import { credentialFields } from './credentials.ts';
-import { fileName, fileValue } from './field-forms.ts';
+import { looksLikeAddress, namesServer } from './addresses.ts';
 import { AUTH, ENGINE, ENTITY, kindNamed, NAMESPACE } from './kinds.ts';
 import type { Unchecked } from './live-settings.ts';
 import { type Change, isCompared, type Plan } from './plan.ts';

@@ -1,21 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { hasCode, type Payload, StrongroomError } from '../../lib/index.ts';
-import { type Operation, requestOf } from '../../vault/index.ts';
+import {
+  fieldsFor,
+  fileName,
+  identifyingFields,
+  nameField,
+  type Operation,
+  requestOf,
+  updateOf,
+} from '../../vault/index.ts';
 import type { Cli } from '../cli.ts';
 import { eachAtOnce } from '../migration/index.ts';
 import { AwaitingApproval } from '../requests/approval-requests.ts';
 import { createBasis } from './basis.ts';
 import { readCredential } from './credentials.ts';
-import { fileName } from './field-forms.ts';
-import {
-  configsBeside,
-  fieldsFor,
-  identifyingFields,
-  isMount,
-  keyOf,
-  nameField,
-  updateOf,
-} from './kinds.ts';
+import { configsBeside, isMount, keyOf } from './kinds.ts';
 import { READS_AT_ONCE, refusalOf, type Target } from './live-settings.ts';
 import { typeOf } from './mount-types.ts';
 import { type Change, differingFields, type Plan } from './plan.ts';

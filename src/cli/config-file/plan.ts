@@ -1,11 +1,19 @@
 import { type Payload, StrongroomError, unknownWord } from '../../lib/index.ts';
-import { isEmpty } from '../../vault/index.ts';
+import {
+  credentialFields,
+  fileName,
+  isEmpty,
+  isSame,
+  nameField,
+  updateOf,
+  withoutDefaults,
+} from '../../vault/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { fitsMasked, isMasked } from './addresses.ts';
-import { credentialFields, readCredential } from './credentials.ts';
+import { readCredential } from './credentials.ts';
 import { describedSettings, inWriteOrder, isBuiltIn, loginEntityOf } from './described-settings.ts';
-import { essentialValues, fileName, isSame, withDefaults, withoutDefaults } from './field-forms.ts';
+import { essentialValues, withDefaults } from './entry-values.ts';
 import {
   CATALOGUE,
   ENTITY,
@@ -15,9 +23,7 @@ import {
   keyOf,
   locate,
   mountKeyOf,
-  nameField,
   nameOf,
-  updateOf,
 } from './kinds.ts';
 import { type LiveEntry, LiveSettings, refusalOf, type Unchecked } from './live-settings.ts';
 import { hasExternalType, mountTypes } from './mount-types.ts';

@@ -2,19 +2,20 @@ import { isScalar, isSeq } from 'yaml';
 import { hasCode, nearestWord, type Payload, StrongroomError } from '../../lib/index.ts';
 import {
   checkMessage,
+  credentialFields,
+  fileName,
+  identifyingFields,
   parsePolicy,
   requestOf,
   requireChoice,
   weakeningFields,
 } from '../../vault/index.ts';
 import { trimSlashes } from '../input/secret-path.ts';
-import { credentialFields, isReference, REFERENCE_FORMS } from './credentials.ts';
+import { isReference, REFERENCE_FORMS } from './credentials.ts';
 import { isBuiltIn } from './described-settings.ts';
-import { fileName } from './field-forms.ts';
 import {
   type Entry,
   foldersOf,
-  identifyingFields,
   isMount,
   keyOf,
   kinds,

@@ -1,7 +1,13 @@
 import { isCollection, isMap, isScalar, isSeq } from 'yaml';
 import { durationMs, jsonFault, type Payload, unknownWord } from '../../lib/index.ts';
-import { type FieldSpec, insideOf, isDuration, type MessageSpec } from '../../vault/index.ts';
-import { fileNames, plainType } from './field-forms.ts';
+import {
+  type FieldSpec,
+  fileNames,
+  insideOf,
+  isDuration,
+  type MessageSpec,
+  plainType,
+} from '../../vault/index.ts';
 import type { Member, YamlSource } from './yaml-source.ts';
 
 interface Declared {

@@ -29,7 +29,7 @@ export async function rendererOf(format: Format): Promise<Render> {
     case 'csv':
       return (view) => view.csv?.() ?? '';
     case 'yaml': {
-      const { yamlOf } = await import('./yaml.ts');
+      const { yamlOf } = await import('../../formats/yaml/index.ts');
       return (view) => yamlOf(plain(view.document));
     }
   }

@@ -47,7 +47,7 @@ export class Printer {
     if (this.isTable) return this.#io.out(table());
     if (this.#format === 'json') return this.line(stringifyExactly(document ?? null, 2));
     if (this.#format !== 'yaml') throw usageError(`Invalid output format: ${this.#format}`);
-    const { yamlOf } = await import('../output/yaml.ts');
+    const { yamlOf } = await import('../../formats/yaml/index.ts');
     this.#io.out(yamlOf(document));
   }
 

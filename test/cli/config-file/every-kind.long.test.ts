@@ -1,8 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { expect, it } from 'vitest';
-import { credentialFields } from '../../../src/cli/config-file/credentials.ts';
-import { fileName } from '../../../src/cli/config-file/field-forms.ts';
 import { SeededRandom } from '../../../src/lib/index.ts';
+import { credentialFields, fileName } from '../../../src/vault/index.ts';
 import {
   createEverySetting,
   mountEveryType,

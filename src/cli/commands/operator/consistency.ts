@@ -1,10 +1,10 @@
+import { exactDurationText } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
 import { parseDuration } from '../../input/durations.ts';
 import { safeForTerminal } from '../../output/table.ts';
-import { exactDurationText } from '../../output/times.ts';
 
 type Rule = Omit<messages.ConsistencyOverride, 'mount'>;
 

@@ -1,11 +1,11 @@
-import { StrongroomError } from '../../../lib/index.ts';
+import { exactDurationText, StrongroomError } from '../../../lib/index.ts';
 import type { messages, ResponseOf } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
 import { flag } from '../../input/flag.ts';
 import { renderTable, safeForTerminal } from '../../output/table.ts';
-import { durationText, exactDurationText } from '../../output/times.ts';
+import { durationText } from '../../output/times.ts';
 import { clusterStatus } from '../../requests/cluster-status.ts';
 import { contactText, lagText, sourceText, stateText } from './member-text.ts';
 

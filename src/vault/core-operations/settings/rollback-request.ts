@@ -1,7 +1,7 @@
 import { invalidRequest, type Payload, StrongroomError } from '../../../lib/index.ts';
 import { absent } from '../../plugin/messages/message.ts';
 import { messageJson } from '../../plugin/messages/message-json.ts';
-import { requestOf } from '../../plugin/settings/setting-kinds.ts';
+import { requestOf, updateOf } from '../../plugin/settings/setting-kinds.ts';
 import { differingFields, fieldChanges, fieldName, isRecordedWhole } from './recorded-values.ts';
 import type { SettingVersion } from './setting-history.ts';
 import { namingFields, type SettingRef } from './setting-ref.ts';
@@ -59,8 +59,7 @@ export function settingWrite(
   refused: (why: string) => Error,
 ) {
   const { kind } = setting;
-  const write =
-    (current && kind.writes.find(({ name }) => name === kind.declared.updatedBy)) ?? kind.put;
+  const write = current ? updateOf(kind) : kind.put;
   const permanent = differingFields(current ?? values, values).filter(
     (name) => !(name in write.request),
   );

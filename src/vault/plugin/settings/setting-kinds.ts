@@ -93,6 +93,39 @@ export function mountField(path: string): Payload {
   return { mount: path.replace(/^auth\//, '') };
 }
 
+/** The fields that distinguish settings with the same path. A file has a list of them. */
+export function identifyingFields(kind: SettingKind): readonly string[] {
+  return kind.declared.identifiedBy ?? kind.declared.alsoNamedBy ?? [];
+}
+
+/** The fields in an operation's path, except the mount. */
+export function pathFields({ pathTemplate }: Operation): readonly string[] {
+  return templateParts(pathTemplate).filter((part, at) => at % 2 === 1 && part !== 'mount');
+}
+
+/** The field with a setting's own name; undefined if a mount or namespace has only one such setting. */
+export function nameField(kind: SettingKind): string | undefined {
+  return pathFields(kind.put).at(-1) ?? identifyingFields(kind).at(-1);
+}
+
+/** The operation that changes an existing setting. */
+export function updateOf({ declared, put, writes }: SettingKind): Operation {
+  return writes.find(({ name }) => name === declared.updatedBy) ?? put;
+}
+
+/** Leaves out the fields that an operation doesn't take. */
+export function fieldsFor({ request }: Operation, fields: Payload): Payload {
+  return Object.fromEntries(
+    Object.entries(fields).filter(([name, value]) => name in request && value !== undefined),
+  );
+}
+
+/** If a kind declares none, a sensitive field that its read lacks still counts, so that it is never printed. */
+export function credentialFields({ declared, fields, get }: SettingKind): readonly string[] {
+  const isHidden = (name: string) => fields[name]?.sensitive && !(name in get.response);
+  return declared.credentials?.fields ?? Object.keys(fields).filter(isHidden);
+}
+
 function ownFields({ request, pathTemplate }: Operation, { transient = [] }: Setting): MessageSpec {
   const inPath = templateParts(pathTemplate).filter((_, at) => at % 2 === 1);
   const others = new Set([

@@ -1,18 +1,47 @@
 /** How a file shows the fields of a setting, and when two values are the same. */
 import { isDeepStrictEqual } from 'node:util';
-import { isPayload, jsonFault, type Payload, parseExactly } from '../../lib/index.ts';
 import {
-  absent,
-  defaultsOf,
-  type FieldSpec,
-  httpNames,
-  isDuration,
-  isEmpty,
-  type MessageSpec,
-  type SettingKind,
-} from '../../vault/index.ts';
-import { exactDurationText } from '../output/times.ts';
-import { ENTITY, type Entry, identifyingFields, isMount } from './kinds.ts';
+  exactDurationText,
+  isPayload,
+  jsonFault,
+  type Payload,
+  parseExactly,
+} from '../../../lib/index.ts';
+import { httpNames, isDuration } from '../../plugin/messages/http-names.ts';
+import { absent } from '../../plugin/messages/message.ts';
+import type { FieldSpec, MessageSpec } from '../../plugin/operations/operation.ts';
+import type { Plugin } from '../../plugin/plugin.ts';
+import { defaultsOf, type SettingKind } from '../../plugin/settings/setting-kinds.ts';
+import { isAddressField, withSafeAddresses } from '../approvals/read-by-approvers.ts';
+import { isEmpty, withoutHookPath } from './recorded-values.ts';
+
+interface Described {
+  readonly kind: SettingKind;
+  /** The fields in the path of its write. */
+  readonly naming: Payload;
+  readonly values: Payload;
+}
+
+export const HIDDEN = '(hidden)';
+/** Options of database drivers whose names only look secret. */
+const HARMLESS = /\bauth(?:Source|Mechanism)=[\w$-]+|(?<=[?&])\w+=(?:true|false)(?=&|$)/g;
+/** A plain "kv" means version 1 in the HTTP API and version 2 on the command line, so a file names the version. */
+const KV_NAMES: Readonly<Record<string, string>> = { kv1: 'kv-v1', kv: 'kv-v2' };
+
+/** The type of a plug-in's mounts in a file. */
+export function fileType({ type, mountedAs }: Plugin): string {
+  return KV_NAMES[type] ?? mountedAs ?? type;
+}
+
+/** Hides the passwords and tokens in an address. Other values are returned unchanged. */
+export function printable(field: string, value: unknown): unknown {
+  if (typeof value !== 'string' || value === '' || !isAddressField(field)) return value;
+  const ofHook = withoutHookPath(field, value, () => HIDDEN);
+  if (ofHook !== value) return ofHook;
+  const hidden = (text: string) => withSafeAddresses({ [field]: text }, () => HIDDEN)[field];
+  const rest = value.replace(HARMLESS, '');
+  return hidden(rest) === rest ? value : hidden(value);
+}
 
 /** The names of a field in a file, the usual one first. Those of a mount are nested, as in "config.max_lease_ttl". */
 export function fileNames(name: string, spec: FieldSpec): readonly string[] {
@@ -31,16 +60,8 @@ export function plainType({ type }: FieldSpec): FieldSpec['type'] {
   return (type.message['items'] ?? type.message['entries'])?.type ?? type;
 }
 
-/** Adds the default of each field that the cluster shows and the entry leaves out. */
-export function withDefaults(entry: Entry, current: Payload): Payload {
-  const omitted = entry.kind.declared.isOfKeys ? current : defaultsFor(entry, current);
-  // An older file must not undo an offboarding.
-  const retained = entry.kind === ENTITY && { disabled: current['disabled'] };
-  return { ...omitted, ...retained, ...entry.values };
-}
-
 /** The values that a file needs to describe this setting. */
-export function withoutDefaults(entry: Entry): Payload {
+export function withoutDefaults(entry: Described): Payload {
   const { kind, values } = entry;
   const differing = (stated: Payload) => {
     // Values that the vault has derived or looked up are stated, because people may have chosen them too.
@@ -54,14 +75,8 @@ export function withoutDefaults(entry: Entry): Payload {
   return { ...stated, ...Object.fromEntries(differing(stated)) };
 }
 
-/** The fields without which an entry would be another setting. */
-export function essentialValues({ kind, values }: Entry): Payload {
-  const names = isMount(kind) ? ['type'] : identifyingFields(kind);
-  return Object.fromEntries(names.map((name) => [name, values[name]]));
-}
-
-function defaultsFor(
-  { kind, naming, values }: Entry,
+export function defaultsFor(
+  { kind, naming, values }: Described,
   current: Payload,
   derived = current,
 ): Payload {
@@ -77,17 +92,6 @@ function defaultsFor(
 
 export function isSame(kind: SettingKind, name: string, a: unknown, b: unknown): boolean {
   return a === b || isDeepStrictEqual(comparable(kind, name, a), comparable(kind, name, b));
-}
-
-function comparable({ fields, declared }: SettingKind, name: string, value: unknown): unknown {
-  const spec = fields[name];
-  const shown = spec && fileValue(name, spec, value);
-  if (spec?.isJson && isEmpty(shown)) return '';
-  // Block text ends with a line break, which some writes remove.
-  if (typeof shown === 'string') return shown.replace(/\r\n/g, '\n').replace(/\n+$/, '');
-  if (!Array.isArray(shown)) return shown;
-  if (/policies$/i.test(name)) return new Set(shown.map((one) => String(one).toLowerCase()));
-  return declared.refersTo?.[name] === undefined ? shown : new Set(shown);
 }
 
 /** Converts values to the names and forms of a file. */
@@ -114,6 +118,17 @@ export function fileValue(name: string, spec: FieldSpec, value: unknown): unknow
   if (typeof type === 'object' && 'message' in type)
     return fileFields(type.message, Object.fromEntries(members.filter(([, one]) => !isEmpty(one))));
   return Object.fromEntries(members.sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+function comparable({ fields, declared }: SettingKind, name: string, value: unknown): unknown {
+  const spec = fields[name];
+  const shown = spec && fileValue(name, spec, value);
+  if (spec?.isJson && isEmpty(shown)) return '';
+  // Block text ends with a line break, which some writes remove.
+  if (typeof shown === 'string') return shown.replace(/\r\n/g, '\n').replace(/\n+$/, '');
+  if (!Array.isArray(shown)) return shown;
+  if (/policies$/i.test(name)) return new Set(shown.map((one) => String(one).toLowerCase()));
+  return declared.refersTo?.[name] === undefined ? shown : new Set(shown);
 }
 
 function withMember(object: unknown, [name = '', ...rest]: string[], value: unknown): Payload {
