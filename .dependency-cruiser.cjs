@@ -144,6 +144,7 @@ const mayImport = {
   // The host of external plug-ins needs as much of the core as features do.
   'plugins/external': ['vault', 'formats/x509', 'lib/jobs', 'lib', 'lib/wire', 'lib/telemetry'],
   'plugins/engines': [
+    'formats/database-setup',
     'plugins/external',
     'plugins/account-rotation',
     'plugins/features',

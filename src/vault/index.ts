@@ -74,7 +74,7 @@ export {
 export { listedSettings } from './core-operations/settings/listed-settings.ts';
 export { isEmpty, withoutHookPath } from './core-operations/settings/recorded-values.ts';
 export { restoreRequest } from './core-operations/settings/restore-request.ts';
-export { settingAt } from './core-operations/settings/setting-ref.ts';
+export { settingAt, settingAt } from './core-operations/settings/setting-ref.ts';
 export { createVault } from './create-vault.ts';
 export { noteDeletion } from './deleted-items/deletion-notes.ts';
 export { itemAt } from './going-back/declared-kinds.ts';
@@ -214,7 +214,7 @@ export { type GuardedAction, type Permit, permits } from './plugin/operations/gu
 export { type NeededRule, neededRule } from './plugin/operations/needed-rule.ts';
 export type { FieldSpec, MessageSpec, OperationFace } from './plugin/operations/operation.ts';
 export { NEEDS_WRITE } from './plugin/operations/operation-run.ts';
-export { compileTemplate, templateParts } from './plugin/operations/path-template.ts';
+export { compileTemplate, templateParts, templatesOf } from './plugin/operations/path-template.ts';
 export { PORT_MARK, type PortClient } from './plugin/operations/port-client.ts';
 export { type RequesterContext, requesterOf } from './plugin/operations/requester.ts';
 export type { PlainRequest, SecretGuard, SecretRef } from './plugin/operations/secret-guard.ts';
@@ -270,6 +270,7 @@ export {
 } from './plugin/settings/changed-fields.ts';
 export { ClusterSetting } from './plugin/settings/cluster-setting.ts';
 export { type Credentials, exposureOf } from './plugin/settings/credentials.ts';
+export type { CommonField, Form } from './plugin/settings/form.ts';
 export {
   authMountField,
   engineMountField,
@@ -294,6 +295,7 @@ export {
   settingKinds,
   updateOf,
   valuesOf,
+  wrappedFields,
 } from './plugin/settings/setting-kinds.ts';
 export { isOutsideOnlyAfter } from './plugin/settings/tenant-guards.ts';
 export { filledTemplate } from './policy/fill-templates.ts';

@@ -133,6 +133,7 @@ export function runningVault<Features extends VaultFeatures>(
     ...lookups(deps),
     ...rootTokens(options, core, stopping.signal),
     operations: deps.operations,
+    plugins: core.plugins(),
     features,
     survival,
     goingBack,

@@ -48,6 +48,8 @@ export class FakeVault implements Vault {
     return Promise.resolve();
   }
 
+  readonly plugins = [];
+
   ruleFor(): undefined {
     return undefined;
   }

@@ -1,2 +1,2 @@
 export { type DatabaseAddress, parseDatabaseAddress } from './database-address.ts';
-export { databaseOfRole } from './ready-made-roles.ts';
+export { databaseOfRole, postgresRoles } from './ready-made-roles.ts';

@@ -7,7 +7,16 @@ export interface FormField {
   readonly label: string;
   readonly hint: string;
   /** How one value is entered. A `group` has `fields`. */
-  readonly input: 'text' | 'lines' | 'number' | 'duration' | 'size' | 'flag' | 'map' | 'group';
+  readonly input:
+    | 'text'
+    | 'lines'
+    | 'number'
+    | 'duration'
+    | 'time'
+    | 'size'
+    | 'flag'
+    | 'map'
+    | 'group';
   readonly isList: boolean;
   readonly fields?: readonly FormField[] | undefined;
   readonly isCommon: boolean;
@@ -30,10 +39,10 @@ export interface SettingLink {
   readonly address: string;
   readonly title: string;
   readonly about?: string | undefined;
-  /** The heading under which the link stands. */
+  /** The heading above the link. */
   readonly section?: string | undefined;
-  /** The value by which other settings refer to it. */
-  readonly id?: string;
+  /** The value by which other settings refer to it, if that is not its title. */
+  readonly id?: string | undefined;
   /** The type of a mount. */
   readonly type?: string;
 }
@@ -43,8 +52,7 @@ export interface SettingAction {
   readonly title: string;
   readonly about: string;
   readonly fields: readonly FormField[];
-  readonly defaults: Values;
-  readonly results: readonly FormField[];
+  readonly values: Values;
 }
 
 export interface SettingRequest {
@@ -70,7 +78,7 @@ export interface SettingList extends Page {
   readonly rows: readonly SettingLink[];
   /** False if the caller may not list them, or if there are too many. */
   readonly isComplete: boolean;
-  /** For mounts: the types that can be enabled. */
+  /** For mounts: the types that can be enabled, each with its usual path as the address. */
   readonly types: readonly SettingLink[];
 }
 
@@ -84,6 +92,9 @@ export interface SettingPage extends Page {
   /** Changes whenever the setting does. */
   readonly seen: string;
   readonly hasHistory: boolean;
+  readonly mayRestore: boolean;
+  /** It is the only one of its kind, and has no name. */
+  readonly isSingle: boolean;
   /** What the vault adds to the values, such as an id. */
   readonly facts: readonly FormField[];
   readonly below: readonly SettingLink[];
@@ -99,7 +110,7 @@ export interface SettingDraft extends SettingRequest {
   readonly address: string;
   /** Checks the values with their server before they are saved. */
   readonly test?: SettingRequest | undefined;
-  /** The secrets that the response shows once. */
+  /** What people want to see of the response. */
   readonly results: readonly FormField[];
   /** The same request for other tools, without its secrets. */
   readonly api: {

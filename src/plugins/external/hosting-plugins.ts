@@ -53,6 +53,7 @@ function cataloguePlugin(external: ExternalPlugins): Plugin {
     kind: 'system',
     type: 'catalog',
     about: 'Registers external plug-ins: programs that were written for Vault or OpenBao.',
+    forms: { register: { title: 'External plug-in' } },
     errors: { 'catalog.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     operations: catalogueOperations(external),
     catalogue: {

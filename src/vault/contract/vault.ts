@@ -6,7 +6,7 @@ import type {
 import type { DelegatedRequest } from '../plugin/operations/contexts.ts';
 import type { NeededRule } from '../plugin/operations/needed-rule.ts';
 import type { OperationFace } from '../plugin/operations/operation.ts';
-import type { SecretEvent } from '../plugin/plugin.ts';
+import { type Plugin, type SecretEvent } from '../plugin/plugin.ts';
 import type { Capability, Factor } from '../policy/policy-rule.ts';
 import type { Caller } from '../records/caller.ts';
 import type { MountOfPath } from '../records/mount-record.ts';
@@ -101,6 +101,8 @@ export interface WatchBatch extends Pick<ResponseNotes, 'stateAgeMs' | 'outage'>
 /** The vault, as the API uses it. It works the same on every node, because requests for other nodes are forwarded. */
 export interface Vault {
   readonly operations: ReadonlyMap<string, OperationFace>;
+  /** For their declarations. Their handlers only run through `handle`. */
+  readonly plugins: readonly Plugin[];
   handle(request: VaultRequest): Promise<VaultResponse>;
   /** The policy rule that a request needs, whoever sends it; undefined if it needs none. */
   ruleFor(operation: string, request: Payload): NeededRule | undefined;

@@ -96,6 +96,14 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
       type: 'namespace',
       about:
         'Namespaces, which are tenants with their own key, and the engines and auth methods mounted in them.',
+      forms: {
+        create: { title: 'Namespace', section: 'Tenants' },
+        mount: { title: 'Secrets engine', common: ['description', 'defaultTtlMs', 'maxTtlMs'] },
+        enableAuth: {
+          title: 'Auth method',
+          common: ['description', 'listingVisibility', 'defaultTtlMs', 'maxTtlMs'],
+        },
+      },
       actions: ['lock', 'unlock', 'reloadPlugins', 'remount'],
       operations: [
         ...namespaceOperations(backend, deletion, namespacesBelowMax, {

@@ -80,6 +80,7 @@ export function deletedPlugin(deps: DeletedDeps): Plugin {
     type: 'deleted',
     about:
       'Deleted engines, auth methods, namespaces, keys, roles and groups, which wait until they are purged.',
+    forms: { putConfig: { title: 'Waiting time of deleted items' } },
     actions: ['undelete', 'purge'],
     operations: [list(deps), listOverdue(deps), undelete(deps), purge(deps), ...config(deps)],
     duties: [{ name: 'running-time', run: countTime }],

@@ -120,6 +120,18 @@ export function managedKeyPlugin(hsms: HsmKeys): Plugin {
     kind: 'system',
     type: 'hsm',
     about: 'Private keys that are created and used only in an HSM.',
+    forms: {
+      putKey: {
+        title: 'Managed key',
+        common: [
+          { name: 'library', label: 'HSM' },
+          'keyLabel',
+          'mechanism',
+          'curve',
+          'allowGenerateKey',
+        ],
+      },
+    },
     keys: declaredKeys,
     operations: [
       defineOperation({

@@ -20,6 +20,7 @@ import type { Synced } from './hooks/synced.ts';
 import type { ReadContext } from './operations/contexts.ts';
 import type { Operation } from './operations/define-operation.ts';
 import type { InRestore, Item, RecordAddress } from './records/in-restore.ts';
+import { type Form } from './settings/form.ts';
 
 export interface SecretEvent {
   readonly kind: 'put' | 'delete' | 'undelete' | 'destroy' | 'metadata' | 'purge';
@@ -166,6 +167,11 @@ export interface Plugin {
   readonly operations: readonly Operation[];
   /** The writes that change no setting, by the last part of their names: "issue". Deletes and patches count, logins don't. */
   readonly actions?: readonly string[];
+  /**
+   * The console's forms, by the last part of their operations' names. Every setting has one in any case. Without this
+   * option, so has each operation below a setting's path.
+   */
+  readonly forms?: Readonly<Record<string, Form>>;
   /** Lists what a request would change, as far as the caller may know. It yields nothing for unknown operations. */
   readonly changesOf?: (c: ReadContext, request: PendingRequest) => AsyncIterable<PendingChange>;
   /** The plug-in's own error codes, each of which begins with its type. */

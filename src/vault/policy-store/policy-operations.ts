@@ -90,6 +90,10 @@ export function policyPlugin(all: () => readonly Operation[], nameOf: NameOf): P
     kind: 'system',
     type: 'policy',
     about: 'Policies, which say what a token may do at which path.',
+    forms: {
+      put: { title: 'Policy', section: 'Access' },
+      putPassword: { title: 'Password policy', section: 'Access' },
+    },
     operations: [...policyOperations(all, nameOf), ...passwordOperations()],
     errors: passwordErrors,
     records: { history: historyKind },

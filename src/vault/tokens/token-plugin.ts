@@ -21,6 +21,13 @@ export function tokenPlugin(deps: TokenDeps & EndTokenDeps): Plugin {
     kind: 'system',
     type: 'token',
     about: 'Tokens, which authenticate callers: create, look up, renew and revoke them.',
+    forms: {
+      putRole: {
+        title: 'Token role',
+        section: 'Access',
+        common: ['allowedPolicies', 'orphan', 'renewable', 'tokenPeriodMs'],
+      },
+    },
     actions: ['create', 'renew', 'renewSelf', 'revoke', 'revokeOrphan', 'revokeSelf', 'tidy'],
     operations: [
       createOperation(deps),

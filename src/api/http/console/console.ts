@@ -38,6 +38,9 @@ export function consoleRoutes(
       respond: async (call: HttpCall) => (await comeBack(call)) ?? (await other.respond(call)),
     })),
     ...signIn.filter((route) => !callbacks.includes(route)),
+    apiRoute('/ui/api/call/console.settings', async (call) =>
+      (await import('./settings/describe-settings.ts')).describeSettings(call),
+    ),
     apiRoute('/ui/api/call/{operation}', callOperation),
     {
       ...apiRoute('/ui/api/next/{operation}', new NextResponses().answer),

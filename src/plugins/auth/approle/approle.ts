@@ -54,6 +54,11 @@ export function approle(): Plugin {
     kind: 'auth',
     type: 'approle',
     about: 'Logs programs in with a role id and a secret id.',
+    forms: {
+      putRole: { common: ['tokenPolicies', 'tokenTtlMs', 'secretIdTtlMs', 'secretIdNumUses'] },
+      getRoleId: { title: 'Show the role ID', of: 'putRole' },
+      createSecretId: { title: 'Create a secret ID', of: 'putRole', common: ['ttlMs', 'numUses'] },
+    },
     actions: [
       'putRoleId',
       'createSecretId',

@@ -36,6 +36,10 @@ export function aws(clock: Clock = systemClock): Plugin {
     kind: 'auth',
     type: 'aws',
     about: 'Logs programs in with their role or user in AWS.',
+    forms: {
+      putRole: { common: ['boundIamPrincipalArn', 'tokenPolicies', 'tokenTtlMs'] },
+      configureIdentity: { title: 'Aliases' },
+    },
     actions: ['rotateRoot', 'test'],
     operations: [
       login(),

@@ -20,6 +20,17 @@ export function azure(): Plugin {
     kind: 'auth',
     type: 'azure',
     about: 'Logs programs in with their managed identity or application in Azure.',
+    forms: {
+      putRole: {
+        common: [
+          'boundServicePrincipalIds',
+          'boundSubscriptionIds',
+          'boundResourceGroups',
+          'tokenPolicies',
+          'tokenTtlMs',
+        ],
+      },
+    },
     operations: [login(), ...roleOperations(), ...configOperations],
     errors: {
       'azure.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },

@@ -43,6 +43,10 @@ export function cert(reader: CertificateReader, { allowsLoopback = false } = {})
     kind: 'auth',
     type: auth,
     about: 'Logs clients in with their TLS certificate.',
+    forms: {
+      putRole: { common: ['certificate', 'allowedCommonNames', 'tokenPolicies', 'tokenTtlMs'] },
+      putCrl: { title: 'Revocation list' },
+    },
     operations: [
       login(new CertificateChecker(reader, revoked, { allowsLoopback })),
       ...roleOperations(reader),

@@ -21,6 +21,20 @@ export function gcp(): Plugin {
     kind: 'auth',
     type: 'gcp',
     about: 'Logs programs in with their service account or instance in Google Cloud.',
+    forms: {
+      putRole: {
+        common: [
+          {
+            name: 'type',
+            options: { iam: 'Service accounts', gce: 'Instances of Compute Engine' },
+          },
+          'boundServiceAccounts',
+          'boundProjects',
+          'tokenPolicies',
+          'tokenTtlMs',
+        ],
+      },
+    },
     operations: [login(), ...roleOperations(), ...configOperations],
     errors: {
       'gcp.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },

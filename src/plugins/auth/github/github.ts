@@ -24,6 +24,12 @@ export function github(): Plugin {
     kind: 'auth',
     type: 'github',
     about: 'Logs members of an organization on GitHub in with a personal access token.',
+    forms: {
+      configureLogin: {
+        title: 'Configuration',
+        common: ['organization', 'tokenPolicies', 'tokenTtlMs'],
+      },
+    },
     operations: [login(), ...configOperations(), ...mappingOperations()],
     errors: {
       'github.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },

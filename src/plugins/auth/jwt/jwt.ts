@@ -29,6 +29,32 @@ export function jwt(type: 'jwt' | 'oidc' = 'jwt', isLenient = false): Plugin {
       type === 'jwt'
         ? 'Logs callers in with a signed token (JWT) of an identity provider.'
         : 'The same as jwt, under its usual name for logins with a browser.',
+    forms: {
+      configure: {
+        common: [
+          'oidcDiscoveryUrl',
+          'oidcClientId',
+          'oidcClientSecret',
+          'boundIssuer',
+          'defaultRole',
+        ],
+      },
+      putRole: {
+        common: [
+          {
+            name: 'roleType',
+            label: 'Used by',
+            options: { jwt: 'Programs that bring a token', oidc: 'People with a browser' },
+          },
+          'userClaim',
+          'boundAudiences',
+          'boundClaims',
+          { name: 'allowedRedirectUris', when: { roleType: ['oidc'] } },
+          'tokenPolicies',
+          'tokenTtlMs',
+        ],
+      },
+    },
     actions: ['test'],
     operations: [
       login(type, ring, roles),

@@ -66,6 +66,18 @@ export function kubernetes(isLenient = false): Plugin {
     kind: 'auth',
     type: auth,
     about: 'Logs pods in with the token of their service account.',
+    forms: {
+      putRole: {
+        common: [
+          { name: 'boundServiceAccountNames', label: 'Service accounts' },
+          { name: 'boundServiceAccountNamespaces', label: 'Kubernetes namespaces' },
+          'audience',
+          'tokenPolicies',
+          'tokenTtlMs',
+        ],
+      },
+      configure: { common: ['kubernetesHost', 'kubernetesCaCert', 'tokenReviewerJwt'] },
+    },
     actions: ['test'],
     operations: [
       login({ isLenient }),

@@ -86,6 +86,9 @@ export function ldap(isLenient = false): Plugin {
     kind: 'auth',
     type: auth,
     about: 'Logs users in with their username and password in a directory (LDAP).',
+    forms: {
+      configure: { common: ['url', 'binddn', 'bindpass', 'userdn', 'userattr', 'groupdn'] },
+    },
     actions: ['test'],
     operations: [
       login(rules),

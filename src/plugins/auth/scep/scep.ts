@@ -63,6 +63,7 @@ export function scep(): Plugin {
     kind: 'auth',
     type: auth,
     about: 'Logs SCEP devices in with a shared challenge.',
+    forms: { putRole: { common: ['challenge', 'tokenPolicies', 'tokenTtlMs'] } },
     operations: [
       login,
       putRole,

@@ -21,6 +21,7 @@ export function userpass(): Plugin {
     kind: 'auth',
     type: auth,
     about: 'Logs users in with a username and a password.',
+    forms: { putUser: { common: ['password', 'tokenPolicies', 'tokenTtlMs'] } },
     actions: ['putPassword'],
     operations: [login(passwords), ...userOperations(passwords)],
     errors: { 'userpass.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },

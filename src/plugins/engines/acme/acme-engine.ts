@@ -35,6 +35,27 @@ export function acmeEngine({
     kind: 'secrets',
     type: 'acme',
     about: 'Orders and renews certificates of a public CA, and writes them to KV secrets.',
+    forms: {
+      configure: { common: ['directoryUrl', 'email', 'termsAgreed'] },
+      putZone: {
+        title: 'DNS zone',
+        common: [
+          {
+            name: 'provider',
+            options: {
+              rfc2136: 'Own server (RFC 2136)',
+              aws: 'Amazon Route 53',
+              google: 'Google Cloud DNS',
+              azure: 'Azure DNS',
+            },
+          },
+          { name: 'server', when: { provider: ['rfc2136'] } },
+          { name: 'tsigName', when: { provider: ['rfc2136'] } },
+          { name: 'tsigSecret', when: { provider: ['rfc2136'] } },
+        ],
+      },
+      renew: { title: 'Renew now', of: 'putCert' },
+    },
     keys: declaredKeys,
     records: recordKinds(kinds, {
       account: { key: namedKeyRule<Account>(['ACME key', 'config'], ({ key }) => key) },

@@ -29,6 +29,13 @@ export function awsEngine({
     type: 'awscredentials',
     mountedAs: 'aws',
     about: 'Short-lived credentials for AWS.',
+    forms: {
+      putRoot: { title: 'Connection', common: ['accessKey', 'secretKey', 'region'] },
+      putTimes: { title: 'Lifetimes' },
+      rotateRoot: { title: 'Rotate the access key', of: 'putRoot' },
+      issue: { title: 'Get credentials', of: 'putRole' },
+      staticCredentials: { title: 'Get credentials', of: 'putStaticRole' },
+    },
     records: recordKinds(
       kinds,
       {

@@ -23,6 +23,11 @@ export function azureEngine({
     type: 'azurecredentials',
     mountedAs: 'azure',
     about: 'Short-lived credentials for Azure.',
+    forms: {
+      configure: { common: ['subscriptionId', 'tenantId', 'clientId', 'clientSecret'] },
+      putRole: { common: ['applicationObjectId', 'azureRoles', 'ttlMs', 'maxTtlMs'] },
+      issue: { title: 'Get credentials', of: 'putRole' },
+    },
     records: recordKinds(kinds, {
       ownSecret: ownSecretRecords,
       role: mountSetup,

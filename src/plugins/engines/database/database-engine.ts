@@ -5,6 +5,7 @@ import { ExternalPlugins } from '../../external/index.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
 import { forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
 import { connections, describeConnection, retireConnection } from './connections.ts';
+import { databaseForms } from './database-forms.ts';
 import type { DatabaseKind } from './database-kind.ts';
 import { Databases } from './databases.ts';
 import { databaseImporters } from './importers.ts';
@@ -54,6 +55,7 @@ export function databaseEngine({
     requireUndeletable: (storage, mount) => requireAccountsFree(databases, storage, mount),
     databasePlugins: databaseKinds.flatMap((kind) => kind.plugins),
     about: 'Dynamic database credentials, and password rotation for static roles.',
+    forms: databaseForms,
     records: recordKinds(
       kinds,
       {

@@ -50,6 +50,26 @@ export function directoryEngine({
     mountedAs: 'ldap',
     requireUndeletable: requireAccountsFree,
     about: 'Temporary and shared accounts in a directory (LDAP), and password rotation.',
+    forms: {
+      configure: {
+        common: [
+          'url',
+          {
+            name: 'schema',
+            options: { openldap: 'OpenLDAP', ad: 'Active Directory', racf: 'RACF' },
+          },
+          'binddn',
+          'bindpass',
+          'userdn',
+        ],
+      },
+      putStaticRole: { common: ['username', 'dn', 'rotationPeriodMs'] },
+      rotateRoot: { title: 'Rotate password', of: 'configure' },
+      makeAccount: { title: 'Get credentials', of: 'putRole' },
+      staticLogin: { title: 'Get credentials', of: 'putStaticRole' },
+      checkOut: { title: 'Check out an account', of: 'putLibrary' },
+      checkIn: { title: 'Check in an account', of: 'putLibrary' },
+    },
     records: recordKinds(
       kinds,
       {

@@ -13,6 +13,7 @@ export function githubEngine({ clock = systemClock }: CloudEngineOptions = {}): 
     kind: 'secrets',
     type: 'github',
     about: 'Short-lived tokens for repositories on GitHub.',
+    forms: { issue: { title: 'Get credentials', of: 'putRole' } },
     records: recordKinds(kinds, { role: mountSetup, config: forLeases, token: forLeases }),
     errors: { 'github.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     leases: { token: tokenLease(deps) },

@@ -27,6 +27,12 @@ export function googleEngine({
     type: 'gcpcredentials',
     mountedAs: 'gcp',
     about: 'Short-lived credentials for Google Cloud.',
+    forms: {
+      configure: { common: ['credentials', 'ttlMs', 'maxTtlMs'] },
+      issueImpersonatedToken: { title: 'Get a token', of: 'putImpersonatedAccount' },
+      issueStaticToken: { title: 'Get a token', of: 'putStaticAccount' },
+      issueRolesetToken: { title: 'Get a token', of: 'putRoleset' },
+    },
     records: recordKinds(kinds, {
       ownKey: ownKeyRecords,
       impersonated: mountSetup,

@@ -31,6 +31,7 @@ export function kmipEngine(prepareUse = alwaysPrepared): Plugin {
     kind: 'secrets',
     type: 'kmip',
     about: 'Holds the keys of databases and storage systems that speak KMIP.',
+    forms: { updateCa: { title: 'CA' }, putRole: { common: ['operationAll', 'tlsClientTtlMs'] } },
     keys: declaredKeys,
     endings: endingCertificates,
     records: recordKinds(

@@ -89,6 +89,14 @@ export function kvEngine(options: KvOptions = {}): Plugin {
     kind: 'secrets',
     type: 'kv',
     about: 'Versioned secrets (KV version 2). `data` is a JSON object in UTF-8.',
+    forms: {
+      putConfig: { title: 'Versions and retention' },
+      putLinkPermissions: { title: 'Link permission' },
+      putRotation: {
+        title: 'Rotation',
+        common: ['fields', 'rotationPeriodMs', 'passwordPolicy', 'hookUrl'],
+      },
+    },
     actions: [
       'put',
       'patch',

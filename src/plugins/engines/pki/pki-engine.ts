@@ -61,6 +61,7 @@ import { revokeIssuer } from './operations/revoke-issuer.ts';
 import { settingOperations } from './operations/settings.ts';
 import { signVerbatim } from './operations/sign-verbatim.ts';
 import { tidyOperations } from './operations/tidy.ts';
+import { pkiForms } from './pki-forms.ts';
 import { kinds } from './records.ts';
 import { roleOperations } from './roles.ts';
 import { scepOperations, scepRecords } from './scep/scep-operations.ts';
@@ -81,6 +82,7 @@ export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): 
     kind: 'secrets',
     type: 'pki',
     about: 'Issues X.509 certificates from its own CAs.',
+    forms: pkiForms,
     keys: declaredKeys,
     errors,
     // The order matters: if an HTTP request matches several paths, the first one wins.

@@ -21,6 +21,12 @@ export function rabbitmqEngine({
     kind: 'secrets',
     type: 'rabbitmq',
     about: 'Dynamic credentials for RabbitMQ.',
+    forms: {
+      putConnection: { common: ['connectionUri', 'username', 'password'] },
+      putTimes: { title: 'Lifetimes' },
+      rotateRoot: { title: 'Rotate password', of: 'putConnection' },
+      login: { title: 'Get credentials', of: 'putRole' },
+    },
     records: recordKinds(
       kinds,
       {

@@ -22,6 +22,17 @@ export function serviceAccountEngine(): Plugin {
     type: 'serviceaccount',
     mountedAs: 'kubernetes',
     about: 'Short-lived tokens for Kubernetes clusters.',
+    forms: {
+      putRole: {
+        common: [
+          'allowedKubernetesNamespaces',
+          'serviceAccountName',
+          'kubernetesRoleName',
+          'tokenDefaultTtlMs',
+        ],
+      },
+      makeToken: { title: 'Get credentials', of: 'putRole' },
+    },
     records: recordKinds(
       kinds,
       { role: mountSetup, config: { inRestore: forLeases, items: [configItem] }, made: forLeases },

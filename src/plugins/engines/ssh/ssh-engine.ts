@@ -20,6 +20,25 @@ export function sshEngine(managed: ManagedKeys): Plugin {
     kind: 'secrets',
     type: 'ssh',
     about: 'Certificates and one-time passwords for OpenSSH.',
+    forms: {
+      putRole: {
+        common: [
+          {
+            name: 'keyType',
+            label: 'Issues',
+            options: { ca: 'Certificates', otp: 'One-time passwords' },
+          },
+          'defaultUser',
+          'allowedUsers',
+          { name: 'allowUserCertificates', when: { keyType: ['ca'] } },
+          { name: 'ttlMs', when: { keyType: ['ca'] } },
+          { name: 'cidrList', when: { keyType: ['otp'] } },
+        ],
+      },
+      setDefaultIssuer: { title: 'Default issuer' },
+      putZeroAddress: { title: 'Roles for any address' },
+      putAuthority: { title: 'Create a CA', common: ['keyType'] },
+    },
     keys: declaredKeys,
     records: recordKinds(
       kinds,

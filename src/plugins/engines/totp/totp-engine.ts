@@ -11,6 +11,22 @@ export function totpEngine(): Plugin {
     kind: 'secrets',
     type: 'totp',
     about: 'Creates and checks time-based one-time passwords.',
+    forms: {
+      putKey: {
+        title: 'Key',
+        isKey: true,
+        proposed: { exported: true },
+        common: [
+          { name: 'generate', label: 'Generate a new key' },
+          { name: 'url', when: { generate: ['false'] } },
+          { name: 'key', when: { generate: ['false'] } },
+          'issuer',
+          'accountName',
+        ],
+      },
+      makeCode: { title: 'Show the code', of: 'putKey' },
+      checkCode: { title: 'Check a code', of: 'putKey' },
+    },
     keys: declaredKeys,
     records: { key: { number: KEY, inRestore: keyInRestore, exportedTo: 'all' } },
     errors: { 'totp.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },

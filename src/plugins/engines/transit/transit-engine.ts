@@ -37,6 +37,15 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
     kind: 'secrets',
     type: ENGINE,
     about: 'Encrypts and signs with keys that stay in the vault.',
+    forms: {
+      configureKey: {
+        title: 'Key',
+        common: ['autoRotatePeriodMs', 'minDecryptionVersion', 'deletionAllowed'],
+      },
+      putSettings: { title: 'Creation of keys' },
+      putCacheSettings: { title: 'Cache' },
+      createKey: { title: 'Create a key', common: ['name', 'type'] },
+    },
     keys: declaredKeys,
     actions: [
       'createKey',

@@ -60,6 +60,7 @@ export function brokerPlugin(deliveries: DeliveryListener | undefined): Plugin {
     kind: 'system',
     type: TYPE,
     about: 'Services that programs use without seeing the credentials.',
+    forms: { putService: { title: 'Brokered service', section: 'Integrations' } },
     operations: [
       services.put({
         summary: 'Defines a service whose credential programs can use without seeing it',

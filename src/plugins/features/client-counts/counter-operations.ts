@@ -22,6 +22,7 @@ export function counterPlugin(): Plugin {
     kind: 'system',
     type: 'counter',
     about: 'Counts tokens, entities and clients.',
+    forms: { putSettings: { title: 'Client counts' } },
     operations: [
       counter('counter.tokens', 'Counts the tokens, except batch tokens, which are not stored', {
         httpName: 'service_tokens',

@@ -28,6 +28,7 @@ export function corsPlugin(): Plugin {
     kind: 'system',
     type: 'cors',
     about: 'Web sites whose pages may call the API from a browser (CORS).',
+    forms: { set: { title: 'Cross-origin requests' } },
     operations: corsOperations(),
   };
 }

@@ -19,6 +19,11 @@ export function issuerPlugin(deps: IssuerDeps): Plugin {
     kind: 'system',
     type: 'issuer',
     about: 'Signed identity tokens, which other programs can verify.',
+    forms: {
+      putKey: { title: 'Signing key', section: 'Single sign-on for applications' },
+      putRole: { title: 'Identity token role', section: 'Single sign-on for applications' },
+      configure: { title: 'Issuer of identity tokens', section: 'Single sign-on for applications' },
+    },
     actions: ['rotateKey'],
     keys: declaredKeys,
     operations: [

@@ -18,6 +18,7 @@ export function leakPlugin(deps: LeakDeps, engines: readonly Plugin[]): Plugin {
     kind: 'system',
     type: 'leak',
     about: 'Leaks: find out what leaked, and record how long it took to replace it.',
+    forms: { configure: { title: 'Leak search', section: 'Integrations' } },
     actions: ['recognise', 'report'],
     errors: { 'leak.not-enabled': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' } },
     operations: [

@@ -14,6 +14,25 @@ export function providerPlugin(deps: ProviderDeps): Plugin {
     kind: 'system',
     type: 'provider',
     about: 'Logs users in to applications (OpenID Connect).',
+    forms: {
+      getClient: { title: 'Show the client secret', of: 'putClient' },
+      putProvider: { title: 'OpenID provider', section: 'Single sign-on for applications' },
+      putScope: { section: 'Single sign-on for applications' },
+      putAssignment: { section: 'Single sign-on for applications' },
+      putClient: {
+        title: 'Application',
+        section: 'Single sign-on for applications',
+        common: [
+          'redirectUris',
+          'assignments',
+          'key',
+          {
+            name: 'clientType',
+            options: { confidential: 'Has a secret', public: 'Cannot keep a secret' },
+          },
+        ],
+      },
+    },
     actions: ['authorize', 'redeem'],
     operations: [
       ...settingOperations(deps.address),

@@ -34,6 +34,7 @@ export function pageHeaderPlugin(): Plugin {
     kind: 'system',
     type: 'cluster',
     about: 'Headers for web pages outside the API.',
+    forms: { setPageHeader: { title: 'Console header' } },
     operations: pageOperations(),
   };
 }

@@ -91,6 +91,24 @@ export function syncPlugin({
     kind: 'system',
     type: 'sync',
     about: 'Secret sync: syncs secrets to external destinations, such as GitHub Actions secrets.',
+    forms: {
+      putDestination: {
+        title: 'Sync destination',
+        section: 'Integrations',
+        testedBy: 'testDestination',
+        common: [
+          { name: 'accessToken', when: { type: ['gh', 'gitlab', 'vercel-project', 'k8s'] } },
+          { name: 'accessKeyId', when: { type: ['aws-sm', 'aws-ssm'] } },
+          { name: 'secretAccessKey', when: { type: ['aws-sm', 'aws-ssm'] } },
+          { name: 'credentials', when: { type: ['gcp-sm'] } },
+          { name: 'clientSecret', when: { type: ['azure-kv'] } },
+          'secretNameTemplate',
+          { name: 'restoresCopies', label: 'Restore copies that others change' },
+        ],
+      },
+      putAssociation: { title: 'Synced secret' },
+      configure: { title: 'Options of secret sync', section: 'Integrations' },
+    },
     actions: ['testDestination'],
     errors: {
       'sync.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },

@@ -7,6 +7,7 @@ export function aiAgentPlugin(): Plugin {
     kind: 'system',
     type: 'registry',
     about: 'AI agents: programs that act on their own or for people, within a ceiling.',
+    forms: { putAgentByName: { title: 'AI agent', section: 'Integrations' } },
     operations: aiAgentOperations(),
     errors: { 'registry.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
   };

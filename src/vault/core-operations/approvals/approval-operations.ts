@@ -32,6 +32,7 @@ export function approvalPlugin(deps: ApprovalDeps): Plugin {
     kind: 'system',
     type: 'approval',
     about: 'Requests that need the approval of others.',
+    forms: { configure: { title: 'Approvals', section: 'Access' } },
     actions: ['ask', 'apply', 'approve', 'refuse', 'review'],
     operations: [
       askOperation(deps),

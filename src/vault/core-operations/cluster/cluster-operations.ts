@@ -36,6 +36,28 @@ export function clusterPlugin(cluster: ClusterControls, backups: BackupControls)
     kind: 'system',
     type: 'cluster',
     about: 'Nodes, their membership and state, snapshots and backups.',
+    forms: {
+      putAutopilot: { title: 'Autopilot' },
+      putRateQuota: {
+        title: 'Rate limit',
+        section: 'Tenants',
+        common: ['path', { name: 'rate', label: 'Requests' }, 'intervalMs', 'blockMs'],
+      },
+      putLeaseQuota: {
+        title: 'Lease limit',
+        section: 'Tenants',
+        common: ['path', { name: 'max', label: 'Maximum leases' }],
+      },
+      putQuotaSettings: {
+        title: 'Options of rate limits',
+        section: 'Tenants',
+        common: [
+          { name: 'exempt', label: 'Exempt paths' },
+          { name: 'audits', label: 'Audit refusals' },
+          { name: 'tellsAll', label: 'Always send headers' },
+        ],
+      },
+    },
     actions: [
       'createJoinToken',
       'withdrawJoinToken',

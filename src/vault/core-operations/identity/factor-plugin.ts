@@ -23,6 +23,23 @@ export function factorPlugin(deps: FactorDeps): Plugin {
     kind: 'system',
     type: 'mfa',
     about: 'One-time passwords as a second factor of logins.',
+    forms: {
+      putMethod: {
+        title: 'MFA method',
+        section: 'Access',
+        common: ['name', { name: 'issuer', label: 'Name in authenticator apps' }],
+      },
+      putRule: {
+        title: 'MFA requirement',
+        section: 'Access',
+        common: [
+          { name: 'methodIds', label: 'MFA methods' },
+          { name: 'accessors', label: 'Auth methods' },
+          'groupIds',
+          'entityIds',
+        ],
+      },
+    },
     actions: [
       'generate',
       'adminGenerate',

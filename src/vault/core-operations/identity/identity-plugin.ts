@@ -15,6 +15,32 @@ export function identityPlugin(storage: StorageAccess): Plugin {
     kind: 'system',
     type: 'identity',
     about: 'People, programs and their groups, whichever auth methods they use.',
+    forms: {
+      putEntityByName: { title: 'Entity', section: 'Access' },
+      putEntityAlias: {
+        title: 'Entity alias',
+        section: 'Access',
+        common: ['name', { name: 'canonicalId', label: 'Entity' }, 'mountAccessor'],
+      },
+      putGroupByName: {
+        title: 'Group',
+        section: 'Access',
+        common: [
+          'policies',
+          'memberEntityIds',
+          'memberGroupIds',
+          {
+            name: 'type',
+            options: { internal: 'Members are added here', external: 'Members come from logins' },
+          },
+        ],
+      },
+      putGroupAlias: {
+        title: 'Group alias',
+        section: 'Access',
+        common: ['name', { name: 'canonicalId', label: 'Group' }, 'mountAccessor'],
+      },
+    },
     actions: ['deleteEntities', 'mergeEntities', 'tidyEntities'],
     operations: [
       ...entityOperations(),

@@ -9,6 +9,13 @@ export function oauthPlugin(verifier: SignedTokenVerifier | undefined): Plugin {
     kind: 'system',
     type: 'oauth',
     about: 'OAuth issuers whose signed tokens work without a login.',
+    forms: {
+      putProfile: {
+        title: 'OAuth issuer',
+        section: 'Access',
+        common: ['issuerId', 'useJwks', 'jwksUri', 'audiences', 'userClaim'],
+      },
+    },
     operations: [...profileOperations(verifier), ...activationOperations()],
     errors: {
       'oauth.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },

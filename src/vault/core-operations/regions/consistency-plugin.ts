@@ -8,6 +8,10 @@ export function consistencyPlugin(deps: ConsistencyDeps): Plugin {
     kind: 'system',
     type: 'consistency',
     about: 'How fresh reads must be, and how long a region that is cut off keeps serving.',
+    forms: {
+      putClusterRule: { title: 'Outage rule of the cluster' },
+      putMountRule: { title: 'Outage rule' },
+    },
     operations: [...consistencyOperations(deps), ...singleRuleOperations(deps)],
   };
 }

@@ -27,6 +27,7 @@ export function sealPlugin(seal: SealControls, schedule: ScheduleDeps): Plugin {
     kind: 'system',
     type: 'seal',
     about: 'The seal: how nodes unseal, and with which keys.',
+    forms: { putRotationSchedule: { title: 'Rotation of data keys' } },
     actions: [
       'init',
       'unseal',

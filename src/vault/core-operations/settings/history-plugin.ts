@@ -93,6 +93,10 @@ export function historyPlugin(deps: HistoryDeps): Plugin {
     kind: 'system',
     type: 'config',
     about: 'The history and protection of settings, such as roles, connections and policies.',
+    forms: {
+      putProtection: { title: 'Protection of settings' },
+      putVaultVersion: { title: 'Reported version of Vault' },
+    },
     operations: [
       history(deps),
       listChanges(deps),

@@ -78,14 +78,19 @@ export function requestOf(
   current: Payload = {},
 ): Payload {
   const complete = { ...values, ...declared.resets?.(values, current) };
-  const sent = Object.entries(complete).map(([name, value]): [string, unknown] => {
+  return withResetFields(put, wrappedFields(fields, complete));
+}
+
+/** Puts lists and maps into the messages that make them optional. */
+export function wrappedFields(fields: MessageSpec, values: Payload): Payload {
+  const sent = Object.entries(values).map(([name, value]): [string, unknown] => {
     const type = fields[name]?.type;
     const wrapper = typeof type === 'object' && 'message' in type ? type.message : undefined;
     if (wrapper !== undefined && Array.isArray(value)) return [name, { items: value }];
     const isPlainMap = isPayload(value) && !isPayload(value['entries']);
     return [name, wrapper?.['entries'] && isPlainMap ? { entries: value } : value];
   });
-  return withResetFields(put, Object.fromEntries(sent));
+  return Object.fromEntries(sent);
 }
 
 /** The field with which requests name the mount at this path. */
