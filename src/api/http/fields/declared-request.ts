@@ -45,7 +45,8 @@ export function requestReader(
     // don't count as unknown.
     for (const { field, read } of readers) {
       const value = read(fields);
-      payload[field] ||= value;
+      // A name that was not sent must not replace the 0 or false of an earlier one.
+      payload[field] ||= value ?? payload[field];
     }
     return payload;
   };
