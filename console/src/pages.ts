@@ -12,6 +12,7 @@ export const groups = {
   Access: 'people',
   'Audit log': 'eye',
   Operations: 'node',
+  Settings: 'settings',
 } as const satisfies Record<string, IconName>;
 
 export interface Page {
@@ -145,6 +146,28 @@ export const pages: readonly Page[] = [
     menu: { group: 'Engines', icon: 'lock' },
     uses: ['kmip.listScopes', 'namespace.mount'],
     load: async () => (await import('./pages/kmip.tsx')).KmipPage,
+  },
+  {
+    name: 'engines',
+    title: 'Secrets engines',
+    menu: { group: 'Engines', icon: 'engine', tab: 'All engines' },
+    uses: ['namespace.mount', 'namespace.listMounts'],
+    load: async () => (await import('./pages/settings.tsx')).EnginesPage,
+  },
+  {
+    name: 'settings',
+    title: 'Settings',
+    about: 'Roles, connections, limits and everything else that you may configure.',
+    menu: { group: 'Settings', icon: 'settings', tab: 'All settings' },
+    load: async () => (await import('./pages/settings.tsx')).SettingsPage,
+  },
+  {
+    name: 'namespaces',
+    title: 'Namespaces',
+    about: 'Separate parts of the vault, each with its own engines, policies and logins.',
+    menu: { group: 'Settings', icon: 'folder' },
+    uses: ['namespace.list', 'namespace.create', 'tenant.usage'],
+    load: async () => (await import('./pages/namespaces.tsx')).NamespacesPage,
   },
   {
     name: 'services',

@@ -72,9 +72,9 @@ export {
   withoutDefaults,
 } from './core-operations/settings/file-values.ts';
 export { listedSettings } from './core-operations/settings/listed-settings.ts';
-export { isEmpty, withoutHookPath } from './core-operations/settings/recorded-values.ts';
+export { fieldName, isEmpty, withoutHookPath } from './core-operations/settings/recorded-values.ts';
 export { restoreRequest } from './core-operations/settings/restore-request.ts';
-export { settingAt, settingAt } from './core-operations/settings/setting-ref.ts';
+export { settingAt } from './core-operations/settings/setting-ref.ts';
 export { createVault } from './create-vault.ts';
 export { noteDeletion } from './deleted-items/deletion-notes.ts';
 export { itemAt } from './going-back/declared-kinds.ts';

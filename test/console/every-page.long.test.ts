@@ -18,7 +18,8 @@ const addresses = `
   people?show=teams people?show=programs people?show=policies add/person add/team add/program
   logins password second-factor nodes seal key-register backups audit load policy policy/default
   folder/secret folder/secret/team secret/secret/team/db edit/secret/team/db new/secret/team
-  access/secret/team/db compare/secret/team`
+  access/secret/team/db compare/secret/team
+  settings engines namespaces settings/sys/mounts/secret settings/sys/mounts/?do=new settings/sys/tenants/profiles/?do=new`
   .trim()
   .split(/\s+/)
   .map((name) => `/ui/${name}`);

@@ -38,14 +38,15 @@ it.skipIf(chromiumPath === undefined)(
     expect(await page.getByText('key.pem').count()).toBe(0);
     await press('Done');
 
-    await press('Change operations: ceph');
-    await page.getByLabel('Query').uncheck();
-    await page.getByLabel('Activate').check();
-    await vault.call('kmip.putRole', {
-      ...at,
-      ...Object.fromEntries([['operationLocate', false]]),
-    });
+    await page.getByRole('link', { name: 'Settings of ceph' }).click();
+    await page.getByRole('link', { name: 'Edit' }).click();
+    await page.getByText('More settings').click();
+    await page.getByLabel('Operation query').uncheck();
+    await page.getByLabel('Operation locate').uncheck();
+    await page.getByLabel('Operation activate').check();
     await press('Save');
+    await page.getByText('ceph was saved').waitFor();
+    await visitor.move('/ui/kmip/kmip/shop');
     await page
       .getByText('Allows DiscoverVersions, Get, GetAttributes, GetAttributeList, Activate.')
       .waitFor();
@@ -70,11 +71,11 @@ it.skipIf(chromiumPath === undefined)(
     await press('Revoke');
     await page.getByText('No certificates').waitFor();
     expect((await vault.call('kmip.listCredentials', at)).keys).toEqual([]);
-    await press('Delete role: ceph');
+    await page.getByRole('link', { name: 'Settings of the scope' }).click();
     await press('Delete');
-    await page.getByText('No roles').waitFor();
-    await press('Delete scope');
-    await press('Delete');
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+    await page.getByText('shop was deleted').waitFor();
+    await visitor.move('/ui/kmip');
     await page.getByText('Hold the keys of databases').waitFor();
     expect(visitor.complaints).toEqual([]);
 

@@ -10,11 +10,13 @@ export function NamesRow(props: {
   readonly isRequired?: boolean;
   readonly problemOf?: (name: string) => string | undefined;
   readonly names: readonly string[];
+  /** The labels of names that are ids. */
+  readonly labels?: Readonly<Record<string, string>>;
   readonly suggest: (text: string) => Promise<readonly Suggestion[]>;
   readonly onValue: (names: readonly string[]) => void;
 }) {
   const { label, placeholder, hint, isRequired, problemOf, names, suggest, onValue } = props;
-  const [labels, setLabels] = useState<Readonly<Record<string, string>>>({});
+  const [labels, setLabels] = useState<Readonly<Record<string, string>>>(props.labels ?? {});
   return (
     <div class="picked">
       <ComboField

@@ -24,6 +24,9 @@ export function TextField(
     readonly onValue?: (value: string) => void;
     readonly type?: 'text' | 'password' | 'url';
     readonly placeholder?: string;
+    /** The form of a valid value, which `title` describes. */
+    readonly pattern?: string;
+    readonly title?: string;
     readonly inputMode?: 'numeric' | 'url';
     readonly autocomplete?: string;
     readonly autocapitalize?: 'none';
@@ -117,6 +120,7 @@ export function SelectField(
   },
 ) {
   const { label, name, hint, value, options, onValue } = props;
+  const fault = useContext(FaultyField);
   const id = useId();
   return (
     <div class="field">
@@ -133,26 +137,36 @@ export function SelectField(
           </option>
         ))}
       </select>
-      <FieldNotes id={id} hint={hint} problem={undefined} />
+      <FieldNotes id={id} hint={hint} problem={fault?.field === name ? fault?.text : undefined} />
     </div>
   );
 }
 
 export function CheckField(props: {
   readonly label: ComponentChildren;
-  readonly isChecked: boolean;
+  readonly hint?: string;
+  /** Undefined: the vault decides. */
+  readonly isChecked: boolean | undefined;
   readonly onValue: (isChecked: boolean) => void;
 }) {
-  const { label, isChecked, onValue } = props;
-  return (
+  const { label, hint, isChecked, onValue } = props;
+  const box = (
     <label class="check">
       <input
         type="checkbox"
-        checked={isChecked}
+        checked={isChecked === true}
+        indeterminate={isChecked === undefined}
         onChange={(event) => onValue(event.currentTarget.checked)}
       />
       <span>{label}</span>
     </label>
+  );
+  if (hint === undefined) return box;
+  return (
+    <div class="field">
+      {box}
+      <p class="hint">{hint}</p>
+    </div>
   );
 }
 

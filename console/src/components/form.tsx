@@ -36,12 +36,13 @@ export function Form(
   const field = fault && form.current?.elements.namedItem(fault.field);
   const isAtField = field instanceof HTMLElement;
   useEffect(() => {
-    if (isAtField) field.focus();
+    if (isAtField) reveal(field).focus();
   }, [error]);
   return (
     <form
       ref={form}
       class={props.class}
+      onInvalidCapture={({ target }) => target instanceof HTMLElement && reveal(target)}
       onSubmit={(event) => {
         event.preventDefault();
         // The event of a nested form, such as in a dialog after a failure, doesn't belong to this one.
@@ -69,6 +70,12 @@ export function Form(
       </footer>
     </form>
   );
+}
+
+/** Opens the part of the form that has a field, because an error there would stay unseen. */
+function reveal(field: HTMLElement): HTMLElement {
+  field.closest('details')?.setAttribute('open', '');
+  return field;
 }
 
 function faultIn({ message, details }: CallError): Fault | undefined {

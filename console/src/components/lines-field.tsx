@@ -21,7 +21,7 @@ export function LinesField(props: {
       <textarea
         id={id}
         name={name}
-        rows={3}
+        rows={Math.min(value.split('\n').length + 1, 12)}
         value={value}
         placeholder={placeholder}
         autocomplete="off"

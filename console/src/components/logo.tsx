@@ -25,6 +25,15 @@ const ICONS = new Map<string, IconName>([
   ['ldap', 'people'],
   ['cert', 'certificate'],
   ['emergency', 'alarm'],
+  ['kv-v1', 'folder'],
+  ['kv-v2', 'folder'],
+  ['pki', 'certificate'],
+  ['acme', 'certificate'],
+  ['database', 'database'],
+  ['transit', 'secret'],
+  ['ssh', 'terminal'],
+  ['kmip', 'lock'],
+  ['totp', 'rotate'],
 ]);
 
 /**

@@ -18,6 +18,8 @@ export function PageHead(props: {
   readonly title: string;
   /** The folders above, such as "secret/team/". */
   readonly within?: string;
+  /** The pages above, if they are no folders. */
+  readonly trail?: Links;
   readonly children?: ComponentChildren;
 }) {
   const { title, within = '', children } = props;
@@ -35,6 +37,7 @@ export function PageHead(props: {
     <header class="page-head">
       <div>
         {within !== '' && <Folders path={within} />}
+        {props.trail && <Trail label="Parent pages" links={props.trail} />}
         <h1 ref={heading} tabIndex={-1}>
           {title}
         </h1>
@@ -50,19 +53,26 @@ let hasMoved = false;
 /** Links to the folders above a path that ends with "/". */
 export function Folders({ path }: { readonly path: string }) {
   const names = path.split('/').slice(0, -1);
+  const links = names.map((title, at) => ({
+    title,
+    href: addressOf('folder', `${names.slice(0, at + 1).join('/')}/`),
+  }));
+  return <Trail label="Parent folders" links={links} />;
+}
+
+type Links = readonly { readonly href: string; readonly title: string }[];
+
+function Trail({ label, links }: { readonly label: string; readonly links: Links }) {
   return (
-    <nav class="folders" aria-label="Parent folders">
+    <nav class="folders" aria-label={label}>
       <ol>
-        {names.map((name, at) => {
-          const folder = `${names.slice(0, at + 1).join('/')}/`;
-          return (
-            <li key={folder}>
-              <a href={addressOf('folder', folder)} data-escape>
-                {name}
-              </a>
-            </li>
-          );
-        })}
+        {links.map(({ href, title }) => (
+          <li key={href}>
+            <a href={href} data-escape>
+              {title}
+            </a>
+          </li>
+        ))}
       </ol>
     </nav>
   );

@@ -3,7 +3,7 @@ import { copyPlain } from './clipboard.ts';
 import { commandText, quoted } from './command.tsx';
 
 export interface ApiCall {
-  readonly method: 'GET' | 'LIST' | 'POST' | 'DELETE';
+  readonly method: 'GET' | 'LIST' | 'POST' | 'PATCH' | 'DELETE';
   /** The API path after "/v1/", such as "database/creds/shop-read". */
   readonly path: string;
   readonly body?: Readonly<Record<string, unknown>>;
@@ -38,27 +38,56 @@ export function writeStep(
 /** Shows how programs do what the page does: as commands, and as calls of the HTTP API. */
 export function SameAction(props: Step | { readonly steps: readonly Step[] }) {
   const steps = 'steps' in props ? props.steps : [props];
-  const forms = [
-    ['Command', steps.map(({ words }) => commandText(words)).join('\n\n')],
-    ['API call', steps.map(({ api }) => curl(api)).join('\n\n')],
-  ] as const;
   return (
     <details class="same-action">
       <summary>As a command or API call</summary>
-      {forms.map(([name, text]) => (
-        <div key={name} class="once">
-          <code class="value">{text}</code>
-          <button
-            type="button"
-            class="quiet"
-            aria-label={`Copy ${name}`}
-            onClick={() => void copyPlain(`The ${name.toLowerCase()}`, text)}
-          >
-            Copy
-          </button>
-        </div>
-      ))}
+      <Copyable name="Command" text={steps.map(({ words }) => commandText(words)).join('\n\n')} />
+      <Copyable name="API call" text={steps.map(({ api }) => curl(api)).join('\n\n')} />
     </details>
+  );
+}
+
+/** Shows any request as a command, as a call of the HTTP API, and as an entry for `config apply`. */
+export function SameRequest({
+  api,
+  yaml,
+}: {
+  readonly api: ApiCall;
+  readonly yaml?: string | undefined;
+}) {
+  const { method, path, body = {} } = api;
+  const verb = method === 'GET' ? 'read' : method === 'PATCH' ? 'patch' : 'write';
+  const words = Object.entries(body).map(([name, value]) => `${name}=${String(value)}`);
+  // Secrets and structures go through standard input. So do values that begin with "@" or "-", which would name a file.
+  const isPlain = (value: unknown) =>
+    Array.isArray(value)
+      ? value.length > 0 && value.every((item) => /^\w[\w./:-]*$/.test(item))
+      : /^(?![@[(-]).+$/.test(String(value));
+  const command = Object.values(body).every(isPlain)
+    ? commandText([verb, path, ...words])
+    : `${commandText([verb, path, '-'])} <<'END'\n${JSON.stringify(body, undefined, 2)}\nEND`;
+  return (
+    <>
+      <Copyable name="Command" text={command} />
+      <Copyable name="API call" text={curl(api)} />
+      {yaml && <Copyable name="YAML" text={yaml} />}
+    </>
+  );
+}
+
+function Copyable({ name, text }: { readonly name: string; readonly text: string }) {
+  return (
+    <div class="once">
+      <code class="value">{text}</code>
+      <button
+        type="button"
+        class="quiet"
+        aria-label={`Copy ${name}`}
+        onClick={() => void copyPlain(`The ${name.replace(/^C/, 'c')}`, text)}
+      >
+        Copy
+      </button>
+    </div>
   );
 }
 
@@ -73,7 +102,10 @@ function curl({ method, path, body, query = {} }: ApiCall): string {
     // The shell fills in the token, so that it isn't part of the text.
     '-H "X-Vault-Token: $STRONGROOM_TOKEN"',
     ...(namespace === '' ? [] : [`-H ${quoted(`X-Vault-Namespace: ${namespace}`)}`]),
-    ...(method === 'POST' ? [`-d ${quoted(JSON.stringify(body ?? {}))}`] : []),
+    ...(method === 'PATCH' ? ["-H 'Content-Type: application/merge-patch+json'"] : []),
+    ...(method === 'POST' || method === 'PATCH'
+      ? [`-d ${quoted(JSON.stringify(body ?? {}))}`]
+      : []),
     quoted(`${location.origin}/v1/${names}${search}`),
   ].join(' ');
 }

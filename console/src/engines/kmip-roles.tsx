@@ -1,15 +1,8 @@
 import { useState } from 'preact/hooks';
-import {
-  allowedOperations,
-  firstConfig,
-  kmipClients,
-  MOVES,
-  newRole,
-  OPERATIONS,
-} from '../../../src/formats/kmip-clients/index.ts';
+import { firstConfig, kmipClients, newRole } from '../../../src/formats/kmip-clients/index.ts';
 import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
-import { CheckField, SelectField, TextField } from '../components/field.tsx';
+import { SelectField, TextField } from '../components/field.tsx';
 import { CallError } from '../components/post.ts';
 import { showWarnings } from '../components/toast.tsx';
 import { mountEngine } from './offered.ts';
@@ -72,36 +65,6 @@ export function NewKmipRole(props: {
         onValue={setProduct}
       />
       <TextField label="Role" name="role" value={role} placeholder={product} onValue={setRole} />
-    </FormDialog>
-  );
-}
-
-export function KmipOperations(props: {
-  readonly at: RoleRef;
-  readonly allowed: readonly string[];
-  readonly onClose: () => void;
-  readonly onDone: () => void;
-}) {
-  const { at, allowed, ...events } = props;
-  const [changes, setChanges] = useState<Readonly<Record<string, boolean>>>({});
-  const save = async () => {
-    // Somebody else may have changed the role since the page was loaded.
-    const current = allowedOperations(await call('kmip.getRole', at));
-    const flags = [...OPERATIONS, ...MOVES.filter((name) => name in changes)].map(
-      (name) => [`operation${name}`, changes[name] ?? current.includes(name)] as const,
-    );
-    await call('kmip.putRole', { ...Object.fromEntries(flags), ...at });
-  };
-  return (
-    <FormDialog title={`Operations of ${at.role}`} button="Save" onSubmit={save} {...events}>
-      {[...OPERATIONS, ...MOVES].map((name) => (
-        <CheckField
-          key={name}
-          label={name}
-          isChecked={changes[name] ?? allowed.includes(name)}
-          onValue={(is) => setChanges({ ...changes, [name]: is })}
-        />
-      ))}
     </FormDialog>
   );
 }

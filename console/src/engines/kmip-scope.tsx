@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { allowedOperations } from '../../../src/formats/kmip-clients/index.ts';
-import { addressOf, go } from '../components/address.ts';
+import { addressOf } from '../components/address.ts';
 import { call, capabilitiesAt, may } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import type { ResponseFields } from '../components/messages.ts';
@@ -13,7 +13,7 @@ import { Table } from '../components/table.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
 import { exactly, When } from '../components/when.tsx';
 import { IssuedDialog } from './issued.tsx';
-import { KmipOperations, NewKmipRole, type RoleRef } from './kmip-roles.tsx';
+import { NewKmipRole, type RoleRef } from './kmip-roles.tsx';
 import { mayWrite } from './offered.ts';
 
 const SOON_MS = 30 * 86_400_000;
@@ -36,39 +36,31 @@ export function KmipScope({ mount, scope }: Omit<RoleRef, 'role'>) {
     const pages = await allPages((after) => call('kmip.listRoles', { mount, scope, after }));
     return {
       roles: pages.flatMap(({ keys }) => keys),
-      rights: await capabilitiesAt([path, `${path}/role/new`]),
+      rights: await capabilitiesAt([`${path}/role/new`]),
     };
   }, []);
-  const { dialog, open, events, confirm } = useDialog(again);
+  const { dialog, open, events } = useDialog(again);
   const found = loaded.kind === 'failed' ? undefined : loaded.value;
   const add = () => open(<NewKmipRole mounts={[mount]} scope={scope} {...events} />);
-  const remove = () =>
-    confirm(
-      'Delete',
-      scope,
-      'Its roles and certificates are deleted, too. A scope that has keys is not deleted.',
-      async () => {
-        await call('kmip.deleteScope', { mount, scope });
-        go(addressOf('kmip'));
-      },
-    );
   return (
     <>
       <PageHead title={scope}>
-        {found && may(found.rights, path, 'delete') && button('Delete scope', remove)}
+        <a class="button" href={addressOf('settings', path)}>
+          Settings of the scope
+        </a>
         {found && mayWrite(found.rights, `${path}/role/new`) && button('New role', add)}
       </PageHead>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {found?.roles.length === 0 && <p class="empty">No roles</p>}
       {found?.roles.map((role) => (
-        <Role key={role} at={{ mount, scope, role }} onDeleted={again} />
+        <Role key={role} at={{ mount, scope, role }} />
       ))}
       {dialog}
     </>
   );
 }
 
-function Role({ at, onDeleted }: { readonly at: RoleRef; readonly onDeleted: () => void }) {
+function Role({ at }: { readonly at: RoleRef }) {
   const [loaded, again] = useResponse(() => readRole(at), []);
   const { dialog, open, events, confirm } = useDialog(again);
   const { error, run } = useAction();
@@ -81,11 +73,6 @@ function Role({ at, onDeleted }: { readonly at: RoleRef; readonly onDeleted: () 
   const issue = () => show(() => call('kmip.generateCredential', at));
   const download = (serialNumber: string) =>
     show(() => call('kmip.lookupCredential', { ...at, serialNumber }));
-  const edit = () => open(<KmipOperations at={at} allowed={found?.allowed ?? []} {...events} />);
-  const remove = () =>
-    confirm('Delete', at.role, 'Its clients lose access to their keys at once.', () =>
-      call('kmip.deleteRole', at).then(onDeleted),
-    );
   const revoke = (serialNumber: string) =>
     confirm('Revoke', 'the certificate', 'Its client loses access to its keys at once.', () =>
       call('kmip.revokeCredential', { ...at, serialNumber }),
@@ -127,8 +114,13 @@ function Role({ at, onDeleted }: { readonly at: RoleRef; readonly onDeleted: () 
           <p class="buttons spaced">
             {found.can('update', '/credential/generate') &&
               button('New certificate', issue, at.role)}
-            {found.can('update') && button('Change operations', edit, at.role)}
-            {found.can('delete') && button('Delete role', remove, at.role)}
+            <a
+              class="button"
+              aria-label={`Settings of ${at.role}`}
+              href={addressOf('settings', `${at.mount}/scope/${at.scope}/role/${at.role}`)}
+            >
+              Settings
+            </a>
           </p>
         </>
       )}

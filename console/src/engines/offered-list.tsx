@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { addressOf } from '../components/address.ts';
 import type { Offered } from './offered.ts';
 
 const SHOWN = 20;
@@ -8,6 +9,8 @@ const SHOWN = 20;
 export function OfferedList(props: {
   readonly title: string;
   readonly offered: readonly Offered[];
+  /** The folder of their settings in the mount, such as "roles". */
+  readonly folder: string;
   /** A button or link for a row. */
   readonly action: (offer: Offered) => ComponentChildren;
 }) {
@@ -40,10 +43,13 @@ export function OfferedList(props: {
         <ul class="offers">
           {visible.map((offer) => (
             <li key={`${offer.mount}/${offer.name}`}>
-              <span class="path">
+              <a
+                class="path"
+                href={addressOf('settings', `${offer.mount}/${props.folder}/${offer.name}`)}
+              >
                 {isMixed && <span class="within">{offer.mount}/</span>}
                 {offer.name}
-              </span>
+              </a>
               {action(offer)}
             </li>
           ))}

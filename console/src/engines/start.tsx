@@ -8,14 +8,18 @@ export function Start(props: {
   readonly children: ComponentChildren;
   /** The label of the set-up button; undefined if the user may not set the engine up. */
   readonly button: string | undefined;
+  /** Whether the page leads to mounts with which the user may do something else. */
+  readonly hasMounts?: boolean;
   readonly onStart: () => void;
 }) {
   const { title, children, button, onStart } = props;
   const action =
     button === undefined ? (
-      <p>
-        You do not have access to anything here. <PolicyManagers />
-      </p>
+      !props.hasMounts && (
+        <p>
+          You do not have access to anything here. <PolicyManagers />
+        </p>
+      )
     ) : (
       <button type="button" class="strong" onClick={onStart}>
         {button}

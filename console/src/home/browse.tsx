@@ -1,5 +1,6 @@
-import { call, capabilitiesAt, may } from '../components/call.ts';
-import { Command } from '../components/command.tsx';
+import { addressOf } from '../components/address.ts';
+import { allowedOf, call } from '../components/call.ts';
+import { Empty } from '../components/empty.tsx';
 import { Icon } from '../components/icon.tsx';
 import { Problem } from '../components/notice.tsx';
 import { useResponse } from '../components/use-response.ts';
@@ -57,25 +58,28 @@ function Opened({ path, description }: StartFolder) {
   );
 }
 
-const ENGINES = 'sys/mounts/secret';
-
 /** Shown in a new namespace, which has no engines yet. */
 function NoEngines() {
-  const [loaded] = useResponse(() => capabilitiesAt([ENGINES]), []);
+  const [loaded] = useResponse(() => allowedOf(['namespace.mount']), []);
   if (loaded.kind !== 'here') return null;
-  const isOperator = ['create', 'update'].some((capability) =>
-    may(loaded.value, ENGINES, capability),
-  );
+  if (loaded.value.length === 0)
+    return (
+      <p class="empty">
+        There are no folders here that you can list. If you know the path of a secret, type it
+        above.
+      </p>
+    );
+  const form = addressOf('settings', 'sys/mounts/', { do: 'new', type: 'kv' });
   return (
-    <p class="empty">
-      {isOperator ? (
-        <>
-          No key-value secrets engine is enabled here yet. To enable one, run{' '}
-          <Command words={['secrets', 'enable', '--path', 'secret', 'kv']} />
-        </>
-      ) : (
-        'There are no folders here that you can list. If you know the path of a secret, type it above.'
-      )}
-    </p>
+    <Empty
+      title="No place for secrets yet"
+      action={
+        <a class="button strong" href={form}>
+          Enable a secrets engine
+        </a>
+      }
+    >
+      A key-value engine stores secrets in folders, with their earlier versions.
+    </Empty>
   );
 }

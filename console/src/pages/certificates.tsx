@@ -12,6 +12,7 @@ import { NewAuthority } from '../engines/new-authority.tsx';
 import { NewCertificate } from '../engines/new-certificate.tsx';
 import { enginesWith } from '../engines/offered.ts';
 import { Start } from '../engines/start.tsx';
+import { EngineSettings } from '../settings/links.tsx';
 
 const SHOWN = 15;
 const SOON_DAYS = 30;
@@ -52,6 +53,7 @@ export function CertificatesPage() {
         <Start
           title="Issue your own certificates"
           button={mayAdd ? 'Create a CA' : undefined}
+          hasMounts={mounts.length > 0}
           onStart={() => setAdds('authority')}
         >
           The vault becomes a certificate authority (CA) for your domain, and issues certificates in
@@ -128,6 +130,7 @@ export function CertificatesPage() {
         </section>
       )}
       {issuers.length > 0 && <Authorities issuers={issuers} />}
+      <EngineSettings mounts={mounts} />
       {adds === 'authority' && (
         <NewAuthority mount={mounts[0]} onClose={() => setAdds(undefined)} onDone={again} />
       )}
@@ -165,7 +168,6 @@ function dayOf(ms: number): number {
 async function readCertificates() {
   const engines = await enginesWith({
     type: 'pki',
-    operation: 'pki.listRoles',
     folder: 'roles',
     use: 'issue',
     capabilities: ['update', 'create'],

@@ -6,7 +6,6 @@ import { PageHead } from '../components/page-head.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
 import { ConnectDatabase } from '../engines/connect-database.tsx';
-import { Connections } from '../engines/connections.tsx';
 import {
   credentialsPath,
   DatabaseLogin,
@@ -17,6 +16,7 @@ import {
 import { DYNAMIC_ROLES, enginesWith, STATIC_ROLES } from '../engines/offered.ts';
 import { OfferedButton, OfferedList } from '../engines/offered-list.tsx';
 import { Start } from '../engines/start.tsx';
+import { EngineSettings } from '../settings/links.tsx';
 
 /** Logins for databases, which the vault creates on request and removes again. */
 export function DatabasesPage() {
@@ -32,6 +32,7 @@ export function DatabasesPage() {
     if (roles.length === 0) return null;
     return (
       <OfferedList
+        folder={(isStatic ? STATIC_ROLES : DYNAMIC_ROLES).folder}
         title={title}
         offered={roles}
         action={(offer) => (
@@ -68,6 +69,7 @@ export function DatabasesPage() {
         <Start
           title="Database credentials on demand"
           button={mayAdd ? 'Connect a database' : undefined}
+          hasMounts={mounts.length > 0}
           onStart={() => setConnecting(true)}
         >
           The vault creates database credentials on request, and revokes them after an hour.
@@ -75,9 +77,7 @@ export function DatabasesPage() {
       )}
       {rolesOf('Roles', false)}
       {rolesOf('Static roles', true)}
-      {mounts.map((mount) => (
-        <Connections key={`${mount} ${offered.length}`} mount={mount} />
-      ))}
+      <EngineSettings mounts={mounts} />
       {isConnecting && (
         <ConnectDatabase mount={mounts[0]} onClose={() => setConnecting(false)} onDone={again} />
       )}

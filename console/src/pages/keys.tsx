@@ -12,6 +12,7 @@ import { enginesWith, mountEngine } from '../engines/offered.ts';
 import { OfferedList } from '../engines/offered-list.tsx';
 import { Start } from '../engines/start.tsx';
 import { TransitKey } from '../engines/transit-key.tsx';
+import { EngineSettings, OpenByName } from '../settings/links.tsx';
 
 /** Keys that encrypt and sign for programs, and stay in the vault. */
 export function KeysPage({ path }: PageProps) {
@@ -23,7 +24,8 @@ export function KeysPage({ path }: PageProps) {
 function Keys() {
   const [loaded] = useResponse(readKeys, []);
   const [isAdding, setAdding] = useState(false);
-  const { offered, mounts, mayAdd } = loaded.kind === 'failed' ? NONE : (loaded.value ?? NONE);
+  const { offered, mounts, partial, mayAdd } =
+    loaded.kind === 'failed' ? NONE : (loaded.value ?? NONE);
   return (
     <>
       <PageHead title="Encryption keys">
@@ -38,6 +40,7 @@ function Keys() {
         <Start
           title="Encrypt without holding the key"
           button={mayAdd ? 'New key' : undefined}
+          hasMounts={mounts.length > 0}
           onStart={() => setAdding(true)}
         >
           Programs send data, and get it back encrypted or signed. The key stays in the vault.
@@ -45,6 +48,7 @@ function Keys() {
       )}
       {offered.length > 0 && (
         <OfferedList
+          folder="keys"
           title="Keys"
           offered={offered}
           action={({ mount, name }) => (
@@ -58,17 +62,20 @@ function Keys() {
           )}
         />
       )}
+      {partial.map((mount) => (
+        <OpenByName key={mount} page="keys" folder={`${mount}/`} />
+      ))}
+      <EngineSettings mounts={mounts} />
       {isAdding && <NewKey mount={mounts[0]} onClose={() => setAdding(false)} />}
     </>
   );
 }
 
-const NONE = { mounts: [], offered: [], mayAdd: false };
+const NONE = { mounts: [], partial: [], offered: [], mayAdd: false };
 
 const readKeys = () =>
   enginesWith({
     type: 'transit',
-    operation: 'transit.listKeys',
     folder: 'keys',
     use: 'encrypt',
     capabilities: ['update', 'create'],

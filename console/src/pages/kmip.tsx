@@ -11,6 +11,7 @@ import { mayWrite, type Offered } from '../engines/offered.ts';
 import { OfferedList } from '../engines/offered-list.tsx';
 import { Start } from '../engines/start.tsx';
 import { reachableMounts } from '../secret/location.ts';
+import { EngineSettings } from '../settings/links.tsx';
 
 /** The scopes in which databases and storage systems store their keys. */
 export function KmipPage({ path }: PageProps) {
@@ -40,6 +41,7 @@ function Scopes() {
         <Start
           title="Hold the keys of databases and storage"
           button={mayAdd ? 'New scope' : undefined}
+          hasMounts={mounts.length > 0}
           onStart={() => setAdding(true)}
         >
           Each system gets a scope for its keys, and a certificate with which it connects. The nodes
@@ -48,6 +50,7 @@ function Scopes() {
       )}
       {scopes.length > 0 && (
         <OfferedList
+          folder="scope"
           title="Scopes"
           offered={scopes}
           action={({ mount, name }) => (
@@ -61,6 +64,7 @@ function Scopes() {
           )}
         />
       )}
+      <EngineSettings mounts={mounts} />
       {isAdding && (
         <NewKmipRole
           mounts={mounts}

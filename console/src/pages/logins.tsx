@@ -8,7 +8,7 @@ import {
 import { LOGIN_TYPES, type LoginMethod, loginMethods } from '../access/logins.ts';
 import { NEW_ROLE, putSignOnRole, type SignOnRole, signOnRole } from '../access/sign-on-role.ts';
 import { addressOf, go } from '../components/address.ts';
-import { call, capabilitiesAt, may } from '../components/call.ts';
+import { allowedOf, call } from '../components/call.ts';
 import { copyPlain } from '../components/clipboard.ts';
 import { DescribedRow } from '../components/described-row.tsx';
 import { TextField } from '../components/field.tsx';
@@ -30,8 +30,8 @@ export function LoginsPage({ path }: PageProps) {
 
 function Overview() {
   const [loaded] = useResponse(loginMethods, []);
-  const [rights] = useResponse(() => capabilitiesAt([ANY]), []);
-  const mayAdd = rights.kind === 'here' && mayEnable(rights.value);
+  const [rights] = useResponse(() => allowedOf(['namespace.enableAuth']), []);
+  const mayAdd = rights.kind === 'here' && rights.value.length > 0;
   const methods = loaded.kind === 'failed' ? undefined : loaded.value;
   const isThere = ({ type, path }: Pick<LoginForm, 'type' | 'path'>) =>
     methods?.some((method) => method.type === type && method.path === path) === true;
@@ -55,7 +55,9 @@ function Overview() {
               isName: true,
               show: (method) => (
                 <Logo of={method.type}>
-                  <MethodName method={method} mayChange={mayAdd} />
+                  <a href={addressOf('settings', `sys/auth/${method.path}`)}>
+                    {method.description || LOGIN_TYPES[method.type] || method.path}
+                  </a>
                 </Logo>
               ),
             },
@@ -64,7 +66,7 @@ function Overview() {
           ]}
         />
       )}
-      {mayAdd && methods !== undefined && left.length + ready.length > 0 && (
+      {mayAdd && methods !== undefined && (
         <section>
           <h2>Add an auth method</h2>
           <ul class="rows described">
@@ -86,27 +88,17 @@ function Overview() {
                 about={about}
               />
             ))}
+            <DescribedRow
+              href={addressOf('settings', 'sys/auth/', { do: 'new' })}
+              type=""
+              title="Another method"
+              about="Certificates, Azure, Google Cloud and more"
+            />
           </ul>
         </section>
       )}
     </>
   );
-}
-
-function MethodName(props: { readonly method: LoginMethod; readonly mayChange: boolean }) {
-  const { path, type, description } = props.method;
-  const form = Object.keys(LOGIN_FORMS).find(
-    (candidate) => LOGIN_FORMS[candidate]?.path === path && LOGIN_FORMS[candidate]?.type === type,
-  );
-  const name = description || LOGIN_TYPES[type] || path;
-  if (form === undefined || !props.mayChange) return <>{name}</>;
-  return <a href={addressOf('logins', form)}>{name}</a>;
-}
-
-const ANY = 'sys/auth/any';
-
-function mayEnable(rights: ReadonlyMap<string, ReadonlySet<string>>): boolean {
-  return may(rights, ANY, 'update') && may(rights, ANY, 'sudo');
 }
 
 type Settings = Readonly<Record<string, unknown>>;

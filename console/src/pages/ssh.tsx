@@ -8,6 +8,7 @@ import { OfferedButton, OfferedList } from '../engines/offered-list.tsx';
 import { SshCertificate } from '../engines/ssh-certificate.tsx';
 import { SshPassword } from '../engines/ssh-password.tsx';
 import { Start } from '../engines/start.tsx';
+import { EngineSettings } from '../settings/links.tsx';
 
 type Used = Offered & { readonly kind: 'certificate' | 'password' };
 
@@ -18,6 +19,7 @@ export function SshPage() {
   const [isAdding, setAdding] = useState(false);
   const close = () => setUsed(undefined);
   const found = loaded.kind === 'failed' ? undefined : loaded.value;
+  const mounts = found?.mounts ?? [];
   return (
     <>
       <PageHead title="SSH" />
@@ -26,6 +28,7 @@ export function SshPage() {
         <Start
           title="Log in without copying keys"
           button={found.mayAdd ? 'Set up' : undefined}
+          hasMounts={mounts.length > 0}
           onStart={() => setAdding(true)}
         >
           The vault signs your colleagues’ public keys with certificates that expire after a few
@@ -34,6 +37,7 @@ export function SshPage() {
       )}
       {found !== undefined && found.certificates.length > 0 && (
         <OfferedList
+          folder="roles"
           title="Certificates"
           offered={found.certificates}
           action={(offer) => (
@@ -47,6 +51,7 @@ export function SshPage() {
       )}
       {found !== undefined && found.passwords.length > 0 && (
         <OfferedList
+          folder="roles"
           title="One-time passwords"
           offered={found.passwords}
           action={(offer) => (
@@ -58,6 +63,7 @@ export function SshPage() {
           )}
         />
       )}
+      <EngineSettings mounts={mounts} />
       {used?.kind === 'certificate' && <SshCertificate role={used} onClose={close} />}
       {used?.kind === 'password' && <SshPassword role={used} onClose={close} />}
       {isAdding && <NewSshAuthority onClose={() => setAdding(false)} onDone={again} />}
@@ -68,13 +74,12 @@ export function SshPage() {
 async function readSsh() {
   const roles = {
     type: 'ssh',
-    operation: 'ssh.listRoles',
     folder: 'roles',
     capabilities: ['update', 'create'],
   };
   const [signing, passwords] = await Promise.all([
-    enginesWith({ ...roles, use: 'sign', only: { keyType: 'ca' } }),
-    enginesWith({ ...roles, use: 'creds', only: { keyType: 'otp' } }),
+    enginesWith({ ...roles, use: 'sign', keyType: 'ca' }),
+    enginesWith({ ...roles, use: 'creds', keyType: 'otp' }),
   ]);
-  return { mayAdd: signing.mayAdd, certificates: signing.offered, passwords: passwords.offered };
+  return { ...signing, certificates: signing.offered, passwords: passwords.offered };
 }

@@ -8,9 +8,7 @@ import type { CallError } from '../components/post.ts';
 import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
-import { ChangeStore } from './change-store.tsx';
-import { RemoveStore, StopSyncs, TakeOver } from './questions.tsx';
-import { Settings } from './settings.tsx';
+import { RemoveStore, Resume, StopSyncs, TakeOver } from './questions.tsx';
 import { storeTitle } from './store-forms.ts';
 import { SyncSecrets } from './sync-secrets.tsx';
 import { isWorse, SyncState } from './sync-state.tsx';
@@ -21,20 +19,20 @@ const EVERY_MS = 5_000;
 const SHOWN_MAX = 200;
 
 type Question =
-  | { readonly dialog: 'add' | 'change' | 'remove' }
-  | { readonly dialog: 'end' | 'take-over'; readonly secret: SyncedSecret };
+  | { readonly dialog: 'add' | 'remove' }
+  | { readonly dialog: 'end' | 'take-over' | 'resume'; readonly secret: SyncedSecret };
 
 /** The page of a destination, with the secrets that are copied there. */
 export function DestinationPage({ type, name }: { readonly type: string; readonly name: string }) {
   const at = `sys/sync/destinations/${type}/${name}`;
   const [loaded, again] = useResponse(() => readDestination(type, name), [], EVERY_MS);
   const [rights] = useResponse(async () => {
-    const [set, end, test] = [`${at}/associations/set`, `${at}/associations/remove`, `${at}/test`];
-    const found = await capabilitiesAt([at, set, end, test]);
+    const set = `${at}/associations/set`;
+    const end = `${at}/associations/remove`;
+    const found = await capabilitiesAt([at, set, end]);
     return {
       set: may(found, set, 'update'),
       end: may(found, end, 'update'),
-      change: may(found, at, 'patch') && may(found, test, 'update'),
       remove: may(found, at, 'delete'),
     };
   }, []);
@@ -50,9 +48,24 @@ export function DestinationPage({ type, name }: { readonly type: string; readonl
       showToast(`${mount}/${secretName} was synced again`);
       again();
     });
+  const repair = (secret: SyncedSecret) => {
+    if (secret.status === 'CONFLICT') setQuestion({ dialog: 'take-over', secret });
+    else if (secret.status === 'PAUSED') setQuestion({ dialog: 'resume', secret });
+    else copyAgain(secret);
+  };
   return (
     <>
       <PageHead title={name}>
+        {value !== undefined && (
+          <a class="button" href={addressOf('settings', at)}>
+            Settings of {name}
+          </a>
+        )}
+        {value !== undefined && mayDo.remove && (
+          <button type="button" onClick={() => setQuestion({ dialog: 'remove' })}>
+            Remove {name}
+          </button>
+        )}
         {value !== undefined && mayDo.set && !isEnding && (
           <button type="button" class="strong" onClick={() => setQuestion({ dialog: 'add' })}>
             <Icon name="plus" />
@@ -102,11 +115,7 @@ export function DestinationPage({ type, name }: { readonly type: string; readonl
                             class="quiet"
                             aria-disabled={isDoing}
                             aria-label={`${actionFor(secret)}: ${secret.secretName}`}
-                            onClick={() =>
-                              secret.status === 'CONFLICT'
-                                ? setQuestion({ dialog: 'take-over', secret })
-                                : copyAgain(secret)
-                            }
+                            onClick={() => repair(secret)}
                           >
                             {actionFor(secret)}
                           </button>
@@ -132,25 +141,10 @@ export function DestinationPage({ type, name }: { readonly type: string; readonl
               </p>
             )}
           </section>
-          <Settings destination={value.destination}>
-            {mayDo.change && !isEnding && (
-              <button type="button" onClick={() => setQuestion({ dialog: 'change' })}>
-                Change credentials
-              </button>
-            )}
-            {mayDo.remove && (
-              <button type="button" onClick={() => setQuestion({ dialog: 'remove' })}>
-                Remove {name}
-              </button>
-            )}
-          </Settings>
         </>
       )}
       {question?.dialog === 'add' && (
         <SyncSecrets type={type} name={name} onClose={close} onChange={again} />
-      )}
-      {question?.dialog === 'change' && (
-        <ChangeStore type={type} name={name} onClose={close} onDone={again} />
       )}
       {question?.dialog === 'remove' && value !== undefined && (
         <RemoveStore
@@ -164,6 +158,9 @@ export function DestinationPage({ type, name }: { readonly type: string; readonl
       {question?.dialog === 'end' && (
         <StopSyncs secret={question.secret} onClose={close} onDone={again} />
       )}
+      {question?.dialog === 'resume' && (
+        <Resume secret={question.secret} onClose={close} onDone={again} />
+      )}
       {question?.dialog === 'take-over' && (
         <TakeOver secret={question.secret} onClose={close} onDone={again} />
       )}
@@ -171,7 +168,7 @@ export function DestinationPage({ type, name }: { readonly type: string; readonl
   );
 }
 
-const NOTHING = { set: false, end: false, change: false, remove: false };
+const NOTHING = { set: false, end: false, remove: false };
 
 async function readDestination(type: string, name: string) {
   const [destination, { associatedSecrets }] = await Promise.all([
@@ -188,6 +185,7 @@ function byTrouble(one: SyncedSecret, other: SyncedSecret): number {
 }
 
 function actionFor({ status }: SyncedSecret): string {
+  if (status === 'PAUSED') return 'Resume';
   return status === 'CONFLICT' ? 'Overwrite' : 'Sync again';
 }
 

@@ -44,6 +44,39 @@ export function StopSyncs({ secret, ...responses }: Answers & { readonly secret:
   );
 }
 
+/** A dialog that resumes a sync that was paused when its creator left. */
+export function Resume({ secret, ...responses }: Answers & { readonly secret: SyncedSecret }) {
+  const { storeType: type, storeName: name, mount, secretName } = secret;
+  const resume = async () => {
+    const { associatedSecrets } = await call('sync.setAssociation', {
+      type,
+      name,
+      mount,
+      secretName,
+      resume: true,
+    });
+    const own = associatedSecrets.find(
+      (one) => one.mount === mount && one.secretName === secretName,
+    );
+    if (own?.syncStatus === 'PAUSED')
+      await call('sync.putDestination', { type, name, resume: true });
+    showToast('The sync was resumed');
+  };
+  return (
+    <FormDialog
+      title={`Resume syncing ${mount}/${secretName}?`}
+      button="Resume"
+      onSubmit={resume}
+      {...responses}
+    >
+      <p>
+        First check that the person who left cannot read {name}. You become responsible for this
+        sync. If the whole destination is paused, it resumes too, with the syncs of other people.
+      </p>
+    </FormDialog>
+  );
+}
+
 /** A dialog that overwrites what somebody else has created at the store under the same name. */
 export function TakeOver({ secret, ...responses }: Answers & { readonly secret: SyncedSecret }) {
   const { storeType: type, storeName: name, mount, secretName, troubled } = secret;

@@ -53,6 +53,7 @@ function reasonOf(status: string, reason: string, names: string): string {
   if (status === 'CONFLICT')
     return `Somebody else created ${names === '' ? 'a secret with this name' : names} there. The vault does not overwrite it`;
   if (status === 'CHANGED_BY_OTHERS') return `Somebody changed or deleted ${what} there`;
+  if (status === 'PAUSED') return 'The person who set it up was offboarded';
   if (status === 'UNSYNCED')
     return 'The secret was deleted, so it was removed from the destination';
   return reason;

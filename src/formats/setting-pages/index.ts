@@ -27,6 +27,8 @@ export interface FormField {
   readonly isName?: boolean;
   /** It can only be set at creation. */
   readonly isPermanent?: boolean;
+  /** Its name in `config.history`. */
+  readonly historyName?: string;
   /** The labels of the usual values. */
   readonly options?: Readonly<Record<string, string>> | undefined;
   /** Values to start from, by their labels. */

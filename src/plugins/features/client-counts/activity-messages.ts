@@ -92,6 +92,7 @@ export const putSettingsRequest = {
 /** @throws StrongroomError `request.invalid` */
 function switchOf(sent: unknown): boolean | undefined {
   if (sent === null || sent === '') return undefined;
+  if (typeof sent === 'boolean') return sent;
   if (sent === 'disable') return false;
   if (sent === 'enable' || sent === 'default' || sent === 'default-enabled') return true;
   throw invalidRequest('enabled must be one of "default", "enable", "disable"');

@@ -95,11 +95,11 @@ export function isSame(kind: SettingKind, name: string, a: unknown, b: unknown):
 }
 
 /** Converts values to the names and forms of a file. */
-export function fileFields(fields: MessageSpec, values: Payload): Payload {
+export function fileFields(fields: MessageSpec, values: Payload, namesOf = fileNames): Payload {
   let result: Payload = {};
   for (const [name, spec] of Object.entries(fields)) {
     if (values[name] === undefined) continue;
-    const [path = name] = fileNames(name, spec);
+    const [path = name] = namesOf(name, spec);
     result = withMember(result, path.split('.'), fileValue(name, spec, values[name]));
   }
   return result;

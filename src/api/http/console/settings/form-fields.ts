@@ -5,6 +5,7 @@ import {
   credentialFields,
   type FieldSpec,
   type Form,
+  fieldName,
   isDuration,
   type MessageSpec,
   type Operation,
@@ -24,6 +25,7 @@ const UNSHOWN = new Set([
   'warnings',
   'leaseLookupFree',
   'leaseRenewable',
+  'barcode',
   'generated',
   'expireTime',
 ]);
@@ -82,6 +84,7 @@ export function settingFields(
   };
   return formFields(kind.fields, source).map((field) => ({
     ...field,
+    historyName: fieldName(kind, field.name),
     isPermanent:
       !(field.name in updateOf(kind).request) ||
       declared.alsoNamedBy?.includes(field.name) === true,

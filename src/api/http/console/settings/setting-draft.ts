@@ -5,11 +5,13 @@ import {
   checkMessage,
   compileTemplate,
   credentialFields,
+  type FieldSpec,
   fieldsFor,
   fileFields,
   fileName,
   fileType,
   HIDDEN,
+  httpNames,
   identifyingFields,
   insideOf,
   messageOfJson,
@@ -27,6 +29,9 @@ import { actionsAt, type Location, type Visit } from './location.ts';
 import { readSetting, stampOf } from './read-setting.ts';
 import { requestFor } from './setting-page.ts';
 import { nounOf } from './wording.ts';
+
+/** Over HTTP, an empty value or null says what these fields do. */
+const IMPLIED = ['resetFields', 'remove', 'setsExempt'];
 
 /**
  * Builds the write that changes these fields and keeps all others. At a list, it creates a setting.
@@ -61,20 +66,21 @@ export async function settingDraft(
     ...withoutDefaults({ kind, naming, values }),
     ...selected(values, (name) => name in typed || identifyingFields(kind).includes(name)),
   };
-  const resets = kind.declared.resets?.(values, current ?? {}) ?? {};
   const write = current ? updateOf(kind) : kind.put;
-  const whole = requestOf(kind, values, current);
-  const sent = {
-    ...selected(whole, (name) => name in stated || name in resets || !(name in values)),
-    ...naming,
-  };
+  // Some writes refuse a request without any field.
+  const fields = requestOf(
+    kind,
+    Object.keys(stated).length > 0 || kind.folder ? stated : values,
+    current,
+  );
+  const sent = { ...fields, ...naming, cas: current ? version : 0 };
   const test = visit.catalogue.operations.get(siblingName(kind.put.name, kind.form.testedBy));
   const plugin = visit.catalogue.plugins.find(
     (one) => one.kind === mountedKind(kind) && one.type === values['type'],
   );
   const type = plugin && !plugin.hostsExternal && { type: fileType(plugin) };
   return {
-    ...requestFor(write, { ...sent, cas: current ? version : 0 }),
+    ...requestFor(write, sent),
     address: addressOf(kind, naming),
     test: test && (await visit.rights.may(test, naming)) ? requestFor(test, sent) : undefined,
     results: kind.form.isKey ? resultFields(write) : [],
@@ -148,12 +154,20 @@ function apiCall(
   secrets: readonly string[],
 ): SettingDraft['api'] {
   const { request, capability, pathTemplate } = operation;
-  // Over HTTP, an empty value or null says what these fields do.
-  const isInBody = (name: string) =>
-    !pathTemplate.includes(`{${name}}`) && !['resetFields', 'remove'].includes(name);
+  // Hand-written routes rename and nest some fields, and have a word in place of a flag that resets one.
+  const routeOf = (name: string) => {
+    const route = request[name]?.inRules;
+    return route?.sentValue && !operation.setting?.transient?.includes(name) ? undefined : route;
+  };
+  const sentNames = (name: string, spec: FieldSpec) =>
+    [routeOf(name)?.sentAt ?? routeOf(name)?.names ?? httpNames(name, spec)].flat();
+  const isInBody = (name: string) => !pathTemplate.includes(`{${name}}`) && !IMPLIED.includes(name);
   const values = mapped(selected(sent, isInBody), (name, value) => {
     if (secrets.includes(name)) return HIDDEN;
-    return printable(name, typeof request[name]?.type === 'object' ? insideOf(value) : value);
+    const { sentValue } = routeOf(name) ?? {};
+    if (sentValue) return sentValue(value as never, sent);
+    const type = request[name]?.type;
+    return printable(name, typeof type === 'object' && 'message' in type ? insideOf(value) : value);
   });
   const removed = [sent['remove'] ?? []].flat().map((key) => [key, null]);
   const erased = removed.length > 0 && {
@@ -164,7 +178,7 @@ function apiCall(
     path: operation.policyPath(
       checkMessage(request, messageOfJson(request, fieldsFor(operation, sent))),
     ),
-    body: fileFields(request, { ...values, ...erased }),
+    body: fileFields(request, { ...values, ...erased }, sentNames),
   };
 }
 

@@ -81,7 +81,7 @@ async function listedRows(
       address,
       title: (identifiedBy && text('name')) ?? title,
       id: text(referredBy),
-      about: text('commonName') ?? text('state'),
+      about: text('commonName') ?? text('state') ?? text('keyType'),
     };
     if (rows.push(mounted ? describedMount(catalogue, mounted, item).link : row) === ROWS_MAX)
       break;

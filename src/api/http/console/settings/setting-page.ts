@@ -40,7 +40,7 @@ export async function settingPage(visit: Visit, location: Location): Promise<Set
   const link = settingLink(kind, naming);
   const [read, mayCreate, mayUpdate, mayDelete, actions, below] = await Promise.all([
     readSetting(visit, location),
-    !kind.folder && rights.may(kind.put, naming, false),
+    (!kind.folder || kind.declared.isImplied === true) && rights.may(kind.put, naming, false),
     !kind.form.isKey && rights.may(updateOf(kind), naming, true),
     !kind.declared.builtIn?.includes(link.title) && rights.may(kind.delete, naming),
     allowedActions(visit, location),

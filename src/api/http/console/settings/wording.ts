@@ -14,7 +14,7 @@ const WORDS = new Map(Object.entries({
 /** Fields whose names mean the same in every operation, but don't say so. */
 // biome-ignore format: a table
 const LABELS = new Map(Object.entries({
-  barcode: 'QR code', beginsAtMs: 'Valid from', binddn: 'Bind DN', bindpass: 'Bind password', blockMs: 'Block for',
+  beginsAtMs: 'Valid from', binddn: 'Bind DN', bindpass: 'Bind password', blockMs: 'Block for',
   casRequired: 'Require check-and-set', clientFlag: 'For clients', codeSigningFlag: 'For code signing', dbName: 'Connection',
   discoverdn: 'Discover the DN', emailProtectionFlag: 'For email protection', endsAtMs: 'Valid until', entityId: 'Entity',
   entityIds: 'Entities', groupattr: 'Group attribute', groupdn: 'Group base DN', groupfilter: 'Group filter', groupIds: 'Groups',
