@@ -406,6 +406,9 @@ function delegatedRequest(
     operation,
     payload,
     token: asCallerIn === undefined ? token : request.token,
+    // An approved request has its caller instead of a token. Its approval covers no further request.
+    approved: asCallerIn &&
+      request.approved && { caller: request.approved.caller, isApproved: () => false },
     clientCertificates,
     undeleted,
     namespace: (asCallerIn ?? namespace).path,
