@@ -24,9 +24,8 @@ export function History({ page }: { readonly page: SettingPage }) {
   const [loaded] = useResponse(() => call('config.history', { path: page.address }), [page]);
   if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
   const versions = loaded.value?.versions.toReversed() ?? [];
-  // An undelete brings more back than the values.
   const mayRestore = (one: Version) =>
-    page.mayRestore && !page.undelete && one !== versions[0] && one.action !== 'deleted';
+    page.mayRestore && one !== versions[0] && one.action !== 'deleted';
   const restore = (one: Version) =>
     mayRestore(one) && (
       <a

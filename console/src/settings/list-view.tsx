@@ -4,6 +4,7 @@ import { addressOf } from '../components/address.ts';
 import { DescribedRow } from '../components/described-row.tsx';
 import { Empty } from '../components/empty.tsx';
 import { TextField } from '../components/field.tsx';
+import { Icon } from '../components/icon.tsx';
 import { Logo } from '../components/logo.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import { OpenByName, trailOf } from './links.tsx';
@@ -48,7 +49,7 @@ export function ListView({ list }: { readonly list: SettingList }) {
         {found.slice(0, count).map((row) => (
           <li key={row.address}>
             <a href={addressOf('settings', row.address)}>
-              {row.type && <Logo of={row.type} />}
+              {row.type ? <Logo of={row.type} /> : <Icon name="settings" />}
               <span class="path">{row.title}</span>
               <span class="about">{row.about}</span>
             </a>

@@ -20,10 +20,13 @@ export class Reach {
   readonly #others: SegmentTree<string>;
   readonly #allows: (path: string) => boolean;
 
-  constructor(acl: Acl, capability: Capability) {
+  /** @param ifApproved what others have to approve counts as allowed. */
+  constructor(acl: Acl, capability: Capability, { ifApproved = false } = {}) {
     const { sides } = acl;
     this.#sides =
-      sides.length === 1 ? undefined : sides.map((side) => new Reach(side.acl, capability));
+      sides.length === 1
+        ? undefined
+        : sides.map((side) => new Reach(side.acl, capability, { ifApproved }));
     // A filtered list reaches some names.
     const isPartEnough = isOfFolder(capability);
     const paths = acl.grants
@@ -41,9 +44,17 @@ export class Reach {
     this.#texts = [...paths.filter((path) => pathForm(path) === 'exact'), ...prefixes].sort();
     this.#segments = treeOf(paths);
     this.#others = treeOf(acl.grants.map(({ path }) => path));
+    const isApproved = ifApproved ? () => true : undefined;
     const allows = (path: string) =>
       acl.refusesUnknown ||
-      acl.allows({ path, capability, sudo: false, isPartEnough, parameters: () => ({}) });
+      acl.allows({
+        path,
+        capability,
+        sudo: false,
+        isPartEnough,
+        isApproved,
+        parameters: () => ({}),
+      });
     this.#allows = allows;
   }
 

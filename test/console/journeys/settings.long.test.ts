@@ -148,9 +148,8 @@ journey('An administrator onboards a service, starting from nothing', {
 });
 
 journey('A role is edited, rolled back, deleted and brought back', {
-  rights: { 'pki/roles/*': MANAGE, 'sys/deleted/items': 'read', 'sys/deleted/undelete': 'update' },
+  rights: { 'pki/roles/*': MANAGE },
   async setUp(site) {
-    shell({ ...site, namespace: '' }, 'strongroom write sys/deleted/config waiting_time=24h');
     await site.api('POST sys/mounts/pki', { type: 'pki' });
     await site.api('POST pki/roles/web', {
       allowed_domains: 'a.example',
@@ -179,7 +178,9 @@ journey('A role is edited, rolled back, deleted and brought back', {
     await see('Version 1 was restored');
     await press('Delete');
     await see('Delete web?');
-    await follow(tour, 'Delete', 'Undelete');
+    await press('Delete');
+    await see('web was deleted');
+    await follow(tour, 'Restore version 3', 'Restore');
     await see('Settings that have their defaults');
     expect(await role()).toEqual(before);
     return { command, yaml, after };
@@ -401,5 +402,24 @@ journey('A sync that an offboarding has paused is resumed', {
     await expect
       .poll(() => [...variables.values()].map(({ value }) => value))
       .toEqual(['second-value']);
+  },
+});
+
+journey('A deleted login role returns with its role ID', {
+  rights: { 'sys/deleted/items': 'read', 'sys/deleted/undelete': 'update' },
+  lookups: { 'auth/approle/role/*': MANAGE },
+  async setUp(site) {
+    shell({ ...site, namespace: '' }, 'strongroom write sys/deleted/config waiting_time=24h');
+    await site.api('POST sys/auth/approle', { type: 'approle' });
+    await site.api('POST auth/approle/role/shop', { role_id: 'of-the-shop' });
+    await site.api('DELETE auth/approle/role/shop');
+  },
+  async steps({ open, press, see }) {
+    await open('/ui/settings/auth/approle/role/shop');
+    await press('Undelete');
+    await see('Show the role ID');
+  },
+  async check({ api }) {
+    expect((await api('GET auth/approle/role/shop/role-id')).data.role_id).toBe('of-the-shop');
   },
 });

@@ -94,7 +94,7 @@ async function browse(deps: SearchDeps, context: ReadContext, path: string) {
     if (pauses.isOver) await pauses.next();
   }
   const sorted = [...names].sort();
-  const creating = new Reach(acl, 'create');
+  const creating = new Reach(acl, 'create', { ifApproved: true });
   return {
     names: sorted.slice(0, NAMES_MAX),
     more: sorted.length > NAMES_MAX || !deps.pace.names.hasRead(namespace.uuid),

@@ -61,7 +61,7 @@ export function formFields(spec: MessageSpec, source: Source = {}): readonly For
       name,
       label: label ?? labelOf(name),
       // The description of such a field lists its values in the API's words.
-      hint: options || choices ? '' : hintOf(field.about),
+      hint: options || choices ? '' : hintOf(field.about, label ?? labelOf(name)),
       options: options ?? (choices && Object.fromEntries(choices)),
       refersTo: listOf?.(refersTo?.[name] ?? suggests ?? policies),
       isCommon: own !== undefined,

@@ -49,6 +49,7 @@ export async function settingList(visit: Visit, location: Location): Promise<Set
     .map((field) => ({
       ...field,
       ...(/^(?:role|user|key|scope)$/.test(field.name) && { label: 'Name' }),
+      hint: field.hint.replace(/^(?:Name of t|T)he [\w-]+\.$/, ''),
       isName: true,
       isCommon: true,
     }));

@@ -41,8 +41,8 @@ export const SHARED_FIELDS: readonly CommonField[] = [
 // biome-ignore format: a table
 const TYPES = new Map(Object.entries({
   acme: 'Public certificates (ACME)', approle: 'AppRole', cert: 'Client certificates', database: 'Databases',
-  emergency: 'Emergency access', gcp: 'Google Cloud', github: 'GitHub', kmip: 'KMIP', 'kv-v1': 'Secrets without versions (KV 1)',
-  'kv-v2': 'Secrets (KV 2)', oidc: 'Single sign-on (OIDC)', pki: 'Certificates (PKI)', rabbitmq: 'RabbitMQ', scep: 'SCEP',
+  emergency: 'Emergency access', gcp: 'Google Cloud', github: 'GitHub', kmip: 'KMIP', 'kv-v1': 'Plain secrets',
+  'kv-v2': 'Secrets', oidc: 'Single sign-on (OIDC)', pki: 'Certificates (PKI)', rabbitmq: 'RabbitMQ', scep: 'SCEP',
   ssh: 'SSH', totp: 'One-time passwords (TOTP)', transit: 'Encryption keys (transit)', userpass: 'Name and password',
 }));
 
@@ -61,14 +61,20 @@ export function labelOf(name: string): string {
   return LABELS.get(name) ?? words.charAt(0).toUpperCase() + words.slice(1);
 }
 
-/** A field's description as a sentence for a form, which shows 0 as an empty field. */
-export function hintOf(about: string): string {
+/** A field's description for a form, which shows 0 as an empty field. A sentence that repeats the label is left out. */
+export function hintOf(about: string, label = ''): string {
   const text = about
     .replace(/; (?:0|""|none|empty): /, '. If empty: ')
     .replace(/`(\w+)`/g, (_, name: string) => `“${labelOf(name)}”`)
     .replace(/^TTL\b/, 'Lifetime')
     .replace(/\bTTL\b/g, 'lifetime');
-  return text && `${text}.`;
+  const isNew = (sentence: string) =>
+    sentence !== '' && sentence.replace(/^(?:The|Its) /, '').toLowerCase() !== label.toLowerCase();
+  return text
+    .split('. ')
+    .filter(isNew)
+    .map((sentence) => `${sentence}.`)
+    .join(' ');
 }
 
 /** A title inside a sentence. Names such as "OAuth" and "OpenID" keep their capitals. */
