@@ -165,7 +165,10 @@ const mayImport = {
     'lib/telemetry',
   ],
   'plugins/audit-sinks': ['vault', 'outbound/egress', 'lib/jobs', 'lib', 'lib/telemetry'],
-  api: ['vault', 'lib/wire', 'lib', 'lib/telemetry'],
+  // A door of its own, so that other commands start without the checks.
+  'doctor/queries': ['lib', 'lib/wire'],
+  doctor: ['doctor/queries', 'seal', 'lib', 'lib/wire'],
+  api: ['doctor', 'vault', 'lib/wire', 'lib', 'lib/telemetry'],
   client: ['client/own-identity', 'lib', 'lib/wire'],
   // These also run in browsers, so they use nothing of Node.
   'formats/secret-files': ['lib'],
@@ -226,6 +229,8 @@ const mayImport = {
   // Nodes of this machine: for `strongroom up`, and for the clusters of chaos/, test/ and bench/.
   'cli/local-cluster': ['client', 'hsm', 'server/config', 'client/vault-http', 'lib'],
   cli: [
+    'doctor',
+    'doctor/queries',
     'outbound/aws',
     'outbound/azure',
     'outbound/cloud-tools',
@@ -313,8 +318,6 @@ const exceptions = [
   { from: '^src/cli/commands/ceremony/node-slots\\.ts$', to: '^src/server/index\\.ts$' },
   // A custodian finds their box in the seal's public records.
   { from: '^src/cli/commands/operator/holders\\.ts$', to: '^src/seal/index\\.ts$' },
-  // The seal's public records say whether the cluster has held a ceremony.
-  { from: '^src/cli/doctor/seal-advice\\.ts$', to: '^src/seal/index\\.ts$' },
   // A device or a machine is tried with the code of a node.
   { from: '^src/cli/commands/operator/check-(hsm|machine)\\.ts$', to: '^src/server/index\\.ts$' },
   // The HSM or key service of another vault is reached by the code of a node.

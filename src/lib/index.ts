@@ -142,6 +142,7 @@ export { isReadFault, readAroundFaults } from './read-around-faults.ts';
 export { RecentCache } from './recent-cache.ts';
 export { RequestPace } from './request-pace.ts';
 export { responseText } from './response-text.ts';
+export { safeForTerminal } from './safe-for-terminal.ts';
 export { encodingFault, plainLines, savedLines, savedText, typedLine } from './saved-text.ts';
 export { schemaFault } from './schema-fault.ts';
 export { Semaphore } from './semaphore.ts';
@@ -166,6 +167,7 @@ export {
   sliceCount,
   slicePacer,
 } from './time-slices.ts';
+export { durationText, exactDurationText, timeText } from './time-text.ts';
 export { checkLetters, hasTokenCheck, writeCheck } from './token-check.ts';
 export {
   type HeldToken,

@@ -1,9 +1,9 @@
+import { seesLeader } from '../../doctor/queries/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import type { SignedHead } from '../../plugins/audit-sinks/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { readTextFile } from '../input/secret-text.ts';
-import { seesLeader } from '../requests/cluster-status.ts';
 import { type MemberOptions, queryMembers } from './query-members.ts';
 
 /**

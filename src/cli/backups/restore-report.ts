@@ -1,3 +1,4 @@
+import { carryCommand, linesOf } from '../../doctor/queries/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import { safeForTerminal } from '../output/table.ts';
 import { durationText } from '../output/times.ts';
@@ -5,16 +6,6 @@ import { durationText } from '../output/times.ts';
 type Group = messages.ClusterRestoreGroup;
 
 const OF_DATA = ['setting', 'secret', 'count'];
-
-export const carryCommand = (id: string) => `strongroom operator snapshot carry-forward ${id}`;
-
-/** The names in a group, and the number of those that it leaves out. */
-export function linesOf({ items, total, hidden }: Group): readonly string[] {
-  const names = items.map(({ what }) => safeForTerminal(what));
-  if (total === items.length) return names;
-  const unseen = hidden > 0 ? `, of which your policies hide ${hidden}` : '';
-  return [...names, `${total - items.length} more${unseen}`];
-}
 
 export function renderGroups(groups: readonly Group[]): string {
   return groups

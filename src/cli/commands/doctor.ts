@@ -1,6 +1,8 @@
+import type { Day } from '../../doctor/index.ts';
 import type { CommandTable } from '../command-table.ts';
-import { days } from '../doctor/check.ts';
 import { usageError } from '../errors/usage.ts';
+
+const days: readonly Day[] = [0, 1, 30, 90];
 
 export const doctorCommand: CommandTable = {
   doctor: {

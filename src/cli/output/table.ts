@@ -1,4 +1,6 @@
-import { type Payload, plainNumber, stringifyExactly } from '../../lib/index.ts';
+import { type Payload, plainNumber, safeForTerminal, stringifyExactly } from '../../lib/index.ts';
+
+export { safeForTerminal };
 
 export const GAP = '    ';
 const PEM = /^(?:-----BEGIN [A-Z0-9 ]+-----\n[A-Za-z0-9+/=\n]+\n-----END [A-Z0-9 ]+-----\n*)+$/;
@@ -92,15 +94,6 @@ function isPlainWord(item: unknown): boolean {
 
 function readsAsAnother(text: string): boolean {
   return text === '' || text === 'null' || /^".*"$/s.test(text);
-}
-
-/** Escapes control characters, so that a value can't control the terminal or reverse the text's direction. */
-export function safeForTerminal(text: string): string {
-  return text.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, (char) =>
-    char === '\n' || char === '\t'
-      ? char
-      : `\\x${(char.codePointAt(0) ?? 0).toString(16).padStart(2, '0')}`,
-  );
 }
 
 export function displayWidth(text: string): number {

@@ -1,3 +1,4 @@
+import { seesLeader } from '../../doctor/queries/index.ts';
 import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { resolveTarget } from './target.ts';
@@ -6,10 +7,6 @@ type ClusterStatus = ResponseOf<'cluster.status'>;
 
 /** A node needs a second to find that another one is unreachable. */
 const OTHER_VIEW_MS = 5_000;
-
-export function seesLeader({ members }: ClusterStatus): boolean {
-  return members.some(({ role, outage }) => role === 'leader' && !outage);
-}
 
 /**
  * Replaces a status without a leader by that of another address of the command, if one sees a leader. To an isolated

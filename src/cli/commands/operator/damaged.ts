@@ -1,5 +1,5 @@
+import { damagedRecords, titleOf } from '../../../doctor/queries/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
-import { damagedRecords, titleOf } from '../../backups/damaged-records.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
 import { usageError } from '../../errors/usage.ts';
@@ -24,7 +24,8 @@ export const damagedCommands: CommandTable = {
 
 async function list(cli: Cli): Promise<void> {
   const records: messages.DamagedRecord[] = [];
-  for await (const record of damagedRecords(cli)) records.push(record);
+  const found = damagedRecords((page) => cli.call('damage.find', page, { records: [], next: '' }));
+  for await (const record of found) records.push(record);
   cli.print({
     document: { records },
     table: () =>

@@ -1,9 +1,9 @@
 import { Readable } from 'node:stream';
+import { carryCommand, isOfOlderLeader, listInSteps } from '../../../doctor/queries/index.ts';
 import { hasCode, StrongroomError } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
-import { carryInSteps, isOfOlderLeader, listInSteps } from '../../backups/replaced-steps.ts';
+import { carryInSteps } from '../../backups/carry-in-steps.ts';
 import {
-  carryCommand,
   isOnlyData,
   renderAftermath,
   renderDryRun,
@@ -147,7 +147,11 @@ function explainOlderLeader(cause: unknown): never {
 }
 
 async function listReplaced(cli: Cli): Promise<void> {
-  const response = await listInSteps(cli, (step) => cli.makeKeys('cluster.replacedStates', step));
+  using progress = new Progress(cli);
+  const response = await listInSteps(
+    (step) => cli.makeKeys('cluster.replacedStates', step),
+    progress,
+  );
   const sections = response.states.map(({ id, replacedAtMs, groups, revived }) => {
     const undone = revived.map(
       (what) => `The restore undid this, which only you can repeat: ${safeForTerminal(what)}\n`,

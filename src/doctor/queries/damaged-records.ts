@@ -1,11 +1,12 @@
-import type { messages } from '../../lib/wire/index.ts';
-import type { Cli } from '../cli.ts';
+import type { messages, ResponseOf } from '../../lib/wire/index.ts';
 
 /** Has the leader decrypt everything, and yields the records for which that fails. */
-export async function* damagedRecords(cli: Cli): AsyncGenerator<messages.DamagedRecord> {
+export async function* damagedRecords(
+  find: (request: { from: string }) => Promise<ResponseOf<'damage.find'>>,
+): AsyncGenerator<messages.DamagedRecord> {
   let from = '';
   do {
-    const { records, next } = await cli.call('damage.find', { from }, { records: [], next: '' });
+    const { records, next } = await find({ from });
     yield* records;
     from = next;
   } while (from !== '');

@@ -1,5 +1,5 @@
-import { rethrowUnless } from '../../lib/index.ts';
-import type { ResponseOf } from '../../lib/wire/index.ts';
+import { rethrowUnless } from '../lib/index.ts';
+import type { ResponseOf } from '../lib/wire/index.ts';
 import type { Check, Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 
@@ -9,6 +9,7 @@ const RESULTS = ['opened', 'previous-key', 'closed', 'untried', 'unreadable'];
 
 export const backupSealCheck: Check = {
   id: 'backup-seal',
+  isSlow: true,
   fromDay: 0,
   isOfCluster: true,
   subject: 'the keys of the latest backup',
@@ -18,13 +19,10 @@ export const backupSealCheck: Check = {
   toInclude: 'upgrade the nodes that take backups',
   applies: async (facts) => (await makersOf(facts)).length > 0,
   async look(facts) {
-    const client = await facts.cli.client();
-    const { signal } = facts.cli.io;
     const responses: ResponseOf<'cluster.backups'>[] = [];
-    for (const { apiAddress: address } of await makersOf(facts)) {
-      const atNode = { address, signal };
+    for (const maker of await makersOf(facts)) {
       try {
-        responses.push(await client.call('cluster.backups', { trySeal: true }, atNode));
+        responses.push(await facts.source.callAt('cluster.backups', { trySeal: true }, maker));
       } catch (error) {
         // Nodes of earlier releases don't know the field.
         rethrowUnless(error, ['request.invalid']);

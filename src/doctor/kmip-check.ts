@@ -1,6 +1,4 @@
-import { shellWord } from '../../lib/index.ts';
-import type { Cli } from '../cli.ts';
-import { timeText } from '../output/times.ts';
+import { shellWord, timeText } from '../lib/index.ts';
 import { AS_WRITER, type Check, type Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 import { mountsOf } from './renewals-check.ts';
@@ -26,7 +24,7 @@ export const kmipCheck: Check = {
       for (const { path, name, endsAtMs } of certificates) {
         troubles.push({
           found: `${name} (${path}) is valid until ${timeText(endsAtMs)}`,
-          mend: renewal(facts.cli, path),
+          mend: renewal(facts, path),
         });
       }
     }
@@ -59,15 +57,16 @@ export const kmipPortsCheck: Check = {
 };
 
 /** @param path that of a client's certificate, or of a CA. */
-function renewal(cli: Cli, path: string): string {
+function renewal(facts: Facts, path: string): string {
   const [, mount = '', scope = '', role = '', serial] = CREDENTIAL.exec(path) ?? [];
   const move = 'move its clients to a new CA (docs/guides/engines/kmip.md#replace-the-ca)';
   // The default CA cannot be deleted, and is only reported while it has clients.
   if (path.endsWith('/ca')) return `${move}, and revoke their previous certificates`;
-  if (serial === undefined) return `${move}, then ${AS_WRITER}: ${cli.commandLine('delete', path)}`;
+  if (serial === undefined)
+    return `${move}, then ${AS_WRITER}: ${facts.commandLine('delete', path)}`;
   const flags = ['--mount', mount, '--role', role, '--out', 'FOLDER', '--renew'];
-  const renew = cli.commandLine('kmip', 'connect', 'CLIENT', scope, ...flags);
-  const revoke = cli.commandLine(
+  const renew = facts.commandLine('kmip', 'connect', 'CLIENT', scope, ...flags);
+  const revoke = facts.commandLine(
     'write',
     path.replace(/\d+$/, 'revoke'),
     `serial_number=${serial}`,

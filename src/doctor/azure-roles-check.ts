@@ -24,7 +24,7 @@ export const azureRolesCheck: Check = {
         const at = `auth/${mount}/role/${name}`;
         troubles.push({
           found: `${at} is bound only to names`,
-          mend: facts.cli.commandLine('write', at, 'bound_subscription_ids=ID'),
+          mend: facts.commandLine('write', at, 'bound_subscription_ids=ID'),
         });
       }
     }

@@ -1,5 +1,5 @@
-import { shellWord } from '../../lib/index.ts';
-import type { ResponseOf } from '../../lib/wire/index.ts';
+import { shellWord } from '../lib/index.ts';
+import type { ResponseOf } from '../lib/wire/index.ts';
 import type { Check, Trouble } from './check.ts';
 
 type Affected = ResponseOf<'why.earlierMeanings'>['objects'][number];
@@ -9,6 +9,7 @@ const MORE = { found: 'There are more', mend: 'settle these, and run strongroom 
 /** Names the stored policies and roles whose meaning the cluster has inferred from its data format. */
 export const earlierMeaningsCheck: Check = {
   id: 'earlier-meanings',
+  isSlow: true,
   fromDay: 0,
   isAdvice: true,
   subject: 'policies and roles of earlier releases',

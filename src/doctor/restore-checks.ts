@@ -1,12 +1,12 @@
-import { hasCode } from '../../lib/index.ts';
-import { listInSteps } from '../backups/replaced-steps.ts';
-import { carryCommand, linesOf } from '../backups/restore-report.ts';
+import { hasCode } from '../lib/index.ts';
 import type { Check } from './check.ts';
 import type { Facts } from './facts.ts';
+import { carryCommand, linesOf, listInSteps } from './queries/index.ts';
 
 export const restoreChecks: readonly Check[] = [
   {
     id: 'replaced-states',
+    isSlow: true,
     fromDay: 0,
     isOfCluster: true,
     subject: 'states that restores have replaced',
@@ -26,6 +26,7 @@ export const restoreChecks: readonly Check[] = [
   },
   {
     id: 'rehearsal',
+    isSlow: true,
     fromDay: 0,
     isOfCluster: true,
     isAdvice: true,
@@ -44,8 +45,9 @@ export const restoreChecks: readonly Check[] = [
   },
 ];
 
-function replacedStates(facts: Facts) {
-  return listInSteps(facts.cli, (step) => facts.query('cluster.replacedStates', step));
+async function replacedStates(facts: Facts) {
+  using progress = facts.source.progress?.();
+  return await listInSteps((step) => facts.query('cluster.replacedStates', step), progress);
 }
 
 /** False for nodes of an earlier release, and for tokens that were made for its doctor. */

@@ -1,7 +1,11 @@
-import { lacksMostChanges, StrongroomError, shellWord } from '../../lib/index.ts';
-import type { messages } from '../../lib/wire/index.ts';
-import { safeForTerminal, textOf } from '../output/table.ts';
-import { durationText } from '../output/times.ts';
+import {
+  durationText,
+  lacksMostChanges,
+  StrongroomError,
+  safeForTerminal,
+  shellWord,
+} from '../lib/index.ts';
+import type { messages } from '../lib/wire/index.ts';
 import type { Check } from './check.ts';
 import type { Facts, OfNode } from './facts.ts';
 import { addVoter, repairNode, VOTERS_MIN, waitingNodes } from './member-advice.ts';
@@ -55,10 +59,10 @@ export const clusterChecks: readonly Check[] = [
     why: 'With the profile vault-compat, anybody who can reach a node, even through a proxy, can start and cancel a rekey or the generation of a root token',
     async look(facts) {
       const open = [...(await facts.ofEachNode('cluster.configuration'))].filter(
-        ([, { profile }]) => textOf(profile) !== '',
+        ([, { profile }]) => profile !== '',
       );
       return open.map(([name, { profile }]) => ({
-        found: `Node ${safeForTerminal(name)} has the profile ${safeForTerminal(textOf(profile))}`,
+        found: `Node ${safeForTerminal(name)} has the profile ${safeForTerminal(profile)}`,
         mend: `${STRICT}, and restart it`,
       }));
     },
@@ -167,15 +171,14 @@ export const clusterChecks: readonly Check[] = [
     async look(facts) {
       const { members } = await facts.query('cluster.status', {});
       // The version of an unreachable node is unknown.
-      const known = members.filter(({ version }) => textOf(version) !== '');
+      const known = members.filter(({ version }) => version !== '');
       const counts = new Map<string, number>();
-      for (const { version } of known)
-        counts.set(textOf(version), (counts.get(textOf(version)) ?? 0) + 1);
+      for (const { version } of known) counts.set(version, (counts.get(version) ?? 0) + 1);
       const [[usual] = ['']] = [...counts].sort(([, a], [, b]) => b - a);
       return known
-        .filter(({ version }) => textOf(version) !== usual)
+        .filter(({ version }) => version !== usual)
         .map(({ name, version }) => ({
-          found: `Node ${safeForTerminal(name)} runs ${safeForTerminal(textOf(version))}, and most run ${safeForTerminal(usual)}`,
+          found: `Node ${safeForTerminal(name)} runs ${safeForTerminal(version)}, and most run ${safeForTerminal(usual)}`,
           mend: 'finish the update: install the same build on all nodes, and restart them one by one',
         }));
     },
@@ -287,7 +290,7 @@ export const clusterChecks: readonly Check[] = [
         sinks
           .filter(({ healthy, behind }) => healthy !== true || Number(behind) > BEHIND_MAX)
           .map(({ name, kind, target, behind }) => ({
-            found: `${safeForTerminal(name)} is unhealthy or lagging on node ${safeForTerminal(node)}: ${textOf(behind) || '0'} records are waiting`,
+            found: `${safeForTerminal(name)} is unhealthy or lagging on node ${safeForTerminal(node)}: ${behind} records are waiting`,
             mend:
               kind === 'file'
                 ? `free some space for ${safeForTerminal(target)}, or make it writable, and send the node a SIGHUP`

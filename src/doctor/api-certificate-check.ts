@@ -1,5 +1,4 @@
-import { safeForTerminal } from '../output/table.ts';
-import { timeText } from '../output/times.ts';
+import { safeForTerminal, timeText } from '../lib/index.ts';
 import type { Check } from './check.ts';
 import type { Facts } from './facts.ts';
 

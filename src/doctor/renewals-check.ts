@@ -1,4 +1,4 @@
-import { hasCode } from '../../lib/index.ts';
+import { hasCode } from '../lib/index.ts';
 import { AS_WRITER, type Check, type Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 
@@ -37,7 +37,7 @@ export const renewalsCheck: Check = {
               : `valid until ${new Date(expiresAtMs).toISOString()}`;
           troubles.push({
             found: `${at} (${end}): ${fault}`,
-            mend: `correct that, and retry ${AS_WRITER}: ${facts.cli.commandLine('write', `${at}/renew`)}`,
+            mend: `correct that, and retry ${AS_WRITER}: ${facts.commandLine('write', `${at}/renew`)}`,
           });
         }
         after = more ? items.at(-1)?.name : undefined;

@@ -1,4 +1,4 @@
-import { timeText } from '../output/times.ts';
+import { timeText } from '../lib/index.ts';
 import type { Check } from './check.ts';
 
 const NAMED_MAX = 20;
@@ -38,7 +38,7 @@ const overdueCheck: Check = {
       const flags = item.namespace === '' ? [] : ['--namespace', item.namespace];
       return {
         found: `The ${item.description} ${item.path || item.id}: due since ${timeText(item.purgeAtMs)}`,
-        mend: facts.cli.commandLine(...flags, 'deleted', 'purge', item.id, '--yes'),
+        mend: facts.commandLine(...flags, 'deleted', 'purge', item.id, '--yes'),
       };
     });
     const rest = { found: 'More items are overdue', mend: 'strongroom read sys/deleted/overdue' };

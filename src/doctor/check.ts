@@ -1,8 +1,7 @@
 import type { Facts } from './facts.ts';
 
 /** The days on which the checks are due: before production (0), and this many days after its start. */
-export const days = [0, 1, 30, 90] as const;
-export type Day = (typeof days)[number];
+export type Day = 0 | 1 | 30 | 90;
 
 /** Begins advice that needs rights in an engine, which administrators lack. */
 export const AS_WRITER = 'with a token that may change it';
@@ -28,6 +27,8 @@ export interface Check {
   readonly isOfCluster?: true;
   /** Whether the check needs a response of every node. It cannot pass without one. */
   readonly isOfEachNode?: true;
+  /** Whether the check reads all records or a backup. It only runs when somebody requests the checks. */
+  readonly isSlow?: true;
   /** Whether the findings are only suggestions, which never change the exit status. */
   readonly isAdvice?: true;
   /** Whether they are advice with `STRONGROOM_COMPAT=0.2.0`, because that release passed such a cluster. */

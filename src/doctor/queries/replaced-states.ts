@@ -1,13 +1,11 @@
-import { hasCode, type StrongroomError } from '../../lib/index.ts';
+import { hasCode, type StrongroomError, safeForTerminal } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../lib/wire/index.ts';
-import type { Cli } from '../cli.ts';
-import { Progress } from '../output/progress.ts';
-import { renderGroups } from './restore-report.ts';
 
 /** The most names in a group, from all steps together. */
-const NAMED_MAX = { listed: 20, carried: 1_000 };
+const NAMED_MAX = 20;
 
 type Group = messages.ClusterRestoreGroup;
+export type Progress = { show(line: () => string): void };
 type Send<Response> = (step: { inSteps?: boolean; cursor?: string }) => Promise<Response>;
 
 /** An older leader has no code of its own for a field that it does not know. */
@@ -16,44 +14,29 @@ export function isOfOlderLeader(error: unknown): error is StrongroomError {
 }
 
 /** The replaced states, each with the findings of all steps. */
-export async function listInSteps(cli: Cli, send: Send<ResponseOf<'cluster.replacedStates'>>) {
-  const { last, all } = await allSteps(cli, send);
+export async function listInSteps(
+  send: Send<ResponseOf<'cluster.replacedStates'>>,
+  progress?: Progress,
+) {
+  const { last, all } = await allSteps(send, progress);
   const parts = all.flatMap(({ states }) => states);
   const states = last.states.map((state) => {
     const groups = parts.filter(({ id }) => id === state.id).flatMap((part) => part.groups);
-    return { ...state, groups: merged(groups, NAMED_MAX.listed) };
+    return { ...state, groups: mergedGroups(groups, NAMED_MAX) };
   });
   return { ...last, states };
 }
 
-export async function carryInSteps(cli: Cli, id: string, except: string[]) {
-  const groups: Group[] = [];
-  try {
-    const { last } = await allSteps(cli, async ({ inSteps = false }) => {
-      const step = await cli.makeKeys('cluster.carryForward', { id, except, inSteps });
-      groups.unshift(...step.groups);
-      return step;
-    });
-    return { ...last, groups: merged(groups, NAMED_MAX.carried) };
-  } catch (error) {
-    // A repeat no longer finds these, and they have the new names of keys.
-    cli.io.err(renderGroups(merged(groups, NAMED_MAX.carried)));
-    throw error;
-  }
-}
-
-async function allSteps<Response extends { readonly progress: string; readonly cursor?: string }>(
-  cli: Cli,
-  send: Send<Response>,
-) {
-  using progress = new Progress(cli);
+export async function allSteps<
+  Response extends { readonly progress: string; readonly cursor?: string },
+>(send: Send<Response>, progress?: Progress) {
   const all: Response[] = [];
   try {
     for (;;) {
       const last = await send({ inSteps: true, cursor: all.at(-1)?.cursor ?? '' });
       all.push(last);
       if (!last.progress) return { last, all };
-      progress.show(() => last.progress);
+      progress?.show(() => last.progress);
     }
   } catch (error) {
     if (!isOfOlderLeader(error)) throw error;
@@ -62,7 +45,7 @@ async function allSteps<Response extends { readonly progress: string; readonly c
   }
 }
 
-function merged(groups: readonly Group[], namedMax: number): Group[] {
+export function mergedGroups(groups: readonly Group[], namedMax: number): Group[] {
   const byTitle = new Map<string, Group>();
   for (const group of groups) {
     const { total = 0, hidden = 0, items = [] } = byTitle.get(group.title) ?? {};
@@ -74,4 +57,14 @@ function merged(groups: readonly Group[], namedMax: number): Group[] {
     });
   }
   return [...byTitle.values()];
+}
+
+export const carryCommand = (id: string) => `strongroom operator snapshot carry-forward ${id}`;
+
+/** The names in a group, and the number of those that it leaves out. */
+export function linesOf({ items, total, hidden }: Group): readonly string[] {
+  const names = items.map(({ what }) => safeForTerminal(what));
+  if (total === items.length) return names;
+  const unseen = hidden > 0 ? `, of which your policies hide ${hidden}` : '';
+  return [...names, `${total - items.length} more${unseen}`];
 }

@@ -1,14 +1,7 @@
-import { hasCode, StrongroomError } from '../../lib/index.ts';
-import type {
-  HandlerResponseOf,
-  KnownName,
-  messages,
-  RequestOf,
-  ResponseOf,
-} from '../../lib/wire/index.ts';
-import type { Cli } from '../cli.ts';
-import type { CallOptions } from '../io.ts';
-import { bestView, seesLeader } from '../requests/cluster-status.ts';
+import { hasCode, StrongroomError, safeForTerminal, shellWord } from '../lib/index.ts';
+import type { KnownName, messages, RequestOf, ResponseOf } from '../lib/wire/index.ts';
+import { seesLeader } from './queries/index.ts';
+import type { Source } from './source.ts';
 
 /** The operations that a node answers while it is cut off or sealed. */
 const ALWAYS_ANSWERED: readonly string[] = ['cluster.status', 'seal.status'];
@@ -18,17 +11,6 @@ export function canBeChecked({ role, outage, sealState }: messages.ClusterMember
   return !outage && role !== 'unreachable' && sealState !== 'sealed' && sealState !== 'waiting';
 }
 
-/** The response that `--show-policy` assumes, so that the other requests are made, too. */
-const assumed = {
-  members: [{}],
-  mounts: [
-    { type: 'azure', path: '+' },
-    { type: 'acme', path: '+' },
-    { type: 'kmip', path: '+' },
-  ],
-  keys: ['+'],
-};
-
 /** The response of one node, with the times between which it was created. */
 export type OfNode<Name extends string> = ResponseOf<Name> & {
   readonly requestedAtMs: number;
@@ -37,7 +19,7 @@ export type OfNode<Name extends string> = ResponseOf<Name> & {
 
 /** Caches the cluster's responses, so that each is requested once for all checks. */
 export class Facts {
-  readonly cli: Cli;
+  readonly source: Source;
   readonly nowMs: number;
   readonly #responses = new Map<string, Promise<unknown>>();
   /** The reason why no address leads to a leader that serves, once that is known. */
@@ -45,9 +27,16 @@ export class Facts {
   /** Whether any node has answered. */
   isReached = false;
 
-  constructor(cli: Cli, nowMs: number) {
-    this.cli = cli;
-    this.nowMs = nowMs;
+  constructor(source: Source) {
+    this.source = source;
+    this.nowMs = source.wallMs();
+  }
+
+  /** A command that the user can run next, in the same namespace. */
+  commandLine(...words: readonly string[]): string {
+    return safeForTerminal(
+      ['strongroom', ...this.source.flags, ...words].map((word) => shellWord(word)).join(' '),
+    );
   }
 
   async query<Name extends string>(
@@ -75,15 +64,14 @@ export class Facts {
     const isAnswered =
       hasCode(this.#obstacle, 'seal.sealed') && (await this.#isAnsweredSealed(name));
     if (!isAnswered && !ALWAYS_ANSWERED.includes(name)) this.requireLeader();
-    const response: unknown = await this.cli
-      .call(operation, request, assumed as HandlerResponseOf<Name>)
-      .catch((error: unknown) => {
-        if (hasCode(error, 'seal.sealed', 'raft.no-leader', 'replication.unreachable'))
-          this.#obstacle = error;
-        throw error;
-      });
+    const response: unknown = await this.source.call(operation, request).catch((error: unknown) => {
+      if (hasCode(error, 'seal.sealed', 'raft.no-leader', 'replication.unreachable'))
+        this.#obstacle = error;
+      throw error;
+    });
     if (name !== 'cluster.status') return response;
-    const status = await bestView(this.cli, response as ResponseOf<'cluster.status'>);
+    const first = response as ResponseOf<'cluster.status'>;
+    const status = (await this.source.bestView?.(first)) ?? first;
     const own = status.members.find(({ node }) => node === status.node);
     if (own?.outage === true && !seesLeader(status)) this.#obstacle = inOutage(own.name);
     return status;
@@ -112,24 +100,22 @@ export class Facts {
   ): Promise<ReadonlyMap<string, OfNode<Name>>> {
     const { members } = await this.query('cluster.status', {});
     this.requireLeader();
-    const client = await this.cli.client();
     const responses = new Map<string, OfNode<Name>>();
     for (const member of members) {
       if (!canBeChecked(member)) continue;
-      const options: CallOptions & { readonly address: string } = {
-        address: member.apiAddress,
-        signal: this.cli.io.signal,
-        assumed: {},
-      };
-      const requestedAtMs = Date.now();
-      const response = await client
-        .call(operation, {} as RequestOf<Name>, options)
+      const requestedAtMs = this.source.wallMs();
+      const response = await this.source
+        .callAt(operation, {} as RequestOf<Name>, member)
         .catch((error: unknown) => {
           if (!hasCode(error, 'client.unreachable')) throw error;
-          const node = `Node ${member.name} is running, but unreachable from here at ${options.address}`;
+          const node = `Node ${member.name} is running, but unreachable from here at ${member.apiAddress}`;
           throw new StrongroomError('client.unreachable', node, { cause: error });
         });
-      responses.set(member.name, { ...response, requestedAtMs, answeredAtMs: Date.now() });
+      responses.set(member.name, {
+        ...response,
+        requestedAtMs,
+        answeredAtMs: this.source.wallMs(),
+      });
     }
     return responses;
   }

@@ -1,6 +1,6 @@
-import { hasCode } from '../../lib/index.ts';
-import { damagedRecords, titleOf } from '../backups/damaged-records.ts';
+import { hasCode } from '../lib/index.ts';
 import type { Check, Trouble } from './check.ts';
+import { damagedRecords, titleOf } from './queries/index.ts';
 
 const NAMED_MAX = 20;
 const LIST = 'strongroom operator damaged list';
@@ -13,6 +13,7 @@ const OF_WRAPPED =
 
 export const recordsCheck: Check = {
   id: 'records',
+  isSlow: true,
   fromDay: 0,
   isOfCluster: true,
   subject: 'stored records',
@@ -21,12 +22,11 @@ export const recordsCheck: Check = {
   why: 'Requests that need them fail, and new backups cannot bring them back',
   toInclude: 'records needs "read" on sys/damaged-records, and nodes of this release',
   async look(facts) {
-    const { cli } = facts;
     facts.requireLeader();
     const troubles: Trouble[] = [];
     let more = 0;
     try {
-      for await (const record of damagedRecords(cli)) {
+      for await (const record of damagedRecords((page) => facts.source.call('damage.find', page))) {
         if (troubles.length >= NAMED_MAX) more++;
         else
           troubles.push({

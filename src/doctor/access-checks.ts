@@ -1,8 +1,11 @@
-import { ANY_CODE, rethrowUnless, StrongroomError } from '../../lib/index.ts';
-import type { messages, RequestOf } from '../../lib/wire/index.ts';
-import type { Cli } from '../cli.ts';
-import { safeForTerminal, textOf } from '../output/table.ts';
-import { timeText } from '../output/times.ts';
+import {
+  ANY_CODE,
+  rethrowUnless,
+  StrongroomError,
+  safeForTerminal,
+  timeText,
+} from '../lib/index.ts';
+import type { messages, RequestOf } from '../lib/wire/index.ts';
 import { AS_WRITER, type Check, type Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 import { mountsOf } from './renewals-check.ts';
@@ -31,7 +34,7 @@ export const accessChecks: readonly Check[] = [
       const first = (await mayBeRoot(facts)) ? `${OTHER_ADMINISTRATOR}, then: ` : '';
       return few(tokens, ({ id, name }) => ({
         found: `"${safeForTerminal(name)}" is a root token`,
-        mend: first + facts.cli.commandLine('token', 'revoke', '--accessor', textOf(id)),
+        mend: first + facts.commandLine('token', 'revoke', '--accessor', id),
       }));
     },
   },
@@ -46,8 +49,8 @@ export const accessChecks: readonly Check[] = [
     async look(facts) {
       const { joinTokens: tokens } = await facts.query('cluster.listJoinTokens', {});
       return few(tokens, ({ id }) => ({
-        found: `${textOf(id)} can still be used`,
-        mend: `strongroom operator members withdraw-token ${textOf(id)}`,
+        found: `${id} can still be used`,
+        mend: `strongroom operator members withdraw-token ${id}`,
       }));
     },
   },
@@ -64,7 +67,7 @@ export const accessChecks: readonly Check[] = [
       );
       return few(broad, ({ name }) => ({
         found: `"${safeForTerminal(name)}" allows every path`,
-        mend: `allow only the paths that are needed: ${facts.cli.commandLine('policy', 'write', name, 'FILE')}`,
+        mend: `allow only the paths that are needed: ${facts.commandLine('policy', 'write', name, 'FILE')}`,
       }));
     },
   },
@@ -80,7 +83,7 @@ export const accessChecks: readonly Check[] = [
       if (leaks.length === 0) await secretsSeen(facts);
       return few(leaks, ({ path, version, foundAtMs }) => ({
         found: `${safeForTerminal(path)} is still in use; the leak was found at ${timeText(foundAtMs)}`,
-        mend: mendOfLeak(facts.cli, path, version),
+        mend: mendOfLeak(facts, path, version),
       }));
     },
   },
@@ -94,14 +97,7 @@ export const accessChecks: readonly Check[] = [
     look: (facts) =>
       secrets(facts, { unowned: true }, (path) => ({
         found: `${safeForTerminal(path)} has no owner`,
-        mend: facts.cli.commandLine(
-          'kv',
-          'metadata',
-          'patch',
-          path,
-          '--custom-metadata',
-          'owner=NAME',
-        ),
+        mend: facts.commandLine('kv', 'metadata', 'patch', path, '--custom-metadata', 'owner=NAME'),
       })),
   },
   {
@@ -114,7 +110,7 @@ export const accessChecks: readonly Check[] = [
     look: (facts) =>
       secrets(facts, { olderThanMs: OLD_MS }, (path) => ({
         found: `${safeForTerminal(path)} has not changed for 90 days`,
-        mend: `change it where it is used, then ${AS_WRITER}: ${facts.cli.commandLine('kv', 'patch', path, 'FIELD=-')}`,
+        mend: `change it where it is used, then ${AS_WRITER}: ${facts.commandLine('kv', 'patch', path, 'FIELD=-')}`,
       })),
   },
   {
@@ -130,7 +126,7 @@ export const accessChecks: readonly Check[] = [
       );
       return few(withUnused, ({ name }) => ({
         found: `"${safeForTerminal(name)}" has permissions that nobody has used for 90 days`,
-        mend: `begin the policy with the line "# standby" if they are for rare occasions, or remove the rules that this command shows: ${facts.cli.commandLine('policy', 'breadth', name, '--unused')}, then: ${facts.cli.commandLine('policy', 'write', name, 'FILE')}`,
+        mend: `begin the policy with the line "# standby" if they are for rare occasions, or remove the rules that this command shows: ${facts.commandLine('policy', 'breadth', name, '--unused')}, then: ${facts.commandLine('policy', 'write', name, 'FILE')}`,
       }));
     },
   },
@@ -146,11 +142,11 @@ async function mayBeRoot(facts: Facts): Promise<boolean> {
 }
 
 /** @param version is 0 unless a KV 2 secret has leaked. */
-function mendOfLeak(cli: Cli, path: string, version: number): string {
-  const leaked = cli.commandLine('leaked', path);
+function mendOfLeak(facts: Facts, path: string, version: number): string {
+  const leaked = facts.commandLine('leaked', path);
   return version > 0
     ? `change it where it is used, then ${AS_WRITER}: ${leaked} FIELD=-. If it has a rotation, leave out the field`
-    : `${AS_WRITER}: ${leaked}. If you have revoked it yourself: ${cli.commandLine('write', `sys/leaks/found/${path}`, 'ended=true')}`;
+    : `${AS_WRITER}: ${leaked}. If you have revoked it yourself: ${facts.commandLine('write', `sys/leaks/found/${path}`, 'ended=true')}`;
 }
 
 function isBroad({ path, capabilities }: messages.BreadthGrant): boolean {

@@ -1,0 +1,11 @@
+export { damagedRecords, titleOf } from './damaged-records.ts';
+export {
+  allSteps,
+  carryCommand,
+  isOfOlderLeader,
+  linesOf,
+  listInSteps,
+  mergedGroups,
+  type Progress,
+} from './replaced-states.ts';
+export { seesLeader } from './sees-leader.ts';
