@@ -5,7 +5,7 @@ import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import { type AnyMethod, anyMethods } from '../lib/wire/index.ts';
 import type { Vault } from '../vault/index.ts';
 import { type ApiBounds, defaultApiBounds } from './calls/bounds.ts';
-import { CallRunner } from './calls/call-runner.ts';
+import { CallRunner, type ForwardTo } from './calls/call-runner.ts';
 import type { CallScope } from './calls/call-scope.ts';
 import type { SnapshotControls } from './calls/snapshot-controls.ts';
 import type { ConnectionGate } from './connection-gate.ts';
@@ -29,6 +29,7 @@ import { handleStream } from './port/response-stream.ts';
 export interface ApiServerOptions {
   readonly vault: Vault;
   readonly snapshots: SnapshotControls;
+  readonly forwardTo?: ForwardTo;
   readonly health: HealthSource;
   /** The node's public facts, for requests over HTTP. */
   readonly facts: HttpDeps['facts'];
@@ -88,7 +89,7 @@ export interface ApiServer {
 /** Creates the server for clients, with gRPC and HTTP on one port. It accepts nothing until `listen` is called. */
 export function createApiServer(options: ApiServerOptions): ApiServer {
   const bounds = { ...defaultApiBounds, ...options.bounds };
-  const { vault, clock, log, metrics, random = new SystemRandom() } = options;
+  const { vault, forwardTo, clock, log, metrics, random = new SystemRandom() } = options;
   const certificates = new ClientCertificates();
   const { proxies, onForwarded, ...settings } = options.port ?? {};
   const addresses =
@@ -96,7 +97,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       ? {}
       : { addresses: new ClientAddresses(proxies ?? {}, onForwarded) };
   const common = { bounds, clock, random, log, metrics };
-  const runner = new CallRunner({ vault, certificates, ...addresses, ...common });
+  const runner = new CallRunner({ vault, forwardTo, certificates, ...addresses, ...common });
   const scopes = new Set<CallScope>();
   const pipelines = new Set<Pipeline>();
   const services = [...new Set([...anyMethods.values()].map(({ path }) => serviceOf(path)))];
@@ -123,6 +124,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     catchUp,
     isGrpcMethod: (path) => grpc.has(path),
     streamRoutes: [monitorRoute, ...snapshotRoutes(snapshots)],
+    snapshots,
     streams: scopes,
     consoleFolder: options.consoleFolder,
   });

@@ -6,6 +6,7 @@ export {
 } from './api-server.ts';
 export { asFailure } from './calls/as-failure.ts';
 export { type ApiBounds, defaultApiBounds } from './calls/bounds.ts';
+export type { ForwardTo } from './calls/call-runner.ts';
 export {
   consistencyMessage,
   consistencyOf,

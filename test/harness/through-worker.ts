@@ -24,6 +24,7 @@ export async function behindWorker(
     node: 1,
     vault: main,
     deliveries,
+    forwardTo: () => Promise.reject(new Error('This vault has no other nodes')),
     snapshots: {} as never,
     readIndex: () => Promise.resolve(backend.store.revision),
     state: () => ({ ...backend.stateAge(), revision: backend.store.revision }),

@@ -35,12 +35,16 @@ import { CallDeadlines, type CallScope } from './call-scope.ts';
 import { UnfinishedMessages } from './unfinished-messages.ts';
 import { fromOutside, tokenIn, wrappable } from './wrappable.ts';
 
+export type ForwardTo = (node: number, request: VaultRequest) => Promise<VaultResponse>;
+
 export interface ApiDeps {
   readonly vault: Vault;
   /** Finds the addresses of clients behind a proxy. */
   readonly addresses?: Pick<ClientAddresses, 'of'>;
   /** The certificates of clients. */
   readonly certificates?: Pick<ClientCertificates, 'of'>;
+  /** Has another node answer a client's request for itself. */
+  readonly forwardTo?: ForwardTo | undefined;
   readonly bounds: ApiBounds;
   readonly clock: Clock;
   readonly random: Random;
@@ -139,6 +143,24 @@ export class CallRunner {
       return response.payload as HandlerResponseOf<Name>;
     } catch (error) {
       throw asFailure(error, this.parts.log, caller.correlationId);
+    }
+  }
+
+  /** Like `invoke`, but another node authorises, records and answers the request. */
+  async invokeAt(
+    node: number,
+    operation: string,
+    payload: Payload,
+    caller: CallHeaders,
+    scope: CallScope,
+  ): Promise<Payload> {
+    const { forwardTo, log } = this.parts;
+    try {
+      if (forwardTo === undefined) throw invalidRequest('This node cannot call other nodes');
+      const request = this.#requestOf(caller, operation, payload, scope);
+      return (await scope.until(forwardTo(node, request))).payload;
+    } catch (error) {
+      throw asFailure(error, log, caller.correlationId);
     }
   }
 

@@ -7,6 +7,7 @@ import type { CallHeaders } from '../calls/call-headers.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
 import type { CallScope } from '../calls/call-scope.ts';
 import { noteHeaders } from '../calls/response-notes.ts';
+import type { SnapshotControls } from '../calls/snapshot-controls.ts';
 import { consoleFolder } from '../console-folder.ts';
 import { refuseFolder, requireAccess, requireReadable } from './access.ts';
 import { approvedReply, requestApproval } from './approvals.ts';
@@ -81,6 +82,7 @@ export interface HttpDeps {
    */
   readonly catchUp?: ((signal: Cancellation) => Promise<void>) | undefined;
   readonly isGrpcMethod: (path: string) => boolean;
+  readonly snapshots?: SnapshotControls;
   readonly streamRoutes: readonly DirectRoute[];
   /** The open streams, so that a stopping node can end them. */
   readonly streams: Set<CallScope>;
@@ -129,7 +131,12 @@ export class HttpDispatcher implements HttpResponder {
     this.#base64Paths = new Base64Paths(vault.operations.values());
     this.#catalogue = new Catalogue(routes, vault.operations);
     this.routes = [
-      ...consoleRoutes(signInRoutes, deps.consoleFolder ?? consoleFolder, deps.facts),
+      ...consoleRoutes(
+        signInRoutes,
+        deps.consoleFolder ?? consoleFolder,
+        deps.facts,
+        deps.snapshots,
+      ),
       ...estRoutes,
       ...scepRoutes,
       ...deps.streamRoutes,

@@ -1,4 +1,4 @@
-import { type ApiServer, PortIdentity } from '../../api/index.ts';
+import { type ApiServer, type ForwardTo, PortIdentity } from '../../api/index.ts';
 import { CancelSource } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import { followDevices } from '../audit/audit-log.ts';
@@ -95,7 +95,15 @@ async function openApiAndWorkers(
   identity: PortIdentity | undefined,
 ): Promise<ApiServer> {
   const { health, closers, late } = core;
-  const shared = { ...core, vault, deliveries, identity, clientCa: await clientCaOf(core.config) };
+  const forwardTo: ForwardTo = (node, request) => core.exchange.calls.forwardTo(node, request);
+  const shared = {
+    ...core,
+    forwardTo,
+    vault,
+    deliveries,
+    identity,
+    clientCa: await clientCaOf(core.config),
+  };
   const { api, snapshots, facts } = openApi(core, {
     ...shared,
     isControlKey: (text) => controlKey.matches(text),

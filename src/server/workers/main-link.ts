@@ -1,3 +1,4 @@
+import { deserialize, serialize } from 'node:v8';
 import { ChannelCredentials, type Client } from '@grpc/grpc-js';
 import { callOnBehalf, decodeResponse, takeNotes } from '../../api/index.ts';
 import { PipelinedCall } from '../../client/index.ts';
@@ -47,6 +48,15 @@ export class MainLink {
     const input = { ...call, behalf: { ...behalf, isCounted } };
     const bytes = await this.#session.call(input, undefined, signal, takeNotes(request.notes));
     return decodeResponse(request.operation, bytes);
+  }
+
+  /** Has another node answer a client's request. Only the main process is connected to it. @throws StrongroomError */
+  async forwardTo(
+    node: number,
+    { signal, notes: _, ...request }: VaultRequest,
+  ): Promise<VaultResponse> {
+    const bytes = await this.request('forward-to', serialize([node, request]), signal);
+    return deserialize(bytes) as VaultResponse;
   }
 
   /** Sends a request of the worker itself. @throws StrongroomError */

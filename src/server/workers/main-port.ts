@@ -3,8 +3,14 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openNodePipeline, type SnapshotControls } from '../../api/index.ts';
-import { type Clock, invariant, utf8Bytes, utf8Text } from '../../lib/index.ts';
+import { deserialize, serialize } from 'node:v8';
+import {
+  type ForwardTo,
+  openNodePipeline,
+  type RequestOnBehalf,
+  type SnapshotControls,
+} from '../../api/index.ts';
+import { type Cancellation, type Clock, invariant, utf8Bytes, utf8Text } from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import { type messages, methods } from '../../lib/wire/index.ts';
 import type { Deliveries } from '../../plugins/features/index.ts';
@@ -38,6 +44,7 @@ export interface MainPortDeps {
   >;
   readonly deliveries: Pick<Deliveries, 'requeue'>;
   readonly snapshots: SnapshotControls;
+  readonly forwardTo: ForwardTo;
   /** Returns an index that was committed after the call. Callers share rounds, so one can't be cancelled. */
   readonly readIndex: () => Promise<number>;
   readonly state: () => AppliedState;
@@ -97,7 +104,7 @@ export class MainPort implements AsyncDisposable {
           vault: {
             handle: (request) => deps.vault.handle({ ...request, isTracedByNode: undefined }),
           },
-          answer: (pipelineCall) => handleWorker(deps, pipelineCall),
+          answer: (pipelineCall, signal) => handleWorker(deps, pipelineCall, signal),
         },
         { clock, log },
       ),
@@ -132,9 +139,14 @@ async function folderFor(dataDir: string): Promise<string> {
 }
 
 async function handleWorker(
-  { vault, deliveries }: Pick<MainPortDeps, 'vault' | 'deliveries'>,
+  { vault, deliveries, forwardTo }: MainPortDeps,
   { operation, request }: Pick<messages.PipelineCall, 'operation' | 'request'>,
+  signal: Cancellation,
 ): Promise<Uint8Array> {
+  if (operation === 'worker.forward-to') {
+    const [node, forwarded] = deserialize(request) as [number, RequestOnBehalf];
+    return serialize(await forwardTo(node, { ...forwarded, signal }));
+  }
   const text = utf8Text(request);
   switch (operation) {
     case 'worker.refused':

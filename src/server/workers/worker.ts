@@ -289,6 +289,7 @@ function openWorkerApi(start: WorkerStart, copy: Copy, vault: RunningVault, firs
   const api = createApiServer({
     vault,
     snapshots: snapshotsOfMain(link),
+    forwardTo: (node, request) => link.forwardTo(node, request),
     facts: () => ({
       ...shown.facts.facts,
       committed: follower.status().sourceCommit,

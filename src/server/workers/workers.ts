@@ -65,7 +65,8 @@ const WORKER_COST = 0.3;
 const GRACE_MS = 3_000;
 const MIB = 1024 * 1024;
 
-export interface WorkersDeps extends Pick<MainPortDeps, 'vault' | 'deliveries' | 'snapshots'> {
+export interface WorkersDeps
+  extends Pick<MainPortDeps, 'vault' | 'deliveries' | 'snapshots' | 'forwardTo'> {
   readonly seal: Pick<Seal, 'onUnsealed' | 'onSealed'>;
   /** The source of new keys, which each worker mixes into its own. */
   readonly keyRandom: Pick<MixedRandom, 'isMixed' | 'bytes'>;

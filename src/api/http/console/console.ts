@@ -1,8 +1,11 @@
+import type { SnapshotControls } from '../../calls/snapshot-controls.ts';
 import type { DirectRoute, HttpCall } from '../http-call.ts';
 import type { HttpResponse } from '../message.ts';
+import { saveSnapshot } from '../streams/snapshots.ts';
 import type { NodeFacts } from '../vault-api/seal.ts';
-import { callOperation, logIn } from './calls.ts';
+import { callOperation, logIn, reportingErrors } from './calls.ts';
 import { FollowedChanges } from './changes.ts';
+import { reportChecks } from './doctor.ts';
 import { ConsoleFiles } from './files.ts';
 import { NextResponses } from './next-responses.ts';
 import { otherOrigins, reportServing } from './other-nodes.ts';
@@ -22,6 +25,7 @@ export function consoleRoutes(
   signIn: readonly DirectRoute[],
   folder: URL,
   facts: () => NodeFacts,
+  snapshots: SnapshotControls | undefined,
 ): readonly DirectRoute[] {
   const files = new ConsoleFiles(folder);
   const callbacks = signIn.filter(({ template }) => template === CALLBACK);
@@ -55,6 +59,8 @@ export function consoleRoutes(
     apiRoute('/ui/api/active', recordActivity),
     apiRoute('/ui/api/leave', leave),
     apiRoute('/ui/api/logout', logOut),
+    { ...apiRoute('/ui/api/doctor', reportChecks), isStream: true },
+    ...(snapshots === undefined ? [] : [snapshotRoute(snapshots)]),
     {
       verb: 'read',
       template: '/ui/files/{name}',
@@ -71,6 +77,11 @@ export const TO_CONSOLE: HttpResponse = { status: 307, headers: { location: '/ui
 
 function apiRoute(template: string, respond: DirectRoute['respond']): DirectRoute {
   return { verb: 'write', template, respond: endingIdleSession(respond) };
+}
+
+function snapshotRoute(snapshots: SnapshotControls): DirectRoute {
+  const respond = (call: HttpCall) => reportingErrors(() => saveSnapshot(call, snapshots));
+  return { ...apiRoute('/ui/api/snapshot', respond), isStream: true };
 }
 
 /** Adds the headers that operators have configured for pages. The console's own headers take precedence. */

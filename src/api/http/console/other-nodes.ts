@@ -1,3 +1,4 @@
+import { utf8Bytes } from '../../../lib/index.ts';
 import type { HttpCall } from '../http-call.ts';
 import { type HttpRequest, type HttpResponse, onlyHeader } from '../message.ts';
 import type { ClientAddresses, NodeFacts } from '../vault-api/seal.ts';
@@ -27,8 +28,8 @@ function hostOf(address: string): string {
 }
 
 /**
- * Reports to console pages of other nodes whether this node serves requests. Like `sys/health`, it is open to
- * everybody.
+ * Reports to console pages of other nodes whether this node serves requests, and why not. Like `sys/health`, it is
+ * open to everybody.
  */
 export async function reportServing(
   call: HttpCall,
@@ -38,11 +39,11 @@ export async function reportServing(
     isLoneLearner,
   }: Pick<NodeFacts, 'leaderAddress' | 'isReplica' | 'isLoneLearner'>,
 ): Promise<HttpResponse> {
-  const { sealed, refusal = '' } = await call.invoke('seal.status');
+  const { initialized, sealed, refusal = '' } = await call.invoke('seal.status');
   const lacksLeader = leaderAddress === undefined && !isReplica && isLoneLearner !== true;
-  const status = sealed === true || refusal !== '' || lacksLeader ? 503 : 204;
-  return {
-    status,
-    headers: { 'access-control-allow-origin': '*', 'cache-control': 'no-store' },
-  };
+  const headers = { 'access-control-allow-origin': '*', 'cache-control': 'no-store' };
+  const refusing = (why: string) => ({ status: 503, headers, body: utf8Bytes(why) });
+  if (sealed === true) return refusing(initialized === true ? 'sealed' : 'uninitialised');
+  if (lacksLeader) return refusing('leaderless');
+  return refusal === '' ? { status: 204, headers } : refusing('refusing');
 }

@@ -24,7 +24,12 @@ export function snapshotRoutes(controls: SnapshotControls): readonly DirectRoute
   });
   return [
     // Not redirected, because Vault's Go client reads the body of the redirect as the snapshot.
-    { isStream: true, verb: 'read', template: PATH, respond: (call) => save(call, controls) },
+    {
+      isStream: true,
+      verb: 'read',
+      template: PATH,
+      respond: (call) => saveSnapshot(call, controls),
+    },
     upload('', { foreign: false, dryRun: false, carryForward: false, except: [] }),
     upload('-force', { foreign: true, dryRun: false, carryForward: false, except: [] }),
     // These are paths, because an older leader would ignore a parameter, and restore without it.
@@ -71,7 +76,10 @@ function reportJson(report: messages.ClusterRestoreReport) {
 const callerOf = ({ parts, signal }: HttpCall): StreamCaller => ({ ...parts.caller, signal });
 
 /** Reads the first piece before the response begins, so that a caller without the right gets an error. */
-async function save(call: HttpCall, controls: SnapshotControls): Promise<HttpResponse> {
+export async function saveSnapshot(
+  call: HttpCall,
+  controls: SnapshotControls,
+): Promise<HttpResponse> {
   const pieces = controls.save(callerOf(call), 'archive')[Symbol.asyncIterator]();
   const close = () => void pieces.return?.().catch(() => {});
   call.signal.addEventListener('abort', close, { once: true });

@@ -3,6 +3,7 @@ import {
   type ApiServer,
   type ApiServerOptions,
   createApiServer,
+  type ForwardTo,
   type PortIdentity,
 } from '../../../api/index.ts';
 import { type Cancellation, deferred, StrongroomError } from '../../../lib/index.ts';
@@ -72,6 +73,7 @@ export async function clientCaOf({ api }: NodeConfig): Promise<string | undefine
 }
 
 interface ApiDeps extends SnapshotDeps {
+  readonly forwardTo: ForwardTo;
   readonly contacts: LastContacts;
   readonly health: ApiServerOptions['health'];
   /** The port's certificate; undefined for plain text, which is for development. */
@@ -101,6 +103,7 @@ export function openApi(
     facts,
     revision: () => store.revision,
     catchUp,
+    forwardTo: deps.forwardTo,
     health: deps.health,
     identity: deps.identity,
     ...apiSettings(config, deps.clientCa, log, fixedProcesses(config)),
