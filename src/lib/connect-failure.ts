@@ -51,7 +51,7 @@ export function connectFailureIn(text: string): ConnectFailure | undefined {
   return undefined;
 }
 
-/** Why a connection ended without a response. A port that requires TLS closes a plaintext connection silently. */
+/** Why a connection ended without a response. A port that requires TLS may close a plaintext connection silently. */
 export function whyLost(error: Error, isPlaintext: boolean): string {
   if (codeIn(error) !== 'ECONNRESET') return error.message;
   const why = 'it closed the connection without a response';

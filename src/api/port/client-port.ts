@@ -10,6 +10,7 @@ import { whenRelayed, whenSpoken } from './first-bytes.ts';
 import { Http1Connections } from './http1-connections.ts';
 import { Http2Connections } from './http2-connections.ts';
 import type { PortIdentity } from './port-identity.ts';
+import { refusePlainHttp } from './refuse-plain-http.ts';
 
 const HTTP2 = 'h2';
 const HTTP1 = 'http/1.1';
@@ -115,7 +116,10 @@ export class ClientPort {
       (socket) => this.#takeSecure(socket),
     );
     // A failed handshake affects only its own connection.
-    tls.on('tlsClientError', (_, socket) => socket.destroy());
+    tls.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
+      if (error.code === 'ERR_SSL_HTTP_REQUEST') refusePlainHttp(socket);
+      socket.destroy();
+    });
     this.#forget = identity.onReplace((context) =>
       tls.setSecureContext({ ...context, ...speaking }),
     );

@@ -23,6 +23,11 @@ export function nextSteps(
   ];
   return [
     `Console: ${addresses[0] ?? ''}/ui/`,
+    ...(options.insecurePlaintext
+      ? []
+      : [
+          "Your browser will warn about the certificate, because it does not know this cluster's own CA.",
+        ]),
     ...(isTokenAccepted ? [`Log in there with the token in ${document.rootTokenFile}`] : []),
     '',
     'To use the cluster from another terminal, paste these lines there:',

@@ -47,6 +47,16 @@ test.each(['TLS', 'plain text'])(
   },
 );
 
+test('plain HTTP at a port with TLS is refused with the advice to use HTTPS', async () => {
+  await using api = await ApiFixture.start({}, { plaintext: false });
+  for (const request of [{}, { method: 'POST', body: '{}' }]) {
+    const response = await fetch(`http://${api.address}/ui/`, request);
+    expect(response.status).toBe(400);
+    expect(await response.text()).toContain('Use https://');
+  }
+  await api.put(secret);
+});
+
 test('HTTP/2 is known by its first bytes, however few of them come at a time', async () => {
   await using api = await ApiFixture.start({}, { plaintext: true });
   const socket = connectTcp({ ...splitAddress(api.address), noDelay: true });

@@ -59,6 +59,7 @@ it('the lines that "up" prints work when they are pasted in any folder', () => {
   writeFileSync(join(top, 'root-token'), 'srt.secret\n');
   const text = stepsIn(top, bin, true);
   expect(text).toContain('https://127.0.0.1:8200/ui/');
+  expect(text).toContain('Your browser will warn');
   expect(text).not.toContain('srt.secret');
   const pasted = text.split('\n').filter((line) => line.startsWith('  '));
   const script = [...pasted, 'strongroom'].join('\n');
