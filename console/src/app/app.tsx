@@ -3,6 +3,7 @@ import { address } from '../components/address.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { Mark } from '../components/mark.tsx';
 import { Problem } from '../components/notice.tsx';
+import { lostNode, watchNode } from '../components/other-node.ts';
 import { loadSession, session } from '../components/session.ts';
 import { useStore } from '../components/store.ts';
 import { Toast } from '../components/toast.tsx';
@@ -26,18 +27,29 @@ export function App() {
   const now = useStore(session);
   const at = useStore(address);
   useEffect(() => maintainSession(), []);
+  useEffect(() => watchNode(), []);
+  const why = useStore(lostNode)?.why;
+  useEffect(() => {
+    if (why === undefined && now.kind === 'failed') void loadSession();
+  }, [why]);
+  const isClosed = why === 'sealed' || why === 'uninitialised';
   const [isShared] = useState(() => address.value.page === 'open' && keyInLink() !== '');
   if (at.page === 'welcome') return <Invited method={at.query.get('method') ?? ''} />;
   if (now.kind === 'asking') return <p class="unseen">Loading</p>;
-  if (now.kind === 'failed')
+  if (now.kind === 'failed' || (now.kind === 'none' && isClosed && !isShared))
     return (
       <main class="alone">
+        <Mark />
         <h1>Strongroom</h1>
         <Lost />
-        <Problem error={now.error} />
-        <button type="button" class="strong" onClick={() => void loadSession()}>
-          Try again
-        </button>
+        {now.kind === 'failed' && why === undefined && (
+          <>
+            <Problem error={now.error} />
+            <button type="button" class="strong" onClick={() => void loadSession()}>
+              Try again
+            </button>
+          </>
+        )}
       </main>
     );
   // A shared link opens without a login.
@@ -54,6 +66,7 @@ export function App() {
       <main class="alone">
         <Mark />
         <h1>Log in to Strongroom</h1>
+        <Lost />
         <Login visit={now.visit} />
       </main>
     );
@@ -65,6 +78,7 @@ export function App() {
       {now.kind === 'ended' && (
         <Dialog title="Log in again">
           <p>Your session has expired or was revoked. Your unsaved input is still there.</p>
+          <Lost />
           <Login />
         </Dialog>
       )}

@@ -1,14 +1,18 @@
-import { hasUnsaved } from './address.ts';
+import { address, hasUnsaved } from './address.ts';
 import { Store } from './store.ts';
 
-/** The page's own node does not answer. */
+const REFUSALS = ['sealed', 'uninitialised', 'leaderless', 'refusing'] as const;
+
+/** The page's own node does not serve. */
 export interface LostNode {
+  readonly why: (typeof REFUSALS)[number] | 'unreachable';
   /** The origin of a node that answers; undefined if there is none. */
   readonly other: string | undefined;
 }
 
 export const lostNode = new Store<LostNode | undefined>(undefined);
 
+const WATCH_MS = 5_000;
 const PAUSE_MS = 1_000;
 const ANSWERS_WITHIN_MS = 3_000;
 /** Selects elements whose content a reload would lose: open forms, and values that are shown only once. */
@@ -30,17 +34,26 @@ export function untilNodeAnswers(): Promise<boolean> {
   return searching;
 }
 
+/** Checks the node regularly, because most pages send no request while they are open. @returns a function that stops. */
+export function watchNode(): () => void {
+  void untilNodeAnswers();
+  const timer = setInterval(() => document.hidden || untilNodeAnswers(), WATCH_MS);
+  return () => clearInterval(timer);
+}
+
 async function findNode(): Promise<boolean> {
-  let tries = 1;
-  for (; !(await serves(location.origin)); tries++) {
+  for (let tries = 1; ; tries++) {
+    const why = await stateOf(location.origin);
+    if (why === 'serving') return tries > 1;
     const other = await Promise.any(othersInPage().map(requireServing)).catch(() => undefined);
-    lostNode.set({ other });
+    lostNode.set({ why, other });
     const isNear = other !== undefined && new URL(other).hostname === location.hostname;
+    // Each node needs its own key shares, so the page of the seal stays with a sealed one.
+    const isUnsealing = why === 'sealed' && address.value.page === 'seal';
     // A node that has only just started answers the second time.
-    if (isNear && tries > 1 && !wouldLose()) location.replace(there(other));
+    if (isNear && tries > 1 && !isUnsealing && !wouldLose()) location.replace(there(other));
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   }
-  return tries > 1;
 }
 
 /** Returns the address of the current page on another node. */
@@ -55,20 +68,21 @@ function othersInPage(): readonly string[] {
 }
 
 async function requireServing(origin: string): Promise<string> {
-  if (await serves(origin)) return origin;
+  if ((await stateOf(origin)) === 'serving') return origin;
   throw new Error('It does not serve');
 }
 
-async function serves(origin: string): Promise<boolean> {
+async function stateOf(origin: string): Promise<LostNode['why'] | 'serving'> {
   try {
-    const { ok } = await fetch(`${origin}/ui/serves`, {
+    const response = await fetch(`${origin}/ui/serves`, {
       credentials: 'omit',
       cache: 'no-store',
       signal: AbortSignal.timeout(ANSWERS_WITHIN_MS),
     });
-    return ok;
+    const text = await response.text();
+    return response.ok ? 'serving' : (REFUSALS.find((why) => why === text) ?? 'unreachable');
   } catch {
-    return false;
+    return 'unreachable';
   }
 }
 

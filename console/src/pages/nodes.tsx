@@ -1,3 +1,4 @@
+import { addressOf } from '../components/address.ts';
 import { call } from '../components/call.ts';
 import type { ResponseFields } from '../components/messages.ts';
 import { Notice, Problem } from '../components/notice.tsx';
@@ -37,6 +38,8 @@ function Nodes() {
     members.filter(({ role }) => role !== 'unreachable').map(({ node, lagMs }) => [node, lagMs]),
   );
   if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  // An earlier report would call nodes healthy that no longer are.
+  if (loaded.kind === 'waiting' && loaded.problem) return <Problem error={loaded.problem} />;
   if (loaded.value === undefined) return null;
   const { members, node } = loaded.value;
   // A read replica knows the leader only from the other nodes.
@@ -62,7 +65,7 @@ function Nodes() {
       {isLed && ill.length > 0 && (
         <Notice kind="warning">
           {names.format(ill.map(calledBy))} {ill.length === 1 ? 'needs' : 'need'} attention.{' '}
-          <code>strongroom doctor</code> says what to do.
+          <a href={addressOf('doctor')}>See what to do</a>
         </Notice>
       )}
       <Numbers
@@ -81,7 +84,9 @@ function Nodes() {
             note:
               spare > 0
                 ? 'This many voters can fail without stopping writes'
-                : 'Writes stop if one more voter fails',
+                : spare < 0
+                  ? 'The majority is lost'
+                  : 'Writes stop if one more voter fails',
           },
           {
             title: 'Highest replication lag',
@@ -181,16 +186,11 @@ function Health({ member }: { readonly member: Member }) {
   const { healthy, role, sealState, reason } = member;
   if (healthy && member.outage) return <State kind="warning">Cut off or catching up</State>;
   if (healthy) return <State kind="good">Healthy</State>;
-  const isAway = role === 'unreachable';
-  if (isAway)
-    return (
-      <>
-        <State kind="danger">Unreachable</State> {reason}
-      </>
-    );
+  if (role === 'unreachable') return <State kind="danger">Unreachable</State>;
   return (
     <>
-      <State kind="danger">{sealState === 'unsealed' ? 'Unhealthy' : 'Sealed'}</State> {reason}
+      <State kind="danger">{sealState === 'unsealed' ? 'Unhealthy' : 'Sealed'}</State>{' '}
+      {reason.replace(/^it is sealed(?:: )?/, '')}
     </>
   );
 }

@@ -1,9 +1,14 @@
-import { call } from '../components/call.ts';
+import { useState } from 'preact/hooks';
+import { allowedOf, call } from '../components/call.ts';
+import { FormDialog } from '../components/dialog.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { Notice, Problem } from '../components/notice.tsx';
+import { untilNodeAnswers } from '../components/other-node.ts';
 import { PageHead } from '../components/page-head.tsx';
+import { session } from '../components/session.ts';
 import { State } from '../components/state.tsx';
 import { Table } from '../components/table.tsx';
+import { showWarnings } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
 import { useNodeNames } from '../operation/node-names.ts';
@@ -12,6 +17,8 @@ import { Numbers } from '../operation/numbers.tsx';
 type Slot = Status['slots'][number];
 
 type Status = ResponseFields<'seal.status'>;
+
+const EVERY_MS = 5_000;
 
 const STATES: Readonly<Record<string, string>> = {
   uninitialized: 'Not initialised',
@@ -29,12 +36,55 @@ const KINDS: Readonly<Record<string, string>> = {
 
 /** Shows how the vault is unsealed, and whether each node could do so after a restart. */
 export function SealPage() {
-  const [loaded] = useResponse(() => call('seal.status'), []);
+  const [loaded, again] = useResponse(() => call('seal.status'), [], EVERY_MS);
+  const status = loaded.kind === 'failed' ? undefined : loaded.value;
   return (
     <>
-      <PageHead title="Seal and HSM" />
+      <PageHead title="Seal and HSM">
+        {status?.sealed === false && <SealButton hasShares={status.hasShares} onDone={again} />}
+      </PageHead>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
-      {loaded.kind !== 'failed' && loaded.value !== undefined && <Seal status={loaded.value} />}
+      {status !== undefined && <Seal status={status} />}
+    </>
+  );
+}
+
+function SealButton(props: { readonly hasShares: boolean; readonly onDone: () => void }) {
+  const [allowed] = useResponse(() => allowedOf(['seal.seal']), []);
+  const [isOpen, setOpen] = useState(false);
+  if (allowed.kind !== 'here' || allowed.value.length === 0) return null;
+  // Without shares, only the token that sealed can unseal. That of a login is lost with its session.
+  const isReversible =
+    props.hasShares || (session.value.kind === 'open' && session.value.by === 'token');
+  const seal = async () => {
+    showWarnings((await call('seal.seal')).warnings);
+    void untilNodeAnswers();
+  };
+  return (
+    <>
+      <button type="button" class="danger" onClick={() => setOpen(true)}>
+        Seal the cluster
+      </button>
+      {isOpen && (
+        <FormDialog
+          title="Seal the cluster?"
+          button="Seal all nodes"
+          isDangerous
+          isReady={isReversible}
+          onSubmit={seal}
+          onClose={() => setOpen(false)}
+          onDone={props.onDone}
+        >
+          <p>No person or program gets a secret until it is unsealed, even after a restart.</p>
+          <Notice kind="warning">
+            {props.hasShares
+              ? 'Make sure that enough custodians have their key shares.'
+              : 'There are no key shares, so only the token that seals can unseal. Keep it.'}
+            {!isReversible &&
+              ' You cannot keep the token of this session, so log in with a token first.'}
+          </Notice>
+        </FormDialog>
+      )}
     </>
   );
 }
@@ -42,6 +92,9 @@ export function SealPage() {
 function Seal({ status }: { readonly status: Status }) {
   const { slots, nodes, reason, caKey, hasShares, sharesNeeded, sharesMade } = status;
   const nameOf = useNodeNames();
+  // Untrusted callers get no slots and nodes, and a sealed node cannot check a token.
+  if (slots.length === 0)
+    return <p class="empty">The details need an unsealed node, and read on sys/seal-status.</p>;
   const ready = nodes.filter(({ restartReady }) => restartReady).length;
   return (
     <>
@@ -72,7 +125,7 @@ function Seal({ status }: { readonly status: Status }) {
           {
             title: 'Key shares',
             value: hasShares && sharesMade > 0 ? `${sharesNeeded} of ${sharesMade}` : 'None',
-            note: hasShares ? 'Required to unseal' : 'No shares were issued',
+            note: hasShares ? 'Enough to unseal a node' : 'No shares were issued',
           },
         ]}
       />
