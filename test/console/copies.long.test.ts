@@ -127,7 +127,7 @@ describe.skipIf(chromiumPath === undefined)('the pages for copies', { timeout },
     await page.getByText('Anyone who can read secrets there can read it').waitFor();
     await show('copies-access');
     await root.move('/ui/secret/secret/shop/ci');
-    await page.getByRole('heading', { name: 'Sync destinations' }).click();
+    await page.getByRole('button', { name: 'Sync destinations' }).click();
     await page.getByRole('link', { name: 'shop', exact: true }).last().waitFor();
     await show('copies-secret');
     await page.getByRole('table', { name: 'Sync destinations' }).getByRole('link').click();

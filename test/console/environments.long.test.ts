@@ -73,7 +73,7 @@ describe.skipIf(chromiumPath === undefined)('environments in the console', { tim
     expect(received).not.toContain('canary');
 
     await page.getByTitle('Open secret/shop/prod/app').first().click();
-    await page.getByRole('heading', { name: 'Versions' }).click();
+    await page.getByRole('button', { name: 'Versions' }).click();
     await page.getByRole('button', { name: 'Roll back version 1' }).click();
     await press(page, 'Roll back');
     await page.getByText('Version 3, written').waitFor();

@@ -110,7 +110,7 @@ describe.skipIf(chromiumPath === undefined)('every page of the console', () => {
           }
         await root.move(`/ui/secret/${path}`);
         for (const title of ['Versions', 'Recent requests'])
-          await page.getByRole('heading', { name: title }).click();
+          await page.getByRole('button', { name: title }).click();
         await page.getByRole('button', { name: 'Show all values' }).click();
         await page.locator('pre.value').waitFor();
         expect(await page.locator('pre.value').textContent()).toBe(odd);

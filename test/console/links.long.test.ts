@@ -26,7 +26,7 @@ describe.skipIf(chromiumPath === undefined)('links in the console', { timeout },
     await page.getByText('The link is broken').waitFor();
     expect(await visitor.faults()).toEqual([]);
     await page.getByRole('link', { name: 'db#host' }).click();
-    await page.getByText('Secrets that may link to it').click();
+    await page.getByText('Linked from').click();
     await page.getByRole('link', { name: 'api', exact: true }).click();
     await page.getByRole('link', { name: 'Edit' }).click();
     await page.getByLabel('Value of name').fill('new');
@@ -50,7 +50,6 @@ describe.skipIf(chromiumPath === undefined)('links in the console', { timeout },
     );
     const { page } = visitor;
     const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
-    const section = (name: string) => page.getByRole('heading', { name, exact: true }).click();
     const links = async () =>
       (await vault.call('kv.get', { ...at('shop/api'), skipBrokenLinks: true })).links ?? {};
     const check = async (name: string) => {
@@ -60,7 +59,7 @@ describe.skipIf(chromiumPath === undefined)('links in the console', { timeout },
     };
 
     await visitor.open('/ui/secret/secret/shop/db');
-    await section('Secrets that may link to it');
+    await press('Linked from');
     await press('Allow a link');
     await page.getByLabel('Linking secret').fill('secret/shop/api');
     await page.getByRole('checkbox', { name: 'host' }).check();
@@ -68,7 +67,7 @@ describe.skipIf(chromiumPath === undefined)('links in the console', { timeout },
     await press('Allow');
     await page.getByRole('row', { name: 'shop/api host No' }).getByRole('link').click();
     await page.getByRole('heading', { name: 'api' }).waitFor();
-    await section('Links to other secrets');
+    await press('Links');
     await press('Link a field');
     await page.getByLabel('Source secret').fill('secret/shop/db');
     await page.getByLabel('Source field').fill('admin');
@@ -83,7 +82,7 @@ describe.skipIf(chromiumPath === undefined)('links in the console', { timeout },
     await page.getByRole('link', { name: 'Edit' }).click();
     await page.getByLabel('Name of host').fill('server');
     await press('Save as version 3');
-    await section('Versions');
+    await press('Versions');
     expect(await links()).toEqual({ server: 'shop/db#host' });
     await press('Roll back version 1');
     await press('Roll back');
@@ -93,13 +92,13 @@ describe.skipIf(chromiumPath === undefined)('links in the console', { timeout },
     await vault.call('kv.rollback', { ...at('shop/api'), version: 3, cas: 4 });
 
     await visitor.open('/ui/secret/secret/shop/db');
-    await section('Secrets that may link to it');
+    await press('Linked from');
     await press('Withdraw the permission of shop/api');
     await check('withdraw');
     await press('Withdraw');
     await page.getByText('1 secret links to this one').waitFor();
     await visitor.open('/ui/secret/secret/shop/api');
-    await section('Links to other secrets');
+    await press('Links');
     await press('Unlink server');
     await press('Unlink');
     await page.getByText('No field is linked').waitFor();

@@ -184,9 +184,9 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     });
     await page.getByRole('button', { name: 'Edit tags' }).waitFor();
     expect(recorded(from).filter((one) => one === 'kv.putMetadata')).toHaveLength(1);
-    await page.getByRole('heading', { name: 'Versions' }).click();
+    await page.getByRole('button', { name: 'Versions' }).click();
     await page.getByRole('button', { name: 'Delete version 1' }).click();
-    await page.getByRole('button', { name: 'Delete', exact: true }).click();
+    await dialog.getByRole('button', { name: 'Delete', exact: true }).click();
     await page.getByRole('button', { name: 'Undo' }).click();
     await page.getByRole('button', { name: 'Show a', exact: true }).waitFor();
     await root.move('/ui/edit/secret/asked');
@@ -229,7 +229,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     await page.getByRole('button', { name: 'Show all values' }).click();
     await expect.poll(() => page.getByText(EVIL, { exact: true }).count()).toBe(4);
     for (const title of ['Versions', 'Recent requests', 'Programs', 'Rotation'])
-      await page.getByRole('heading', { name: title }).click();
+      await page.getByRole('button', { name: title }).click();
     // If somebody copies the command, the name can't run anything in their shell.
     await page.getByText(`strongroom write 'secret/rotation/odd/${EVIL}' rotation`).waitFor();
     await page.getByRole('link', { name: 'Edit' }).click();
@@ -293,7 +293,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     await put('old', '{"a":"1"}');
     await put('old', '{"a":"2"}');
     await root.move('/ui/secret/secret/old');
-    await page.getByRole('heading', { name: 'Versions' }).click();
+    await page.getByRole('button', { name: 'Versions' }).click();
     await page.getByRole('button', { name: 'Compare version 1' }).click();
     await page.getByRole('dialog').getByText('Changed', { exact: true }).waitFor();
     await page.keyboard.press('Escape');

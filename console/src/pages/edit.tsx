@@ -6,13 +6,14 @@ import type { PageProps } from '../components/page-props.ts';
 import { CallError } from '../components/post.ts';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
-import { merged } from '../secret/changes.ts';
+import { changesOf, merged } from '../secret/changes.ts';
 import { Editor, type Renamed } from '../secret/editor.tsx';
 import {
   type Content,
   isGone,
   type Link,
   openSecret,
+  patchSecret,
   readSecret,
   writeSecret,
 } from '../secret/kv.ts';
@@ -27,10 +28,14 @@ interface Work {
   readonly base: readonly Member[];
   /** The version that the edit is based on; undefined if the user may not read it. */
   readonly version: number | undefined;
+  /** How often the changes of others were merged in. */
+  readonly merges?: number;
   readonly start?: readonly Member[];
   /** Fields that both users have changed. */
   readonly both?: readonly string[];
   readonly isBlind: boolean;
+  /** Whether the user may only change single fields. */
+  readonly isPatch: boolean;
   readonly links?: readonly Link[];
   readonly declarations?: Content['declarations'];
   readonly brokenLinks?: Content['brokenLinks'];
@@ -53,27 +58,35 @@ export function EditPage({ path }: PageProps) {
 
 async function begin(path: string): Promise<Work> {
   const { location, rights, metadata, links } = await openSecret(path, 0);
-  if (rights.someFields)
+  const isPatch = rights.patch && !rights.write;
+  if (rights.someFields && !isPatch)
     throw new CallError({
       code: 'kv.hidden-fields',
       message:
-        'You may read only some fields, so saving here would erase the others. Change single fields with: strongroom kv patch',
+        'You may read only some fields, so saving here would erase the others. Changing single fields requires the capability patch',
       isFinal: true,
     });
   const newest = metadata?.versions.find(({ version }) => version === metadata.currentVersion);
   const isEmpty = newest !== undefined && isGone(newest);
-  if (rights.read && !isEmpty) {
+  if ((rights.read || rights.someFields) && !isEmpty) {
     const { members, ...content } = await readSecret(location, 0);
-    return { ...content, location, base: members, isBlind: false, links };
+    return { ...content, location, base: members, isBlind: false, isPatch, links };
   }
   const version = metadata?.currentVersion;
-  return { location, base: [], version, isBlind: !isEmpty, revision: metadata?.revision ?? 0 };
+  return {
+    location,
+    base: [],
+    version,
+    isBlind: !isEmpty,
+    isPatch,
+    revision: metadata?.revision ?? 0,
+  };
 }
 
 function Editing({ path, begun }: { readonly path: string; readonly begun: Work }) {
   const [work, setWork] = useState(begun);
   const { isDoing, error, run } = useAction();
-  const { location, base, version, start, both, isBlind } = work;
+  const { location, base, version, start, both, isBlind, isPatch } = work;
   const isVersioned = location.mount.type === 'kv';
   const [newest, setNewest] = useState(version ?? 0);
   /** The current input; undefined while it can't be saved. */
@@ -87,13 +100,15 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
     });
   const save = (members: readonly Member[], renamed: Renamed) =>
     run(async () => {
+      // KV 1 has no check-and-set. Reading again at least notices a change while the editor was open.
+      const stored =
+        isVersioned || isBlind ? undefined : await readSecret(location, 0).catch(unlessDeleted);
+      if (stored !== undefined && changesOf(base, stored.members).length > 0)
+        return setWork(onTopOf(work, members, stored));
+      const links = linksToWrite(work, members, renamed);
       try {
-        await writeSecret(
-          location,
-          jsonOf(members),
-          isVersioned ? version : undefined,
-          linksToWrite(work, members, renamed),
-        );
+        if (isPatch) await patchSecret(location, changesOf(base, members), version, links);
+        else await writeSecret(location, jsonOf(members), isVersioned ? version : undefined, links);
       } catch (failure) {
         const isLate = failure instanceof CallError && failure.code === 'kv.check-and-set-mismatch';
         if (!isLate || isBlind) throw failure;
@@ -108,7 +123,8 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
     <>
       {both !== undefined && (
         <Notice kind="warning">
-          Somebody else saved version {version} in the meantime. Your changes are now based on it.
+          Somebody else saved {isVersioned ? `version ${version}` : 'this secret'} in the meantime.
+          Your changes are now based on it.
           {both.length > 0 && (
             <>
               {' '}
@@ -128,7 +144,8 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
       )}
       {isBlind && (
         <Notice kind="warning">
-          You can write this secret, but not read it. Saving replaces all of its fields.
+          You can write this secret, but not read it. Saving replaces{' '}
+          {isPatch ? 'the fields that you enter' : 'all of its fields'}.
         </Notice>
       )}
       {!isVersioned && (
@@ -139,7 +156,7 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
       <LinkNotices links={work.links ?? []} mount={location.mount.path} />
       <Problem error={error} />
       <Editor
-        key={`${version} ${both === undefined}`}
+        key={work.merges}
         base={base}
         {...(start === undefined ? {} : { start })}
         button={version === undefined || !isVersioned ? 'Save' : `Save as version ${version + 1}`}
@@ -152,6 +169,10 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
       />
     </>
   );
+}
+
+function unlessDeleted(error: unknown): undefined {
+  if (!(error instanceof CallError && error.code === 'kv.not-found')) throw error;
 }
 
 /** The links that the write must name: broken ones stay, those of renamed fields move, and those of removed fields end. */
@@ -177,6 +198,7 @@ function onTopOf(work: Work, mine: readonly Member[], theirs: Content): Work {
     ...work,
     base: theirs.members,
     version: theirs.version,
+    merges: (work.merges ?? 0) + 1,
     start: members,
     both,
     declarations: theirs.declarations,

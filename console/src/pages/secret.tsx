@@ -1,28 +1,24 @@
 import { useState } from 'preact/hooks';
-import { addressOf, go } from '../components/address.ts';
-import { call } from '../components/call.ts';
-import { FormDialog } from '../components/dialog.tsx';
-import { TextField } from '../components/field.tsx';
+import { addressOf } from '../components/address.ts';
 import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
 import type { PageProps } from '../components/page-props.ts';
 import type { CallError } from '../components/post.ts';
-import { Section } from '../components/section.tsx';
 import { Star } from '../components/star.tsx';
-import { showToast } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
+import { DeleteButton } from '../secret/delete-button.tsx';
 import { LastRequests, Programs, Rotation } from '../secret/facts.tsx';
 import { DownloadButton, ImportButton } from '../secret/file-buttons.tsx';
 import { dataPath, isGone, type OpenSecret, openSecret, readSecret } from '../secret/kv.ts';
 import { LinkPermissions } from '../secret/link-permissions.tsx';
 import { LinkNotices, Links } from '../secret/links.tsx';
-import { type SecretLocation, splitPath } from '../secret/location.ts';
+import { splitPath } from '../secret/location.ts';
 import { Share } from '../secret/share.tsx';
 import { Tags } from '../secret/tags.tsx';
 import { useChanges } from '../secret/use-changes.ts';
 import { Values } from '../secret/values.tsx';
-import { about, Versions } from '../secret/versions.tsx';
+import { Versions } from '../secret/versions.tsx';
 import { SyncsOf } from '../secret-sync/syncs-of.tsx';
 
 /** A secret with all its details except its values. */
@@ -50,7 +46,8 @@ function VersionPage({ path, version }: { readonly path: string; readonly versio
             {secret.rights.write && <ImportButton location={secret.location} onChange={again} />}
           </>
         )}
-        {secret?.rights.write === true && (
+        {secret !== undefined && version === 0 && <DeleteButton secret={secret} onChange={again} />}
+        {(secret?.rights.write || secret?.rights.patch) && (
           <a class="button strong" href={addressOf('edit', path)}>
             Edit
           </a>
@@ -119,7 +116,7 @@ function Opened(props: {
         <Notice kind="warning">
           {version.destroyed
             ? 'This version was destroyed. Its values cannot be restored.'
-            : 'This version is deleted. You can restore it under Versions below.'}
+            : `This version is deleted. ${rights.undelete ? 'You can restore it.' : 'You lack the permission to restore it.'}`}
         </Notice>
       ) : (
         // The key makes sure that values of one version are never shown for another.
@@ -130,103 +127,55 @@ function Opened(props: {
           needs={dataPath(location)}
           read={readVersion}
         >
-          {rights.read && <Share location={location} version={version?.version ?? 0} />}
+          {rights.share && <Share location={location} version={version?.version ?? 0} />}
         </Values>
       )}
       {isVersioned && (
         <Tags
           tags={customMetadata}
           location={location}
-          mayWrite={rights.writeMetadata}
+          mayWrite={rights.writeMetadata || rights.patchMetadata}
           onChange={onChange}
         />
       )}
-      <div class="sections">
-        {metadata !== undefined && (
-          <Section
-            title="Versions"
-            brief={`${metadata.versions.length} stored`}
-            isOpen={version !== undefined && isGone(version)}
-          >
-            {() => <Versions path={path} secret={secret} metadata={metadata} onChange={onChange} />}
-          </Section>
-        )}
-        {rights.audit && (
-          <Section title="Recent requests">{() => <LastRequests path={path} />}</Section>
-        )}
-        {rights.programs && isVersioned && (
-          <Section title="Programs that use it">
-            {() => <Programs path={path} hasSyncs={!rights.copies} />}
-          </Section>
-        )}
-        {rights.link && !isOld && version !== undefined && !isGone(version) && (
-          <Section title="Links to other secrets">
-            {() => <Links secret={secret} onChange={onChange} />}
-          </Section>
-        )}
-        {rights.linkPermissions && (
-          <Section title="Secrets that may link to it">
-            {() => <LinkPermissions secret={secret} />}
-          </Section>
-        )}
-        {rights.copies && (
-          <Section title="Sync destinations">{() => <SyncsOf location={location} />}</Section>
-        )}
-        {rights.rotation && (
-          <Section title="Rotation">
-            {() => <Rotation location={location} mayRotate={rights.rotate} />}
-          </Section>
-        )}
-        {(rights.deleteMetadata || (!isVersioned && rights.delete)) && (
-          <Section title="Delete the whole secret">
-            {() => <DeleteAll path={path} location={location} />}
-          </Section>
-        )}
-      </div>
+      <Details {...props} isCurrent={!isOld && version !== undefined && !isGone(version)} />
     </>
   );
 }
 
-function DeleteAll({
-  path,
-  location,
-}: {
-  readonly path: string;
-  readonly location: SecretLocation;
-}) {
-  const [isConfirming, setConfirming] = useState(false);
-  const [typed, setTyped] = useState('');
-  const [within, name] = splitPath(path);
-  const isVersioned = location.mount.type === 'kv';
+/** Shows one kind of detail at a time, and loads only that. */
+function Details(props: Parameters<typeof Opened>[0] & { readonly isCurrent: boolean }) {
+  const { path, secret, isCurrent, onChange } = props;
+  const { location, rights, metadata } = secret;
+  const [chosen, choose] = useState('Versions');
+  const parts = Object.entries({
+    Versions: metadata && <Versions {...props} metadata={metadata} />,
+    'Recent requests': rights.audit && <LastRequests path={path} />,
+    Programs: rights.programs && location.mount.type === 'kv' && (
+      <Programs path={path} hasSyncs={!rights.copies} />
+    ),
+    Links: rights.link && isCurrent && <Links secret={secret} onChange={onChange} />,
+    'Linked from': rights.linkPermissions && <LinkPermissions secret={secret} />,
+    'Sync destinations': rights.copies && <SyncsOf location={location} />,
+    Rotation: rights.rotation && <Rotation location={location} mayRotate={rights.rotate} />,
+  }).filter(([, part]) => part);
+  if (parts.length === 0) return null;
   return (
-    <>
-      <p>All versions are deleted, with their owner and tags. This cannot be undone.</p>
-      <button type="button" class="danger" onClick={() => setConfirming(true)}>
-        Delete the whole secret
-      </button>
-      {isConfirming && (
-        <FormDialog
-          title={`Delete ${name} and all its versions?`}
-          button="Delete permanently"
-          isDangerous
-          isReady={typed.trim() === name}
-          onClose={() => setConfirming(false)}
-          onSubmit={() => call(isVersioned ? 'kv.deleteMetadata' : 'kv1.delete', about(location))}
-          onDone={() => {
-            showToast(`${name} was deleted`);
-            go(addressOf('folder', within));
-          }}
-        >
-          <p>Programs that read it will fail. This cannot be undone.</p>
-          <TextField
-            label={`Type the name to confirm: ${name}`}
-            value={typed}
-            onValue={setTyped}
-            autofocus
-          />
-        </FormDialog>
-      )}
-    </>
+    <section class="details" aria-label="Details">
+      <div class="segments">
+        {parts.map(([title]) => (
+          <button
+            key={title}
+            type="button"
+            aria-pressed={title === chosen}
+            onClick={() => choose(title)}
+          >
+            {title}
+          </button>
+        ))}
+      </div>
+      {parts.find(([title]) => title === chosen)?.[1]}
+    </section>
   );
 }
 

@@ -1,12 +1,13 @@
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { call, capabilitiesAt, may } from '../components/call.ts';
+import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
 import { Icon } from '../components/icon.tsx';
 import { CallError } from '../components/post.ts';
 import { showToast } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
+import { deleteVersion, rightsAt } from './kv.ts';
 import type { ListedSecret } from './listed-secrets.ts';
 import { locationOf, type SecretLocation, splitPath } from './location.ts';
 import { replaceTags } from './tags.tsx';
@@ -32,7 +33,7 @@ export function BulkActions(props: {
   const { secrets, isDeleted, onClear, onDone } = props;
   const [question, setQuestion] = useState<Question | undefined>(undefined);
   const first = secrets[0]?.path ?? '';
-  const [rights] = useResponse(() => rightsAt(first), [first]);
+  const [rights] = useResponse(() => questionsAt(first), [first]);
   const can = rights.kind === 'failed' ? undefined : rights.value;
   const actions = isDeleted
     ? ([
@@ -81,19 +82,14 @@ function countOf({ length }: readonly unknown[]): string {
 }
 
 /** Returns the user's rights for a selection. Policies are usually the same for all; otherwise the vault refuses. */
-async function rightsAt(path: string): Promise<ReadonlySet<Question>> {
-  const location = await locationOf(path);
-  const { mount, inside } = location;
-  const at = (kind: string) => `${mount.path}/${kind}/${inside}`;
-  const kinds = ['move', 'metadata', 'delete', 'undelete', 'data'].map(at);
-  const rights = await capabilitiesAt([...kinds, `${mount.path}/${inside}`]);
-  const can = (kind: string, capability: string) => may(rights, at(kind), capability);
+async function questionsAt(path: string): Promise<ReadonlySet<Question>> {
+  const can = await rightsAt(await locationOf(path));
   const allowed: readonly (readonly [Question, boolean])[] = [
-    ['move', can('move', 'update') && can('metadata', 'delete')],
-    ['tag', can('metadata', 'update') && can('metadata', 'read')],
-    ['delete', can('delete', 'update')],
-    ['restore', can('undelete', 'update')],
-    ['purge', can('metadata', 'delete')],
+    ['move', can.move],
+    ['tag', (can.writeMetadata || can.patchMetadata) && can.metadata],
+    ['delete', can.deleteVersions || can.deleteNewest],
+    ['restore', can.undelete],
+    ['purge', can.erase],
   ];
   return new Set(allowed.flatMap(([name, is]) => (is ? [name] : [])));
 }
@@ -152,8 +148,11 @@ const ACTIONS: Readonly<Record<Question, Action>> = {
     async run(secret, typed) {
       const folder = typed('folder').replace(/^\/+|\/+$/g, '');
       const to = `${folder}/${splitPath(secret.path)[1]}`;
+      const target = await locationOf(to);
+      const [atSource, atTarget] = await Promise.all([rightsAt(secret), rightsAt(target)]);
       await call('kv.move', { ...about(secret), to });
-      return async () => call('kv.move', { ...about(await locationOf(to)), to: secret.path });
+      const undo = () => call('kv.move', { ...about(target), to: secret.path });
+      return atTarget.move && atSource.moveHere ? undo : undefined;
     },
   },
   tag: {
@@ -177,13 +176,14 @@ const ACTIONS: Readonly<Record<Question, Action>> = {
   },
   delete: {
     title: (secrets) => `Delete ${secrets}?`,
-    text: 'Programs can no longer read them. You can restore them under “Deleted”.',
+    text: 'Programs can no longer read them. They can be restored under “Deleted”.',
     button: 'Delete',
     isDangerous: true,
     done: 'deleted',
     async run(secret) {
-      await call('kv.deleteVersions', { ...about(secret), versions: [secret.version] });
-      return () => undelete(secret);
+      const rights = await rightsAt(secret);
+      await deleteVersion({ location: secret, rights }, secret.version);
+      return rights.undelete ? () => undelete(secret) : undefined;
     },
   },
   restore: {
@@ -236,7 +236,7 @@ function BulkDialog(props: {
     const sentence = `${countOf(secrets)} ${secrets.length === 1 ? 'was' : 'were'} ${done}`;
     showToast(
       sentence,
-      undo.length === 0
+      undo.length < secrets.length
         ? undefined
         : () => {
             eachOf(undo, (one) => one())

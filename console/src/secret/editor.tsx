@@ -1,4 +1,4 @@
-import { useEffect, useId, useMemo, useRef, useState } from 'preact/hooks';
+import { type StateUpdater, useEffect, useId, useMemo, useRef, useState } from 'preact/hooks';
 import { faultInJson, type JsonFault } from '../../../src/formats/secret-files/index.ts';
 import { setUnsaved } from '../components/address.ts';
 import { CheckField } from '../components/field.tsx';
@@ -7,6 +7,7 @@ import { Notice } from '../components/notice.tsx';
 import { changesOf, withoutChange } from './changes.ts';
 import { ChangesTable } from './changes-table.tsx';
 import { EnvDialog } from './env-dialog.tsx';
+import { UploadButton } from './file-value.tsx';
 import { JsonField } from './json-field.tsx';
 import {
   faultOf,
@@ -75,6 +76,11 @@ export function Editor(props: {
     if (json === undefined) setRows(members.map(rowOf));
     else setJson(prettyJson(members));
   };
+  const paste = (taken: readonly Member[]) => {
+    if (json === undefined) setRows(withMembers(rows, taken));
+    else if ('members' in read)
+      replace(withMembers(read.members.map(rowOf), taken).map(({ member }) => member));
+  };
   const toJson = () => {
     if ('members' in read) setJson(prettyJson(read.members));
   };
@@ -97,7 +103,12 @@ export function Editor(props: {
         <button type="button" class="quiet" onClick={json === undefined ? toJson : toFields}>
           {json === undefined ? 'Edit as JSON' : 'Edit as fields'}
         </button>
-        <button type="button" class="quiet" onClick={() => setPasting(true)}>
+        <button
+          type="button"
+          class="quiet"
+          disabled={json !== undefined && 'fault' in read}
+          onClick={() => setPasting(true)}
+        >
           Paste a .env file
         </button>
         <CheckField label="Show values" isChecked={isShown} onValue={setShown} />
@@ -133,9 +144,9 @@ export function Editor(props: {
       </footer>
       {isPasting && (
         <EnvDialog
-          present={'members' in read ? read.members : []}
+          present={'members' in read ? read.members : rows.map(({ member }) => member)}
           onClose={() => setPasting(false)}
-          onTake={(taken) => replace(withMembers('members' in read ? read.members : [], taken))}
+          onTake={paste}
         />
       )}
     </form>
@@ -164,10 +175,7 @@ function readRows(rows: readonly Row[], json: string | undefined): Read {
   const wrong = rows.find(({ typed }) => typed !== undefined);
   if (wrong !== undefined)
     return { fault: `"${wrong.member.name}" is not a string, so its value must be valid JSON` };
-  // Lines without any input are ignored.
-  const members = rows
-    .map(({ member }) => member)
-    .filter(({ name, raw }) => name !== '' || raw !== EMPTY.raw);
+  const members = rows.filter(hasInput).map(({ member }) => member);
   const fault = faultOf(members);
   return fault === undefined ? { members } : { fault };
 }
@@ -178,24 +186,29 @@ function renamedIn(rows: readonly Row[]): Renamed {
     .map(({ member, original }) => ({ from: original.name, to: member.name }));
 }
 
-function withMembers(present: readonly Member[], taken: readonly Member[]): readonly Member[] {
-  const events = new Map(taken.map((member) => [member.name, member]));
-  const names = new Set(present.map(({ name }) => name));
+/** Adds pasted fields to the rows, which keep their input even while it isn't valid. */
+function withMembers(rows: readonly Row[], taken: readonly Member[]): readonly Row[] {
+  const pasted = new Map(taken.map((member) => [member.name, rowOf(member)]));
+  const names = new Set(rows.map(({ member }) => member.name));
   return [
-    ...present.map((member) => events.get(member.name) ?? member),
-    ...taken.filter(({ name }) => !names.has(name)),
+    ...rows.filter(hasInput).map((row) => pasted.get(row.member.name) ?? row),
+    ...[...pasted.values()].filter(({ member }) => !names.has(member.name)),
   ];
+}
+
+function hasInput({ member }: Row): boolean {
+  return member.name !== '' || member.raw !== EMPTY.raw;
 }
 
 function Fields(props: {
   readonly rows: readonly Row[];
   readonly isShown: boolean;
-  readonly onRows: (rows: readonly Row[]) => void;
+  readonly onRows: (rows: StateUpdater<readonly Row[]>) => void;
 }) {
   const { rows, isShown, onRows } = props;
   const names = useRef<HTMLDivElement>(null);
   const change = (row: Row) =>
-    onRows(rows.map((candidate) => (candidate.key === row.key ? row : candidate)));
+    onRows((now) => now.map((candidate) => (candidate.key === row.key ? row : candidate)));
   const add = () => {
     onRows([...rows, rowOf(EMPTY)]);
     // The new row is only rendered in the next frame.
@@ -244,6 +257,8 @@ function FieldRow(props: {
   };
   const onName = (typedName: string) =>
     onRow({ ...row, typedName, member: { ...member, name: typedName.trim() } });
+  const onFile = (name: string, text: string) =>
+    onRow({ ...rowOf({ name: member.name || name, raw: JSON.stringify(text) }), key: row.key });
   const fieldName = member.name || 'new field';
   return (
     <div class="field-row">
@@ -276,6 +291,7 @@ function FieldRow(props: {
         onInput={(event) => onValue(event.currentTarget.value)}
       />
       <span class="row-buttons">
+        <UploadButton field={fieldName} onFile={onFile} />
         {isText(member) && (
           <button
             type="button"

@@ -1,37 +1,15 @@
-import { namespaceNow } from '../components/address.ts';
 import { call, capabilitiesAt, may } from '../components/call.ts';
 import type { ResponseFields } from '../components/messages.ts';
 import { CallError } from '../components/post.ts';
+import type { Change } from './changes.ts';
 import { locationOf, type SecretLocation } from './location.ts';
-import { type Member, membersOf } from './members.ts';
+import { jsonOf, type Member, membersOf } from './members.ts';
 
 export type Metadata = ResponseFields<'kv.getMetadata'>;
 export type Version = Metadata['versions'][number];
 export type Link = ResponseFields<'kv.getLinks'>['links'][number];
 
-export interface Rights {
-  readonly read: boolean;
-  /** The user may read only some fields, so they can't replace the secret without erasing the others. */
-  readonly someFields: boolean;
-  readonly names: boolean;
-  readonly write: boolean;
-  readonly delete: boolean;
-  readonly undelete: boolean;
-  readonly destroy: boolean;
-  readonly metadata: boolean;
-  readonly writeMetadata: boolean;
-  readonly deleteMetadata: boolean;
-  readonly whoCan: boolean;
-  readonly audit: boolean;
-  readonly programs: boolean;
-  readonly copies: boolean;
-  readonly rotation: boolean;
-  readonly rotate: boolean;
-  readonly link: boolean;
-  readonly linkPermissions: boolean;
-  readonly allowLink: boolean;
-  readonly withdrawLink: boolean;
-}
+export type Rights = Readonly<Awaited<ReturnType<typeof rightsAt>>>;
 
 /** A secret as the page shows it, without reading its values. */
 export interface OpenSecret {
@@ -107,7 +85,7 @@ export function dataPath({ mount, inside }: SecretLocation): string {
   return mount.type === 'kv' ? `${mount.path}/data/${inside}` : `${mount.path}/${inside}`;
 }
 
-async function rightsAt({ mount, inside }: SecretLocation): Promise<Rights> {
+export async function rightsAt({ mount, inside }: SecretLocation) {
   const at = (kind: string) => `${mount.path}/${kind}/${inside}`;
   const data = dataPath({ mount, inside });
   const [drift, copies, whoCan, audit] = [
@@ -116,6 +94,7 @@ async function rightsAt({ mount, inside }: SecretLocation): Promise<Rights> {
     'sys/who-can',
     'sys/audit/search',
   ];
+  const wrap = 'sys/wrapping/wrap';
   const kinds = [
     'subkeys',
     'undelete',
@@ -125,25 +104,36 @@ async function rightsAt({ mount, inside }: SecretLocation): Promise<Rights> {
     'rotation',
     'rotate',
     'links',
+    'move',
   ];
-  const rights = await capabilitiesAt([data, ...kinds.map(at), drift, copies, whoCan, audit]);
+  const rights = await capabilitiesAt([data, ...kinds.map(at), drift, copies, whoCan, audit, wrap]);
   const can = (path: string, capability: string) => may(rights, path, capability);
   const isVersioned = mount.type === 'kv';
   const someFields = isVersioned && can(data, 'read-fields') && !can(data, 'read');
   return {
     read: can(data, 'read'),
+    /** The user may read only some fields, so they can't replace the secret without erasing the others. */
     someFields,
     // A user who may read the values may also see the field names.
     names: isVersioned && (can(at('subkeys'), 'read') || can(data, 'read')),
     write: can(data, 'update') && !someFields,
-    delete: isVersioned ? can(at('delete'), 'update') : can(data, 'delete'),
+    patch: isVersioned && can(data, 'patch'),
+    share: can(data, 'read') && can(wrap, 'update'),
+    move:
+      can(at('move'), 'update') &&
+      can(at('metadata'), 'delete') &&
+      (can(data, 'read') || can(at('move'), 'sudo')),
+    moveHere: can(data, 'create') && can(at('metadata'), 'create'),
+    deleteVersions: isVersioned && can(at('delete'), 'update'),
+    deleteNewest: isVersioned && can(data, 'delete'),
     undelete: isVersioned && can(at('undelete'), 'update'),
     destroy: isVersioned && can(at('destroy'), 'update'),
     metadata: isVersioned && can(at('metadata'), 'read'),
     writeMetadata: isVersioned && can(at('metadata'), 'update'),
-    deleteMetadata: isVersioned && can(at('metadata'), 'delete'),
+    patchMetadata: isVersioned && can(at('metadata'), 'patch'),
+    erase: can(isVersioned ? at('metadata') : data, 'delete'),
     whoCan: can(whoCan, 'read') && can(whoCan, 'sudo'),
-    audit: namespaceNow() === '' && can(audit, 'read') && can(audit, 'sudo'),
+    audit: can(audit, 'read') && can(audit, 'sudo'),
     programs: can(drift, 'read'),
     copies: isVersioned && can(copies, 'read'),
     rotation: isVersioned && can(at('rotation'), 'read'),
@@ -220,6 +210,40 @@ export async function writeSecret(
   await call('kv1.put', about);
 }
 
+/** Changes single fields, for users who may not replace the secret. @throws CallError */
+export async function patchSecret(
+  { mount, inside }: SecretLocation,
+  changes: readonly Change[],
+  cas: number | undefined,
+  links: Readonly<Record<string, string>>,
+): Promise<void> {
+  // A merge patch merges objects, and reads null as a removal (RFC 7396), so it would store something else.
+  if (changes.some(({ to }) => /^(?:\{|null)/.test(to?.raw ?? '')))
+    throw new CallError({
+      code: 'console.refused',
+      message: 'You may only patch this secret, so a changed value cannot be an object or null',
+    });
+  const data = base64Of(jsonOf(changes.map(({ name, to }) => to ?? { name, raw: 'null' })));
+  await call('kv.patch', { mount: mount.path, path: inside, data, links, cas });
+}
+
+/** Deletes a version so that it can be restored. With only `delete` on its data, that must be the newest. */
+export async function deleteVersion(
+  { location, rights }: Pick<OpenSecret, 'location' | 'rights'>,
+  version: number | undefined,
+) {
+  const about = { mount: location.mount.path, path: location.inside };
+  if (rights.deleteVersions && version !== undefined)
+    return await call('kv.deleteVersions', { ...about, versions: [version] });
+  // This operation names no version, so it would delete a newer one unseen.
+  if (rights.metadata && (await call('kv.getMetadata', about)).currentVersion !== version)
+    throw new CallError({
+      code: 'kv.changed-since-preview',
+      message: `${about.path} has a newer version, so it was not deleted`,
+    });
+  return await call('kv.delete', about);
+}
+
 /** Whether a secret exists that an unversioned engine would overwrite. Users who may not read it can't know. */
 async function isTaken(location: SecretLocation): Promise<boolean> {
   try {
@@ -235,13 +259,14 @@ export function isGone({ destroyed, deletedAtMs }: Version): boolean {
 }
 
 export function textOf(base64: string): string {
-  return new TextDecoder().decode(
-    Uint8Array.from(atob(base64), (character) => character.charCodeAt(0)),
-  );
+  return new TextDecoder().decode(bytesOf(base64));
 }
 
-export function base64Of(text: string): string {
-  let bytes = '';
-  for (const byte of new TextEncoder().encode(text)) bytes += String.fromCharCode(byte);
-  return btoa(bytes);
+export function bytesOf(base64: string) {
+  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+}
+
+export function base64Of(content: string | Uint8Array): string {
+  const bytes = typeof content === 'string' ? new TextEncoder().encode(content) : content;
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
 }

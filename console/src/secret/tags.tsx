@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
+import { rightsAt } from './kv.ts';
 import type { SecretLocation } from './location.ts';
 import { about } from './versions.tsx';
 
@@ -48,12 +49,18 @@ export function Tags(props: {
 export const ENVIRONMENT_FIELDS = 'environment_fields';
 
 /** Replaces all tags. The vault removes the marks of an environment only if they are set to "". @throws CallError */
-export function replaceTags(location: SecretLocation, before: TagTexts, after: TagTexts) {
+export async function replaceTags(location: SecretLocation, before: TagTexts, after: TagTexts) {
   const marks = Object.keys(before).filter(
     (key) => key.startsWith(ENVIRONMENT_FIELDS) && before[key],
   );
   const entries = { ...Object.fromEntries(marks.map((key) => [key, ''])), ...after };
-  return call('kv.putMetadata', { ...about(location), customMetadata: { entries } });
+  if ((await rightsAt(location)).writeMetadata)
+    return await call('kv.putMetadata', { ...about(location), customMetadata: { entries } });
+  const remove = Object.keys(before).filter((key) => !Object.hasOwn(entries, key));
+  return await call('kv.patchMetadata', {
+    ...about(location),
+    customMetadata: { entries, remove },
+  });
 }
 
 function TagsDialog(props: {

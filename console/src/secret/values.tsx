@@ -1,9 +1,12 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { copySecret } from '../components/clipboard.ts';
+import { Icon } from '../components/icon.tsx';
 import { Problem } from '../components/notice.tsx';
 import { PolicyManagers } from '../components/policy-managers.tsx';
+import { saveFile } from '../components/save-file.ts';
 import { useAction } from '../components/use-response.ts';
+import { DecodeDialog, mayBeBinary } from './file-value.tsx';
 import type { Content } from './kv.ts';
 import { jsonOf, type Member, plainValue } from './members.ts';
 
@@ -42,11 +45,12 @@ export function Values(props: {
         read().then(({ members }) => pick(members)),
       );
     });
-  const copyOne = (name: string) =>
-    copy(name, (members) => {
-      const member = members.find((candidate) => candidate.name === name);
-      return member === undefined ? '' : plainValue(member);
-    });
+  const [file, setFile] = useState<{ readonly name: string; readonly value: string }>();
+  const download = async (name: string) => {
+    const value = valueIn((await read()).members, name);
+    if (mayBeBinary(value)) setFile({ name, value });
+    else saveFile(name, value);
+  };
   return (
     <section class="values" aria-label="Fields">
       {rows?.length === 0 && <p class="empty">This version has no fields.</p>}
@@ -83,9 +87,18 @@ export function Values(props: {
                       type="button"
                       class="quiet"
                       aria-label={`Copy ${name}`}
-                      onClick={() => copyOne(name)}
+                      onClick={() => copy(name, (members) => valueIn(members, name))}
                     >
                       Copy
+                    </button>
+                    <button
+                      type="button"
+                      class="icon-only"
+                      aria-label={`Get ${name} as a file`}
+                      title="Get as a file"
+                      onClick={() => run(() => download(name))}
+                    >
+                      <Icon name="download" />
                     </button>
                   </span>
                 )}
@@ -94,6 +107,7 @@ export function Values(props: {
           })}
         </ul>
       )}
+      {file !== undefined && <DecodeDialog {...file} onClose={() => setFile(undefined)} />}
       <Problem error={error} />
       {mayRead ? (
         <div class="below">
@@ -125,6 +139,11 @@ export function Values(props: {
       )}
     </section>
   );
+}
+
+function valueIn(members: readonly Member[], name: string): string {
+  const member = members.find((candidate) => candidate.name === name);
+  return member === undefined ? '' : plainValue(member);
 }
 
 /** The currently shown values, which are deleted when the page is hidden. */

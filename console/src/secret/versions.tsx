@@ -9,7 +9,14 @@ import { useAction, useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
 import { changesOf } from './changes.ts';
 import { ChangesTable } from './changes-table.tsx';
-import { isGone, type Metadata, type OpenSecret, readSecret, type Version } from './kv.ts';
+import {
+  deleteVersion,
+  isGone,
+  type Metadata,
+  type OpenSecret,
+  readSecret,
+  type Version,
+} from './kv.ts';
 import type { SecretLocation } from './location.ts';
 
 type Question =
@@ -35,41 +42,28 @@ export function Versions(props: {
       onChange();
     });
   const close = () => setQuestion(undefined);
-  const actions = (version: Version) => (
-    <span class="buttons">
-      {rights.read && version.version !== newest && !isGone(version) && (
-        <BulkDialog
-          word="Compare"
-          version={version}
-          onAsk={() => setQuestion({ kind: 'compare', version: version })}
-        />
-      )}
-      {rights.read && rights.write && version.version !== newest && !isGone(version) && (
-        <BulkDialog
-          word="Roll back"
-          version={version}
-          onAsk={() => setQuestion({ kind: 'renew', version: version })}
-        />
-      )}
-      {rights.undelete && isGone(version) && !version.destroyed && (
-        <BulkDialog word="Restore" version={version} onAsk={() => restore(version)} />
-      )}
-      {rights.delete && !isGone(version) && (
-        <BulkDialog
-          word="Delete"
-          version={version}
-          onAsk={() => setQuestion({ kind: 'delete', version: version })}
-        />
-      )}
-      {rights.destroy && !version.destroyed && (
-        <BulkDialog
-          word="Destroy"
-          version={version}
-          onAsk={() => setQuestion({ kind: 'destroy', version: version })}
-        />
-      )}
-    </span>
-  );
+  const actions = (version: Version) => {
+    const isEarlier = version.version !== newest && !isGone(version);
+    const mayDelete = rights.deleteVersions || (rights.deleteNewest && version.version === newest);
+    const button = (word: string, kind?: NonNullable<Question>['kind']) => (
+      <button
+        type="button"
+        aria-label={`${word} version ${version.version}`}
+        onClick={() => (kind === undefined ? restore(version) : setQuestion({ kind, version }))}
+      >
+        {word}
+      </button>
+    );
+    return (
+      <span class="buttons">
+        {rights.read && isEarlier && button('Compare', 'compare')}
+        {rights.write && isEarlier && button('Roll back', 'renew')}
+        {rights.undelete && isGone(version) && !version.destroyed && button('Restore')}
+        {mayDelete && !isGone(version) && button('Delete', 'delete')}
+        {rights.destroy && !version.destroyed && button('Destroy', 'destroy')}
+      </span>
+    );
+  };
   return (
     <>
       <Problem error={error} />
@@ -108,7 +102,7 @@ export function Versions(props: {
       )}
       {question !== undefined && question.kind !== 'compare' && (
         <Confirm
-          location={location}
+          secret={secret}
           kind={question.kind}
           version={question.version.version}
           newest={newest}
@@ -125,24 +119,6 @@ export function Versions(props: {
         />
       )}
     </>
-  );
-}
-
-function BulkDialog(props: {
-  readonly word: string;
-  readonly version: Version;
-  readonly onAsk: () => void;
-}) {
-  const { word, version, onAsk } = props;
-  return (
-    <button
-      type="button"
-      class="quiet"
-      aria-label={`${word} version ${version.version}`}
-      onClick={onAsk}
-    >
-      {word}
-    </button>
   );
 }
 
@@ -192,18 +168,17 @@ function Compare(props: {
 const QUESTIONS = {
   delete: {
     title: (version: number) => `Delete version ${version}?`,
-    text: 'Programs can no longer read it. You can restore it later.',
+    text: 'Programs can no longer read it. It can be restored later.',
     button: 'Delete',
     isDangerous: true,
-    run: (location: SecretLocation, version: number) =>
-      call('kv.deleteVersions', { ...about(location), versions: [version] }),
+    run: deleteVersion,
   },
   destroy: {
     title: (version: number) => `Destroy version ${version} permanently?`,
     text: 'Its values are erased. This cannot be undone.',
     button: 'Destroy permanently',
     isDangerous: true,
-    run: (location: SecretLocation, version: number) =>
+    run: ({ location }: OpenSecret, version: number) =>
       call('kv.destroy', { ...about(location), versions: [version] }),
   },
   renew: {
@@ -211,20 +186,20 @@ const QUESTIONS = {
     text: 'Its values are saved as a new version, which programs read from now on. The current version stays in the history.',
     button: 'Roll back',
     isDangerous: false,
-    run: (location: SecretLocation, version: number, cas: number) =>
+    run: ({ location }: OpenSecret, version: number, cas: number) =>
       call('kv.rollback', { ...about(location), version, cas }),
   },
 } as const;
 
 function Confirm(props: {
-  readonly location: SecretLocation;
+  readonly secret: OpenSecret;
   readonly kind: keyof typeof QUESTIONS;
   readonly version: number;
   readonly newest: number;
   readonly onClose: () => void;
   readonly onDone: () => void;
 }) {
-  const { location, kind, version, onClose, onDone } = props;
+  const { secret, kind, version, onClose, onDone } = props;
   // A version that is saved while the dialog is open must not be replaced unseen.
   const [cas] = useState(props.newest);
   const { title, text, button, isDangerous, run } = QUESTIONS[kind];
@@ -235,7 +210,7 @@ function Confirm(props: {
       isDangerous={isDangerous}
       onClose={onClose}
       onDone={onDone}
-      onSubmit={() => run(location, version, cas)}
+      onSubmit={() => run(secret, version, cas)}
     >
       <p>{text}</p>
     </FormDialog>
