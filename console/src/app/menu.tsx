@@ -47,6 +47,8 @@ export function Tabs({ current, offered }: MenuProps) {
   const marked = tabOf(current);
   const group = marked?.menu?.group;
   const tabs = offered.filter(({ menu }) => menu?.group === group);
+  // A single tab would only repeat the title.
+  if (tabs.length < 2) return null;
   return (
     <nav class="tabs" aria-label="Related pages">
       {tabs.map((page) => (
