@@ -16,7 +16,7 @@ const FIRST_PAGE_BYTES_MAX = 80_000;
 const addresses = `
   open inventory share copies copies/add/google databases certificates keys ssh services rotation approvals emergencies people
   people?show=teams people?show=programs people?show=policies add/person add/team add/program
-  logins password second-factor nodes seal key-register backups audit load policy policy/default
+  logins password second-factor nodes seal key-register backups leases doctor deleted audit load policy policy/default
   folder/secret folder/secret/team secret/secret/team/db edit/secret/team/db new/secret/team
   access/secret/team/db compare/secret/team`
   .trim()

@@ -27,6 +27,8 @@ const WORDS: Readonly<Record<string, string>> = {
   nodes: 'cluster health status raft replicas servers',
   seal: 'unseal pkcs11 shares',
   deleted: 'undelete undo trash recycle bin',
+  leases: 'renew revoke ttl',
+  doctor: 'doctor problems recommended',
   backups: 'snapshots restore',
   audit: 'logs history events activity',
   load: 'quotas rate lockout locked traffic',

@@ -5,9 +5,9 @@ import { allowedOf, call } from '../components/call.ts';
 import { Icon, type IconName } from '../components/icon.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
+import { recentChecks } from '../operation/checks.ts';
 import { splitPath } from '../secret/location.ts';
 import { pageOf } from '../secret/search-box.tsx';
-import { Advice } from './advice.tsx';
 import { FirstSteps } from './first-steps.tsx';
 
 const WEEK_MS = 7 * 86_400_000;
@@ -16,7 +16,7 @@ const SHOWN = 6;
 /** The start page's suggestions. Empty cards are hidden. */
 export function Home() {
   const [rights] = useResponse(
-    () => allowedOf(['approval.list', 'cluster.status', 'namespace.enableAuth']),
+    () => allowedOf(['approval.list', 'why.breadth', 'namespace.enableAuth']),
     [],
   );
   const allowed = rights.kind === 'failed' ? [] : (rights.value ?? []);
@@ -30,7 +30,7 @@ export function Home() {
         <div>
           {allowed.includes('approval.list') && <Waiting />}
           <Ending />
-          {allowed.includes('cluster.status') && <Advice />}
+          {allowed.includes('why.breadth') && <Advice />}
         </div>
       </div>
     </>
@@ -96,6 +96,19 @@ function Ending() {
         }))}
     />
   );
+}
+
+function Advice() {
+  const [loaded] = useResponse(recentChecks, []);
+  if (loaded.kind !== 'here') return null;
+  const link = { href: addressOf('doctor'), about: '' };
+  const rows = loaded.value
+    .filter(({ result }) => result === 'trouble')
+    .map(({ title }): Row => ({ ...link, key: title, icon: 'warning', text: title }));
+  const unknown = loaded.value.filter(({ result }) => result === 'unknown').length;
+  const about = unknown > 0 && `${unknown} could not be checked`;
+  rows.push({ ...link, key: '', icon: 'list', text: 'Run all checks', about });
+  return <Card title="Recommended" rows={rows} />;
 }
 
 interface Row {

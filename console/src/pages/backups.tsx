@@ -1,8 +1,13 @@
-import { call } from '../components/call.ts';
+import type { ComponentChildren } from 'preact';
+import { allowedOf, call, inSession } from '../components/call.ts';
+import { Empty } from '../components/empty.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
-import { useResponse } from '../components/use-response.ts';
+import { CallError, send } from '../components/post.ts';
+import { saveFile } from '../components/save-file.ts';
+import { showToast } from '../components/toast.tsx';
+import { useAction, useResponse } from '../components/use-response.ts';
 import { exactly, fromNow, When } from '../components/when.tsx';
 import { useNodeNames } from '../operation/node-names.ts';
 import { isRootNow, RootOnly } from '../operation/root-only.tsx';
@@ -11,15 +16,41 @@ type Backup = NonNullable<ResponseFields<'cluster.backups'>['last']>;
 
 /** Shows whether there is a backup that was proved to work, and its age. */
 export function BackupsPage() {
+  const [rights] = useResponse(() => allowedOf(['cluster.saveSnapshot', 'cluster.backups']), []);
+  const may = (name: string) =>
+    isRootNow() && (rights.kind === 'failed' || rights.value?.includes(name));
+  const { isDoing, error, run } = useAction();
+  const download = may('cluster.saveSnapshot') && (
+    <button type="button" class="strong" aria-disabled={isDoing} onClick={() => run(saveSnapshot)}>
+      {isDoing ? 'Downloading…' : 'Download a snapshot'}
+    </button>
+  );
   return (
     <>
-      <PageHead title="Backups" />
-      {isRootNow() ? <LastBackups /> : <RootOnly page="backups" />}
+      <PageHead title="Backups">{download}</PageHead>
+      <Problem error={error} />
+      {!isRootNow() && <RootOnly page="backups" />}
+      {isRootNow() && rights.kind !== 'waiting' && (may('cluster.backups') || !download) && (
+        <LastBackups download={download} />
+      )}
     </>
   );
 }
 
-function LastBackups() {
+/** The browser collects the stream outside the page's memory. It becomes a file only if it is complete. */
+async function saveSnapshot(): Promise<void> {
+  const response = await inSession(() => send('snapshot', {}, {}));
+  const snapshot = await response.blob().catch(() => {
+    throw new CallError({
+      code: 'console.unreachable',
+      message: 'The download was interrupted, so nothing was saved',
+    });
+  });
+  saveFile(`strongroom-${new Date().toISOString().replace(/:|\.\d+/g, '')}.snap`, snapshot);
+  showToast(`The snapshot is complete: ${sizeOf(snapshot.size)}`);
+}
+
+function LastBackups({ download }: { readonly download: ComponentChildren }) {
   const [loaded] = useResponse(() => call('cluster.backups'), []);
   const nameOf = useNodeNames();
   if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
@@ -29,10 +60,10 @@ function LastBackups() {
     backup !== undefined && backup.result !== '';
   if (!isConfigured && !has(last))
     return (
-      <Notice kind="warning">
-        Automatic backups are not configured. Set <code>backups</code> in the configuration. To take
-        a backup now, run <code>strongroom operator snapshot save FILE</code>
-      </Notice>
+      <Empty title="No backups yet" action={download}>
+        A snapshot has the whole vault, still encrypted. To have one taken and verified regularly,
+        name a destination in the configuration of each voter: <code>backups.to</code>
+      </Empty>
     );
   return (
     <>

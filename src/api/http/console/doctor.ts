@@ -18,6 +18,11 @@ export async function reportChecks(call: HttpCall): Promise<HttpResponse> {
     });
     const { checks, runChecks } = await import('../../../doctor/index.ts');
     const results = await runChecks(source, ({ isSlow }) => !(isQuick && isSlow));
+    // The first page has to load fast, and shows only these titles.
+    if (isQuick) {
+      const open = results.filter(({ result }) => result === 'trouble' || result === 'unknown');
+      return jsonResponse(200, { checks: open.map(({ result, title }) => ({ result, title })) });
+    }
     return jsonResponse(200, {
       checks: results.map(({ troubles, ...result }) => ({
         ...result,
