@@ -144,6 +144,7 @@ const mayImport = {
   // The host of external plug-ins needs as much of the core as features do.
   'plugins/external': ['vault', 'formats/x509', 'lib/jobs', 'lib', 'lib/wire', 'lib/telemetry'],
   'plugins/engines': [
+    'formats/database-setup',
     'plugins/external',
     'plugins/account-rotation',
     'plugins/features',
@@ -165,16 +166,22 @@ const mayImport = {
     'lib/telemetry',
   ],
   'plugins/audit-sinks': ['vault', 'outbound/egress', 'lib/jobs', 'lib', 'lib/telemetry'],
+<<<<<<< HEAD
   // A door of its own, so that other commands start without the checks.
   'doctor/queries': ['lib', 'lib/wire'],
   doctor: ['doctor/queries', 'seal', 'lib', 'lib/wire'],
   api: ['doctor', 'vault', 'lib/wire', 'lib', 'lib/telemetry'],
+=======
+  'formats/yaml': ['lib'],
+  api: ['vault', 'formats/setting-pages', 'formats/yaml', 'lib/wire', 'lib', 'lib/telemetry'],
+>>>>>>> main
   client: ['client/own-identity', 'lib', 'lib/wire'],
   // These also run in browsers, so they use nothing of Node.
   'formats/secret-files': ['lib'],
   'formats/database-setup': [],
   'formats/kmip-clients': [],
   'formats/qr-code': [],
+  'formats/setting-pages': [],
   'formats/line-diff': [],
   'formats/reports': [],
   // A door of its own: `strongroom run` starts without the agent.
@@ -254,6 +261,7 @@ const mayImport = {
     'formats/reports',
     'formats/secret-files',
     'formats/x509',
+    'formats/yaml',
     'seal/ceremony',
     'cli/local-cluster',
     'server/config',
@@ -392,6 +400,7 @@ const consoleMayImport = [
   'formats/reports',
   'formats/qr-code',
   'formats/secret-files',
+  'formats/setting-pages',
   'lib',
   'lib/wire',
 ];

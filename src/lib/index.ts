@@ -62,7 +62,7 @@ export {
 export { faultOfConsumer } from './consumer-name.ts';
 export { type Deferred, deferred } from './deferred.ts';
 export { type DerValue, derInside, derValueAt, derValues } from './der.ts';
-export { durationMs } from './duration.ts';
+export { durationMs, exactDurationText } from './duration.ts';
 export { errorMessage } from './errors/error-message.ts';
 export { type ErrorCode, errorTable, RESTORING_REFUSAL } from './errors/error-table.ts';
 export { afterUnknownOutcome, afterWrite, mayBeApplied, uncertainCode } from './errors/outcome.ts';
@@ -167,7 +167,7 @@ export {
   sliceCount,
   slicePacer,
 } from './time-slices.ts';
-export { durationText, exactDurationText, timeText } from './time-text.ts';
+export { durationText, timeText } from './time-text.ts';
 export { checkLetters, hasTokenCheck, writeCheck } from './token-check.ts';
 export {
   type HeldToken,

@@ -58,6 +58,20 @@ export { declaredPlugins, operationsOf } from './core-operations/own-plugins.ts'
 export type { RecoveryControls } from './core-operations/recovery/recovery-operations.ts';
 export { COMPROMISE_RECORD, type Compromise } from './core-operations/seal/compromise-record.ts';
 export type { SealControls } from './core-operations/seal/seal-controls.ts';
+export {
+  defaultsFor,
+  fileFields,
+  fileName,
+  fileNames,
+  fileType,
+  fileValue,
+  HIDDEN,
+  isSame,
+  plainType,
+  printable,
+  withoutDefaults,
+} from './core-operations/settings/file-values.ts';
+export { listedSettings } from './core-operations/settings/listed-settings.ts';
 export { isEmpty, withoutHookPath } from './core-operations/settings/recorded-values.ts';
 export { restoreRequest } from './core-operations/settings/restore-request.ts';
 export { settingAt } from './core-operations/settings/setting-ref.ts';
@@ -200,7 +214,7 @@ export { type GuardedAction, type Permit, permits } from './plugin/operations/gu
 export { type NeededRule, neededRule } from './plugin/operations/needed-rule.ts';
 export type { FieldSpec, MessageSpec, OperationFace } from './plugin/operations/operation.ts';
 export { NEEDS_WRITE } from './plugin/operations/operation-run.ts';
-export { compileTemplate, templateParts } from './plugin/operations/path-template.ts';
+export { compileTemplate, templateParts, templatesOf } from './plugin/operations/path-template.ts';
 export { PORT_MARK, type PortClient } from './plugin/operations/port-client.ts';
 export { type RequesterContext, requesterOf } from './plugin/operations/requester.ts';
 export type { PlainRequest, SecretGuard, SecretRef } from './plugin/operations/secret-guard.ts';
@@ -256,6 +270,7 @@ export {
 } from './plugin/settings/changed-fields.ts';
 export { ClusterSetting } from './plugin/settings/cluster-setting.ts';
 export { type Credentials, exposureOf } from './plugin/settings/credentials.ts';
+export type { CommonField, Form } from './plugin/settings/form.ts';
 export {
   authMountField,
   engineMountField,
@@ -267,13 +282,20 @@ export { withSpellings } from './plugin/settings/policy-spellings.ts';
 export type { NameForm } from './plugin/settings/record-options.ts';
 export { weakeningFields, withResetFields } from './plugin/settings/setting-fields.ts';
 export {
+  credentialFields,
   defaultsOf,
+  fieldsFor,
+  identifyingFields,
   mountField,
+  nameField,
+  pathFields,
   removedKeys,
   requestOf,
   type SettingKind,
   settingKinds,
+  updateOf,
   valuesOf,
+  wrappedFields,
 } from './plugin/settings/setting-kinds.ts';
 export { isOutsideOnlyAfter } from './plugin/settings/tenant-guards.ts';
 export { filledTemplate } from './policy/fill-templates.ts';

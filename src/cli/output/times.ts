@@ -1,1 +1,1 @@
-export { durationText, exactDurationText, timeText } from '../../lib/index.ts';
+export { durationText, timeText } from '../../lib/index.ts';
