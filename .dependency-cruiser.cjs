@@ -144,6 +144,7 @@ const mayImport = {
   // The host of external plug-ins needs as much of the core as features do.
   'plugins/external': ['vault', 'formats/x509', 'lib/jobs', 'lib', 'lib/wire', 'lib/telemetry'],
   'plugins/engines': [
+    'formats/database-setup',
     'plugins/external',
     'plugins/account-rotation',
     'plugins/features',
@@ -165,13 +166,22 @@ const mayImport = {
     'lib/telemetry',
   ],
   'plugins/audit-sinks': ['vault', 'outbound/egress', 'lib/jobs', 'lib', 'lib/telemetry'],
-  api: ['vault', 'lib/wire', 'lib', 'lib/telemetry'],
+<<<<<<< HEAD
+  // A door of its own, so that other commands start without the checks.
+  'doctor/queries': ['lib', 'lib/wire'],
+  doctor: ['doctor/queries', 'seal', 'lib', 'lib/wire'],
+  api: ['doctor', 'vault', 'lib/wire', 'lib', 'lib/telemetry'],
+=======
+  'formats/yaml': ['lib'],
+  api: ['vault', 'formats/setting-pages', 'formats/yaml', 'lib/wire', 'lib', 'lib/telemetry'],
+>>>>>>> main
   client: ['client/own-identity', 'lib', 'lib/wire'],
   // These also run in browsers, so they use nothing of Node.
   'formats/secret-files': ['lib'],
   'formats/database-setup': [],
   'formats/kmip-clients': [],
   'formats/qr-code': [],
+  'formats/setting-pages': [],
   'formats/line-diff': [],
   'formats/reports': [],
   // A door of its own: `strongroom run` starts without the agent.
@@ -226,6 +236,8 @@ const mayImport = {
   // Nodes of this machine: for `strongroom up`, and for the clusters of chaos/, test/ and bench/.
   'cli/local-cluster': ['client', 'hsm', 'server/config', 'client/vault-http', 'lib'],
   cli: [
+    'doctor',
+    'doctor/queries',
     'outbound/aws',
     'outbound/azure',
     'outbound/cloud-tools',
@@ -249,6 +261,7 @@ const mayImport = {
     'formats/reports',
     'formats/secret-files',
     'formats/x509',
+    'formats/yaml',
     'seal/ceremony',
     'cli/local-cluster',
     'server/config',
@@ -313,8 +326,6 @@ const exceptions = [
   { from: '^src/cli/commands/ceremony/node-slots\\.ts$', to: '^src/server/index\\.ts$' },
   // A custodian finds their box in the seal's public records.
   { from: '^src/cli/commands/operator/holders\\.ts$', to: '^src/seal/index\\.ts$' },
-  // The seal's public records say whether the cluster has held a ceremony.
-  { from: '^src/cli/doctor/seal-advice\\.ts$', to: '^src/seal/index\\.ts$' },
   // A device or a machine is tried with the code of a node.
   { from: '^src/cli/commands/operator/check-(hsm|machine)\\.ts$', to: '^src/server/index\\.ts$' },
   // The HSM or key service of another vault is reached by the code of a node.
@@ -369,11 +380,11 @@ for (const folder of folders) {
     from: { pathNot: [own(folder), '^(test|chaos|bench|scripts)/'] },
     to: {
       path: own(folder),
-      // The console takes types and two pure helpers past the index, which needs Node, and members without the parsers.
+      // The console takes types and three pure helpers past the index, which needs Node, and members without the parsers.
       pathNot: [
         `^src/${folder}/index\\.ts$`,
         '^src/lib/wire/(generated|operations\\.ts$)',
-        '^src/lib/(json-fault|named-some)\\.ts$',
+        '^src/lib/(duration|json-fault|named-some)\\.ts$',
         '^src/formats/secret-files/members\\.ts$',
       ],
     },
@@ -389,6 +400,7 @@ const consoleMayImport = [
   'formats/reports',
   'formats/qr-code',
   'formats/secret-files',
+  'formats/setting-pages',
   'lib',
   'lib/wire',
 ];

@@ -12,6 +12,7 @@ export const groups = {
   Access: 'people',
   'Audit log': 'eye',
   Operations: 'node',
+  Settings: 'settings',
 } as const satisfies Record<string, IconName>;
 
 export interface Page {
@@ -147,6 +148,28 @@ export const pages: readonly Page[] = [
     load: async () => (await import('./pages/kmip.tsx')).KmipPage,
   },
   {
+    name: 'engines',
+    title: 'Secrets engines',
+    menu: { group: 'Engines', icon: 'engine', tab: 'All engines' },
+    uses: ['namespace.mount', 'namespace.listMounts'],
+    load: async () => (await import('./pages/settings.tsx')).EnginesPage,
+  },
+  {
+    name: 'settings',
+    title: 'Settings',
+    about: 'Roles, connections, limits and everything else that you may configure.',
+    menu: { group: 'Settings', icon: 'settings', tab: 'All settings' },
+    load: async () => (await import('./pages/settings.tsx')).SettingsPage,
+  },
+  {
+    name: 'namespaces',
+    title: 'Namespaces',
+    about: 'Separate parts of the vault, each with its own engines, policies and logins.',
+    menu: { group: 'Settings', icon: 'folder' },
+    uses: ['namespace.list', 'namespace.create', 'tenant.usage'],
+    load: async () => (await import('./pages/namespaces.tsx')).NamespacesPage,
+  },
+  {
     name: 'services',
     title: 'AI agents',
     about: 'Services that agents call without seeing the credentials.',
@@ -257,7 +280,7 @@ export const pages: readonly Page[] = [
     about: 'What protects the root key, and how nodes unseal.',
     menu: { group: 'Operations', icon: 'lock' },
     // Anybody may request the state of the seal, but only gets a few details.
-    uses: ['cluster.status'],
+    uses: ['cluster.status', 'seal.seal'],
     isOfCluster: true,
     load: async () => (await import('./pages/seal.tsx')).SealPage,
   },
@@ -274,9 +297,25 @@ export const pages: readonly Page[] = [
     title: 'Backups',
     about: 'When a backup was last restored and verified.',
     menu: { group: 'Operations', icon: 'backup' },
-    uses: ['cluster.backups'],
+    uses: ['cluster.backups', 'cluster.saveSnapshot'],
     isOfCluster: true,
     load: async () => (await import('./pages/backups.tsx')).BackupsPage,
+  },
+  {
+    name: 'leases',
+    title: 'Leases',
+    about: 'Credentials and logins that are valid for a limited time.',
+    menu: { group: 'Access', icon: 'rotate' },
+    uses: ['lease.list', 'lease.revoke', 'lease.revokePrefix'],
+    load: async () => (await import('./pages/leases.tsx')).LeasesPage,
+  },
+  {
+    name: 'doctor',
+    title: 'Health check',
+    about: 'Risks to security and availability, and how to fix them.',
+    menu: { group: 'Operations', icon: 'approve' },
+    uses: ['cluster.status', 'why.breadth'],
+    load: async () => (await import('./pages/doctor.tsx')).DoctorPage,
   },
   {
     name: 'deleted',
