@@ -64,6 +64,8 @@ const NOT_TO_BE_DONE = new Set([
   'database.login',
   'database.putRole',
   'emergency.review',
+  // Somebody else has made the request, so that the caller can approve it.
+  'emergency.getOwn',
   // It needs the receipt of another cluster, as in test/plugins/features/export/.
   'export.finishMove',
   // A static account or roleset issues either keys or tokens.

@@ -84,7 +84,7 @@ async function send(operation: string, message: object, options: CallOptions): P
 }
 
 /** Sends a request, and sends it again after a new login if the session has expired. */
-async function inSession<Response>(request: () => Promise<Response>): Promise<Response> {
+export async function inSession<Response>(request: () => Promise<Response>): Promise<Response> {
   const before = session.value;
   try {
     return await request();
@@ -130,10 +130,8 @@ export function unlessDenied(error: unknown): undefined {
 
 /** Returns which of these operations the session may use in this namespace. */
 export async function allowedOf(operations: readonly string[]): Promise<readonly string[]> {
-  const { allowed } = await post<{ readonly allowed: readonly string[] }>(
-    'rights',
-    { operations },
-    namespaceHeaders(),
+  const { allowed } = await inSession(() =>
+    post<{ readonly allowed: readonly string[] }>('rights', { operations }, namespaceHeaders()),
   );
   return allowed;
 }
