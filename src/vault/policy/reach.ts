@@ -1,5 +1,5 @@
 import { partitionPoint } from '../../lib/index.ts';
-import { type Acl, isPartial } from './acl.ts';
+import { type Acl, isPartial, isWithin } from './acl.ts';
 import { type Capability, isOfFolder, pathForm } from './policy-rule.ts';
 import { SegmentTree } from './segment-tree.ts';
 
@@ -31,7 +31,9 @@ export class Reach {
     const isPartEnough = isOfFolder(capability);
     const paths = acl.grants
       .filter(
-        (one) => one.capabilities.has(capability) || (isPartEnough && isPartial(one, capability)),
+        (one) =>
+          (ifApproved ? isWithin(one, capability) : one.capabilities.has(capability)) ||
+          (isPartEnough && isPartial(one, capability)),
       )
       .filter(({ capabilities }) => !capabilities.has('deny'))
       .map(({ path }) => path);
