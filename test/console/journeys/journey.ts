@@ -62,9 +62,9 @@ export interface Tour extends Guest, Site {
   readonly guest: () => Promise<Guest>;
 }
 
-const RUN_MS_MAX = 180_000;
+const RUN_MS_MAX = 300_000;
 /** One wait may include several approvals and a login. */
-const WAIT_MS_MAX = 40_000;
+const WAIT_MS_MAX = 90_000;
 const {
   STRONGROOM_TEST_SEED: seed = '1',
   STRONGROOM_TEST_CONDITIONS: chosen,

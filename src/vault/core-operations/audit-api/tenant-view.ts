@@ -71,11 +71,7 @@ export class TenantView {
     if (!isPayload(auth)) {
       // Anonymous operations show more to an operator, whom the record doesn't name.
       const isLogin = this.#deps.isLogin(String(record['operation']));
-      // The second step of a login may be for another namespace, so only the id of its entity is shown.
-      const { operation, response } = record;
-      const isSecondStep = operation === 'mfa.validate' && isPayload(response);
-      const person = isSecondStep ? { response: picked(response, ['entityId']) } : {};
-      return { ...picked(record, OF_OWN_CALLER, isLogin ? OF_RESPONSE : []), ...person, ...shown };
+      return { ...picked(record, OF_OWN_CALLER, isLogin ? OF_RESPONSE : []), ...shown };
     }
     const home = present(auth['namespace']);
     if (home !== undefined)
