@@ -117,7 +117,10 @@ export function catalogueOperations(external: ExternalPlugins): readonly Operati
             if (others.length >= PLUGINS_MAX)
               throw invalidRequest(`Cannot register more than ${PLUGINS_MAX} plug-ins`);
             storage.declare('plug-in');
-            catalogue.put(storage, { plugins: [...others, plugin] });
+            const hasCas = 'cas' in request && request.cas !== undefined;
+            catalogue.put(storage, {
+              plugins: [...others, hasCas ? withStoredEnv(storage, plugin) : plugin],
+            });
           });
           return {};
         },
@@ -177,6 +180,16 @@ export function catalogueOperations(external: ExternalPlugins): readonly Operati
       run: { kind: 'node', at: 'here', handle: async () => (await external.host()).status() },
     }),
   ];
+}
+
+/** Rollbacks and forms have `cas`, but cannot know the variables. @throws StrongroomError `request.invalid` */
+function withStoredEnv(storage: StorageView, plugin: Registered): Registered {
+  const stored = catalogue.read(storage)?.plugins.find((one) => isSamePlugin(one, plugin));
+  if (plugin.env.length > 0 || !stored?.env.length) return plugin;
+  if (stored.command === plugin.command) return { ...plugin, env: stored.env };
+  throw invalidRequest(
+    `Cannot register plug-in "${nameOf(plugin)}": another command needs its env again`,
+  );
 }
 
 function without(storage: StorageView, plugin: PluginId): readonly Registered[] {

@@ -300,3 +300,9 @@ export const listSecretsResponse = {
     about: 'The secrets that are synced to at least one destination',
   },
 } as const;
+
+export const credentials = {
+  fields: [...credentialFields],
+  // A new address always drops them.
+  boundTo: { cloud: 'host', caCert: 'ca' },
+} as const;

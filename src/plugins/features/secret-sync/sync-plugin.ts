@@ -56,11 +56,7 @@ import { testOperation } from './test-destination.ts';
 const DESTINATIONS_MAX = 256;
 
 const setting: Operation['setting'] = {
-  credentials: {
-    fields: [...messages.credentialFields],
-    // A new address always drops them.
-    boundTo: { cloud: 'host', caCert: 'ca' },
-  },
+  credentials: messages.credentials,
   stored: ({ storage, namespace }, { type, name }) =>
     destinationAt(storage, namespace.uuid, [type, name].join('/')),
   transient: ['tagsToRemove', 'resume'],

@@ -1,5 +1,18 @@
-import { type Clock, hex, invalidRequest, type Payload } from '../../../lib/index.ts';
-import { changeOf, defineOperation, type Operation, revision } from '../../../vault/index.ts';
+import {
+  type Clock,
+  hex,
+  invalidRequest,
+  type Payload,
+  StrongroomError,
+} from '../../../lib/index.ts';
+import {
+  changeOf,
+  defineOperation,
+  exposureOf,
+  isProtected,
+  type Operation,
+  revision,
+} from '../../../vault/index.ts';
 import { checkName } from '../../../vault/storage/index.ts';
 import { changedDestination, requireOperator } from './checked-destination.ts';
 import { openStore } from './open-store.ts';
@@ -33,14 +46,13 @@ export function testOperation(clock: Clock): Operation {
         const kind = await storeKind(type);
         const destinationId = `${type}/${checkName(name, 'name')}`;
         const { uuid, path } = c.namespace;
-        const { result: destination } = await c.transact((storage) =>
-          changedDestination(
-            kind,
-            input as Payload,
-            destinationAt(storage, uuid, destinationId),
-            c.random,
-          ),
-        );
+        const { result: destination } = await c.transact((storage) => {
+          const stored = destinationAt(storage, uuid, destinationId);
+          const wanted = changedDestination(kind, input as Payload, stored, c.random);
+          if (stored !== undefined && isProtected(storage))
+            requireOwnCredentials(stored, wanted, input);
+          return wanted;
+        });
         requireOperator(c, kind, destinationId, destination);
         const naming = {
           namespacePath: path,
@@ -67,4 +79,15 @@ export function testOperation(clock: Clock): Operation {
       },
     },
   });
+}
+
+/** A test writes no setting, but it would expose a stored credential like a write. */
+function requireOwnCredentials(stored: object, wanted: object, input: Payload): void {
+  const exposure = exposureOf(messages.credentials, stored, wanted);
+  const isReused = (name: string) => Reflect.get(wanted, name) && !input[name];
+  if (exposure === undefined || !messages.credentials.fields.some(isReused)) return;
+  throw new StrongroomError(
+    'config.credential-needed',
+    `Cannot test the destination: that would send its stored credentials ${exposure}. Include them in the request`,
+  );
 }
