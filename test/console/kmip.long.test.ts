@@ -41,9 +41,9 @@ it.skipIf(chromiumPath === undefined)(
     await page.getByRole('link', { name: 'Settings of ceph' }).click();
     await page.getByRole('link', { name: 'Edit' }).click();
     await page.getByText('More settings').click();
-    await page.getByLabel('Operation query').uncheck();
-    await page.getByLabel('Operation locate').uncheck();
-    await page.getByLabel('Operation activate').check();
+    await page.getByLabel('Allow query').uncheck();
+    await page.getByLabel('Allow locate').uncheck();
+    await page.getByLabel('Allow activate').check();
     await press('Save');
     await page.getByText('ceph was saved').waitFor();
     await visitor.move('/ui/kmip/kmip/shop');

@@ -107,12 +107,15 @@ describe.skipIf(chromiumPath === undefined)('the page of settings', { timeout },
   });
 
   it("shows somebody else's change before it saves, and then keeps both", async () => {
+    await fixture.tls.ask('POST pki/roles/sample', { allowed_domains: 'old.example' });
     await root.open('/ui/settings/pki/roles/sample?do=edit');
+    await fill('Allowed domains', 'old.example\nnew.example');
     await fill('Lifetime', '1.5');
     await fixture.tls.vault.call('pki.patchRole', {
       mount: 'pki',
       name: 'sample',
       allowIpSans: false,
+      allowedDomains: { items: ['other.example'] },
     });
     await press('Save');
     expect(await front().getByRole('alert').innerText()).toMatch(
@@ -121,7 +124,22 @@ describe.skipIf(chromiumPath === undefined)('the page of settings', { timeout },
     expect(await read('pki/roles/sample')).toMatchObject({ ttl: 0 });
     await press('Save');
     await see('Lifetime: not set → 90 minutes');
-    expect(await read('pki/roles/sample')).toMatchObject({ ttl: 5400, allow_ip_sans: false });
+    expect(await read('pki/roles/sample')).toMatchObject({
+      ttl: 5400,
+      allow_ip_sans: false,
+      allowed_domains: ['other.example', 'new.example'],
+    });
+  });
+
+  it('asks before a protected password goes to another host', async () => {
+    await fixture.tls.ask('POST sys/config/protection', { enabled: true });
+    await root.open('/ui/settings/auth/ldap/config?do=edit');
+    await fill('URL', 'ldaps://127.0.0.2');
+    await press('Save');
+    await front().getByLabel('I trust this server').check();
+    await press('Save');
+    await see('Configuration was saved');
+    expect(await read('auth/ldap/config')).toMatchObject({ url: 'ldaps://127.0.0.2' });
   });
 
   it('edits maps, and keeps markup as text', async () => {

@@ -93,7 +93,9 @@ function Copyable({ name, text }: { readonly name: string; readonly text: string
 
 function curl({ method, path, body, query = {} }: ApiCall): string {
   const namespace = namespaceNow();
-  const params = Object.entries(query).filter(([, value]) => value !== '');
+  const params = Object.entries({ ...query, ...(method === 'GET' && body) })
+    .map(([name, value]) => [name, String(value)])
+    .filter(([, value]) => value !== '');
   const search = params.length === 0 ? '' : `?${new URLSearchParams(params)}`;
   const names = path.split('/').map(encodeURIComponent).join('/');
   return [

@@ -53,10 +53,16 @@ function withValue(options: readonly (readonly [string, string])[], value: strin
   );
 }
 
-function Amount({ field: { name, label, hint, input }, value, onValue }: InputProps) {
+function Amount({
+  field: { name, label, hint, input, options = {}, hasZero },
+  value,
+  onValue,
+}: InputProps) {
   const kind = input === 'duration' || input === 'size' ? input : 'number';
-  const [size, setSize] = useState(unitOf(kind, Number(value ?? 0))[1]);
-  const [text, setText] = useState(value ? String(Number(value) / size) : '');
+  const amount =
+    typeof value === 'number' && !(value in options) && (value > 0 || hasZero) ? value : undefined;
+  const [size, setSize] = useState(unitOf(kind, amount ?? 0)[1]);
+  const [text, setText] = useState(amount === undefined ? '' : String(amount / size));
   const change = (typed: string, unit: number) => {
     setText(typed);
     setSize(unit);
@@ -87,6 +93,17 @@ function Amount({ field: { name, label, hint, input }, value, onValue }: InputPr
           ))}
         </select>
       )}
+      {Object.entries(options).map(([special, meaning]) => (
+        <CheckField
+          key={special}
+          label={meaning}
+          isChecked={value === Number(special)}
+          onValue={(isOn) => {
+            setText('');
+            onValue(isOn ? Number(special) : null);
+          }}
+        />
+      ))}
     </div>
   );
 }

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { SettingList, SettingPage, Values } from '../../../src/formats/setting-pages/index.ts';
 import { addressOf, go, setUnsaved } from '../components/address.ts';
+import { CheckField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
 import { Notice } from '../components/notice.tsx';
 import { CallError } from '../components/post.ts';
@@ -37,10 +38,17 @@ export function SettingForm(props: {
     else go(addressOf('settings', address), 'instead');
   };
   const catchUp = async (error: unknown) => {
+    if (error instanceof CallError && error.code === 'config.credential-needed')
+      setChanges({ reuseCredentials: false, ...changes });
     if (!stored || !(error instanceof CallError) || !error.code.endsWith('check-and-set-mismatch'))
       throw error;
     const now = await readSetting(stored.address);
     if (now.seen === stored.seen || now.state !== 'present') throw error;
+    const own = Object.entries(changes).map(([name, value]) => [
+      name,
+      onTop(base.values[name], value, now.values[name]),
+    ]);
+    setChanges(Object.fromEntries(own));
     setBase(now);
   };
   const fields = base.fields
@@ -60,6 +68,11 @@ export function SettingForm(props: {
       onSubmit={() => save().catch(catchUp)}
       onCancel={() => go(addressOf('settings', base.address))}
     >
+      {stored?.state === 'unknown' && (
+        <Notice kind="fact">
+          You cannot read these settings, so this form only works if they don’t exist yet.
+        </Notice>
+      )}
       <Fields
         key={stored?.seen}
         of={{ ...base, fields, values: { ...stored?.naming, ...base.values } }}
@@ -78,6 +91,13 @@ export function SettingForm(props: {
           <ValueList fields={changedByOthers} values={base.values} />
         </Notice>
       )}
+      {'reuseCredentials' in changes && (
+        <CheckField
+          label="I trust this server with the stored credentials"
+          isChecked={changes['reuseCredentials'] === true}
+          onValue={(reuseCredentials) => setChanges({ ...changes, reuseCredentials })}
+        />
+      )}
       {outcome && (
         <Results
           title={`New ${base.noun}`}
@@ -87,4 +107,25 @@ export function SettingForm(props: {
       )}
     </Form>
   );
+}
+
+/** Repeats the user's additions to and removals from a list or map on its current value, so that what others removed stays removed. */
+function onTop(before: unknown, wanted: unknown, current: unknown): unknown {
+  if (
+    typeof wanted !== 'object' ||
+    wanted === null ||
+    JSON.stringify(before) === JSON.stringify(current)
+  )
+    return wanted;
+  const items = (value: unknown) =>
+    (Array.isArray(value) ? value : Object.entries(value ?? {})).map((item) =>
+      JSON.stringify(item),
+    );
+  const had = new Set(items(before));
+  const has = new Set(items(wanted));
+  const retained = items(current).filter((item) => has.has(item) || !had.has(item));
+  const merged = [...new Set([...retained, ...[...has].filter((item) => !had.has(item))])].map(
+    (item) => JSON.parse(item),
+  );
+  return Array.isArray(wanted) ? merged : Object.fromEntries(merged);
 }

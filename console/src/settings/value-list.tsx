@@ -36,7 +36,8 @@ export function valueText(field: FormField, value: unknown): string {
   if (Array.isArray(value)) return value.map((item) => valueText(field, item)).join('\n');
   if (typeof value === 'boolean') return value ? 'Yes' : 'No';
   if (typeof value === 'string') return options?.[value] ?? value;
-  if (!value) return '';
+  if (!value) return value === 0 && field.hasZero ? '0' : '';
+  if (typeof value === 'number' && options?.[value]) return options[value];
   if (typeof value === 'number')
     return input === 'time'
       ? exactly(value)

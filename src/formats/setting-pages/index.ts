@@ -27,6 +27,8 @@ export interface FormField {
   readonly isName?: boolean;
   /** It can only be set at creation. */
   readonly isPermanent?: boolean;
+  /** 0 differs from an empty field. */
+  readonly hasZero: boolean;
   /** Its name in `config.history`. */
   readonly historyName?: string;
   /** The labels of the usual values. */

@@ -1,4 +1,5 @@
 /** What the console's page of settings relies on. `test/console/settings` opens the same kinds in a browser. */
+import { copyFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   addressOf,
@@ -159,6 +160,72 @@ it.each([
   { constructor: null, ou: [[]] },
 ])('the changes %j are refused', async (changes) => {
   expect(await draftOf('pki/roles/sample', changes)).toMatchObject({ code: 'request.invalid' });
+});
+
+it.each([
+  [
+    'kv/config',
+    { deleteVersionAfterMs: 60_000 },
+    { deleteVersionAfterMs: null },
+    { deleteVersionAfterMs: 0 },
+  ],
+  [
+    'kv/config',
+    { offlineTtlMs: 0 },
+    { offlineTtlMs: null },
+    expect.not.objectContaining({ offlineTtlMs: 0 }),
+  ],
+  ['pki/roles/sample', { keyType: 'rsa', keyBits: 2048 }, { keyType: 'ec' }, { keyBits: 256 }],
+  [
+    'sys/quotas/rate-limit/sample',
+    { path: '', inheritable: true },
+    { path: 'team-sample/' },
+    { inheritable: true },
+  ],
+  [
+    'auth/userpass/users/sample',
+    { tokenExplicitMaxTtlMs: 60_000 },
+    { tokenExplicitMaxTtlMs: null },
+    { tokenExplicitMaxTtlMs: 0 },
+  ],
+])(
+  'at %s, %j and then %j has the result that the form shows',
+  async (address, first, second, values) => {
+    for (const changes of [first, second]) {
+      const { api } = await draftOf(address, changes);
+      expect((await http.ask(`POST /v1/${api.path}`, api.body)).json?.errors).toBeUndefined();
+    }
+    expect(await open(address)).toMatchObject({ values });
+  },
+);
+
+it("a test does not send a destination's protected token to a server of another CA", async () => {
+  const { call, codeOf } = http.vault;
+  const destination = { type: 'gitlab', name: 'tested' };
+  await call('sync.putDestination', {
+    ...destination,
+    endpoint: 'https://127.0.0.1:1',
+    projectId: 'a/b',
+    accessToken: CREDENTIAL,
+  });
+  const { enabled = false } = await call('config.getProtection', {});
+  await call('config.putProtection', { enabled: true });
+  const request = { ...destination, caCert: servers.certificate };
+  expect(await codeOf('sync.testDestination', request)).toBe('config.credential-needed');
+  expect(await codeOf('sync.testDestination', { ...request, accessToken: 'new' })).toBe(
+    'request.invalid',
+  );
+  await call('config.putProtection', { enabled });
+});
+
+it("a plug-in's variables survive an edit, and go to no other program", async () => {
+  copyFileSync(`${servers.pluginFolder}/program`, `${servers.pluginFolder}/other`);
+  const save = async (changes: object) => {
+    const { operation, message } = await draftOf('sys/plugins/catalog/secret/sample', changes);
+    return (await post(operation, message)).message;
+  };
+  expect(await save({ args: ['--quiet'] })).toBeUndefined();
+  expect(await save({ command: 'other' })).toContain('needs its env again');
 });
 
 const tried = catalogue.kinds.filter(

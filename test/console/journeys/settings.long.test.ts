@@ -384,7 +384,6 @@ journey('A sync that an offboarding has paused is resumed', {
         endpoint: gitlab.url,
         access_token: gitlab.token,
         project_id: 'acme/shop',
-        disable_strict_networking: site.namespace === '',
       },
       token,
     );
@@ -398,7 +397,12 @@ journey('A sync that an offboarding has paused is resumed', {
     await follow(tour, 'shop', 'Resume: ci', 'Resume');
     await tour.see('The sync was resumed');
   },
-  async check(_site, _result, { variables }) {
+  async check({ api, namespace }, _, { variables }) {
+    expect(
+      JSON.stringify(await api('GET sys/sync/destinations/gitlab/shop/associations')),
+    ).not.toContain('PAUSED');
+    // Without a profile, a development node syncs nothing to its own machine.
+    if (namespace === '') return;
     await expect
       .poll(() => [...variables.values()].map(({ value }) => value))
       .toEqual(['second-value']);

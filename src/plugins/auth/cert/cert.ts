@@ -44,7 +44,10 @@ export function cert(reader: CertificateReader, { allowsLoopback = false } = {})
     type: auth,
     about: 'Logs clients in with their TLS certificate.',
     forms: {
-      putRole: { common: ['certificate', 'allowedCommonNames', 'tokenPolicies', 'tokenTtlMs'] },
+      putRole: {
+        derived: ['displayName'],
+        common: ['certificate', 'allowedCommonNames', 'tokenPolicies', 'tokenTtlMs'],
+      },
       putCrl: { title: 'Revocation list' },
     },
     operations: [

@@ -32,7 +32,11 @@ export function awsEngine({
     forms: {
       putRoot: { title: 'Connection', common: ['accessKey', 'secretKey', 'region'] },
       putTimes: { title: 'Lifetimes' },
-      rotateRoot: { title: 'Rotate the access key', of: 'putRoot' },
+      rotateRoot: {
+        title: 'Rotate the access key',
+        of: 'putRoot',
+        warning: 'Other programs that use the same account lose access',
+      },
       issue: { title: 'Get credentials', of: 'putRole' },
       staticCredentials: { title: 'Get credentials', of: 'putStaticRole' },
     },

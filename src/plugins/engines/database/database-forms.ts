@@ -37,7 +37,11 @@ export const databaseForms: Readonly<Record<string, Form>> = {
     ],
   },
   putStaticRole: { common: ['dbName', 'username', 'rotationPeriodMs'] },
-  rotateRoot: { title: 'Rotate password', of: 'putConnection' },
+  rotateRoot: {
+    title: 'Rotate password',
+    of: 'putConnection',
+    warning: 'Other programs that use the same account lose access',
+  },
   login: { title: 'Get credentials', of: 'putRole' },
   staticLogin: { title: 'Get credentials', of: 'putStaticRole' },
   rotateRole: { title: 'Rotate password', of: 'putStaticRole' },

@@ -52,6 +52,7 @@ export function directoryEngine({
     about: 'Temporary and shared accounts in a directory (LDAP), and password rotation.',
     forms: {
       configure: {
+        derived: ['userattr'],
         common: [
           'url',
           {
@@ -64,7 +65,11 @@ export function directoryEngine({
         ],
       },
       putStaticRole: { common: ['username', 'dn', 'rotationPeriodMs'] },
-      rotateRoot: { title: 'Rotate password', of: 'configure' },
+      rotateRoot: {
+        title: 'Rotate password',
+        of: 'configure',
+        warning: 'Other programs that use the same account lose access',
+      },
       makeAccount: { title: 'Get credentials', of: 'putRole' },
       staticLogin: { title: 'Get credentials', of: 'putStaticRole' },
       checkOut: { title: 'Check out an account', of: 'putLibrary' },

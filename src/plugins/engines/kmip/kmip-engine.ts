@@ -31,7 +31,15 @@ export function kmipEngine(prepareUse = alwaysPrepared): Plugin {
     kind: 'secrets',
     type: 'kmip',
     about: 'Holds the keys of databases and storage systems that speak KMIP.',
-    forms: { updateCa: { title: 'CA' }, putRole: { common: ['operationAll', 'tlsClientTtlMs'] } },
+    forms: {
+      putConfig: { derived: ['tlsCaKeyBits', 'defaultTlsClientKeyBits'] },
+      updateCa: { title: 'CA' },
+      putRole: {
+        derived: ['operationNone'],
+        proposed: { replaceExisting: false },
+        common: ['operationAll', 'tlsClientTtlMs'],
+      },
+    },
     keys: declaredKeys,
     endings: endingCertificates,
     records: recordKinds(

@@ -94,6 +94,7 @@ export function kvEngine(options: KvOptions = {}): Plugin {
       putLinkPermissions: { title: 'Link permission' },
       putRotation: {
         title: 'Rotation',
+        proposed: { fields: ['password'] },
         common: ['fields', 'rotationPeriodMs', 'passwordPolicy', 'hookUrl'],
       },
     },

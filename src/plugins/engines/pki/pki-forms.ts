@@ -2,6 +2,7 @@ import { type Form } from '../../../vault/index.ts';
 
 export const pkiForms: Readonly<Record<string, Form>> = {
   putRole: {
+    derived: ['keyBits', 'signatureBits'],
     common: [
       'allowedDomains',
       'allowSubdomains',

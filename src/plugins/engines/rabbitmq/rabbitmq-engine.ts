@@ -24,7 +24,11 @@ export function rabbitmqEngine({
     forms: {
       putConnection: { common: ['connectionUri', 'username', 'password'] },
       putTimes: { title: 'Lifetimes' },
-      rotateRoot: { title: 'Rotate password', of: 'putConnection' },
+      rotateRoot: {
+        title: 'Rotate password',
+        of: 'putConnection',
+        warning: 'Other programs that use the same account lose access',
+      },
       login: { title: 'Get credentials', of: 'putRole' },
     },
     records: recordKinds(

@@ -24,6 +24,7 @@ export function serviceAccountEngine(): Plugin {
     about: 'Short-lived tokens for Kubernetes clusters.',
     forms: {
       putRole: {
+        derived: ['kubernetesRoleRefType'],
         common: [
           'allowedKubernetesNamespaces',
           'serviceAccountName',

@@ -37,7 +37,11 @@ export function sshEngine(managed: ManagedKeys): Plugin {
       },
       setDefaultIssuer: { title: 'Default issuer' },
       putZeroAddress: { title: 'Roles for any address' },
-      putAuthority: { title: 'Create a CA', common: ['keyType'] },
+      putAuthority: {
+        title: 'Create or replace the CA',
+        warning: 'Servers refuse new certificates until they trust the new CA',
+        common: ['keyType'],
+      },
     },
     keys: declaredKeys,
     records: recordKinds(

@@ -12,7 +12,7 @@ export function auditPlugin(deps: AuditDeps): Plugin {
     kind: 'system',
     type: 'audit',
     about: 'The audit log: its files, targets and contents.',
-    forms: { setHeader: { title: 'Audited header' } },
+    forms: { setHeader: { proposed: { hmac: true }, title: 'Audited header' } },
     actions: ['enable', 'disable', 'hash'],
     operations: [...auditOperations(deps.audit), searchOperation(deps), ...headerOperations()],
   };

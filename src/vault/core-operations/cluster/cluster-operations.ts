@@ -39,11 +39,13 @@ export function clusterPlugin(cluster: ClusterControls, backups: BackupControls)
     forms: {
       putAutopilot: { title: 'Autopilot' },
       putRateQuota: {
+        proposed: { inheritable: true },
         title: 'Rate limit',
         section: 'Tenants',
         common: ['path', { name: 'rate', label: 'Requests' }, 'intervalMs', 'blockMs'],
       },
       putLeaseQuota: {
+        proposed: { inheritable: true },
         title: 'Lease limit',
         section: 'Tenants',
         common: ['path', { name: 'max', label: 'Maximum leases' }],

@@ -10,6 +10,10 @@ export interface Form {
   readonly common?: readonly (string | CommonField)[];
   /** Values that a new form proposes, and sends unless they are changed. */
   readonly proposed?: Payload;
+  /** Fields whose default follows from others. A new form leaves them open, and one that has its default keeps following it. */
+  readonly derived?: readonly string[];
+  /** For an action: a consequence that its summary does not name. */
+  readonly warning?: string;
   /** For an action: the write of the setting on whose page it is offered. Without it, that of the mount. */
   readonly of?: string;
   /** For the write of a key, which is no setting: it gets the same pages, without editing and history. */

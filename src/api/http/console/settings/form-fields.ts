@@ -30,7 +30,12 @@ const UNSHOWN = new Set([
   'expireTime',
 ]);
 
+/** The end of a description that explains a number which is no amount. */
+const SPECIAL = /; (1|4294967295): ((?:never|none|the default).*)$/;
+
 interface Source {
+  /** The response in which the fields are read. */
+  readonly read?: MessageSpec;
   readonly form?: Form;
   readonly secrets?: readonly string[];
   readonly refersTo?: Readonly<Record<string, string>> | undefined;
@@ -54,6 +59,7 @@ export function formFields(spec: MessageSpec, source: Source = {}): readonly For
       ...own,
     };
     const policies = /policies$/i.test(name) ? 'policy.put' : undefined;
+    const hasZero = source.read?.[name]?.optional === true;
     const choices = field.choices?.filter(Boolean).map((choice) => [choice, labelOf(choice)]);
     return {
       ...rest,
@@ -61,8 +67,12 @@ export function formFields(spec: MessageSpec, source: Source = {}): readonly For
       name,
       label: label ?? labelOf(name),
       // The description of such a field lists its values in the API's words.
-      hint: options || choices ? '' : hintOf(field.about, label ?? labelOf(name)),
-      options: options ?? (choices && Object.fromEntries(choices)),
+      hint:
+        options || choices
+          ? ''
+          : hintOf(field.about.replace(SPECIAL, ''), label ?? labelOf(name), hasZero),
+      hasZero,
+      options: options ?? (choices ? Object.fromEntries(choices) : specialNumber(field)),
       refersTo: listOf?.(refersTo?.[name] ?? suggests ?? policies),
       isCommon: own !== undefined,
       isSecret: secrets.includes(name),
@@ -78,6 +88,7 @@ export function settingFields(
   const { form, declared } = kind;
   const source = {
     form,
+    read: kind.declared.omitsUnset ? kind.get.response : {},
     secrets: credentialFields(kind),
     refersTo: declared.refersTo,
     listOf: listsBeside(catalogue, naming),
@@ -111,6 +122,12 @@ export function sensitiveIn(spec: MessageSpec): readonly string[] {
   return Object.keys(spec).filter(
     (name) => spec[name]?.sensitive && !/^(?:csr|code|leaseId)$|Accessor$/.test(name),
   );
+}
+
+function specialNumber({ about, httpOff }: FieldSpec): FormField['options'] {
+  const [, value = httpOff, text = httpOff === 1 ? 'none' : 'the default'] =
+    SPECIAL.exec(about) ?? [];
+  return value === undefined ? undefined : { [value]: labelOf(text) };
 }
 
 function inputOf(name: string, field: FieldSpec): Pick<FormField, 'input' | 'isList' | 'fields'> {

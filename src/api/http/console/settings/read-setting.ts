@@ -46,9 +46,10 @@ export function stampOf({ version, values }: ReadSetting): string {
 /** What a setting has if its first write names no field. */
 export function newValues({ kind, naming }: Location): Payload {
   const flags = Object.entries(kind.fields).filter(([, field]) => plainType(field) === 'bool');
-  return {
+  const defaults = {
     ...Object.fromEntries(flags.map(([name]) => [name, false])),
     ...defaultsOf(kind, naming, {}),
-    ...kind.form.proposed,
   };
+  const known = Object.entries(defaults).filter(([name]) => !kind.form.derived?.includes(name));
+  return { ...Object.fromEntries(known), ...kind.form.proposed };
 }

@@ -5,6 +5,7 @@ import {
   checkMessage,
   compileTemplate,
   credentialFields,
+  defaultsOf,
   type FieldSpec,
   fieldsFor,
   fileFields,
@@ -26,7 +27,7 @@ import {
 import { addressOf, mountedKind, siblingName } from './catalogue.ts';
 import { resultFields, sensitiveIn } from './form-fields.ts';
 import { actionsAt, type Location, type Visit } from './location.ts';
-import { readSetting, stampOf } from './read-setting.ts';
+import { type ReadSetting, readSetting, stampOf } from './read-setting.ts';
 import { requestFor } from './setting-page.ts';
 import { nounOf } from './wording.ts';
 
@@ -49,22 +50,24 @@ export async function settingDraft(
   checked(kind.put, changes);
   const names = isList ? [...pathFields(kind.put), ...(kind.declared.alsoNamedBy ?? [])] : [];
   const naming = { ...selected(changes, (name) => names.includes(name)), ...location.naming };
-  const { values: current, version } = isList
+  const {
+    values: current,
+    version,
+    response,
+  } = isList
     ? await requireFreeName(visit, { ...location, naming })
     : await requireUnchanged(visit, location, seen);
-  const erased = kind.declared.omitsUnset ? undefined : 0;
-  const typed = mapped(
-    selected(changes, (name) => name in kind.fields),
-    (_, value) => value ?? erased,
-  );
-  const values = selected(
-    { ...(current ?? kind.form.proposed), ...typed },
-    (_, value) => value !== undefined,
-  );
+  const values = changedValues({ ...location, naming }, current, changes);
   // Some writes keep omitted fields, and others reset them. Both leave an untouched field as it is if it has its default.
   const stated = {
     ...withoutDefaults({ kind, naming, values }),
-    ...selected(values, (name) => name in typed || identifyingFields(kind).includes(name)),
+    ...selected(
+      values,
+      (name) =>
+        name in changes ||
+        (current !== undefined && values[name] !== current[name]) ||
+        identifyingFields(kind).includes(name),
+    ),
   };
   const write = current ? updateOf(kind) : kind.put;
   // Some writes refuse a request without any field.
@@ -73,15 +76,24 @@ export async function settingDraft(
     Object.keys(stated).length > 0 || kind.folder ? stated : values,
     current,
   );
-  const sent = { ...fields, ...naming, cas: current ? version : 0 };
-  const test = visit.catalogue.operations.get(siblingName(kind.put.name, kind.form.testedBy));
+  const sent = {
+    ...fields,
+    ...naming,
+    cas: current ? version : 0,
+    reuseCredentials: changes['reuseCredentials'],
+  };
+  // Other changes must be possible while the server is down.
+  const test =
+    credentialFields(kind).some((name) => name in changes) &&
+    visit.catalogue.operations.get(siblingName(kind.put.name, kind.form.testedBy));
   const plugin = visit.catalogue.plugins.find(
     (one) => one.kind === mountedKind(kind) && one.type === values['type'],
   );
   const type = plugin && !plugin.hostsExternal && { type: fileType(plugin) };
   return {
     ...requestFor(write, sent),
-    address: addressOf(kind, naming),
+    // The write may rename an issuer.
+    address: addressOf(kind, { ...naming, issuerRef: response?.['issuerId'] }),
     test: test && (await visit.rights.may(test, naming)) ? requestFor(test, sent) : undefined,
     results: kind.form.isKey ? resultFields(write) : [],
     api: apiCall(write, { ...sent, ...type }, credentialFields(kind)),
@@ -108,6 +120,30 @@ export function actionDraft(
   };
 }
 
+function changedValues(
+  { kind, naming }: Location,
+  current: Payload | undefined,
+  changes: Payload,
+): Payload {
+  const defaults = defaultsOf(kind, { ...naming, ...current }, {});
+  const erased = (name: string) => {
+    if (kind.declared.omitsUnset && kind.get.response[name]?.optional) return undefined;
+    // In a field that is not optional, 0 would mean "unchanged".
+    return kind.fields[name]?.optional ? 0 : (defaults[name] ?? 0);
+  };
+  const typed = mapped(
+    selected(changes, (name) => name in kind.fields),
+    (name, value) => value ?? erased(name),
+  );
+  const wanted = { ...(current ?? kind.form.proposed), ...typed };
+  const follows = (name: string) =>
+    kind.form.derived?.includes(name) === true &&
+    !(name in typed) &&
+    current?.[name] === defaults[name];
+  const derived = selected(defaultsOf(kind, { ...naming, ...wanted }, {}), follows);
+  return selected({ ...wanted, ...derived }, (_, value) => value !== undefined);
+}
+
 /** Returns a form's values as a request. @throws StrongroomError `request.invalid` for a wrong name, type or size */
 function checked({ request }: Operation, values: Payload): Payload {
   const sent = wrappedFields(
@@ -119,9 +155,9 @@ function checked({ request }: Operation, values: Payload): Payload {
 }
 
 /** The write's `cas` also refuses a taken name, but only after others have approved it. Keys have no `cas`. */
-async function requireFreeName(visit: Visit, location: Location) {
+async function requireFreeName(visit: Visit, location: Location): Promise<ReadSetting> {
   const { kind, naming } = location;
-  const absent = { values: undefined, version: 0 };
+  const absent = { state: 'absent' } as const;
   if (kind.declared.identifiedBy) return absent;
   const missing = kind.names.find((field) => !naming[field]);
   if (missing)

@@ -6,6 +6,7 @@ import type {
 import type { Payload } from '../../../../lib/index.ts';
 import {
   fieldsFor,
+  isEmpty,
   type Operation,
   pathFields,
   updateOf,
@@ -52,7 +53,7 @@ export async function settingPage(visit: Visit, location: Location): Promise<Set
     ({ name, input }) =>
       response[name] && (input === 'time' || name === kind.declared.referredBy || name === 'state'),
   );
-  const name = kind.declared.identifiedBy && values?.['name'];
+  const name = values?.[kind.declared.identifiedBy ? 'name' : 'issuerName'];
   return {
     ...link,
     ...(typeof name === 'string' && name !== '' && { title: name }),
@@ -62,7 +63,10 @@ export async function settingPage(visit: Visit, location: Location): Promise<Set
     state,
     isSingle: !kind.folder,
     naming: { ...naming, ...(mountedKind(kind) && { type: mountAt(visit, location)?.type }) },
-    fields: settingFields(catalogue, kind, naming),
+    // A list that the read has cut off cannot be edited as a whole.
+    fields: settingFields(catalogue, kind, naming).filter(
+      (field) => !field.isList || field.name in (values ?? {}) || isEmpty(response[field.name]),
+    ),
     facts,
     values: {
       ...Object.fromEntries(facts.map((fact) => [fact.name, response[fact.name]])),
@@ -71,8 +75,11 @@ export async function settingPage(visit: Visit, location: Location): Promise<Set
     stated: values ? Object.keys(withoutDefaults({ kind, naming, values })) : [],
     seen: stampOf(read),
     hasHistory: read.hasHistory === true,
-    // A write that replaces the setting would drop the values that the caller cannot read.
-    mayWrite: state === 'present' ? mayUpdate : mayCreate,
+    // A write that replaces the setting would drop the values that the caller cannot read, and without `cas` its credentials.
+    mayWrite:
+      state === 'present'
+        ? mayUpdate && (read.version !== undefined || !kind.declared.credentials)
+        : mayCreate,
     mayRestore: isAbsent
       ? !kind.declared.updatedBy && (await rights.may(kind.put, naming, false))
       : mayUpdate,
@@ -119,7 +126,7 @@ async function allowedActions(visit: Visit, location: Location): Promise<readonl
     return {
       operation: operation.name,
       title: form.title ?? labelOf(operation.name.replace(/^\w+\./, '')),
-      about: hintOf(operation.summary),
+      about: hintOf([operation.summary, form.warning].join('. ')),
       fields: fields.map((field) => ({
         ...field,
         isName: pathFields(operation).includes(field.name),

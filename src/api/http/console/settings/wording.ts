@@ -2,13 +2,14 @@
 import type { CommonField } from '../../../../vault/index.ts';
 
 const ACRONYMS =
-  /\b(acme|aia|arn|aws|ca|cn|crl|csr|dn|dns|eab|ec2|gce|hmac|hsm|iam|id|ip|json|jwks|jwt|kms|ldap|ldif|mac|mfa|ocsp|oidc?|pem|pss|qr|rng|san|sha256|sts|tls|tsig|uri|url)(s?)\b/g;
+  /\b(acme|aia|arn|aws|ca|cn|crl|csr|dns|dn|eab|ec2|gce|hmac|hsm|iam|id|ip|json|jwks|jwt|kms|ldap|ldif|mac|mfa|ocsp|oidc?|pem|pss|qr|rng|san|sha256|sts|tls|tsig|uri|url)(s?)\b/g;
 
 // biome-ignore format: a table
 const WORDS = new Map(Object.entries({
   addrs: 'addresses', algs: 'algorithms', alt: 'alternative', args: 'arguments', cert: 'certificate', certs: 'certificates',
   cidr: 'network', cidrs: 'networks', config: 'configuration', env: 'environment', ext: 'extended', kubernetes: 'Kubernetes',
-  max: 'maximum', min: 'minimum', num: 'number of', pubkeys: 'public keys', ttl: 'lifetime',
+  max: 'maximum', min: 'minimum', num: 'number of', pubkeys: 'public keys', ttl: 'lifetime', displayname: 'display name',
+  exp: 'lifetime', ipv4: 'IPv4', ipv6: 'IPv6', iss: 'issuer', operation: 'allow',
 }));
 
 /** Fields whose names mean the same in every operation, but don't say so. */
@@ -19,9 +20,13 @@ const LABELS = new Map(Object.entries({
   discoverdn: 'Discover the DN', emailProtectionFlag: 'For email protection', endsAtMs: 'Valid until', entityId: 'Entity',
   entityIds: 'Entities', groupattr: 'Group attribute', groupdn: 'Group base DN', groupfilter: 'Group filter', groupIds: 'Groups',
   isOn: 'Enabled', issuerRef: 'Issuer', memberEntityIds: 'Members', memberGroupIds: 'Subgroups', mountAccessor: 'Auth method',
-  noStore: 'Don’t store certificates', ou: 'Organisational units', serverFlag: 'For servers', starttls: 'Use StartTLS',
+  noStore: 'Don’t store certificates', ou: 'Organizational units', serverFlag: 'For servers', starttls: 'Use StartTLS',
   tokenNoDefaultPolicy: 'Leave out the default policy', tokenPolicies: 'Policies', upndomain: 'UPN domain',
   userattr: 'Username attribute', userdn: 'User base DN', userfilter: 'User filter',
+  after: 'Rotate after', canaryBound: 'Canary condition', eabKid: 'EAB key ID', leaseMaxMs: 'Maximum lease', ocspDisable: 'Disable OCSP',
+  lockoutForgottenMs: 'Forget failed logins after', lockoutOff: 'Disable lockouts', lockoutMs: 'Lock out for', triesMax: 'Maximum attempts',
+  ocspThisUpdateMaxAgeMs: 'Maximum age of OCSP responses', operationAll: 'Allow all operations', operationNone: 'Allow no operation',
+  secretIdNumUses: 'Uses of a secret ID', tokenNumUses: 'Uses of a token', tokenMaxTtlMs: 'Maximum token lifetime',
 }));
 
 const TLS_VERSIONS = { options: { tls12: 'TLS 1.2', tls13: 'TLS 1.3' } };
@@ -50,7 +55,7 @@ export function typeTitle(type: string): string {
   return TYPES.get(type) ?? labelOf(type);
 }
 
-/** "Token maximum lifetime" for `tokenMaxTtlMs`. */
+/** "Maximum lifetime" for `maxTtlMs`. */
 export function labelOf(name: string): string {
   const words = name
     .replace(/^is(?=[A-Z])|(?:At)?Ms$/g, '')
@@ -62,9 +67,9 @@ export function labelOf(name: string): string {
 }
 
 /** A field's description for a form, which shows 0 as an empty field. A sentence that repeats the label is left out. */
-export function hintOf(about: string, label = ''): string {
+export function hintOf(about: string, label = '', hasZero = false): string {
   const text = about
-    .replace(/; (?:0|""|none|empty): /, '. If empty: ')
+    .replace(hasZero ? /; absent: / : /(?:; absent: \w+)?; (?:0|""|none|empty): /, '. If empty: ')
     .replace(/`(\w+)`/g, (_, name: string) => `“${labelOf(name)}”`)
     .replace(/^TTL\b/, 'Lifetime')
     .replace(/\bTTL\b/g, 'lifetime');
