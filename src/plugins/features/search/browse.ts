@@ -95,10 +95,16 @@ async function browse(deps: SearchDeps, context: ReadContext, path: string) {
   }
   const sorted = [...names].sort();
   const creating = new Reach(acl, 'create');
+  const verdict = acl.judge({
+    path: values,
+    capability: 'create',
+    sudo: false,
+    parameters: () => ({}),
+  });
   return {
     names: sorted.slice(0, NAMES_MAX),
     more: sorted.length > NAMES_MAX || !deps.pace.names.hasRead(namespace.uuid),
-    mayCreate: creating.mayBeBelow(values) && !creating.isShut(values),
+    mayCreate: verdict === 'approval' || (creating.mayBeBelow(values) && !creating.isShut(values)),
   };
 }
 
