@@ -79,6 +79,25 @@ describe.skipIf(chromiumPath === undefined)('changing secrets in the console', {
     expect(metadata.custom_metadata).toEqual({ owner: 'shop' });
   });
 
+  it('offers no promotion to a reader, and leads a writer to a rotation', async () => {
+    for (const name of ['dev', 'prod'])
+      await fixture.tls.ask(`POST secret/data/app/${name}`, { data: { password: name } });
+    const reader = await open('/ui/compare/secret/app/', { 'secret/*': 'read list' });
+    await reader.page.getByText('Different').waitFor();
+    const { page, press } = await open('/ui/secret/secret/app/dev', {
+      'secret/*': 'create read update',
+    });
+    await press('Rotation');
+    await page.getByRole('link', { name: 'Set up rotation' }).click();
+    await page
+      .getByLabel(/period|every/i)
+      .first()
+      .waitFor();
+    expect(await reader.page.getByRole('button', { name: /Promote|Keep separate/ }).count()).toBe(
+      0,
+    );
+  });
+
   it('merges each change that others make to a KV 1 secret meanwhile', async () => {
     await fixture.tls.ask('POST old/db', { a: '1', b: '1' });
     const { page, press } = await open('/ui/edit/old/db', { 'old/*': 'read update' });

@@ -230,8 +230,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     await expect.poll(() => page.getByText(EVIL, { exact: true }).count()).toBe(4);
     for (const title of ['Versions', 'Recent requests', 'Programs', 'Rotation'])
       await page.getByRole('button', { name: title }).click();
-    // If somebody copies the command, the name can't run anything in their shell.
-    await page.getByText(`strongroom write 'secret/rotation/odd/${EVIL}' rotation`).waitFor();
+    await page.getByRole('link', { name: 'Set up rotation' }).waitFor();
     await page.getByRole('link', { name: 'Edit' }).click();
     await page.getByLabel(`Value of ${EVIL}`).fill(`${EVIL}!`);
     await page.getByLabel('Show changed values').check();

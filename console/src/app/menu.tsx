@@ -54,6 +54,7 @@ export function Tabs({ current, offered }: MenuProps) {
       {tabs.map((page) => (
         <a
           key={page.name}
+          ref={page === marked ? scrollToTab : null}
           href={addressOf(page.name)}
           aria-current={page === current ? 'page' : page === marked ? 'true' : undefined}
         >
@@ -63,6 +64,10 @@ export function Tabs({ current, offered }: MenuProps) {
       ))}
     </nav>
   );
+}
+
+function scrollToTab(tab: HTMLElement | null): void {
+  tab?.parentElement?.scrollTo(tab.offsetLeft - innerWidth / 2, 0);
 }
 
 /** Returns the page whose tab is marked while this one is open. */

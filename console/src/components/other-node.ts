@@ -36,7 +36,6 @@ export function untilNodeAnswers(): Promise<boolean> {
 
 /** Checks the node regularly, because most pages send no request while they are open. @returns a function that stops. */
 export function watchNode(): () => void {
-  void untilNodeAnswers();
   const timer = setInterval(() => document.hidden || untilNodeAnswers(), WATCH_MS);
   return () => clearInterval(timer);
 }

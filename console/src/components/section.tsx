@@ -5,13 +5,11 @@ import { Icon } from './icon.tsx';
 /** A part of a page that can be opened. Its content is only loaded then. */
 export function Section(props: {
   readonly title: string;
-  /** A short summary beside the title. */
-  readonly brief?: ComponentChildren;
   /** Whether the section is open at first. */
   readonly isOpen?: boolean;
   readonly children: () => ComponentChildren;
 }) {
-  const { title, brief, isOpen = false, children } = props;
+  const { title, isOpen = false, children } = props;
   const [isNowOpen, setOpen] = useState(isOpen);
   const [wasOpened, setOpened] = useState(isOpen);
   return (
@@ -25,7 +23,6 @@ export function Section(props: {
     >
       <summary>
         <h2>{title}</h2>
-        <span class="brief">{brief}</span>
         <Icon name="down" />
       </summary>
       {wasOpened && <div class="inside">{children()}</div>}

@@ -31,6 +31,7 @@ export function ComparisonTable(props: {
   readonly folder: string;
   readonly compared: Compared;
   readonly hidesSame: boolean;
+  readonly mayMark: boolean;
   readonly onChange: () => void;
 }) {
   const { folder, compared, hidesSame, onChange } = props;
@@ -53,10 +54,10 @@ export function ComparisonTable(props: {
       title: '',
       isRight: true,
       show: (row) =>
+        props.mayMark &&
         isMarkable(row) && (
           <button
             type="button"
-            class="quiet"
             aria-label={`Keep separate: ${row.secret.name} ${row.name}`}
             onClick={() => setMarked(row)}
           >

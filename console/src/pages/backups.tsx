@@ -1,4 +1,4 @@
-import type { ComponentChildren } from 'preact';
+import { type ComponentChildren, Fragment } from 'preact';
 import { allowedOf, call, inSession } from '../components/call.ts';
 import { Empty } from '../components/empty.tsx';
 import type { ResponseFields } from '../components/messages.ts';
@@ -110,41 +110,27 @@ function OneBackup(props: {
 }) {
   const { title, backup, madeBy } = props;
   const { result, reason, name, takenAtMs, endedAtMs, records, bytes } = backup;
+  const facts = Object.entries({
+    Result: `${RESULTS[result] ?? result}${reason && `: ${reason}`}`,
+    'Data as of': takenAtMs !== 0 && exactly(takenAtMs),
+    Finished: exactly(endedAtMs),
+    Name: name !== '' && <code>{name}</code>,
+    Size: bytes !== 0 && `${sizeOf(bytes)}, ${records.toLocaleString('en')} records`,
+    'Created by': madeBy,
+  });
   return (
     <section class="panel">
       <h2>{title}</h2>
       <dl>
-        <dt>Result</dt>
-        <dd>
-          {RESULTS[result] ?? result}
-          {reason !== '' && `: ${reason}`}
-        </dd>
-        {takenAtMs !== 0 && (
-          <>
-            <dt>Data as of</dt>
-            <dd>{exactly(takenAtMs)}</dd>
-          </>
+        {facts.map(
+          ([term, text]) =>
+            text && (
+              <Fragment key={term}>
+                <dt>{term}</dt>
+                <dd>{text}</dd>
+              </Fragment>
+            ),
         )}
-        <dt>Finished</dt>
-        <dd>{exactly(endedAtMs)}</dd>
-        {name !== '' && (
-          <>
-            <dt>Name</dt>
-            <dd>
-              <code>{name}</code>
-            </dd>
-          </>
-        )}
-        {bytes !== 0 && (
-          <>
-            <dt>Size</dt>
-            <dd>
-              {sizeOf(bytes)}, {records.toLocaleString('en')} records
-            </dd>
-          </>
-        )}
-        <dt>Created by</dt>
-        <dd>{madeBy}</dd>
       </dl>
     </section>
   );

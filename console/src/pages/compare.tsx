@@ -11,6 +11,8 @@ import { useResponse } from '../components/use-response.ts';
 import { ComparisonTable } from '../environments/comparison-table.tsx';
 import { PromoteDialog } from '../environments/promote-dialog.tsx';
 import { type Promotion, UndoPromotion } from '../environments/undo-promotion.tsx';
+import { type Rights, rightsAt } from '../secret/kv.ts';
+import { locationOf } from '../secret/location.ts';
 
 /** Compares the environments in a folder, or those that `?only=staging/,prod/` names. No value reaches the browser. */
 export function ComparePage({ path, query }: PageProps) {
@@ -31,11 +33,17 @@ function Comparison({ folder, only }: { readonly folder: string; readonly only: 
     again();
   };
   const compared = loaded.kind === 'failed' ? undefined : loaded.value;
+  const [rights] = useResponse(
+    () => Promise.all((compared?.paths ?? []).map((path) => locationOf(path).then(rightsAt))),
+    [compared],
+  );
+  const may = (right: keyof Rights) =>
+    rights.kind === 'failed' || rights.value?.some((one) => one[right]) === true;
   return (
     <>
       <PageHead title="Compare environments" within={folder}>
         {promotion !== undefined && <UndoPromotion promotion={promotion} onDone={onWritten} />}
-        {compared !== undefined && (
+        {may('promote') && (
           <button type="button" class="strong" onClick={() => setPromoting(true)}>
             Promote
           </button>
@@ -58,6 +66,7 @@ function Comparison({ folder, only }: { readonly folder: string; readonly only: 
             folder={folder}
             compared={compared}
             hidesSame={hidesSame}
+            mayMark={may('patchMetadata')}
             onChange={again}
           />
         </>

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { addressOf } from '../components/address.ts';
 import { call } from '../components/call.ts';
 import { SelectField } from '../components/field.tsx';
 import type { ResponseFields } from '../components/messages.ts';
@@ -140,19 +141,17 @@ function Quotas() {
   const [loaded] = useResponse(load, []);
   return (
     <section>
-      <h2>Rate limits</h2>
+      <div class="section-head">
+        <h2>Rate limits</h2>
+        <a href={addressOf('settings', 'sys/quotas/rate-limit/')}>Manage rate limits</a>
+      </div>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {loaded.kind !== 'failed' && loaded.value !== undefined && (
         <Table
           caption="Rate limits"
           rows={loaded.value}
           keyOf={({ name }) => name}
-          empty={
-            <>
-              No rate limits are set, so one program can overload the vault. To set one, run{' '}
-              <code>strongroom write sys/quotas/rate-limit/NAME path=MOUNT rate=500</code>
-            </>
-          }
+          empty="No rate limits are set, so one program can overload the vault."
           columns={[
             { title: 'Name', isName: true, show: ({ name }) => name },
             {

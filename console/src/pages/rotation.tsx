@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import { addressOf } from '../components/address.ts';
-import { Command } from '../components/command.tsx';
 import { FormDialog } from '../components/dialog.tsx';
 import { Empty } from '../components/empty.tsx';
 import { Problem } from '../components/notice.tsx';
@@ -87,8 +86,8 @@ export function RotationPage() {
 function NoRotations() {
   return (
     <Empty title="Rotate secrets on a schedule">
-      No secrets are rotated automatically yet. To rotate a password every month, run{' '}
-      <Command words={['write', 'secret/rotation/shop/db', 'rotation_period=30d']} />
+      No secrets are rotated automatically yet. <a href={addressOf('')}>Open a secret</a>, and
+      choose Rotation.
     </Empty>
   );
 }

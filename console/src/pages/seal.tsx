@@ -95,7 +95,7 @@ function Seal({ status }: { readonly status: Status }) {
   // Untrusted callers get no slots and nodes, and a sealed node cannot check a token.
   if (slots.length === 0)
     return <p class="empty">The details need an unsealed node, and read on sys/seal-status.</p>;
-  const ready = nodes.filter(({ restartReady }) => restartReady).length;
+  const ready = nodes.filter(({ restartReady }) => restartReady && !status.manuallySealed).length;
   return (
     <>
       {slots.some(({ kind }) => kind === 'dev') && (
@@ -159,7 +159,7 @@ function Seal({ status }: { readonly status: Status }) {
               show: ({ state, restartReady, reason: why }) =>
                 state === 'unreachable' ? (
                   'Unknown'
-                ) : restartReady ? (
+                ) : restartReady && !status.manuallySealed ? (
                   <State kind="good">Unseals automatically</State>
                 ) : (
                   <>

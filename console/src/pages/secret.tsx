@@ -157,7 +157,7 @@ function Details(props: Parameters<typeof Opened>[0] & { readonly isCurrent: boo
     Links: rights.link && isCurrent && <Links secret={secret} onChange={onChange} />,
     'Linked from': rights.linkPermissions && <LinkPermissions secret={secret} />,
     'Sync destinations': rights.copies && <SyncsOf location={location} />,
-    Rotation: rights.rotation && <Rotation location={location} mayRotate={rights.rotate} />,
+    Rotation: rights.rotation && <Rotation {...secret} />,
   }).filter(([, part]) => part);
   if (parts.length === 0) return null;
   return (

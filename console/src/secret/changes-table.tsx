@@ -1,7 +1,8 @@
 import { useState } from 'preact/hooks';
 import { CheckField } from '../components/field.tsx';
 import type { Change } from './changes.ts';
-import { type Member, plainValue } from './members.ts';
+import type { Member } from './members.ts';
+import { Value } from './values.tsx';
 
 const WORDS = { added: 'New', changed: 'Changed', removed: 'Removed' } as const;
 
@@ -51,7 +52,7 @@ function Side({ word, member }: { readonly word: string; readonly member: Member
   return (
     <span class={word}>
       <span class="unseen">{word}: </span>
-      <pre class="value">{plainValue(member)}</pre>
+      <Value member={member} />
     </span>
   );
 }

@@ -3,11 +3,10 @@ import { addressOf, go } from '../components/address.ts';
 import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { CheckField, TextField } from '../components/field.tsx';
-import { showToast, showWarnings } from '../components/toast.tsx';
-import { asCallError } from '../components/use-response.ts';
+import { showToast } from '../components/toast.tsx';
 import { deleteVersion, isGone, type OpenSecret } from './kv.ts';
 import { splitPath } from './location.ts';
-import { about } from './versions.tsx';
+import { about, restoreVersion } from './versions.tsx';
 
 interface Props {
   readonly secret: OpenSecret;
@@ -16,7 +15,7 @@ interface Props {
 
 /** Deletes the newest version or the whole secret, and restores the version, as far as the user may. */
 export function DeleteButton(props: Props) {
-  const { rights, version } = props.secret;
+  const { location, rights, version } = props.secret;
   const [isOpen, setOpen] = useState(false);
   const isDeleted = version !== undefined && isGone(version);
   const mayKeep =
@@ -24,7 +23,10 @@ export function DeleteButton(props: Props) {
   return (
     <>
       {isDeleted && !version.destroyed && rights.undelete && (
-        <button type="button" onClick={() => restore(props)}>
+        <button
+          type="button"
+          onClick={() => restoreVersion(location, version.version, props.onChange)}
+        >
           Restore
         </button>
       )}
@@ -52,8 +54,8 @@ function DeleteDialog(props: Props & { readonly mayKeep: boolean; readonly onClo
   };
   const remove = async () => {
     await deleteVersion(secret, version?.version);
-    const undo = rights.undelete && version ? () => restore({ secret, onChange }) : undefined;
-    showToast(`${name} was deleted`, undo);
+    const undo = version && (() => restoreVersion(location, version.version, onChange));
+    showToast(`${name} was deleted`, rights.undelete ? undo : undefined);
     onChange();
   };
   return (
@@ -80,12 +82,5 @@ function DeleteDialog(props: Props & { readonly mayKeep: boolean; readonly onClo
         <TextField label={`Type the name to confirm: ${name}`} value={typed} onValue={setTyped} />
       )}
     </FormDialog>
-  );
-}
-
-function restore({ secret: { location, version }, onChange }: Props): void {
-  const request = { ...about(location), versions: [version?.version ?? 0] };
-  call('kv.undelete', request).then(onChange, (error) =>
-    showWarnings([asCallError(error).message]),
   );
 }

@@ -11,7 +11,7 @@ import { exactly, When } from '../components/when.tsx';
 import { MissingRecords } from '../operation/missing-records.tsx';
 import { SyncState } from '../secret-sync/sync-state.tsx';
 import { actionOf } from './actions.ts';
-import type { SecretLocation } from './location.ts';
+import type { OpenSecret } from './kv.ts';
 import { about } from './versions.tsx';
 
 /** The latest requests for the secret, from the audit logs of all nodes. */
@@ -112,13 +112,9 @@ export function Programs(props: { readonly path: string; readonly hasSyncs: bool
 }
 
 /** Shows how the secret is rotated. */
-export function Rotation({
-  location,
-  mayRotate,
-}: {
-  readonly location: SecretLocation;
-  readonly mayRotate: boolean;
-}) {
+export function Rotation({ location, rights }: OpenSecret) {
+  const path = `${location.mount.path}/rotation/${location.inside}`;
+  const form = addressOf('settings', path, { do: 'edit' });
   const [loaded, again] = useResponse(
     () => call('kv.getRotationState', about(location)),
     [location],
@@ -127,14 +123,8 @@ export function Rotation({
   if (loaded.kind === 'failed')
     return loaded.error.code.endsWith('not-found') ? (
       <p class="empty">
-        This secret is not rotated automatically. To set up rotation, run{' '}
-        <Command
-          words={[
-            'write',
-            `${location.mount.path}/rotation/${location.inside}`,
-            'rotation_period=30d',
-          ]}
-        />
+        This secret is not rotated automatically.{' '}
+        {rights.writeRotation && <a href={form}>Set up rotation</a>}
       </p>
     ) : (
       <Problem error={loaded.error} />
@@ -167,7 +157,7 @@ export function Rotation({
           </>
         )}
       </dl>
-      {mayRotate && (
+      {rights.rotate && (
         <button type="button" onClick={() => setAsking(true)}>
           Rotate now
         </button>

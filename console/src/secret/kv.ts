@@ -88,24 +88,14 @@ export function dataPath({ mount, inside }: SecretLocation): string {
 export async function rightsAt({ mount, inside }: SecretLocation) {
   const at = (kind: string) => `${mount.path}/${kind}/${inside}`;
   const data = dataPath({ mount, inside });
-  const [drift, copies, whoCan, audit] = [
-    `sys/drift/${mount.path}/${inside}`,
-    'sys/sync/associations/destinations',
-    'sys/who-can',
-    'sys/audit/search',
-  ];
+  const drift = `sys/drift/${mount.path}/${inside}`;
+  const copies = 'sys/sync/associations/destinations';
+  const whoCan = 'sys/who-can';
+  const audit = 'sys/audit/search';
   const wrap = 'sys/wrapping/wrap';
-  const kinds = [
-    'subkeys',
-    'undelete',
-    'destroy',
-    'delete',
-    'metadata',
-    'rotation',
-    'rotate',
-    'links',
-    'move',
-  ];
+  const kinds = 'subkeys undelete destroy delete metadata rotation rotate links move promote'.split(
+    ' ',
+  );
   const rights = await capabilitiesAt([data, ...kinds.map(at), drift, copies, whoCan, audit, wrap]);
   const can = (path: string, capability: string) => may(rights, path, capability);
   const isVersioned = mount.type === 'kv';
@@ -123,6 +113,7 @@ export async function rightsAt({ mount, inside }: SecretLocation) {
       can(at('move'), 'update') &&
       can(at('metadata'), 'delete') &&
       (can(data, 'read') || can(at('move'), 'sudo')),
+    promote: [data, at('promote')].some((path) => can(path, 'update') || can(path, 'create')),
     moveHere: can(data, 'create') && can(at('metadata'), 'create'),
     deleteVersions: isVersioned && can(at('delete'), 'update'),
     deleteNewest: isVersioned && can(data, 'delete'),
@@ -137,6 +128,7 @@ export async function rightsAt({ mount, inside }: SecretLocation) {
     programs: can(drift, 'read'),
     copies: isVersioned && can(copies, 'read'),
     rotation: isVersioned && can(at('rotation'), 'read'),
+    writeRotation: can(at('rotation'), 'create') && can(data, 'read') && can(data, 'update'),
     rotate: isVersioned && can(at('rotate'), 'update'),
     linkPermissions: isVersioned && can(at('links'), 'read'),
     link: isVersioned && can(data, 'read') && can(data, 'patch'),

@@ -12,13 +12,8 @@ import { about } from './versions.tsx';
  * Shares the current values with a colleague. The vault stores them, and returns them once to the first user
  * with the key.
  */
-export function Share({
-  location,
-  version,
-}: {
-  readonly location: SecretLocation;
-  readonly version: number;
-}) {
+export function Share(props: { readonly location: SecretLocation; readonly version: number }) {
+  const { location, version } = props;
   const [isOpen, setOpen] = useState(false);
   const [ms, setMs] = useState(FIRST_MS);
   const isVersioned = location.mount.type === 'kv';

@@ -1,7 +1,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { namespaceHeaders } from '../components/namespace-headers.ts';
 import { CallError, send } from '../components/post.ts';
-import { endSession, whenOpen } from '../components/session.ts';
+import { endSession, session, whenOpen } from '../components/session.ts';
 import { openSecret } from './kv.ts';
 import type { SecretLocation } from './location.ts';
 
@@ -60,6 +60,7 @@ async function follow(
   let pauseMs = PAUSE_MS;
   let isLost = false;
   while (!signal.aborted) {
+    const before = session.value;
     try {
       if (isLost) {
         const { version, revision } = await openSecret(`${request.mount}/${request.path}`, 0);
@@ -79,8 +80,9 @@ async function follow(
     } catch (error) {
       if (signal.aborted || !(error instanceof CallError)) return;
       if (error.isEnded) {
-        endSession();
-        await whenOpen();
+        // The stream of an expired token may end after the next login.
+        if (session.value === before) endSession();
+        if (session.value.kind !== 'open') await whenOpen();
       } else if (LOST.has(error.code)) isLost = true;
       else if (error.isFinal) {
         // The missed change may be the secret's deletion.

@@ -58,6 +58,12 @@ export function Values(props: {
         <ul class="fields">
           {rows.map((name) => {
             const member = revealed?.find((one) => one.name === name);
+            const hide = () => setRevealed(revealed?.filter((one) => one.name !== name));
+            const button = (word: string, act: () => void) => (
+              <button type="button" class="quiet" aria-label={`${word} ${name}`} onClick={act}>
+                {word}
+              </button>
+            );
             return (
               <li key={name}>
                 <span class="name">{name}</span>
@@ -67,30 +73,14 @@ export function Values(props: {
                     <span class="unseen">hidden</span>
                   </span>
                 ) : (
-                  <pre class="value">{plainValue(member)}</pre>
+                  <Value member={member} />
                 )}
                 {mayRead && (
                   <span class="buttons">
-                    <button
-                      type="button"
-                      class="quiet"
-                      aria-label={`${member === undefined ? 'Show' : 'Hide'} ${name}`}
-                      onClick={() =>
-                        member === undefined
-                          ? show((one) => one === name)
-                          : setRevealed(revealed?.filter((one) => one !== member))
-                      }
-                    >
-                      {member === undefined ? 'Show' : 'Hide'}
-                    </button>
-                    <button
-                      type="button"
-                      class="quiet"
-                      aria-label={`Copy ${name}`}
-                      onClick={() => copy(name, (members) => valueIn(members, name))}
-                    >
-                      Copy
-                    </button>
+                    {member
+                      ? button('Hide', hide)
+                      : button('Show', () => show((one) => one === name))}
+                    {button('Copy', () => copy(name, (members) => valueIn(members, name)))}
                     <button
                       type="button"
                       class="icon-only"
@@ -138,6 +128,16 @@ export function Values(props: {
         </p>
       )}
     </section>
+  );
+}
+
+export function Value({ member }: { readonly member: Member }) {
+  // A long value scrolls, which must also work with the keyboard.
+  const text = plainValue(member);
+  return (
+    <pre class="value" tabIndex={text.length > 200 || text.includes('\n') ? 0 : undefined}>
+      {text}
+    </pre>
   );
 }
 

@@ -4,8 +4,8 @@ import { call } from '../components/call.ts';
 import { Dialog, FormDialog } from '../components/dialog.tsx';
 import { Problem } from '../components/notice.tsx';
 import { Table } from '../components/table.tsx';
-import { showToast } from '../components/toast.tsx';
-import { useAction, useResponse } from '../components/use-response.ts';
+import { showToast, showWarnings } from '../components/toast.tsx';
+import { asCallError, useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
 import { changesOf } from './changes.ts';
 import { ChangesTable } from './changes-table.tsx';
@@ -33,14 +33,8 @@ export function Versions(props: {
   const { path, secret, metadata, onChange } = props;
   const { location, rights } = secret;
   const [question, setQuestion] = useState<Question>(undefined);
-  const { error, run } = useAction();
   const newest = metadata.currentVersion;
-  const restore = ({ version }: Version) =>
-    run(async () => {
-      await call('kv.undelete', { ...about(location), versions: [version] });
-      showToast(`Version ${version} was restored`);
-      onChange();
-    });
+  const restore = ({ version }: Version) => restoreVersion(location, version, onChange);
   const close = () => setQuestion(undefined);
   const actions = (version: Version) => {
     const isEarlier = version.version !== newest && !isGone(version);
@@ -66,7 +60,6 @@ export function Versions(props: {
   };
   return (
     <>
-      <Problem error={error} />
       <Table
         caption="Versions"
         rows={[...metadata.versions].reverse()}
@@ -217,9 +210,15 @@ function Confirm(props: {
   );
 }
 
-export function about({ mount, inside }: SecretLocation): {
-  readonly mount: string;
-  readonly path: string;
-} {
+/** Reports in the corner, because "Undo" may be pressed on another page. */
+export function restoreVersion(location: SecretLocation, version: number, onDone: () => void) {
+  void call('kv.undelete', { ...about(location), versions: [version] })
+    .then(({ passedOver }) =>
+      showToast(`Version ${version} was ${passedOver.length > 0 ? 'destroyed' : 'restored'}`),
+    )
+    .then(onDone, (error) => showWarnings([asCallError(error).message]));
+}
+
+export function about({ mount, inside }: SecretLocation) {
   return { mount: mount.path, path: inside };
 }
