@@ -94,17 +94,11 @@ async function browse(deps: SearchDeps, context: ReadContext, path: string) {
     if (pauses.isOver) await pauses.next();
   }
   const sorted = [...names].sort();
-  const creating = new Reach(acl, 'create');
-  const verdict = acl.judge({
-    path: values,
-    capability: 'create',
-    sudo: false,
-    parameters: () => ({}),
-  });
+  const creating = new Reach(acl, 'create', { ifApproved: true });
   return {
     names: sorted.slice(0, NAMES_MAX),
     more: sorted.length > NAMES_MAX || !deps.pace.names.hasRead(namespace.uuid),
-    mayCreate: verdict === 'approval' || (creating.mayBeBelow(values) && !creating.isShut(values)),
+    mayCreate: creating.mayBeBelow(values) && !creating.isShut(values),
   };
 }
 
