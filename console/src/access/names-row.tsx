@@ -13,7 +13,7 @@ export function NamesRow(props: {
   /** The labels of names that are ids. */
   readonly labels?: Readonly<Record<string, string>>;
   readonly suggest: (text: string) => Promise<readonly Suggestion[]>;
-  readonly onValue: (names: readonly string[]) => void;
+  readonly onValue: (names: readonly string[], changed: string) => void;
 }) {
   const { label, placeholder, hint, isRequired, problemOf, names, suggest, onValue } = props;
   const [labels, setLabels] = useState<Readonly<Record<string, string>>>(props.labels ?? {});
@@ -30,7 +30,7 @@ export function NamesRow(props: {
         }
         onPick={(name, suggestion) => {
           setLabels({ ...labels, [name]: suggestion.label ?? name });
-          onValue([...names, name]);
+          onValue([...names, name], name);
         }}
       />
       {names.length > 0 && (
@@ -42,7 +42,7 @@ export function NamesRow(props: {
                 type="button"
                 class="icon-only"
                 aria-label={`Remove ${labels[name] ?? name}`}
-                onClick={() => onValue(names.filter((candidate) => candidate !== name))}
+                onClick={() => onValue(names.toSpliced(names.indexOf(name), 1), name)}
               >
                 <Icon name="close" />
               </button>

@@ -118,12 +118,20 @@ export async function capabilitiesAt(
   return new Map(allowed.map(({ path, capabilities }) => [path, new Set(capabilities)]));
 }
 
+export async function mayAt(path: string, capability: string): Promise<boolean> {
+  return may(await capabilitiesAt([path]), path, capability);
+}
+
+/** For `catch`: ignores the refusal of something that the page can do without. */
+export function unlessDenied(error: unknown): undefined {
+  const codes = ['auth.permission-denied', 'auth.approval-needed'];
+  if (!(error instanceof CallError && codes.includes(error.code))) throw error;
+}
+
 /** Returns which of these operations the session may use in this namespace. */
 export async function allowedOf(operations: readonly string[]): Promise<readonly string[]> {
-  const { allowed } = await post<{ readonly allowed: readonly string[] }>(
-    'rights',
-    { operations },
-    namespaceHeaders(),
+  const { allowed } = await inSession(() =>
+    post<{ readonly allowed: readonly string[] }>('rights', { operations }, namespaceHeaders()),
   );
   return allowed;
 }
