@@ -55,22 +55,21 @@ describe.skipIf(chromiumPath === undefined)('the pages for copies', { timeout },
     await page.getByLabel('Project').fill('acme/shop');
     await page.getByLabel('Self-hosted server URL').fill(gitlab.url);
     await page.getByLabel('Access token').fill('wrong');
-    const save = page.getByRole('button', { name: 'Test and save' });
+    const save = page.getByRole('button', { name: 'Create' });
     await save.click();
     await page.getByRole('alert').getByText('GitLab responded with status 401').waitFor();
     const { json } = await fixture.tls.ask('GET sys/sync/states');
     expect(json.data.destinations).toEqual([]);
     expect(gitlab.requests.filter((line) => !line.startsWith('GET'))).toEqual([]);
-    await page.getByText('As a command or API call').click();
+    await page.getByText('As a command or YAML').click();
     const command = await page.locator('.same-action code').first().innerText();
-    expect(command).toContain('sys/sync/destinations/gitlab/shop project_id=acme/shop');
-    expect(command).toContain('access_token=-');
+    expect(command).toMatch(/sys\/sync\/destinations\/gitlab\/shop .*"project_id": "acme\/shop"/s);
     expect(await page.locator('.same-action').innerText()).not.toContain('wrong');
     await show('copies-add');
     await page.getByLabel('Access token').fill(gitlab.token);
     expect(await root.faults()).toEqual([]);
     await save.click();
-    await page.getByText('shop was tested and saved').waitFor();
+    await page.getByRole('link', { name: 'Sync secrets' }).click();
     await page.getByText('No secrets are synced to this destination yet').waitFor();
   });
 

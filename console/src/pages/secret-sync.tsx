@@ -1,6 +1,5 @@
 import { addressOf } from '../components/address.ts';
-import { call, capabilitiesAt, may } from '../components/call.ts';
-import { DescribedRow } from '../components/described-row.tsx';
+import { call } from '../components/call.ts';
 import { Logo } from '../components/logo.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { Problem } from '../components/notice.tsx';
@@ -8,28 +7,34 @@ import { PageHead } from '../components/page-head.tsx';
 import type { PageProps } from '../components/page-props.ts';
 import { Table } from '../components/table.tsx';
 import { useResponse } from '../components/use-response.ts';
-import { AddStore } from '../secret-sync/add-store.tsx';
 import { DestinationPage } from '../secret-sync/destination.tsx';
-import { STORE_FORMS, storeTitle } from '../secret-sync/store-forms.ts';
+import { storeTitle } from '../secret-sync/store-title.ts';
 import { SyncState } from '../secret-sync/sync-state.tsx';
+import { readList } from '../settings/described.ts';
+import { Presets } from '../settings/list-view.tsx';
+import { SettingsPage } from './settings.tsx';
 
 type Destination = ResponseFields<'sync.listStates'>['destinations'][number];
 
+const DESTINATIONS = 'sys/sync/destinations/';
 const EVERY_MS = 15_000;
 
 /** Copies of secrets in other stores. Its address goes on with "add/FORM", or with the type and name of a store. */
 export function SecretSyncPage({ path }: PageProps) {
   const [type = '', name = ''] = path.split('/');
-  const form = type === 'add' ? STORE_FORMS[name] : undefined;
-  if (form !== undefined) return <AddStore form={form} />;
+  if (type === 'add')
+    return (
+      <SettingsPage path={DESTINATIONS} query={new URLSearchParams({ do: 'new', type: name })} />
+    );
   if (name !== '') return <DestinationPage type={type} name={name} />;
   return <Overview />;
 }
 
 function Overview() {
   const [loaded] = useResponse(() => call('sync.listStates', {}), [], EVERY_MS);
-  const [rights] = useResponse(mayAddStore, []);
-  const mayAdd = rights.kind === 'here' && rights.value;
+  const [described] = useResponse(() => readList(DESTINATIONS), []);
+  const list = described.kind === 'here' ? described.value : undefined;
+  const mayAdd = list?.mayWrite === true;
   const destinations = loaded.kind === 'failed' ? undefined : loaded.value?.destinations;
   const isFirst = destinations?.length === 0;
   return (
@@ -53,17 +58,7 @@ function Overview() {
       {mayAdd && destinations !== undefined && (
         <section>
           <h2>{isFirst ? 'Where do your programs read secrets?' : 'Add another destination'}</h2>
-          <ul class="rows described">
-            {Object.entries(STORE_FORMS).map(([name, { type, title, about }]) => (
-              <DescribedRow
-                key={name}
-                href={addressOf('copies', `add/${name}`)}
-                type={type}
-                title={title}
-                about={about}
-              />
-            ))}
-          </ul>
+          <Presets list={list} />
         </section>
       )}
     </>
@@ -83,12 +78,4 @@ function StoreState({ secrets, troubled, syncStatus, reason, ending }: Destinati
   if (secrets === 0) return <>Empty</>;
   const others = troubled > 1 ? `${troubled} secrets have problems` : '';
   return <SyncState status={syncStatus} reason={others || reason} />;
-}
-
-async function mayAddStore(): Promise<boolean> {
-  const at = 'sys/sync/destinations/any/any';
-  const rights = await capabilitiesAt([at, `${at}/test`]);
-  return (
-    may(rights, at, 'create') && may(rights, at, 'read') && may(rights, `${at}/test`, 'update')
-  );
 }

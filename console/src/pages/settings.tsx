@@ -28,7 +28,7 @@ export function EnginesPage({ query }: PageProps) {
 
 function Step({ path, query }: PageProps) {
   const [loaded, reload] = useResponse(
-    () => call<Described>('console.settings', { address: path }),
+    () => call<Described>('console.settings', { address: path, preset: query.get('type') }),
     [],
   );
   if (loaded.kind === 'failed')

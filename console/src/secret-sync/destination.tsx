@@ -9,7 +9,7 @@ import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
 import { RemoveStore, Resume, StopSyncs, TakeOver } from './questions.tsx';
-import { storeTitle } from './store-forms.ts';
+import { storeTitle } from './store-title.ts';
 import { SyncSecrets } from './sync-secrets.tsx';
 import { isWorse, SyncState } from './sync-state.tsx';
 import { type SyncedSecret, syncedSecrets } from './synced-secret.ts';

@@ -4,7 +4,7 @@ import { Problem } from '../components/notice.tsx';
 import { Table } from '../components/table.tsx';
 import { useResponse } from '../components/use-response.ts';
 import type { SecretLocation } from '../secret/location.ts';
-import { storeTitle } from './store-forms.ts';
+import { storeTitle } from './store-title.ts';
 import { SyncState } from './sync-state.tsx';
 import { type SyncedSecret, syncedSecrets } from './synced-secret.ts';
 

@@ -11,23 +11,18 @@ import { OpenByName, trailOf } from './links.tsx';
 import { SettingForm } from './setting-form.tsx';
 
 const PAGE_ROWS = 100;
-/** Kinds whose first write has a page of its own. */
-const WIZARDS: Readonly<Record<string, string>> = {
-  'sync.putDestination': 'copies',
-  'policy.put': 'policy',
-};
 
 export function ListView({ list }: { readonly list: SettingList }) {
   const { rows, noun, address, isComplete } = list;
   const [text, setText] = useState('');
   const [count, setCount] = useState(PAGE_ROWS);
   const found = rows.filter(({ title }) => title.toLowerCase().includes(text.trim().toLowerCase()));
-  const wizard = WIZARDS[list.kind];
+  const form =
+    list.kind === 'policy.put'
+      ? addressOf('policy')
+      : addressOf('settings', address, { do: 'new' });
   const add = list.mayWrite && (
-    <a
-      class="button strong"
-      href={wizard ? addressOf(wizard) : addressOf('settings', address, { do: 'new' })}
-    >
+    <a class="button strong" href={form}>
       New {noun}
     </a>
   );
@@ -68,7 +63,7 @@ export function ListView({ list }: { readonly list: SettingList }) {
   );
 }
 
-/** The form of a new setting. For a mount, the user first picks its type. */
+/** The form of a new setting. If its kind has several, the user first picks one. */
 export function NewSetting({
   list,
   type,
@@ -76,7 +71,7 @@ export function NewSetting({
   readonly list: SettingList;
   readonly type: string | null;
 }) {
-  const chosen = list.types.find(({ id }) => id === type);
+  const chosen = list.presets.find(({ id }) => id === type);
   const fields = list.fields.filter(({ name }) => !chosen || name !== 'type');
   return (
     <>
@@ -84,24 +79,25 @@ export function NewSetting({
         title={chosen?.title ?? `New ${list.noun}`}
         trail={trailOf([...list.above, list])}
       />
-      {chosen || list.types.length === 0 ? (
-        <SettingForm
-          of={{ ...list, fields }}
-          start={chosen ? { type, path: type === 'kv' ? 'secret' : chosen.address } : {}}
-        />
+      {chosen || list.presets.length === 0 ? (
+        <SettingForm of={{ ...list, fields }} start={chosen?.values ?? {}} />
       ) : (
-        <ul class="rows described">
-          {list.types.map(({ id = '', type: logo = '', title, about = '' }) => (
-            <DescribedRow
-              key={id}
-              href={addressOf('settings', list.address, { do: 'new', type: id })}
-              type={logo}
-              title={title}
-              about={about}
-            />
-          ))}
-        </ul>
+        <Presets list={list} />
       )}
     </>
+  );
+}
+
+export function Presets({ list }: { readonly list: SettingList }) {
+  return (
+    <ul class="rows described">
+      {list.presets.map(({ id, type, title, about }) => (
+        <DescribedRow
+          key={id}
+          href={addressOf('settings', list.address, { do: 'new', type: id })}
+          {...{ type, title, about }}
+        />
+      ))}
+    </ul>
   );
 }

@@ -132,7 +132,7 @@ function relatedPage({
   if (kind === 'namespace.create')
     return ['Open namespace', addressIn(`${namespaceNow()}/${title}`.replace(/^\//, ''), '')];
   if (kind === 'policy.put') return ['Open policy', addressOf('policy', title)];
-  if (kind === 'sync.putDestination') return ['Show state', addressOf('copies', title)];
+  if (kind === 'sync.putDestination') return ['Sync secrets', addressOf('copies', title)];
   if (kind === 'transit.configureKey') return ['Use key', addressOf('keys', inMount)];
   return kind === 'kmip.putScope' ? ['Show certificates', addressOf('kmip', inMount)] : [];
 }

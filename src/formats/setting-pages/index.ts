@@ -82,8 +82,10 @@ export interface SettingList extends Page {
   readonly rows: readonly SettingLink[];
   /** False if the caller may not list them, or if there are too many. */
   readonly isComplete: boolean;
-  /** For mounts: the types that can be enabled, each with its usual path as the address. */
-  readonly types: readonly SettingLink[];
+  /** The forms from which the user chooses first, such as the types of engines. */
+  readonly presets: readonly (Readonly<Record<'id' | 'type' | 'title' | 'about', string>> & {
+    readonly values: Values;
+  })[];
 }
 
 export interface SettingPage extends Page {

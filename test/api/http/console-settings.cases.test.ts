@@ -67,23 +67,27 @@ const titles = (links: { title: string }[]) => links.map(({ title }) => title);
 
 it('forms name only operations and fields that exist', () => {
   const unknown = catalogue.plugins.flatMap(({ type, forms = {} }) =>
-    Object.entries(forms).flatMap(([suffix, { common = [], proposed = {}, of, testedBy }]) => {
-      const name = `${type}.${suffix}`;
-      const described = common.map((one) => (typeof one === 'string' ? { name: one } : one));
-      const fields = [
-        ...described.flatMap((one) => [one.name, ...Object.keys(one.when ?? {})]),
-        ...Object.keys(proposed),
-      ];
-      const named = [suffix, of, testedBy].map((one) => one && siblingName(name, one));
-      return [
-        ...[...named, ...described.map(({ suggests }) => suggests)].filter(
-          (one) => one && !catalogue.operations.has(one),
-        ),
-        ...fields
-          .filter((field) => !catalogue.operations.get(name)?.request[field])
-          .map((field) => `${name} ${field}`),
-      ];
-    }),
+    Object.entries(forms).flatMap(
+      ([suffix, { common = [], proposed = {}, presets = [], derived = [], of, testedBy }]) => {
+        const name = `${type}.${suffix}`;
+        const described = [...common, ...derived, ...presets.flatMap((one) => one.common)].map(
+          (one) => (typeof one === 'string' ? { name: one } : one),
+        );
+        const fields = [
+          ...described.flatMap((one) => [one.name, ...Object.keys(one.when ?? {})]),
+          ...Object.keys(proposed),
+        ];
+        const named = [suffix, of, testedBy].map((one) => one && siblingName(name, one));
+        return [
+          ...[...named, ...described.map(({ suggests }) => suggests)].filter(
+            (one) => one && !catalogue.operations.has(one),
+          ),
+          ...fields
+            .filter((field) => !catalogue.operations.get(name)?.request[field])
+            .map((field) => `${name} ${field}`),
+        ];
+      },
+    ),
   );
   expect(unknown).toEqual([]);
 });
@@ -140,8 +144,8 @@ describe('the page offers what policies allow', () => {
     await http.ask('POST /v1/sys/tenants/assignments/small', { profile: 'small' });
     expect(titles((await open('', undefined, 'small')).links)).not.toContain('Rate limits');
     expect(titles((await open('')).links)).toContain('Rate limits');
-    const { types } = await open('sys/mounts/', undefined, 'small');
-    expect(types.map(({ id }: { id: string }) => id).sort()).toEqual([
+    const { presets } = await open('sys/mounts/', undefined, 'small');
+    expect(presets.map(({ id }: { id: string }) => id).sort()).toEqual([
       'awscredentials',
       'kv',
       'kv1',

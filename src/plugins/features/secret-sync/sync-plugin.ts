@@ -26,6 +26,7 @@ import {
   isMoved,
   requireOperator,
 } from './checked-destination.ts';
+import { destinationPresets } from './destination-presets.ts';
 import { statesOperation } from './destination-states.ts';
 import { storeKind } from './store-kinds.ts';
 import * as messages from './sync-messages.ts';
@@ -92,15 +93,7 @@ export function syncPlugin({
         title: 'Sync destination',
         section: 'Integrations',
         testedBy: 'testDestination',
-        common: [
-          { name: 'accessToken', when: { type: ['gh', 'gitlab', 'vercel-project', 'k8s'] } },
-          { name: 'accessKeyId', when: { type: ['aws-sm', 'aws-ssm'] } },
-          { name: 'secretAccessKey', when: { type: ['aws-sm', 'aws-ssm'] } },
-          { name: 'credentials', when: { type: ['gcp-sm'] } },
-          { name: 'clientSecret', when: { type: ['azure-kv'] } },
-          'secretNameTemplate',
-          { name: 'restoresCopies', label: 'Restore copies that others change' },
-        ],
+        presets: destinationPresets,
       },
       putAssociation: { title: 'Synced secret' },
       configure: { title: 'Options of secret sync', section: 'Integrations' },

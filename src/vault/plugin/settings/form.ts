@@ -8,6 +8,8 @@ export interface Form {
   readonly section?: 'Access' | 'Single sign-on for applications' | 'Tenants' | 'Integrations';
   /** The fields that most people set, in their order; by default the first few. */
   readonly common?: readonly (string | CommonField)[];
+  /** For a setting with a `type`: the forms from which people choose. A field for some types lists them before a colon in its `about`. */
+  readonly presets?: readonly Preset[];
   /** Values that a new form proposes, and sends unless they are changed. */
   readonly proposed?: Payload;
   /** Fields whose default follows from others. A new form leaves them open, and one that has its default keeps following it. */
@@ -22,9 +24,19 @@ export interface Form {
   readonly testedBy?: string;
 }
 
+interface Preset {
+  readonly id: string;
+  readonly title: string;
+  readonly about: string;
+  readonly values: Payload & { readonly type: string };
+  readonly common: readonly CommonField[];
+}
+
 export interface CommonField {
   readonly name: string;
   readonly label?: string;
+  /** Replaces the field's `about`. */
+  readonly hint?: string;
   /** The labels of the usual values. Unlike `choices`, they refuse no other. */
   readonly options?: Readonly<Record<string, string>>;
   /** Values to start from, by their labels. */

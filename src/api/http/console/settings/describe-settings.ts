@@ -16,7 +16,7 @@ export async function describeSettings(call: HttpCall): Promise<HttpResponse> {
 
 async function described(call: HttpCall): Promise<object> {
   const visit = await beginVisit(call);
-  const { address, changes, action, seen } = bodyOf(call);
+  const { address, changes, action, seen, preset } = bodyOf(call);
   if (typeof address !== 'string' || address.length > ADDRESS_CHARACTERS_MAX)
     throw invalidRequest(
       `The address must be a text of at most ${ADDRESS_CHARACTERS_MAX} characters`,
@@ -24,7 +24,9 @@ async function described(call: HttpCall): Promise<object> {
   if (address === '') return { links: await settingIndex(visit) };
   const location = locate(visit, address);
   if (!isPayload(changes))
-    return await (location.isList ? settingList : settingPage)(visit, location);
+    return await (location.isList
+      ? settingList(visit, location, preset)
+      : settingPage(visit, location));
   if (typeof action === 'string') return actionDraft(visit, location, action, changes);
   return await settingDraft(visit, location, changes, seen);
 }

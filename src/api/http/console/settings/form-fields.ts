@@ -71,6 +71,7 @@ export function formFields(spec: MessageSpec, source: Source = {}): readonly For
         options || choices
           ? ''
           : hintOf(field.about.replace(SPECIAL, ''), label ?? labelOf(name), hasZero),
+      ...(own?.hint && { hint: own.hint }),
       hasZero,
       options: options ?? (choices ? Object.fromEntries(choices) : specialNumber(field)),
       refersTo: listOf?.(refersTo?.[name] ?? suggests ?? policies),
@@ -84,8 +85,13 @@ export function settingFields(
   catalogue: Catalogue,
   kind: PageKind,
   naming: Payload,
+  presetId?: unknown,
 ): readonly FormField[] {
-  const { form, declared } = kind;
+  const { declared } = kind;
+  const preset = kind.form.presets?.find(
+    ({ id, values }) => id === presetId || values.type === naming['type'],
+  );
+  const form = preset ?? kind.form;
   const source = {
     form,
     read: kind.declared.omitsUnset ? kind.get.response : {},
@@ -93,13 +99,15 @@ export function settingFields(
     refersTo: declared.refersTo,
     listOf: listsBeside(catalogue, naming),
   };
-  return formFields(kind.fields, source).map((field) => ({
-    ...field,
-    historyName: fieldName(kind, field.name),
-    isPermanent:
-      !(field.name in updateOf(kind).request) ||
-      declared.alsoNamedBy?.includes(field.name) === true,
-  }));
+  return formFields(preset ? fieldsOfType(kind, preset.values.type) : kind.fields, source).map(
+    (field) => ({
+      ...field,
+      historyName: fieldName(kind, field.name),
+      isPermanent:
+        !(field.name in updateOf(kind).request) ||
+        declared.alsoNamedBy?.includes(field.name) === true,
+    }),
+  );
 }
 
 export function listsBeside({ kinds }: Catalogue, naming: Payload): NonNullable<Source['listOf']> {
@@ -122,6 +130,22 @@ export function sensitiveIn(spec: MessageSpec): readonly string[] {
   return Object.keys(spec).filter(
     (name) => spec[name]?.sensitive && !/^(?:csr|code|leaseId)$|Accessor$/.test(name),
   );
+}
+
+function fieldsOfType({ fields, form }: PageKind, type: string): MessageSpec {
+  const own = Object.entries(fields).flatMap(([name, field]) => {
+    const [, prefix = '', rest = ''] = /^(.*?): (.*)/.exec(field.about) ?? [];
+    const types = prefix.split(', ');
+    if (types.includes(type))
+      return [[name, { ...field, about: rest.charAt(0).toUpperCase() + rest.slice(1) }]];
+    const isCommon = form.presets?.some(
+      (one) => one.values.type === type && one.common.some((common) => common.name === name),
+    );
+    return !isCommon && form.presets?.some(({ values }) => types.includes(values.type))
+      ? []
+      : [[name, field]];
+  });
+  return Object.fromEntries(own);
 }
 
 function specialNumber({ about, httpOff }: FieldSpec): FormField['options'] {

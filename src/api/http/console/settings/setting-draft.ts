@@ -84,7 +84,7 @@ export async function settingDraft(
   };
   // Other changes must be possible while the server is down.
   const test =
-    credentialFields(kind).some((name) => name in changes) &&
+    (isList || credentialFields(kind).some((name) => name in changes)) &&
     visit.catalogue.operations.get(siblingName(kind.put.name, kind.form.testedBy));
   const plugin = visit.catalogue.plugins.find(
     (one) => one.kind === mountedKind(kind) && one.type === values['type'],

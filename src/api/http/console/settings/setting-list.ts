@@ -35,7 +35,11 @@ export async function settingIndex(visit: Visit): Promise<readonly SettingLink[]
   return [...mounts, ...others.map((link) => ({ ...link, section: link.section ?? 'Cluster' }))];
 }
 
-export async function settingList(visit: Visit, location: Location): Promise<SettingList> {
+export async function settingList(
+  visit: Visit,
+  location: Location,
+  preset: unknown,
+): Promise<SettingList> {
   const { catalogue, rights } = visit;
   const { kind, naming } = location;
   const [mayList, mayWrite] = await Promise.all([
@@ -58,12 +62,14 @@ export async function settingList(visit: Visit, location: Location): Promise<Set
     kind: kind.put.name,
     noun: nounOf(kind.title),
     above: linksAbove(visit, location),
-    fields: [...names, ...settingFields(catalogue, kind, naming)],
+    fields: [...names, ...settingFields(catalogue, kind, naming, preset)],
     values: newValues(location),
     mayWrite,
     rows: rows.sort((a, b) => (a.title < b.title ? -1 : 1)),
     isComplete: listed !== undefined && listed.length < ROWS_MAX,
-    types: mayWrite ? await mountTypes(visit, mountedKind(kind)) : [],
+    presets:
+      kind.form.presets?.map(({ common: _, ...one }) => ({ ...one, type: one.values.type })) ??
+      (mayWrite ? await mountTypes(visit, mountedKind(kind)) : []),
   };
 }
 
@@ -112,7 +118,7 @@ async function knownRows(
 async function mountTypes(
   { call, catalogue, rights }: Visit,
   kind: 'secrets' | 'auth' | undefined,
-): Promise<readonly SettingLink[]> {
+): Promise<SettingList['presets']> {
   if (kind === undefined) return [];
   const may = (name: string) => rights.may(catalogue.operations.get(name), {});
   const [mayReadProfile, mayListPlugins] = await Promise.all([
@@ -139,16 +145,16 @@ async function mountTypes(
       .map((one) => ({
         id: one.type,
         type: fileType(one),
-        about: one.about.split(/[.;](?: |$)/)[0],
+        about: one.about.split(/[.;](?: |$)/)[0] ?? '',
       })),
     ...[...external].map((type) => ({ id: type, type, about: 'An external plug-in' })),
   ];
   const allowed = profile?.[kind === 'auth' ? 'authTypes' : 'engineTypes'] ?? ['*'];
-  return types
-    .map((one) => ({
-      ...one,
-      title: typeTitle(one.type),
-      address: one.type.replace(/^kv-v\d$/, 'kv'),
-    }))
-    .filter(({ address }) => allowed.includes('*') || allowed.includes(address));
+  return types.flatMap((one) => {
+    const name = one.type.replace(/^kv-v\d$/, 'kv');
+    const values = { type: one.id, path: one.id === 'kv' ? 'secret' : name };
+    return allowed.includes('*') || allowed.includes(name)
+      ? { ...one, title: typeTitle(one.type), values }
+      : [];
+  });
 }

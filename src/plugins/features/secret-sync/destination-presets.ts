@@ -1,47 +1,19 @@
-/** A field of the form for a store. Its name is that of the operation's message. */
-export interface StoreField {
-  readonly name: string;
-  readonly label: string;
-  readonly hint?: string;
-  readonly placeholder?: string;
-  readonly isOptional?: true;
-  /** `password`: a credential in one line. `secret`: in several. `lines`: a certificate. `list`: names in one line. */
-  readonly as?: 'password' | 'secret' | 'lines' | 'list';
-}
+import type { Form } from '../../../vault/index.ts';
 
-/** How a destination for copies is added. */
-export interface StoreForm {
-  readonly type: string;
-  readonly title: string;
-  readonly about: string;
-  readonly fields: readonly StoreField[];
-  /** Returns additional settings that are fixed for this form or derived from the input. */
-  readonly settings?: (
-    typed: Readonly<Record<string, unknown>>,
-  ) => Readonly<Record<string, unknown>>;
-  /** The choices for the names of copies, the usual one first. */
-  readonly naming: readonly (readonly [template: string, example: string])[];
-}
-
-const TOKEN = { name: 'accessToken', label: 'Access token', as: 'password' } as const;
+const TOKEN = { name: 'accessToken', label: 'Access token' } as const;
 const CA = {
   name: 'caCert',
   label: 'CA certificate',
   hint: 'In PEM format. Only needed if your company has its own CA.',
-  isOptional: true,
-  as: 'lines',
 } as const;
-const ownServer = (placeholder: string) =>
-  [
-    {
-      name: 'endpoint',
-      label: 'Self-hosted server URL',
-      hint: 'Leave empty for the public service.',
-      placeholder,
-      isOptional: true,
-    },
-    CA,
-  ] as const;
+const OWN_SERVER = [
+  {
+    name: 'endpoint',
+    label: 'Self-hosted server URL',
+    hint: 'Leave empty for the public service.',
+  },
+  CA,
+] as const;
 
 /** Naming choices that make one copy for each field, like a program's variables. */
 const FIELDS = [
@@ -59,34 +31,31 @@ const DASHED = [
 ] as const;
 
 const AWS = [
-  { name: 'region', label: 'Region', placeholder: 'eu-central-1' },
+  { name: 'region', label: 'Region' },
   { name: 'accessKeyId', label: 'Access key ID' },
-  { name: 'secretAccessKey', label: 'Secret access key', as: 'password' },
-  ...ownServer('https://vpce-1a2b.secretsmanager.eu-central-1.vpce.amazonaws.com'),
+  { name: 'secretAccessKey', label: 'Secret access key' },
+  ...OWN_SERVER,
 ] as const;
 
-/** The form for each kind of store, by the last part of the page's address. */
-export const STORE_FORMS: Readonly<Record<string, StoreForm>> = {
+const STORES = {
   github: {
     type: 'gh',
     title: 'GitHub repository',
     about: 'Secrets for GitHub Actions',
     naming: FIELDS,
     fields: [
-      { name: 'repositoryOwner', label: 'Owner', placeholder: 'acme' },
-      { name: 'repositoryName', label: 'Repository', placeholder: 'shop' },
+      { name: 'repositoryOwner', label: 'Owner' },
+      { name: 'repositoryName', label: 'Repository' },
       {
         name: 'environmentName',
         label: 'Environment',
         hint: 'Leave empty for all jobs in the repository.',
-        placeholder: 'production',
-        isOptional: true,
       },
       {
         ...TOKEN,
         hint: 'A fine-grained token for this repository, with “Secrets: read and write”.',
       },
-      ...ownServer('https://github.example.com/api/v3'),
+      ...OWN_SERVER,
     ],
   },
   'github-organization': {
@@ -94,22 +63,25 @@ export const STORE_FORMS: Readonly<Record<string, StoreForm>> = {
     title: 'GitHub organisation',
     about: 'Secrets for several repositories',
     naming: FIELDS,
-    settings: ({ selectedRepositoryNames }) => ({
-      secretsLocation: 'organization',
-      organizationVisibility: selectedRepositoryNames === undefined ? 'private' : 'selected',
-    }),
+    values: { secretsLocation: 'organization', organizationVisibility: 'private' },
     fields: [
-      { name: 'organizationName', label: 'Organisation', placeholder: 'acme' },
+      { name: 'organizationName', label: 'Organisation' },
+      {
+        name: 'organizationVisibility',
+        label: 'Visible to',
+        options: {
+          private: 'All but public repositories',
+          selected: 'Selected repositories',
+          all: 'All repositories',
+        },
+      },
       {
         name: 'selectedRepositoryNames',
         label: 'Repositories with access',
-        hint: 'Leave empty for all repositories except public ones.',
-        placeholder: 'shop, payments',
-        isOptional: true,
-        as: 'list',
+        when: { organizationVisibility: ['selected'] },
       },
       { ...TOKEN, hint: 'A fine-grained token with “Organization secrets: read and write”.' },
-      ...ownServer('https://github.example.com/api/v3'),
+      ...OWN_SERVER,
     ],
   },
   gitlab: {
@@ -118,16 +90,10 @@ export const STORE_FORMS: Readonly<Record<string, StoreForm>> = {
     about: 'CI/CD variables of a project',
     naming: FIELDS,
     fields: [
-      { name: 'projectId', label: 'Project', placeholder: 'acme/shop' },
-      {
-        name: 'environmentScope',
-        label: 'Environment',
-        hint: 'Leave empty for all environments.',
-        placeholder: 'production',
-        isOptional: true,
-      },
+      { name: 'projectId', label: 'Project' },
+      { name: 'environmentScope', label: 'Environment', hint: 'Leave empty for all environments.' },
       { ...TOKEN, hint: 'A project access token with the role Maintainer and the scope “api”.' },
-      ...ownServer('https://gitlab.example.com'),
+      ...OWN_SERVER,
     ],
   },
   'gitlab-group': {
@@ -136,9 +102,9 @@ export const STORE_FORMS: Readonly<Record<string, StoreForm>> = {
     about: 'CI/CD variables of all its projects',
     naming: FIELDS,
     fields: [
-      { name: 'groupId', label: 'Group', placeholder: 'acme' },
+      { name: 'groupId', label: 'Group' },
       { ...TOKEN, hint: 'A group access token with the role Owner and the scope “api”.' },
-      ...ownServer('https://gitlab.example.com'),
+      ...OWN_SERVER,
     ],
   },
   vercel: {
@@ -147,14 +113,12 @@ export const STORE_FORMS: Readonly<Record<string, StoreForm>> = {
     about: 'Environment variables of a project',
     naming: FIELDS,
     fields: [
-      { name: 'projectId', label: 'Project', placeholder: 'shop' },
-      { name: 'teamId', label: 'Team', hint: 'If a team owns the project.', isOptional: true },
+      { name: 'projectId', label: 'Project' },
+      { name: 'teamId', label: 'Team', hint: 'If a team owns the project.' },
       {
         name: 'deploymentEnvironments',
         label: 'Environments',
         hint: 'One or more of production, preview and development.',
-        placeholder: 'production, preview',
-        as: 'list',
       },
       TOKEN,
     ],
@@ -186,14 +150,11 @@ export const STORE_FORMS: Readonly<Record<string, StoreForm>> = {
         name: 'credentials',
         label: 'Service account key',
         hint: 'The whole JSON file. The account needs the role Secret Manager Admin.',
-        as: 'secret',
       },
       {
         name: 'projectId',
         label: 'Project',
         hint: 'Leave empty for the service account’s project.',
-        placeholder: 'acme-shop',
-        isOptional: true,
       },
     ],
   },
@@ -203,18 +164,14 @@ export const STORE_FORMS: Readonly<Record<string, StoreForm>> = {
     about: 'A secret with all fields as JSON',
     naming: DASHED,
     fields: [
-      {
-        name: 'keyVaultUri',
-        label: 'Key vault URL',
-        placeholder: 'https://shop.vault.azure.net',
-      },
+      { name: 'keyVaultUri', label: 'Key vault URL' },
       { name: 'tenantId', label: 'Tenant ID' },
       {
         name: 'clientId',
         label: 'Application ID',
         hint: 'It needs the role Key Vault Secrets Officer.',
       },
-      { name: 'clientSecret', label: 'Client secret', as: 'password' },
+      { name: 'clientSecret', label: 'Client secret' },
     ],
   },
   kubernetes: {
@@ -223,9 +180,9 @@ export const STORE_FORMS: Readonly<Record<string, StoreForm>> = {
     about: 'A Secret with the same fields',
     naming: DASHED,
     fields: [
-      { name: 'endpoint', label: 'API server URL', placeholder: 'https://10.0.0.1:443' },
+      { name: 'endpoint', label: 'API server URL' },
       { ...CA, hint: 'In PEM format, from the kubeconfig.' },
-      { name: 'kubernetesNamespace', label: 'Namespace', placeholder: 'shop' },
+      { name: 'kubernetesNamespace', label: 'Namespace' },
       {
         ...TOKEN,
         label: 'Service account token',
@@ -233,12 +190,29 @@ export const STORE_FORMS: Readonly<Record<string, StoreForm>> = {
       },
     ],
   },
-};
+} as const;
 
-const TITLES: Readonly<Record<string, string>> = { gh: 'GitHub', gitlab: 'GitLab' };
+const RESTORES = { name: 'restoresCopies', label: 'Restore copies that others change' };
 
-/** The name of a type of store. */
-export function storeTitle(type: string): string {
-  const form = Object.values(STORE_FORMS).find((candidate) => candidate.type === type);
-  return TITLES[type] ?? form?.title ?? type;
-}
+/** The form for each kind of store. Their ids are parts of the console's addresses, so they never change. */
+export const destinationPresets: NonNullable<Form['presets']> = Object.entries(STORES).map(
+  ([id, store]) => ({
+    id,
+    title: store.title,
+    about: store.about,
+    values: {
+      type: store.type,
+      secretNameTemplate: store.naming[0][0],
+      ...('values' in store && store.values),
+    },
+    common: [
+      ...store.fields,
+      {
+        name: 'secretNameTemplate',
+        label: 'Name synced secrets by',
+        options: Object.fromEntries(store.naming),
+      },
+      RESTORES,
+    ],
+  }),
+);
