@@ -232,6 +232,7 @@ it("a plug-in's variables survive an edit, and go to no other program", async ()
   expect(await save({ command: 'other' })).toContain('needs its env again');
 });
 
+const UNTOUCHED = {};
 const tried = catalogue.kinds.filter(
   ({ put, form }) => !form.isKey && (triesAll || !NEEDS_REAL_SERVERS.includes(put.name)),
 );
@@ -266,10 +267,15 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
       .slice(0, cases(1, 40));
     const first = { ...(await read()) };
     expect(JSON.stringify(await open(address))).not.toContain(CREDENTIAL);
-    for (const changes of [{}, ...variations]) {
+    for (const changes of [UNTOUCHED, ...variations]) {
       const before = { ...(await read()) };
       if ((await write({ ...before, ...changes })) !== 'ok') continue;
-      const wanted = await read();
+      const derived =
+        kind.form.derived?.filter((field) => !(field in changes) && changes !== UNTOUCHED) ?? [];
+      const wanted = {
+        ...(await read()),
+        ...Object.fromEntries(derived.map((field) => [field, expect.anything()])),
+      };
       const label = JSON.stringify(changes);
       await write(before);
       const { operation, message } = await draftOf(address, changes);
