@@ -89,13 +89,27 @@ describe.skipIf(chromiumPath === undefined)('changing secrets in the console', {
     });
     await press('Rotation');
     await page.getByRole('link', { name: 'Set up rotation' }).click();
-    await page
-      .getByLabel(/period|every/i)
-      .first()
-      .waitFor();
+    await page.getByRole('button', { name: 'Create', exact: true }).waitFor();
     expect(await reader.page.getByRole('button', { name: /Promote|Keep separate/ }).count()).toBe(
       0,
     );
+  });
+
+  it('asks for a login if the token has ended before a large file is saved', async () => {
+    const { vault, ask } = fixture.tls;
+    const token = await vault.tokenWith(policyOf({ 'old/*': 'read update' }));
+    await ask('POST old/large', { a: '1', file: 'x'.repeat(900_000) });
+    const visitor = await fixture.visitor(token);
+    const { page } = visitor;
+    await visitor.open('/ui/edit/old/large');
+    await page.getByLabel('Value of a').fill('2');
+    await page.route('**/kv1.put', async (route) => {
+      await ask('POST auth/token/revoke', { token });
+      await route.continue();
+    });
+    await page.getByRole('button', { name: 'Save' }).click();
+    await page.getByRole('dialog', { name: 'Log in again' }).waitFor();
+    expect(await page.getByText('ithout a token').count()).toBe(0);
   });
 
   it('merges each change that others make to a KV 1 secret meanwhile', async () => {

@@ -186,7 +186,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     expect(recorded(from).filter((one) => one === 'kv.putMetadata')).toHaveLength(1);
     await page.getByRole('button', { name: 'Versions' }).click();
     await page.getByRole('button', { name: 'Delete version 1' }).click();
-    await dialog.getByRole('button', { name: 'Delete', exact: true }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
     await page.getByRole('button', { name: 'Undo' }).click();
     await page.getByRole('button', { name: 'Show a', exact: true }).waitFor();
     await root.move('/ui/edit/secret/asked');
@@ -297,8 +297,8 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     await page.getByRole('dialog').getByText('Changed', { exact: true }).waitFor();
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Delete version 2' }).click();
-    await page.getByText('You can restore it later').waitFor();
-    await page.getByRole('button', { name: 'Delete', exact: true }).click();
+    await page.getByText('It can be restored later').waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
     await page.getByText('This version is deleted').waitFor();
     await page.getByRole('button', { name: 'Restore version 2' }).click();
     await page.getByRole('button', { name: 'Show a', exact: true }).waitFor();

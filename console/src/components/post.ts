@@ -28,6 +28,7 @@ export class CallError extends Error {
 }
 
 const LATE_MS = 10_000;
+const TOO_LARGE = 413;
 const UNAVAILABLE = 503;
 
 /**
@@ -75,12 +76,15 @@ export async function send(
   const { code, message, details, isEnded, isFinal, errors } = parsed(
     await textOf(response),
   ) as ErrorBody;
+  // A node refuses a large body unread if its token has expired.
+  const isUnread = response.status === TOO_LARGE && path !== 'session';
+  const current = isUnread ? await post<{ session: unknown }>('session', {}) : undefined;
   throw new CallError({
     code: code ?? response.headers.get('x-strongroom-error') ?? 'console.refused',
     message:
       message ?? asSentence(errors?.[0]) ?? `The vault responded with status ${response.status}`,
     details: details ?? {},
-    isEnded: isEnded === true,
+    isEnded: isEnded === true || current?.session === null,
     isFinal: isFinal === true,
   });
 }

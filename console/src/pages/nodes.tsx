@@ -38,8 +38,8 @@ function Nodes() {
     members.filter(({ role }) => role !== 'unreachable').map(({ node, lagMs }) => [node, lagMs]),
   );
   if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
-  // An earlier report would call nodes healthy that no longer are.
-  if (loaded.kind === 'waiting' && loaded.problem) return <Problem error={loaded.problem} />;
+  // The previous report would still say that this node serves.
+  if (loaded.kind === 'waiting' && loaded.problem?.code === 'seal.sealed') return null;
   if (loaded.value === undefined) return null;
   const { members, node } = loaded.value;
   // A read replica knows the leader only from the other nodes.

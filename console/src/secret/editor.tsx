@@ -153,6 +153,7 @@ export function Editor(props: {
   );
 }
 
+const MASKED_LENGTH_MAX = 10_000;
 const EMPTY: Member = { name: '', raw: '""' };
 
 type Read =
@@ -245,6 +246,8 @@ function FieldRow(props: {
   const { row, isShown, onRow, onRemove } = props;
   const { member, typed } = row;
   const value = typed ?? plainValue(member);
+  // Browsers need many seconds to mask a whole file.
+  const isFolded = !isShown && value.length > MASKED_LENGTH_MAX;
   const id = useId();
   const [isGenerating, setGenerating] = useState(false);
   const onValue = (next: string) => {
@@ -282,8 +285,11 @@ function FieldRow(props: {
         id={`${id}-value`}
         class={isShown ? '' : 'masked'}
         rows={Math.min(10, value.split('\n').length)}
-        value={value}
-        placeholder="Value"
+        value={isFolded ? '' : value}
+        readOnly={isFolded}
+        placeholder={
+          isFolded ? `${Math.round(value.length / 1024)} KiB. Show values to edit it.` : 'Value'
+        }
         autocomplete="off"
         autocapitalize="none"
         spellcheck={false}

@@ -113,8 +113,7 @@ export function Programs(props: { readonly path: string; readonly hasSyncs: bool
 
 /** Shows how the secret is rotated. */
 export function Rotation({ location, rights }: OpenSecret) {
-  const path = `${location.mount.path}/rotation/${location.inside}`;
-  const form = addressOf('settings', path, { do: 'edit' });
+  const form = addressOf('settings', `${location.mount.path}/rotation/`, { do: 'new' });
   const [loaded, again] = useResponse(
     () => call('kv.getRotationState', about(location)),
     [location],

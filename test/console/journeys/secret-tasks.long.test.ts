@@ -17,8 +17,8 @@ async function stored({ api }: Site, path: string) {
   return (await api(`GET secret/data/shop/${path}`)).data.data;
 }
 
-const BINARY = Buffer.from(Array.from({ length: 70_000 }, (_, at) => at % 256));
-const TEXT = '\ufeffgrüße\r\nline\n';
+const BINARY = Buffer.from(Array.from({ length: 100_000 }, (_, at) => at % 256));
+const TEXT = '\ufeffgrüße\r\nline\n'.repeat(30);
 
 journey('A developer stores files, and gets the same bytes back', {
   rights: { ...BROWSE, 'secret/data/shop/*': 'read update' },
@@ -45,7 +45,7 @@ journey('A developer stores files, and gets the same bytes back', {
     await see('Version 3, written');
     const text = await downloaded(page, () => press('Get notes.txt as a file'));
     expect(readFileSync(text, 'utf8')).toBe(TEXT);
-    await press('Show store.p12');
+    await press('Show notes.txt');
     await see('Hide');
     await press('Get store.p12 as a file');
     await see('Decode it');
