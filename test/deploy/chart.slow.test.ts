@@ -5,12 +5,14 @@ import { parse } from 'yaml';
 import { chartSchemaFiles } from '../../scripts/chart-schema.ts';
 import { parseMembers } from '../../src/server/config/cluster-file.ts';
 import { parseNodeConfig } from '../../src/server/config/index.ts';
+import { startApiServer } from '../harness/kubernetes/api-server.ts';
 import { ChartPods } from '../harness/kubernetes/chart-pods.ts';
 import {
   CHART,
   hasHelm,
   helm,
   helmTemplate,
+  helmTemplateAt,
   objectIn,
   unpackEarlierChart,
 } from '../harness/kubernetes/helm.ts';
@@ -332,6 +334,26 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
     expect(() => upgrade(earlier, earlier, 3)).not.toThrow();
     expect(() => upgrade(earlier, earlier, 1, 1)).not.toThrow();
     expect(() => upgrade(current, current, 1)).not.toThrow();
+  });
+
+  it('lets the first pod wait for pods of which only the volume is left', async () => {
+    await using server = await startApiServer();
+    const claim = (pod: string, spec: Thing) =>
+      server.put(`/api/v1/namespaces/strongroom/persistentvolumeclaims/data-${pod}`, { spec });
+    for (const pod of ['strongroom-0', 'strongroom-2', 'strongroom-replica-0', 'strongroom-b-1'])
+      claim(pod, { volumeName: pod });
+    // This pod was never scheduled.
+    claim('strongroom-1', {});
+    const listed = async (version: number) => {
+      const text = await helmTemplateAt(
+        server,
+        CHART,
+        `server.ha.replicas=1,valuesVersion=${version}`,
+      );
+      return /addresses\.json: .*/.exec(text)?.[0].match(/strongroom[\w-]*-\d/g);
+    };
+    expect(await listed(2)).toEqual(['strongroom-0', 'strongroom-2', 'strongroom-replica-0']);
+    expect(await listed(1)).toEqual(['strongroom-0']);
   });
 
   it('renders without any pod', () => {

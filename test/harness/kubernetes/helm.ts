@@ -1,7 +1,10 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { execFile, execFileSync } from 'node:child_process';
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { parseAllDocuments } from 'yaml';
 import { requirement } from '../requirements.ts';
+import { temporaryFolder } from '../temporary-folder.ts';
 import type { Thing } from './places.ts';
 import { KUBERNETES_PROGRAMS } from './real-cluster.ts';
 
@@ -27,6 +30,25 @@ export function helmTemplate(
   const text = helm(['template', release, chart, '--namespace=vault'], values);
   // Kubernetes reads YAML 1.1, in which 0440 is octal.
   return parseAllDocuments(text, { version: '1.1' }).flatMap((one) => one.toJS() ?? []);
+}
+
+/** Renders a chart in the namespace `strongroom`, with lookups at an API server. */
+export async function helmTemplateAt(
+  server: Readonly<Record<'host' | 'ca' | 'token', string>>,
+  chart: string,
+  values: string,
+): Promise<string> {
+  const HOME = temporaryFolder();
+  writeFileSync(join(HOME, 'ca.pem'), server.ca);
+  const env = {
+    HOME,
+    HELM_KUBEAPISERVER: server.host,
+    HELM_KUBECAFILE: join(HOME, 'ca.pem'),
+    HELM_KUBETOKEN: server.token,
+  };
+  const flags = ['--namespace=strongroom', '--dry-run=server', '--disable-openapi-validation'];
+  const args = ['template', 'strongroom', chart, ...flags, '--set', values];
+  return (await promisify(execFile)(HELM, args, { env })).stdout;
 }
 
 /** Unpacks the chart of release 0.3.0 into a folder. */

@@ -27,6 +27,7 @@ const core = [
   ['Namespace', 'namespaces', false],
   ['ConfigMap', 'configmaps', true],
   ['Secret', 'secrets', true],
+  ['PersistentVolumeClaim', 'persistentvolumeclaims', true],
   ['ServiceAccount', 'serviceaccounts', true],
   ['Service', 'services', true],
   ['Pod', 'pods', true],
@@ -41,6 +42,7 @@ const named = [
   [RBAC, 'ClusterRole', 'clusterroles', false],
   [RBAC, 'ClusterRoleBinding', 'clusterrolebindings', false],
   ['policy', 'PodDisruptionBudget', 'poddisruptionbudgets', true],
+  ['networking.k8s.io', 'NetworkPolicy', 'networkpolicies', true],
   ['coordination.k8s.io', 'Lease', 'leases', true],
   [
     'admissionregistration.k8s.io',

@@ -15,6 +15,14 @@
 {{- end }}
 {{- if eq (index $set 1) "voter" }}{{ range $plan.others }}{{ $addresses = append $addresses . }}{{ end }}{{ end }}
 {{- end }}
+{{- /* A volume outlives its pod when a count is lowered, and may be the last one with the cluster's data. */}}
+{{- if and $plan.founds (include "strongroom.optedIn" .) }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- if and .spec.volumeName (regexMatch (printf "^data-%s(-replica)?-\\d+$" $name) .metadata.name) }}
+{{- $addresses = append $addresses (printf "%s.%s:8200" (trimPrefix "data-" .metadata.name) $plan.domain) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- $addresses = uniq $addresses }}
 {{- if gt (len $addresses) 32 }}{{ $addresses = slice $addresses 0 32 }}{{ end }}
 {{- $addresses = toJson $addresses }}
