@@ -16,8 +16,9 @@ import type { UsedRule } from './policy-store/rule-uses.ts';
 import { storeUses } from './policy-store/stored-uses.ts';
 import { ROOT_NAMESPACE } from './records/record-areas.ts';
 import { copiedVersion, reportedVersion } from './records/reported-version.ts';
-import { authoriseStream, type StreamEnd } from './request/authorise-stream.ts';
-import { auditRepeatedRestore, permitForRestore } from './request/consented.ts';
+import type { AuditedCall } from './request/audit-records/auditor.ts';
+import { auditWithoutCaller, authoriseStream, type StreamEnd } from './request/authorise-stream.ts';
+import { permitForRestore } from './request/consented.ts';
 import { handleHereOrAtLeader } from './request/handle-here-or-at-leader.ts';
 import { lookups } from './request/lookups.ts';
 import { untilChanged } from './request/records-changed.ts';
@@ -69,10 +70,7 @@ export interface RunningVault extends Vault {
     request: Omit<VaultRequest, 'operation' | 'payload'>,
     action: GuardedAction,
   ): Promise<Permit>;
-  auditRepeatedRestore(
-    request: Omit<VaultRequest, 'operation' | 'payload'>,
-    payload: Payload,
-  ): Promise<StreamEnd>;
+  auditWithoutCaller(operation: string, request: AuditedCall, payload: Payload): Promise<StreamEnd>;
   readonly deletedItems: Pick<VaultCore['deletedItems'], 'waitingMs'>;
   /** Checks which records may survive when an older state replaces this one. */
   readonly survival: Survival;
@@ -148,7 +146,8 @@ export function runningVault<Features extends VaultFeatures>(
     authorise: (operation, request, payload = {}) =>
       runTask(() => authoriseStream(deps, operation, request, payload)),
     permitForRestore: (request, action) => permitForRestore(deps, request, action),
-    auditRepeatedRestore: (request, payload) => auditRepeatedRestore(deps, request, payload),
+    auditWithoutCaller: (operation, request, payload) =>
+      auditWithoutCaller(deps, operation, request, payload),
     appendAudit: (record) => deps.auditor.append(record),
     cors: () => unlessUnreadable(() => features.browsers.cors()),
     pageHeaders: () => unlessUnreadable(() => features.browsers.pageHeaders()),

@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { issue } from '../harness/certificates.ts';
@@ -174,6 +174,12 @@ describe.runIf(hasHelm)("the chart's pods", () => {
       expect(existsSync(join(pods.folder, pod, 'data', 'removed.json'))).toBe(true);
     await pods.expectMembers(A);
     await write(pods, A);
+    const audit = [A, B, C]
+      .map((pod) => readFileSync(join(pods.folder, pod, 'data', 'audit.log')))
+      .join();
+    for (const step of ['demote', 'remove'])
+      for (const node of [2, 3]) expect(audit).toContain(`sys/cluster/members/${node}/${step}`);
+    expect(await pods.exec(A, 'strongroom audit search --format json')).toContain('cluster.remove');
 
     await pods.apply({ server: { seal: [pods.slot] } });
     await pods.create(B, C);

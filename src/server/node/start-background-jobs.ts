@@ -1,4 +1,4 @@
-import { utf8Bytes } from '../../lib/index.ts';
+import { hex, utf8Bytes } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { RaftNode } from '../../raft/index.ts';
 import { copiedVersion, REPORTED_VERSION_RECORD, watchForNode } from '../../vault/index.ts';
@@ -86,15 +86,31 @@ function keepMembership({ members, clock, log, metrics, late }: Service, raft: R
 
 function followOrchestrator(service: Service, raft: RaftNode, file: string) {
   const controls = clusterControlsDeps(service);
+  const audited = async (operation: string, node: number, change: () => Promise<void>) => {
+    const call = {
+      correlationId: hex(service.random.bytes(8)),
+      remoteAddress: '',
+      token: undefined,
+    };
+    const ended = await service.vault.auditWithoutCaller(operation, call, { node });
+    try {
+      await change();
+    } catch (error) {
+      await ended(error);
+      throw error;
+    }
+    await ended();
+  };
   return retireSurplus(
     {
       ...service,
       raft,
-      demote: (member, signal) => takeVote(controls, member, signal),
+      demote: (member, signal) =>
+        audited('cluster.demote', member.node, () => takeVote(controls, member, signal)),
       async remove(node, signal) {
         // A member that has stopped needs this proof, because the voters that it knows may be gone when it returns.
         const notice = await surplusNoticeChanges(service.records, node, service.clock.wallMs());
-        await removeMember(controls, node, signal, notice);
+        await audited('cluster.remove', node, () => removeMember(controls, node, signal, notice));
       },
     },
     file,

@@ -1,4 +1,10 @@
-import { hasCode, invalidRequest, type Payload, StrongroomError } from '../../lib/index.ts';
+import {
+  hasCode,
+  invalidRequest,
+  invariant,
+  type Payload,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import { requireHere } from '../namespaces/moved-namespaces.ts';
 import { notFound, requireUnlocked } from '../namespaces/namespace-registry.ts';
@@ -7,7 +13,7 @@ import type { Caller } from '../records/caller.ts';
 import { TransactionRunner } from '../storage/transaction-runner.ts';
 import { requireAddress } from '../tokens/authenticator.ts';
 import { takeUse } from '../tokens/token-uses.ts';
-import type { RequestAudit } from './audit-records/auditor.ts';
+import type { AuditedCall, RequestAudit } from './audit-records/auditor.ts';
 import { authorise } from './authorise.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { withGuestRights } from './with-guest-rights.ts';
@@ -80,6 +86,32 @@ export async function authoriseStream(
   const shown = audit(caller);
   await shown.request();
   return endOf(shown, deps);
+}
+
+/**
+ * Records an operation that no token has authorised: a node's own decision, or the repeat of an interrupted restore.
+ * @throws StrongroomError `audit.sink-failed`: the operation must not run.
+ */
+export async function auditWithoutCaller(
+  deps: RequestDeps,
+  name: string,
+  request: AuditedCall,
+  payload: Payload,
+): Promise<StreamEnd> {
+  const operation = deps.operations.get(name);
+  invariant(operation !== undefined, 'An audited operation is declared', { name });
+  const namespace = deps.namespaces.resolve('');
+  const nowMs = deps.clock.wallMs();
+  const audit = deps.auditor.of({
+    operation,
+    namespace,
+    caller: undefined,
+    payload,
+    request,
+    nowMs,
+  });
+  await audit.request();
+  return endOf(audit, deps);
 }
 
 /** Counts one use of the token for a whole stream. Only the leader counts uses. */

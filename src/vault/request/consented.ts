@@ -1,8 +1,6 @@
-import { invariant, type Payload } from '../../lib/index.ts';
 import { withRequest } from '../consents/facts.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { GuardedAction, Permit } from '../plugin/operations/guarded-action.ts';
-import { endOf, type StreamEnd } from './authorise-stream.ts';
 import { HandlerContext } from './handler-context.ts';
 import type { RequestDeps } from './request-deps.ts';
 import type { AllowedRequest } from './resolved-request.ts';
@@ -42,25 +40,4 @@ export function permitForRestore(
   const namespace = namespaces.resolve('');
   const caller = authenticator.authenticate(token, namespace, clock.wallMs());
   return consents.require(RESTORE, action, { caller, namespace }, signal);
-}
-
-/** Records the repetition of an interrupted restore. It has no caller, because no token can be looked up then. */
-export async function auditRepeatedRestore(
-  deps: RequestDeps,
-  request: StreamRequest,
-  payload: Payload,
-): Promise<StreamEnd> {
-  const operation = deps.operations.get(RESTORE);
-  invariant(operation !== undefined, 'Every vault declares the restore');
-  const namespace = deps.namespaces.resolve('');
-  const audit = deps.auditor.of({
-    operation,
-    namespace,
-    caller: undefined,
-    payload,
-    request,
-    nowMs: deps.clock.wallMs(),
-  });
-  await audit.request();
-  return endOf(audit, deps);
 }

@@ -82,7 +82,7 @@ export function snapshotControls(
         }
         const { onWarning: _, onReport: _report, ...request } = options;
         const ended = await (isRepeat
-          ? vault.auditRepeatedRestore(caller, request)
+          ? vault.auditWithoutCaller('cluster.restoreSnapshot', caller, request)
           : vault.authorise('cluster.restoreSnapshot', caller, request));
         try {
           const { restores } = vault;
