@@ -32,6 +32,8 @@ interface FoundingProgress {
   readonly administrator?: string;
   /** The ids of the consents to members that the custodians were asked for. */
   readonly consents?: readonly string[];
+  /** Set once only the first token's revocation is left, with the id of its cluster. */
+  readonly revokingIn?: string;
 }
 
 /** A secret that only one person can open. */

@@ -117,8 +117,11 @@ export async function resumeCeremony(deps: CeremonyDeps): Promise<TranscriptWrit
 async function lead(deps: CeremonyDeps, writer: TranscriptWriter, script: Script): Promise<void> {
   await seatPeople(writer, script, deps.table, deps.clock);
   const { firstToken } = await runSteps(deps, writer, script);
-  await closeTranscript(deps, writer, script, isOffline(script) ? undefined : firstToken);
-  if (slotChangesIn(writer.records).length > 0)
+  // An earlier attempt has done all that needs the first token, and may have revoked it.
+  const isRecorded = deps.folder.foundingProgress().revokingIn !== undefined;
+  const token = isRecorded || isOffline(script) ? undefined : firstToken;
+  await closeTranscript(deps, writer, script, token);
+  if (!isRecorded && slotChangesIn(writer.records).length > 0)
     await renewBackup({ ...deps, token: await firstToken() });
   await revokeFirstToken(deps, writer.records, firstToken);
 }

@@ -1,4 +1,4 @@
-import { invariant, StrongroomError, sleep } from '../../../lib/index.ts';
+import { invariant, isInvalidToken, StrongroomError, sleep } from '../../../lib/index.ts';
 import { askForConsent, WAITS_MAX } from '../dual-control.ts';
 import { FIRST_TOKEN } from '../folder.ts';
 import {
@@ -105,7 +105,19 @@ export async function revokeFirstToken(
   const applied = done?.evidence as Evidence['apply-cluster-file'] | undefined;
   const token = applied?.administrator ? await firstToken() : undefined;
   if (token === undefined) return;
-  await environment.call('token.revokeSelf', {}, token);
+  const { clusterId } = await environment.call('seal.status', {});
+  const { revokingIn = clusterId } = folder.foundingProgress();
+  // Another cluster would reject the token, too, although it still works.
+  if (revokingIn !== clusterId)
+    throw new StrongroomError(
+      'ceremony.stopped',
+      `Cannot revoke the first token at this address: resume with that of cluster ${revokingIn}`,
+    );
+  folder.addFoundingProgress({ revokingIn });
+  await environment.call('token.revokeSelf', {}, token).catch((error: unknown) => {
+    // The response to an earlier revocation was lost.
+    if (!(error instanceof StrongroomError && isInvalidToken(error))) throw error;
+  });
   folder.saveBoxes(folder.boxes().filter(({ what }) => what !== FIRST_TOKEN));
   table.report([['The first token', 'is revoked']]);
 }
