@@ -109,6 +109,10 @@ export class SupervisedToken implements Token {
     return info;
   }
 
+  get loginAgeMs(): number | undefined {
+    return this.#login.ageMs;
+  }
+
   /** The process id of the running HSM process, for monitoring and fault tests. */
   get processId(): number | undefined {
     return this.#child?.pid;

@@ -22,7 +22,7 @@ export class TokenLogin {
   #info: TokenInfo | undefined;
   /** The rejection of a PIN, with the version of its source. */
   #refused: { readonly error: StrongroomError; readonly version: string } | undefined;
-  /** The state of the PIN source and the module at the last login, and its time. */
+  /** The state of the PIN source and the module at the last login, and when it began. */
   #lastLogin: { readonly setup: string; readonly atMs: number } | undefined;
   /** How many starts in a row have timed out. */
   #startsTimedOut = 0;
@@ -45,9 +45,14 @@ export class TokenLogin {
     return this.#info;
   }
 
+  get ageMs(): number | undefined {
+    return this.#lastLogin && this.#options.clock.monotonicMs() - this.#lastLogin.atMs;
+  }
+
   /** Opens the module in `child`, and presents the PIN. @throws StrongroomError `hsm.*` */
   async logIn(child: HsmProcess): Promise<void> {
     const { environment: _own, passEnvironment: _too, ...address } = this.#address;
+    const atMs = this.#options.clock.monotonicMs();
     const setup = await this.#setup().catch(() => '');
     const facts = await this.#openModule(child, address);
     refuseEndangeredPin(facts);
@@ -74,7 +79,7 @@ export class TokenLogin {
     if (facts.hasKeypad === true && this.#info === undefined)
       this.#options.log.warn({ tokenLabel: facts.label }, KEYPAD_ADVICE);
     this.#refused = undefined;
-    this.#lastLogin = { setup, atMs: this.#options.clock.monotonicMs() };
+    this.#lastLogin = { setup, atMs };
     const { label, serial, manufacturer, model } = facts;
     this.#info = { label, serial, manufacturer, model };
     if (facts.pinCountLow) {
@@ -97,8 +102,7 @@ export class TokenLogin {
    */
   async msSinceSameLogin(): Promise<number | undefined> {
     const setup = await this.#setup();
-    const last = this.#lastLogin;
-    return last?.setup === setup ? this.#options.clock.monotonicMs() - last.atMs : undefined;
+    return this.#lastLogin?.setup === setup ? this.ageMs : undefined;
   }
 
   /** Identifies the PIN and the module that a new HSM process would use. */

@@ -185,6 +185,8 @@ export interface Token extends AsyncDisposable {
    * @throws StrongroomError `hsm.*`, the failure that would prevent the restart.
    */
   rehearse(): Promise<void>;
+  /** The time since the last successful login began, including those of `rehearse`; undefined before the first. */
+  readonly loginAgeMs: number | undefined;
   /** Ends the HSM process and its login. The next call starts another one. */
   rest(): void;
 }

@@ -46,5 +46,6 @@ export {
 export type { DevSlotConfig, KmsSlotConfig, Pkcs11SlotConfig, SlotConfig } from './slot-config.ts';
 export { type SealFacts, type SlotFacts, sealFactsOf } from './slot-facts.ts';
 export { healthOf } from './slot-health.ts';
+export type { SlotLogin } from './slots/slot-key.ts';
 export { keyRecordsOfSeal } from './snapshot-trial.ts';
 export { NOT_CONFIGURED } from './status.ts';

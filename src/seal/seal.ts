@@ -40,7 +40,7 @@ import type { RetainedRoot } from './retained-root.ts';
 import type { CheckedShare, ShareCounts } from './shares.ts';
 import type { SlotConfig } from './slot-config.ts';
 import type { SlotHealth } from './slot-health.ts';
-import type { ExpectedKek } from './slots/slot-key.ts';
+import type { ExpectedKek, SlotLogin } from './slots/slot-key.ts';
 import type { AskVoters } from './slots/voter-trial.ts';
 
 /**
@@ -171,6 +171,7 @@ export interface SealStatus {
   readonly restartReady: boolean;
   /** When a slot was last proved to open (wall time); 0 before the first proof. */
   readonly lastProofAtMs: number;
+  readonly logins: readonly SlotLogin[];
   /** Whether people unsealed with shares although there are HSMs, and the root key has not been replaced since. */
   readonly isGlassBroken: boolean;
   /** Attempts to unseal since the node was sealed or started. */

@@ -27,7 +27,8 @@ export function describeSeal(facts: Facts): SealStatus {
   const { options, slots, unsealed, sharesGiven, isGlassBroken, waiting } = facts;
   const { records, clusterId } = options;
   const { tries, nextTryAtMs } = waiting;
-  const blank = { sharesGiven, clusterId, isGlassBroken, tries, nextTryAtMs };
+  const logins = slots.keys.flatMap((key) => key.lastLogin?.() ?? []);
+  const blank = { sharesGiven, clusterId, isGlassBroken, tries, nextTryAtMs, logins };
   const unknown = {
     ...blank,
     slots: [],

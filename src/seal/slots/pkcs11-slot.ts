@@ -11,7 +11,7 @@ import { equalBytes, hasCode, hex, SecretBytes, StrongroomError, sha256 } from '
 import { contextBytes, corrupt, type Envelope, type EnvelopeContext } from '../envelope.ts';
 import type { Pkcs11SlotConfig } from '../slot-config.ts';
 import { markGone, refuseGone } from './gone-mark.ts';
-import type { ExpectedKek, KekFacts, SlotKey } from './slot-key.ts';
+import type { ExpectedKek, KekFacts, SlotKey, SlotLogin } from './slot-key.ts';
 
 /** How many labels left by aborted ceremonies are skipped. */
 const GENERATIONS_TRIED_MAX = 64;
@@ -194,6 +194,12 @@ export class Pkcs11Slot implements SlotKey {
 
   rehearse(): Promise<void> {
     return this.#token.rehearse();
+  }
+
+  lastLogin(): SlotLogin | undefined {
+    const ageMs = this.#token.loginAgeMs;
+    if (ageMs === undefined) return undefined;
+    return { slot: this.name, serial: this.#token.info.serial, ageMs: Math.ceil(ageMs) };
   }
 
   rest(): void {

@@ -18,6 +18,9 @@ export interface ExpectedKek {
   readonly canary?: Uint8Array | undefined;
 }
 
+/** A node's last successful login to the token of a slot. */
+export type SlotLogin = { readonly slot: string; readonly serial: string; readonly ageMs: number };
+
 /** A slot that opens without people: it wraps and unwraps by itself. */
 export interface SlotKey extends AsyncDisposable {
   readonly name: string;
@@ -41,6 +44,8 @@ export interface SlotKey extends AsyncDisposable {
   markGone(node: number): Promise<void>;
   /** Proves that the slot could be reached after a restart. @throws StrongroomError `hsm.*` if not. */
   rehearse(): Promise<void>;
+  /** Only HSMs have logins. */
+  lastLogin?(): SlotLogin | undefined;
   /** Logs out; the next use logs in again. */
   rest(): void;
 }

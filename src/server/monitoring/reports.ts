@@ -87,6 +87,7 @@ export function reportOf(
       outageLeftMs: Math.round(serving?.outageLeftMs() ?? 0),
       checkedAtMs: Math.round(parts.store.checkedAtMs ?? 0),
       levelDbFault: (levelDbFault ??= levelDbPatch().fault ?? ''),
+      logins: [...status.logins],
       pinAttempts: regionalPins.report(),
       ...(space.lack === undefined ? {} : { lacksRoom: space.lack }),
       ...(Number.isFinite(space.roomBytes) ? { roomBytes: space.roomBytes } : {}),

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { pinFromFile } from '../../../src/hsm/index.ts';
-import { systemClock } from '../../../src/lib/index.ts';
+import { type Clock, deferred, SecretBytes, systemClock } from '../../../src/lib/index.ts';
 import {
   type CeremonyDeps,
   CeremonyFolder,
@@ -10,6 +10,7 @@ import {
 } from '../../../src/seal/ceremony/index.ts';
 import {
   beginCeremony,
+  CeremonyGround,
   makePlayers,
   random,
   resumeCeremony,
@@ -19,15 +20,15 @@ import { compilerInstalled, FaultyModule, type PlayedDevice } from '../../harnes
 import { SoftHsm, softHsmInstalled } from '../../harness/softhsm.ts';
 
 const wanted = { script: shippedScript('change-pin') ?? '', source: '', rehearsal: false };
+const players = await makePlayers([
+  ['Ana', 'administrator'],
+  ['Bob', 'witness'],
+  ['Olga', 'officer'],
+]);
 
 /** A ceremony that stops once the token has accepted the new PIN, so that it needs no cluster. */
 async function ceremonyOn(hsm: SoftHsm, device: PlayedDevice): Promise<CeremonyDeps> {
   const { address } = new FaultyModule(await hsm.makeToken('alpha'), hsm.directory, device);
-  const players = await makePlayers([
-    ['Ana', 'administrator'],
-    ['Bob', 'witness'],
-    ['Olga', 'officer'],
-  ]);
   return {
     environment: {
       ...offlineEnvironment([], hsm.directory),
@@ -47,6 +48,36 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('change-pin', () => {
     await expect(beginCeremony(await ceremonyOn(hsm, 'nethsm'), wanted)).rejects.toThrow(
       'Accepted 32 characters',
     );
+  });
+
+  it('ends only after every node has logged in with the new PIN', async () => {
+    using hsm = new SoftHsm();
+    const tokens = [{ name: 'hsm', address: await hsm.makeToken('alpha'), pinFile: hsm.pinFile() }];
+    const slots = { tokens, shares: [] };
+    await using cluster = await CeremonyGround.start(join(hsm.directory, 'cluster'), slots, slots);
+    await expect
+      .poll(() => cluster.ground.call('seal.status', {}))
+      .toMatchObject({ nodes: [{ restartReady: true }] });
+    const deps = cluster.parts(tableOf(players), 'ceremony');
+    const newPin = deferred<SecretBytes>();
+    const putPin = async (_: string, pin: SecretBytes) =>
+      void newPin.resolve(SecretBytes.copy(pin.reveal()));
+    const show = ({ title }: { title: string }) => {
+      if (title === 'nodes') throw new Error('A pause');
+    };
+    const table = tableOf(players, { show }, 'a test');
+    await expect(
+      beginCeremony({ ...deps, table, environment: { ...cluster.ground, putPin } }, wanted),
+    ).rejects.toThrow('A pause');
+
+    const clock: Clock = { ...systemClock, after: (_, callback) => systemClock.after(0, callback) };
+    await expect(resumeCeremony({ ...deps, clock })).rejects.toThrow(
+      'has not logged in with the new PIN',
+    );
+    await cluster.node.stop();
+    await cluster.ground.putPin('hsm', await newPin.promise);
+    await cluster.node.start();
+    await resumeCeremony(deps);
   });
 
   it('discards the new PIN if the HSM cannot set one', async () => {

@@ -48,9 +48,9 @@ const descriptions: {
   ],
   'inspect-authority-key': (key) => [['CA key', `${key.key}, ${key.type}`], ...keyFacts(key)],
   'check-nodes': ({ nodes }) =>
-    nodes.map(({ node, restartReady, reason, closed }) => [
+    nodes.map(({ node, restartReady, reason, closed, isPinUnchecked }) => [
       `Node ${node}`,
-      `${restartReady ? 'Would unseal after a restart' : reason}; failing slots: ${joined(closed)}`,
+      `${restartReady ? 'Would unseal after a restart' : reason}; failing slots: ${joined(closed)}${isPinUnchecked ? '; its PIN was not checked' : ''}`,
     ]),
   'prove-shares': ({ set, proofs }) =>
     proofs.map(({ name, index }) => [name, `Opened share ${index} of set ${set}`]),

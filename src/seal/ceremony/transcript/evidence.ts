@@ -94,6 +94,8 @@ export type NodeEvidence = {
   /** Slots whose HSM the node cannot open at present, except one that the ceremony retires. */
   readonly closed: readonly string[];
   readonly reason: string;
+  /** The ceremony has changed a PIN, and the node's release is too old to show that it has the new one. */
+  readonly isPinUnchecked?: boolean;
 };
 
 /** A key with its HSM vendor's attestation. Null if the HSM has none. */
@@ -220,6 +222,8 @@ export type Evidence = {
     readonly serial: string;
     /** The person to whom the PIN is sealed. */
     readonly keeper: string;
+    /** A time at which the token had the new PIN, by the ceremony's clock. Releases up to 0.3.0 don't record it. */
+    readonly changedAtMs?: number;
   };
   readonly 'restore-backup': {
     readonly sha256: string;

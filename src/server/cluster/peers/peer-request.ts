@@ -52,6 +52,8 @@ const reportDetailsSchema = z.object({
   levelDbFault: z.string().optional(),
   /** The last login to each HSM token. */
   pinAttempts: z.record(z.string(), pinAttemptSchema).optional(),
+  /** See `SlotLogin`. */
+  logins: z.array(z.object({ slot: z.string(), serial: z.string(), ageMs: z.number() })).optional(),
   /** The clock of the node's machine: see `ClockReading`. */
   clock: z
     .object({

@@ -339,7 +339,7 @@ function kindsOf({ seal, config }: SealControlsDeps) {
   return { sealType, hasShares: kinds.includes('shamir') };
 }
 
-const of = ({ node, seal, reason }: NodeReport) => ({
+const of = ({ node, seal, reason, details }: NodeReport) => ({
   node,
   state: seal.state,
   restartReady: seal.restartReady,
@@ -347,6 +347,7 @@ const of = ({ node, seal, reason }: NodeReport) => ({
   reason: seal.reason === '' ? reason : seal.reason,
   lastProofAtMs: seal.lastProofAtMs,
   slots: seal.slots,
+  logins: details.logins ?? [],
 });
 
 /** The seal status of a node that does not answer, which would look healthy if it were left out. */
@@ -357,6 +358,7 @@ const silent = (node: number) => ({
   reason: 'it is unreachable',
   lastProofAtMs: 0,
   slots: [],
+  logins: [],
 });
 
 /**

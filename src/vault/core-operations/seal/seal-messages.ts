@@ -50,6 +50,12 @@ const box = message('SealBox', {
 
 const boxes = { type: { list: { message: box } }, about: 'With holders: their shares' } as const;
 
+const login = message('SealLogin', {
+  slot: { type: 'string', about: 'Name of the slot' },
+  serial: { type: 'string', about: 'Serial of the token that accepted the PIN' },
+  ageMs: { type: 'uint64', about: 'Time since the login began' },
+});
+
 const node = message('SealNodeStatus', {
   node: { type: 'uint64', about: 'Node id' },
   state: { type: 'string', about: 'uninitialized, sealed, waiting, unsealed or unreachable' },
@@ -59,6 +65,11 @@ const node = message('SealNodeStatus', {
   lastProofAtMs: { type: 'uint64', about: 'When it last proved this' },
   name: { type: 'string', about: 'Its name' },
   region: { type: 'string', about: 'Its region' },
+  logins: {
+    type: { list: { message: login } },
+    about: 'Its last successful login to each HSM',
+    since: '0.4.0',
+  },
 });
 
 export const sealStatusRequest = {} as const satisfies MessageSpec;

@@ -43,7 +43,9 @@ describe('the seal of a cluster', () => {
     new Map(
       [...answers].map(([node, one]) => [
         node,
-        one === undefined ? undefined : ({ node, seal: one.status() } as unknown as NodeReport),
+        one === undefined
+          ? undefined
+          : ({ node, seal: one.status(), details: {} } as unknown as NodeReport),
       ]),
     );
   const port = (own: Seal) =>
