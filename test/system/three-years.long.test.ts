@@ -11,7 +11,7 @@ import { DAY_MS, type Events, Life } from './three-years/life.ts';
 import { Programs } from './three-years/programs.ts';
 import { runbooks } from './three-years/runbooks.ts';
 
-const SEED = Number(process.env['STRONGROOM_LIFE_SEED'] ?? 1);
+const SEED = Number(process.env['STRONGROOM_TEST_SEED'] ?? 1);
 const THREE_YEARS_MS = 3 * 365 * DAY_MS;
 const events: Events = { ...ceremonies, ...runbooks, 'the standard game day': playStandardDay };
 
