@@ -60,8 +60,10 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('change-pin', () => {
       .toMatchObject({ nodes: [{ restartReady: true }] });
     const deps = cluster.parts(tableOf(players), 'ceremony');
     const newPin = deferred<SecretBytes>();
-    const putPin = async (_: string, pin: SecretBytes) =>
-      void newPin.resolve(SecretBytes.copy(pin.reveal()));
+    const putPin = async (_: string, pin: SecretBytes) => {
+      newPin.resolve(SecretBytes.copy(pin.reveal()));
+      return undefined;
+    };
     const show = ({ title }: { title: string }) => {
       if (title === 'nodes') throw new Error('A pause');
     };

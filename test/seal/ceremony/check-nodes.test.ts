@@ -9,7 +9,7 @@ it('a new PIN holds up neither a node with another token nor one of an earlier r
     { ...ready, node: 2, logins: [] },
   ];
   const evidence = { slot: 'hsm', serial: 'changed', changedAtMs: 9_000 };
-  const report = vi.fn();
+  const report = vi.fn<Work['table']['report']>();
   const result = await checkNodes({
     records: [{ kind: 'done', action: 'change-pin', evidence }],
     environment: { call: async () => ({ nodes }), sealFacts: async () => undefined },
