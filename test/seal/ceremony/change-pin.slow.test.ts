@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { pinFromFile } from '../../../src/hsm/index.ts';
 import { type Clock, deferred, SecretBytes, systemClock } from '../../../src/lib/index.ts';
 import {
@@ -50,37 +50,51 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('change-pin', () => {
     );
   });
 
-  it('ends only after every node has logged in with the new PIN', async () => {
-    using hsm = new SoftHsm();
-    const tokens = [{ name: 'hsm', address: await hsm.makeToken('alpha'), pinFile: hsm.pinFile() }];
-    const slots = { tokens, shares: [] };
-    await using cluster = await CeremonyGround.start(join(hsm.directory, 'cluster'), slots, slots);
-    await expect
-      .poll(() => cluster.ground.call('seal.status', {}))
-      .toMatchObject({ nodes: [{ restartReady: true }] });
-    const deps = cluster.parts(tableOf(players), 'ceremony');
-    const newPin = deferred<SecretBytes>();
-    const putPin = async (_: string, pin: SecretBytes) => {
-      newPin.resolve(SecretBytes.copy(pin.reveal()));
-      return undefined;
-    };
-    const show = ({ title }: { title: string }) => {
-      if (title === 'nodes') throw new Error('A pause');
-    };
-    const table = tableOf(players, { show }, 'a test');
-    await expect(
-      beginCeremony({ ...deps, table, environment: { ...cluster.ground, putPin } }, wanted),
-    ).rejects.toThrow('A pause');
+  it.each([true, false])(
+    'vouches for a node only if it has logged in with the new PIN: %s',
+    async (hasPin) => {
+      using hsm = new SoftHsm();
+      const tokens = [
+        { name: 'hsm', address: await hsm.makeToken('alpha'), pinFile: hsm.pinFile() },
+      ];
+      const slots = { tokens, shares: [] };
+      await using cluster = await CeremonyGround.start(
+        join(hsm.directory, 'cluster'),
+        slots,
+        slots,
+      );
+      await expect
+        .poll(() => cluster.ground.call('seal.status', {}))
+        .toMatchObject({ nodes: [{ restartReady: true }] });
+      const deps = cluster.parts(tableOf(players), 'ceremony');
+      const newPin = deferred<SecretBytes>();
+      const putPin = async (_: string, pin: SecretBytes) => {
+        newPin.resolve(SecretBytes.copy(pin.reveal()));
+        return undefined;
+      };
+      const show = ({ title }: { title: string }) => {
+        if (title === 'nodes') throw new Error('A pause');
+      };
+      const table = tableOf(players, { show }, 'a test');
+      await expect(
+        beginCeremony({ ...deps, table, environment: { ...cluster.ground, putPin } }, wanted),
+      ).rejects.toThrow('A pause');
 
-    const clock: Clock = { ...systemClock, after: (_, callback) => systemClock.after(0, callback) };
-    await expect(resumeCeremony({ ...deps, clock })).rejects.toThrow(
-      'has not logged in with the new PIN',
-    );
-    await cluster.node.stop();
-    await cluster.ground.putPin('hsm', await newPin.promise);
-    await cluster.node.start();
-    await resumeCeremony(deps);
-  });
+      const clock: Clock = {
+        ...systemClock,
+        after: (_, callback) => systemClock.after(0, callback),
+      };
+      if (hasPin) {
+        await cluster.node.stop();
+        await cluster.ground.putPin('hsm', await newPin.promise);
+        await cluster.node.start();
+      }
+      const report = vi.spyOn(deps.table, 'report');
+      await resumeCeremony(hasPin ? deps : { ...deps, clock });
+      const verdict = expect.stringContaining(hasPin ? 'would unseal' : 'NOT CHECKED');
+      expect(report).toHaveBeenCalledWith([[expect.stringMatching(/^Node /), verdict]]);
+    },
+  );
 
   it('discards the new PIN if the HSM cannot set one', async () => {
     using hsm = new SoftHsm();

@@ -18,5 +18,8 @@ it('a new PIN holds up neither a node with another token nor one of an earlier r
     table: { report },
   } as unknown as Work);
   expect(result.nodes.map(({ isPinUnchecked }) => isPinUnchecked)).toEqual([undefined, true]);
-  expect(report).toHaveBeenCalledWith([['PIN of node 2', expect.stringContaining('NOT CHECKED')]]);
+  expect(report).toHaveBeenCalledWith([
+    ['Node 1', expect.stringContaining('would unseal')],
+    ['Node 2', expect.stringContaining('NOT CHECKED')],
+  ]);
 });

@@ -5,41 +5,24 @@ import type { Action, Work } from '../work.ts';
 
 const POLLS_MAX = 90;
 const POLL_MS = 1_000;
-const OLD_PIN =
-  'it has not logged in with the new PIN: write that to its PIN file, or restart the node with it';
+const UNCHECKED =
+  'NOT CHECKED: it reports no login with the new PIN. Give it the PIN, and restart it to be sure';
 
 /** Waits until every node has proved that it would unseal after a restart, which takes up to half a minute. */
 export const checkNodes: Action<'check-nodes'> = async (work) => {
   for (let poll = 1; ; poll++) {
-    const nodes = await nodesOf(work);
-    const isReady = nodes.length > 0 && nodes.every(canRestart);
+    const { nodes, awaitsLogin } = await nodesOf(work);
+    const isReady = nodes.length > 0 && nodes.every(canRestart) && !awaitsLogin;
     if (isReady || poll === POLLS_MAX) {
       const facts = await work.environment.sealFacts();
-      work.table.report(
-        nodes.map(({ node, restartReady, closed, reason }) => [
-          `Node ${node}`,
-          canRestart({ restartReady, closed })
-            ? 'would unseal by itself after a restart, through every remaining HSM of its region'
-            : `${reason} ${closed.map((slot) => `(${slot} does not work)`).join(' ')}`,
-        ]),
-      );
-      for (const { node } of nodes.filter(({ isPinUnchecked }) => isPinUnchecked))
-        work.table.report([
-          [`PIN of node ${node}`, 'NOT CHECKED, because an earlier release reports no logins'],
-        ]);
+      work.table.report(nodes.map((one) => [`Node ${one.node}`, verdictOf(one)]));
       return { rootId: facts?.rootId ?? '', nodes };
     }
     await sleep(work.clock, POLL_MS);
   }
 };
 
-async function nodesOf({
-  environment,
-  firstToken,
-  script,
-  records,
-  clock,
-}: Work): Promise<readonly NodeEvidence[]> {
+async function nodesOf({ environment, firstToken, script, records, clock }: Work) {
   const token = await firstToken();
   // Nodes report ages, so their clocks don't matter. A slow response only makes a login look older.
   const sentAtMs = clock.wallMs();
@@ -56,28 +39,37 @@ async function nodesOf({
   // A node's session outlives its PIN, and it tests an unchanged PIN file only once an hour.
   const precedesChange = ({ slot, serial, ageMs }: SlotLogin) =>
     changes.some(
-      (one) =>
-        one.slot === slot && one.serial === serial && sentAtMs - ageMs < (one.changedAtMs ?? 0),
+      ({ changedAtMs = Number.POSITIVE_INFINITY, ...one }) =>
+        one.slot === slot && one.serial === serial && sentAtMs - ageMs < changedAtMs,
     );
-  return nodes.map(({ node, state, restartReady, slots, reason, logins }) => {
-    const hasOldPin = restartReady && logins.some(precedesChange);
-    const isUnchecked =
-      logins.length === 0 &&
-      slots.some(
+  const evidence = nodes.map(
+    ({ node, state, restartReady, slots, reason, logins }): NodeEvidence => {
+      const usesPin = slots.some(
         ({ name, health }) => health === 'ok' && changes.some(({ slot }) => slot === name),
       );
-    return {
-      node,
-      state,
-      restartReady: restartReady && !hasOldPin,
-      closed: slots
-        .filter(({ kind, health }) => isProtected(kind) && health !== 'ok')
-        .filter(({ name, isOfOtherRegion }) => !isOfOtherRegion && !retires(script, name))
-        .map(({ name }) => name),
-      reason: hasOldPin ? OLD_PIN : reason,
-      ...(isUnchecked && { isPinUnchecked: true }),
-    };
-  });
+      // This is no failure, because some nodes get their PIN only when they start, as with systemd's credentials.
+      const isUnchecked = logins.length === 0 ? usesPin : logins.some(precedesChange);
+      return {
+        node,
+        state,
+        restartReady,
+        closed: slots
+          .filter(({ kind, health }) => isProtected(kind) && health !== 'ok')
+          .filter(({ name, isOfOtherRegion }) => !isOfOtherRegion && !retires(script, name))
+          .map(({ name }) => name),
+        reason,
+        ...(isUnchecked && { isPinUnchecked: true }),
+      };
+    },
+  );
+  return { nodes: evidence, awaitsLogin: nodes.some(({ logins }) => logins.some(precedesChange)) };
+}
+
+function verdictOf(node: NodeEvidence): string {
+  if (!canRestart(node))
+    return `${node.reason} ${node.closed.map((slot) => `(${slot} does not work)`).join(' ')}`;
+  if (node.isPinUnchecked) return UNCHECKED;
+  return 'would unseal by itself after a restart, through every remaining HSM of its region';
 }
 
 const canRestart = ({ restartReady, closed }: Pick<NodeEvidence, 'restartReady' | 'closed'>) =>

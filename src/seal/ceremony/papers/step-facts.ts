@@ -50,7 +50,7 @@ const descriptions: {
   'check-nodes': ({ nodes }) =>
     nodes.map(({ node, restartReady, reason, closed, isPinUnchecked }) => [
       `Node ${node}`,
-      `${restartReady ? 'Would unseal after a restart' : reason}; failing slots: ${joined(closed)}${isPinUnchecked ? '; its PIN was not checked' : ''}`,
+      `${restartReady ? 'Would unseal after a restart' : reason}${isPinUnchecked ? ' (the new PIN was NOT CHECKED)' : ''}; failing slots: ${joined(closed)}`,
     ]),
   'prove-shares': ({ set, proofs }) =>
     proofs.map(({ name, index }) => [name, `Opened share ${index} of set ${set}`]),

@@ -94,7 +94,7 @@ export type NodeEvidence = {
   /** Slots whose HSM the node cannot open at present, except one that the ceremony retires. */
   readonly closed: readonly string[];
   readonly reason: string;
-  /** The ceremony has changed a PIN, and the node's release is too old to show that it has the new one. */
+  /** The ceremony has changed a PIN, and the node has reported no login with the new one. */
   readonly isPinUnchecked?: boolean;
 };
 
