@@ -1,4 +1,4 @@
-import { hex, utf8Bytes } from '../../lib/index.ts';
+import { hex, invalidRequest, utf8Bytes } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { RaftNode } from '../../raft/index.ts';
 import { copiedVersion, REPORTED_VERSION_RECORD, watchForNode } from '../../vault/index.ts';
@@ -6,6 +6,7 @@ import { auditSeed, HeadSigner } from '../audit/heads/head-signer.ts';
 import { HeadWatch } from '../audit/heads/head-watch.ts';
 import { startBackups } from '../backups/start-backups.ts';
 import { surplusNoticeChanges } from '../cluster/lost-majority/sign-notices.ts';
+import { RESTORING_RECORD } from '../cluster/records/system-records.ts';
 import { noteFormatsInUse } from '../cluster/upgrades/formats-in-use.ts';
 import { keyJobs } from '../keys/key-jobs.ts';
 import { MembershipKeeper } from '../members/membership-keeper.ts';
@@ -84,6 +85,9 @@ function keepMembership({ members, clock, log, metrics, late }: Service, raft: R
   return late.keeper.set(keeper);
 }
 
+/** A removal rests on the members' reports, so it is decided again after a slow audit record. */
+const DECISION_MS_MAX = 2_000;
+
 function followOrchestrator(service: Service, raft: RaftNode, file: string) {
   const controls = clusterControlsDeps(service);
   const audited = async (operation: string, node: number, change: () => Promise<void>) => {
@@ -92,8 +96,14 @@ function followOrchestrator(service: Service, raft: RaftNode, file: string) {
       remoteAddress: '',
       token: undefined,
     };
+    const decidedAtMs = service.clock.monotonicMs();
     const ended = await service.vault.auditWithoutCaller(operation, call, { node });
     try {
+      const isLate = service.clock.monotonicMs() - decidedAtMs > DECISION_MS_MAX;
+      if (isLate || service.records.get(RESTORING_RECORD))
+        throw invalidRequest(
+          'Cannot retire the member yet: the cluster may have changed while the audit record was written',
+        );
       await change();
     } catch (error) {
       await ended(error);
