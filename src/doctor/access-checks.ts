@@ -21,6 +21,7 @@ const OTHER_ADMINISTRATOR =
 export const accessChecks: readonly Check[] = [
   {
     id: 'root-tokens',
+    isSlow: true,
     fromDay: 0,
     subject: 'root tokens',
     about: 'Nobody has a root token',
@@ -56,6 +57,7 @@ export const accessChecks: readonly Check[] = [
   },
   {
     id: 'broad-rights',
+    isSlow: true,
     fromDay: 30,
     subject: 'overly broad policies',
     about: 'No policy grants access to every path',
@@ -115,6 +117,7 @@ export const accessChecks: readonly Check[] = [
   },
   {
     id: 'unused-rights',
+    isSlow: true,
     fromDay: 90,
     subject: 'unused permissions',
     about: 'All permissions are used',

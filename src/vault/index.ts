@@ -280,7 +280,11 @@ export {
 export { NamedRecords } from './plugin/settings/named-records.ts';
 export { withSpellings } from './plugin/settings/policy-spellings.ts';
 export type { NameForm } from './plugin/settings/record-options.ts';
-export { weakeningFields, withResetFields } from './plugin/settings/setting-fields.ts';
+export {
+  steeringFields,
+  weakeningFields,
+  withResetFields,
+} from './plugin/settings/setting-fields.ts';
 export {
   credentialFields,
   defaultsOf,

@@ -10,7 +10,7 @@ import {
 import { type SampleServers, startSampleServers } from '../harness/settings/sample-servers.ts';
 import { tally } from '../harness/tally.ts';
 import { valuesAt } from '../vault/core-operations/settings/tried-setting.ts';
-import { type ConsoleFixture, startConsole, timeout, type Visitor } from './browser.ts';
+import { type ConsoleFixture, choose, startConsole, timeout, type Visitor } from './browser.ts';
 
 const kinds = catalogueOf(allPlugins()).kinds.filter(({ form }) => !form.isKey);
 /** Together, these have every kind of control. */
@@ -140,6 +140,24 @@ describe.skipIf(chromiumPath === undefined)('the page of settings', { timeout },
     await press('Save');
     await see('Configuration was saved');
     expect(await read('auth/ldap/config')).toMatchObject({ url: 'ldaps://127.0.0.2' });
+  });
+
+  it('does not bring back a policy that was taken while the gift of another waited', async () => {
+    const { ask } = fixture.tls;
+    const { id } = (await ask('POST identity/entity', { name: 'ana', policies: ['admin'] })).json
+      .data;
+    await root.open(`/ui/person/${id}`);
+    await root.page.route(
+      '**/identity.putEntityById',
+      async (route) => {
+        await ask(`POST identity/entity/id/${id}`, { policies: ['reader'] });
+        await route.continue();
+      },
+      { times: 1 },
+    );
+    await choose(root.page, 'Policies', 'sample');
+    await see('Somebody else has changed this');
+    expect((await read(`identity/entity/id/${id}`)).policies).toEqual(['reader']);
   });
 
   it('edits maps, and keeps markup as text', async () => {

@@ -1,6 +1,6 @@
 import { call } from '../components/call.ts';
 import type { ResponseFields } from '../components/messages.ts';
-import { roleOf } from './holders.ts';
+import { roleOf, unlessChanged } from './holders.ts';
 import { type Invited, invite, randomPassword } from './invitation.ts';
 import { exists, type LoginMethod, methodOfType, taken } from './logins.ts';
 import { letNewApprovers } from './own-policy.ts';
@@ -82,11 +82,12 @@ export async function changeMembers(
   team: string,
   change: (ids: readonly string[]) => readonly string[],
 ): Promise<void> {
+  const guard = await unlessChanged(`identity/group/name/${team}`);
   const { name, memberEntityIds } = await call('identity.getGroup', { name: team });
   if (memberEntityIds.length >= MEMBERS_SHOWN)
     throw taken(`"${name}" has too many members to edit in the console`);
   const items = [...new Set(change(memberEntityIds))];
-  await call('identity.putGroupByName', { name, memberEntityIds: { items } });
+  await call('identity.putGroupByName', { name, memberEntityIds: { items }, ...guard });
 }
 
 /** Where a program runs, and so how it logs in. */

@@ -1,12 +1,14 @@
-import { call, capabilitiesAt, may } from '../components/call.ts';
+import { call, capabilitiesAt, may, unlessDenied } from '../components/call.ts';
 import { FOR_PROGRAMS, type LoginMethod, loginMethods } from './logins.ts';
 
 /** A person, team, program or login, and how its policies are read and written. */
 export interface Holder {
   /** The path that needs `update`. */
   readonly path: string;
+  /** The path of the setting, if that is another. */
+  readonly readAt?: string;
   readonly read: () => Promise<readonly string[]>;
-  readonly write: (items: readonly string[]) => Promise<unknown>;
+  readonly write: (items: readonly string[], guard: { readonly cas?: number }) => Promise<unknown>;
 }
 
 export function identityHolder(kind: 'Entity' | 'Group', id: string): Holder {
@@ -14,7 +16,7 @@ export function identityHolder(kind: 'Entity' | 'Group', id: string): Holder {
   return {
     path: `identity/${kind.toLowerCase()}/id/${id}`,
     read: async () => (await call(get, { id })).policies,
-    write: (items) => call(`identity.put${kind}ById`, { id, policies: { items } }),
+    write: (items, guard) => call(`identity.put${kind}ById`, { id, policies: { items }, ...guard }),
   };
 }
 
@@ -24,23 +26,33 @@ export function programHolder(method: LoginMethod, name: string): Holder {
   return {
     path: `auth/${method.path}/role/${name}`,
     read: async () => (await call<Role>(`${method.type}.getRole`, role)).tokenPolicies,
-    write: (items) => call(`${method.type}.putRole`, { ...role, tokenPolicies: { items } }),
+    write: (items, guard) =>
+      call(`${method.type}.putRole`, { ...role, tokenPolicies: { items }, ...guard }),
   };
 }
 
 export function loginHolder(mount: string, user: string): Holder {
   return {
     path: `auth/${mount}/users/${user}/policies`,
+    readAt: `auth/${mount}/users/${user}`,
     read: async () => (await call('userpass.getUser', { mount, user })).tokenPolicies,
-    write: (items) => call('userpass.putPolicies', { mount, user, tokenPolicies: { items } }),
+    write: (items, guard) =>
+      call('userpass.putPolicies', { mount, user, tokenPolicies: { items }, ...guard }),
   };
 }
 
 /** Gives or takes one policy. The others are read again, because they may have changed since the page was loaded. */
 export async function setHeld(holder: Holder, policy: string, isHeld: boolean): Promise<void> {
+  const guard = await unlessChanged(holder.readAt ?? holder.path);
   const held = await holder.read();
   if (held.includes(policy) === isHeld) return;
-  await holder.write(isHeld ? [...held, policy] : held.filter((name) => name !== policy));
+  await holder.write(isHeld ? [...held, policy] : held.filter((name) => name !== policy), guard);
+}
+
+/** A write may wait for approval, and must not undo what others change meanwhile. Call this before reading the setting. */
+export async function unlessChanged(path: string): Promise<{ readonly cas?: number }> {
+  const history = await call('config.history', { path }).catch(unlessDenied);
+  return history === undefined ? {} : { cas: history.version };
 }
 
 /** The fields that name a program's role. */

@@ -28,7 +28,8 @@ export async function invite(
   const isReset =
     firstPassword === undefined ||
     (await mayAt(`auth/${mount}/users/${user.toLowerCase()}/password`, 'update'));
-  const password = isReset ? randomPassword() : firstPassword;
+  // The page of an earlier release logs in with it, which works if it is also the present password.
+  const password = firstPassword ?? randomPassword();
   if (isReset) await call('userpass.startReset', { mount, user, password });
   const factorUrls: string[] = [];
   const findMissing = async () =>
@@ -48,7 +49,13 @@ export async function invite(
   const link = new URL(addressOf('welcome', '', { method: mount }), location.href);
   // Browsers don't send the fragment to the server, and the page removes it from the address at once.
   link.hash = token;
-  return { href: link.href, enrols: factorUrls.length > 0, lacksFactor: missing !== undefined };
+  const hasFactor = (await factorsOf(entityId)).some(({ hasKey }) => hasKey);
+  return {
+    hasFactor,
+    href: link.href,
+    enrols: factorUrls.length > 0,
+    lacksFactor: missing !== undefined,
+  };
 }
 
 /** The second factors of a person; none if the user may not see them. */

@@ -11,6 +11,12 @@ export function InviteLink({ name, link }: { readonly name: string; readonly lin
         Send {name} this link. It works once, expires in {lengthOf(INVITED_MS)}, and asks them to
         choose a password{link.enrols && ' and set up their second factor'}.
       </p>
+      {link.hasFactor && !link.enrols && (
+        <p>
+          They also need their existing second factor. If they never got it, remove it and create
+          another link.
+        </p>
+      )}
       {link.lacksFactor && (
         <Notice kind="warning">
           {name} cannot log in without a second factor. Setting one up requires <code>update</code>{' '}

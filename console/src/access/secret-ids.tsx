@@ -99,9 +99,10 @@ async function load(role: Role, after: string) {
     may(rights, one, 'update'),
   );
   const mayList = may(rights, `${path}/`, 'list') || may(rights, path, 'list');
-  const { keys = [], more } = mayList
-    ? await call('approle.listSecretIds', { ...role, after, limit: PAGE })
-    : {};
+  const listed = mayList
+    ? await call('approle.listSecretIds', { ...role, after, limit: PAGE }).catch(unlessDenied)
+    : undefined;
+  const { keys = [], more } = listed ?? {};
   const rows = await Promise.all(
     keys.map(async (secretIdAccessor) => {
       const one = { ...role, secretIdAccessor };
@@ -109,5 +110,11 @@ async function load(role: Role, after: string) {
       return { ...(await lookedUp?.catch(unlessMissing).catch(unlessDenied)), secretIdAccessor };
     }),
   );
-  return { rows, next: (more && keys.at(-1)) || '', mayCreate, mayList, mayRevoke };
+  return {
+    rows,
+    next: (more && keys.at(-1)) || '',
+    mayCreate,
+    mayList: listed !== undefined,
+    mayRevoke,
+  };
 }

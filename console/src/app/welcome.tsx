@@ -39,7 +39,13 @@ export function Welcome({ token, method }: { readonly token: string; readonly me
     setUnsaved(true);
     const login = { mount: method, user: found.user, password: stored ?? found.password };
     const next = await (found.isReset === true && stored === undefined
-      ? finish('userpass.finishReset', { ...login, newPassword: password })
+      ? finish('userpass.finishReset', { ...login, newPassword: password }).catch(
+          (error: unknown) => {
+            // An earlier attempt may have stored the password, although its response was lost.
+            if (invitation === undefined) throw error;
+            return finish('userpass.login', { ...login, password });
+          },
+        )
       : finish('userpass.login', login));
     if (found.isReset === true) setStored(password);
     setWaiting(next);

@@ -33,6 +33,12 @@ export function Problem({ error }: { readonly error: CallError | undefined }) {
         </button>
       </Notice>
     );
+  if (error.code === 'config.check-and-set-mismatch' && details['field'] === undefined)
+    return (
+      <Notice kind="problem">
+        Somebody else has changed this, or created it already. Nothing was saved.
+      </Notice>
+    );
   if (error.code === 'seal.consent-needed')
     return (
       <Notice kind="warning">

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { changeMembers } from '../access/add.ts';
 import { HeldPolicies } from '../access/held-policies.tsx';
 import { identityHolder, loginHolder } from '../access/holders.ts';
-import { factorsOf, type Invited, invite } from '../access/invitation.ts';
+import { factorsOf, type Invited, invite, randomPassword } from '../access/invitation.ts';
 import { InviteLink } from '../access/invite-link.tsx';
 import { Leaver } from '../access/leaver.tsx';
 import { LOGIN_TYPES, unlessMissing } from '../access/logins.ts';
@@ -12,6 +12,7 @@ import { nameOfHolder, suggestHolders } from '../access/suggest.ts';
 import { call, capabilitiesAt, may } from '../components/call.ts';
 import { ConfirmButton } from '../components/confirm-button.tsx';
 import { Dialog, FormDialog } from '../components/dialog.tsx';
+import { CheckField } from '../components/field.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { Notice, Problem } from '../components/notice.tsx';
 import { PageHead } from '../components/page-head.tsx';
@@ -47,6 +48,7 @@ export function PersonPage({ path: id }: PageProps) {
 
 function Opened(props: PersonDetails & { readonly onChange: () => void }) {
   const { person, groups, rights, logins, factors, onChange } = props;
+  const [isLeaked, setLeaked] = useState(false);
   const [resetting, setResetting] = useState<Alias>();
   const [link, setLink] = useState<Invited>();
   const { isDoing, error, run } = useAction();
@@ -178,12 +180,21 @@ function Opened(props: PersonDetails & { readonly onChange: () => void }) {
           button="Create link"
           onClose={() => setResetting(undefined)}
           onDone={onChange}
-          onSubmit={async () => setLink(await invite(loginOf(resetting), person.id))}
+          onSubmit={async () => {
+            const password = isLeaked ? randomPassword() : undefined;
+            if (password) await call('userpass.putPassword', { ...loginOf(resetting), password });
+            setLink(await invite(loginOf(resetting), person.id, password));
+          }}
         >
           <p>
             You get a link with which they choose a new password. The current one works until then,
             and a second factor that they have is still required.
           </p>
+          <CheckField
+            label="End the current password now, because others may know it"
+            isChecked={isLeaked}
+            onValue={setLeaked}
+          />
         </FormDialog>
       )}
       {link !== undefined && (

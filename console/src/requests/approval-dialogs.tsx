@@ -6,6 +6,7 @@ import { Dialog } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
 import { Notice } from '../components/notice.tsx';
+import { session } from '../components/session.ts';
 import { useStore } from '../components/store.ts';
 import { useLiveResponse } from '../components/use-live-response.ts';
 import { useResponse } from '../components/use-response.ts';
@@ -26,6 +27,9 @@ export function ApprovalDialogs() {
   const [created, setCreated] = useState<
     { readonly of: object; readonly approval: ApprovalRequest } | undefined
   >();
+  // A request ends with the token that has made it, so after a new login the same step is requested again.
+  const { kind } = useStore(session);
+  if (kind === 'ended' && created !== undefined) setCreated(undefined);
   const close = () => wantedApproval.set(undefined);
   if (wanted === undefined) return null;
   // If the dialog was closed too early, it shows the request's key again.

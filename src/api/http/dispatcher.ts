@@ -289,7 +289,10 @@ export class HttpDispatcher implements HttpResponder {
     { path, mounted }: HttpCallDeps['location'],
     caller: CallHeaders,
   ) {
-    const isLogin = mounted !== undefined && path.startsWith('auth/') && isOpen(path);
+    const isLogin =
+      mounted !== undefined &&
+      path.startsWith('auth/') &&
+      (isOpen(path) || /\/reset\/[^/]+$/.test(path));
     if (!isLogin || verb === 'options' || verb === 'help') return undefined;
     if (this.#deps.runner.parts.vault.knows(caller.token ?? '')) return undefined;
     return this.#routes.find(verb, path, undefined);

@@ -123,8 +123,11 @@ journey('The help desk lets somebody in who has lost their phone', {
     await tour.press('Remove');
     await tour.see('Not set up');
     await tour.press('Reset password');
+    await tour.page.getByLabel('End the current password now').check();
     await tour.press('Create link');
     const link = await copied(tour, 'link');
+    const old = { password: 'the password of ana' };
+    await expect(tour.api('POST auth/userpass/login/ana', old, '')).rejects.toThrow('invalid');
     const ana = await tour.guest();
     await choosePassword(ana, link);
     await enrol(ana);

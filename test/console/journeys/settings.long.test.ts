@@ -1,10 +1,7 @@
-import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished } from 'vitest';
-import { strongroomProgram } from '../../harness/brokered-shop.ts';
-import { rootToken } from '../../harness/development-node.ts';
+import { expect } from 'vitest';
 import { startGitlabVariables } from '../../harness/gitlab-variables.ts';
 import { startKubernetesCluster } from '../../harness/kubernetes-cluster.ts';
 import { codeAt, keyIn } from '../../harness/second-factor.ts';
@@ -12,38 +9,10 @@ import { startPostgres } from '../../harness/servers/postgres.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 import { choose } from '../browser.ts';
 import { journey, type Tour } from './journey.ts';
-import { addUser, policyOf, type Site } from './site.ts';
+import { addUser, policyOf } from './site.ts';
+import { follow, reachable, shell } from './steps.ts';
 
 const MANAGE = 'create read update delete list';
-
-/** Runs a line of shell as a user of the command line. */
-function shell({ origin, namespace }: Site, line: string, token = rootToken): string {
-  const env = {
-    PATH: process.env['PATH'],
-    HOME: temporaryFolder(),
-    STRONGROOM_ADDR: origin,
-    STRONGROOM_NAMESPACE: namespace,
-    STRONGROOM_TOKEN: token,
-  };
-  const script = `strongroom() { "${process.execPath}" "${strongroomProgram}" --insecure-plaintext "$@"; }\n${line}`;
-  return execFileSync('sh', ['-ec', script], { env, encoding: 'utf8' }).trim();
-}
-
-/** Stops a server after the run. A tenant reaches the node's own machine only if its profile says so. */
-async function reachable<Server extends AsyncDisposable>(site: Site, server: Server) {
-  onTestFinished(async () => await server[Symbol.asyncDispose]());
-  if (site.namespace !== '')
-    shell(
-      { ...site, namespace: '' },
-      `strongroom write sys/tenants/profiles/local networks=127.0.0.0/8
-      strongroom write sys/tenants/assignments/${site.namespace} profile=local`,
-    );
-  return server;
-}
-
-async function follow({ press }: Tour, ...names: (string | RegExp)[]) {
-  for (const name of names) await press(name);
-}
 
 /** Runs an action of the open setting, and returns one of its results. */
 async function act(tour: Tour, title: string, fields: Record<string, string>, result: string) {

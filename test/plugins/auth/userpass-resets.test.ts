@@ -1,5 +1,6 @@
+import { hashSync } from 'bcryptjs';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { userpass } from '../../../src/plugins/auth/index.ts';
+import { approle, userpass } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
 
 let http: HttpVault;
@@ -18,7 +19,7 @@ const rule = (path: string, capability: string, more = '') =>
   `path "auth/userpass/users/${path}" { capabilities = ["${capability}"] ${more} }\n`;
 
 beforeAll(async () => {
-  http = await startHttpVault([userpass()]);
+  http = await startHttpVault([userpass(), approle()]);
   await post('sys/auth/userpass', { type: 'userpass' });
 });
 beforeEach(async () => {
@@ -102,4 +103,18 @@ it('only somebody who may set a password can start its reset', async () => {
       policy,
       403,
     ]);
+});
+
+it('a reset survives the login that replaces an imported hash', async () => {
+  await post(`auth/userpass/users/${user}`, { password_hash: hashSync('imported', 5) });
+  await start();
+  expect((await login('imported')).status).toBe(200);
+  expect((await finish()).status).toBe(200);
+});
+
+it('the path of a reset does not reveal which other auth methods exist', async () => {
+  await post('sys/auth/programs', { type: 'approle' });
+  const at = async (mount: string) =>
+    (await post(`auth/${mount}/reset/ana`, { password: 'a', new_password: 'b' }, '')).text;
+  expect(await at('programs')).toBe(await at('absent'));
 });

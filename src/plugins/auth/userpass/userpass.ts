@@ -1,6 +1,7 @@
 import {
   authResponse,
   defineOperation,
+  isSameSecret,
   type Operation,
   type Plugin,
   requesterOf,
@@ -11,7 +12,7 @@ import { requireSamePolicies } from '../renewal.ts';
 import { grantOf } from '../token-settings.ts';
 import { isBcrypt, Passwords } from './password.ts';
 import { resetKind, resetOperations } from './resets.ts';
-import { grantOfUser, named, password, USER, userOperations, users } from './users.ts';
+import { grantOfUser, named, password, resets, USER, userOperations, users } from './users.ts';
 
 const auth = 'userpass';
 
@@ -56,11 +57,13 @@ function login(passwords: Passwords): Operation {
         if (known === undefined) throw wrongCredentials('There is no user of this name');
         if (!isRight || request.password === '') throw wrongCredentials('The password is wrong');
         // bcrypt runs on the event loop, and its time reveals that the user exists, so it is only used until now.
-        if (isBcrypt(known.password) && !c.isReadOnly)
-          users.write(c, name, {
-            ...known,
-            password: await passwords.hash(request.password, attempt),
-          });
+        if (isBcrypt(known.password) && !c.isReadOnly) {
+          const hashed = await passwords.hash(request.password, attempt);
+          users.write(c, name, { ...known, password: hashed });
+          const reset = resets.read(c, name);
+          if (reset && isSameSecret(reset.replaces, known.password))
+            resets.write(c, [name], { ...reset, replaces: hashed });
+        }
         return c.issueToken(grantOfUser(name, known));
       },
       renew(c, { meta, policies }) {

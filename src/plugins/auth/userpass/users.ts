@@ -8,6 +8,7 @@ import {
   type Operation,
   requesterOf,
   revision,
+  steeringFields,
   storeOf,
   unlessDamaged,
   type WriteContext,
@@ -94,11 +95,12 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
     users.put({
       summary: 'Creates a user, or changes the given settings',
       requestFields: { password: { ...password, optional: true }, passwordHash, ...tokenSettings },
-      async changed(c, request, before) {
+      async changed(c, request, before, name) {
         const stored = before?.password ?? c.undeleted?.['storedHash'];
         const hashed = (await hashOf(passwords, request, requesterOf(c))) ?? stored;
         if (typeof hashed !== 'string')
           throw invalidRequest('Cannot create the user: missing password');
+        if (before && hashed !== before.password) resets.delete(c, name);
         return { ...settingsFrom(request, before), password: hashed };
       },
     }),
@@ -141,6 +143,7 @@ function changeOperations(passwords: Passwords): readonly Operation[] {
           if (hashed === undefined)
             throw invalidRequest('Cannot change the password: missing password');
           users.write(c, request.user, { ...before, password: hashed });
+          resets.delete(c, users.spelled(request.user));
           return {};
         },
       },
@@ -150,7 +153,7 @@ function changeOperations(passwords: Passwords): readonly Operation[] {
       name: 'userpass.putPolicies',
       summary: "Sets the policies of a user's tokens",
       pathTemplate: `${path}/policies`,
-      request: { ...named, tokenPolicies, policies },
+      request: { ...named, tokenPolicies, policies, ...steeringFields },
       run: {
         kind: 'write',
         handle(c, request) {
