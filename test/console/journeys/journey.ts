@@ -5,7 +5,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { Browser } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { SeededRandom } from '../../../src/lib/index.ts';
 import { chromiumPath } from '../../harness/chromium.ts';
 import { startBrowser, type Visitor, visit } from '../browser.ts';
@@ -84,7 +84,7 @@ export function journey<Prepared = void, Result = void>(
     const applying = CONDITIONS.filter((condition) => declared.except?.[condition] === undefined);
     for (const conditions of draw(name, applying))
       it(`with ${conditions.join(', ') || 'no condition'}`, { timeout: RUN_MS_MAX }, async () => {
-        await using site = await startSite(new Set(conditions));
+        const site = await startSite(new Set(conditions));
         expect(await run(browser, site, declared)).toEqual([]);
       });
   });
@@ -107,11 +107,10 @@ async function run<Prepared, Result>(
   const prepared = (await declared.setUp?.(site)) as Prepared;
   const me = await addAccount(site, declared.rights, declared.lookups ?? {});
   const visitors: Visitor[] = [];
-  await using stack = new AsyncDisposableStack();
   const guest = async () => {
     const visitor = await visit(browser, { origin: site.origin, token: undefined });
     visitors.push(visitor);
-    stack.defer(async () => {
+    onTestFinished(async () => {
       await visitor.page.unrouteAll({ behavior: 'ignoreErrors' });
       await visitor.context.close();
     });

@@ -1,3 +1,4 @@
+import { onTestFinished } from 'vitest';
 import { strongroomProgram } from '../../harness/brokered-shop.ts';
 import {
   type DevelopmentNode,
@@ -41,11 +42,9 @@ export interface Account {
 export const APPROVERS = 'approvers';
 const WRITES = new Set(['create', 'update', 'patch', 'delete']);
 
-export async function startSite(
-  conditions: ReadonlySet<Condition>,
-): Promise<Site & AsyncDisposable> {
-  await using stack = new AsyncDisposableStack();
-  const node = stack.use(await startDevelopmentNode([strongroomProgram], temporaryFolder()));
+export async function startSite(conditions: ReadonlySet<Condition>): Promise<Site> {
+  const node = await startDevelopmentNode([strongroomProgram], temporaryFolder());
+  onTestFinished(() => node[Symbol.asyncDispose]());
   const origin = `http://${node.address}`;
   const namespace = conditions.has('namespace') ? 'tenant' : '';
   await apiOf(
@@ -58,16 +57,7 @@ export async function startSite(
     config: { listing_visibility: 'unauth' },
   });
   const mfaMethodId = conditions.has('mfa') ? await requireMfa(api) : '';
-  stack.move();
-  return {
-    node,
-    origin,
-    namespace,
-    conditions,
-    mfaMethodId,
-    api,
-    [Symbol.asyncDispose]: () => node[Symbol.asyncDispose](),
-  };
+  return { node, origin, namespace, conditions, mfaMethodId, api };
 }
 
 /** Adds the person who makes the journey. */

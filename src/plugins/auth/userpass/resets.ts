@@ -6,6 +6,7 @@ import { fromHex, hex, invalidRequest } from '../../../lib/index.ts';
 import {
   authResponse,
   defineOperation,
+  isSameSecret,
   type Operation,
   type RecordKind,
   requesterOf,
@@ -89,7 +90,7 @@ function finishReset(passwords: Passwords): Operation {
         if (user === undefined || reset === undefined || !isRight)
           throw wrongCredentials('The user has no reset with this temporary password');
         if (reset.expiresAtMs <= c.nowMs) throw wrongCredentials('The reset has expired');
-        if (reset.replaces !== user.password)
+        if (!isSameSecret(reset.replaces, user.password))
           throw wrongCredentials('The password was changed after the reset began');
         const { issuer } = reset;
         if (issuer && c.activePerson(fromHex(issuer.namespace), issuer.id) === undefined)
