@@ -68,7 +68,10 @@ const titles = (links: { title: string }[]) => links.map(({ title }) => title);
 it('forms name only operations and fields that exist', () => {
   const unknown = catalogue.plugins.flatMap(({ type, forms = {} }) =>
     Object.entries(forms).flatMap(
-      ([suffix, { common = [], proposed = {}, presets = [], derived = [], of, testedBy }]) => {
+      ([
+        suffix,
+        { common = [], proposed = {}, presets = [], derived = [], usedBy = [], of, testedBy },
+      ]) => {
         const name = `${type}.${suffix}`;
         const described = [...common, ...derived, ...presets.flatMap((one) => one.common)].map(
           (one) => (typeof one === 'string' ? { name: one } : one),
@@ -77,7 +80,7 @@ it('forms name only operations and fields that exist', () => {
           ...described.flatMap((one) => [one.name, ...Object.keys(one.when ?? {})]),
           ...Object.keys(proposed),
         ];
-        const named = [suffix, of, testedBy].map((one) => one && siblingName(name, one));
+        const named = [suffix, of, testedBy, ...usedBy].map((one) => one && siblingName(name, one));
         return [
           ...[...named, ...described.map(({ suggests }) => suggests)].filter(
             (one) => one && !catalogue.operations.has(one),

@@ -29,8 +29,8 @@ journey('A developer finds a secret, gets a certificate and encrypts a text', {
   rights: {
     'secret/metadata/*': 'read list',
     'pki/issue/web': 'update',
-    'transit/encrypt/orders': 'update',
   },
+  lookups: { 'transit/encrypt/orders': 'update' },
   async setUp({ api }) {
     for (const type of ['pki', 'transit']) await api(`POST sys/mounts/${type}`, { type });
     await api('POST sys/mounts/secret', { type: 'kv-v2' });

@@ -22,6 +22,7 @@ export function sshEngine(managed: ManagedKeys): Plugin {
     about: 'Certificates and one-time passwords for OpenSSH.',
     forms: {
       putRole: {
+        usedBy: ['sign', 'createPassword'],
         common: [
           {
             name: 'keyType',

@@ -39,6 +39,7 @@ export function transitEngine(managed: ManagedKeys, prepareUse = alwaysPrepared)
     about: 'Encrypts and signs with keys that stay in the vault.',
     forms: {
       configureKey: {
+        usedBy: ['encrypt', 'decrypt'],
         title: 'Key',
         common: ['autoRotatePeriodMs', 'minDecryptionVersion', 'deletionAllowed'],
       },

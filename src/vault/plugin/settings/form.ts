@@ -20,6 +20,8 @@ export interface Form {
   readonly of?: string;
   /** For the write of a key, which is no setting: it gets the same pages, without editing and history. */
   readonly isKey?: true;
+  /** Operations without a form whose paths name the setting. People who may only run those still find it. */
+  readonly usedBy?: readonly string[];
   /** The operation that tries the same fields without saving them. */
   readonly testedBy?: string;
 }

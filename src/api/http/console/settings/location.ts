@@ -12,6 +12,7 @@ import {
   mountedKind,
   type PageKind,
   parentOf,
+  siblingName,
 } from './catalogue.ts';
 import { pluralOf, typeTitle } from './wording.ts';
 
@@ -137,9 +138,14 @@ export async function usableKinds(
 }
 
 /** The operations that name one setting of a kind. */
-export function operationsOn({ actions }: Catalogue, kind: PageKind): readonly Operation[] {
+export function operationsOn(
+  { actions, operations }: Catalogue,
+  kind: PageKind,
+): readonly Operation[] {
   const own = actions.filter(({ of }) => of === kind).map(({ operation }) => operation);
-  return [kind.get, kind.put, ...(kind.delete ? [kind.delete] : []), ...own];
+  const uses =
+    kind.form.usedBy?.map((name) => operations.get(siblingName(kind.put.name, name))) ?? [];
+  return [kind.get, kind.put, kind.delete, ...own, ...uses].filter((one) => one !== undefined);
 }
 
 /** The mount that a setting is, if the caller may use it. */
