@@ -8,10 +8,8 @@ import { Star } from '../components/star.tsx';
 import { useResponse } from '../components/use-response.ts';
 import { When } from '../components/when.tsx';
 import { DeleteButton } from '../secret/delete-button.tsx';
-import { LastRequests, Programs, Rotation } from '../secret/facts.tsx';
 import { DownloadButton, ImportButton } from '../secret/file-buttons.tsx';
 import { dataPath, isGone, type OpenSecret, openSecret, readSecret } from '../secret/kv.ts';
-import { LinkPermissions } from '../secret/link-permissions.tsx';
 import { LinkNotices, Links } from '../secret/links.tsx';
 import { splitPath } from '../secret/location.ts';
 import { Share } from '../secret/share.tsx';
@@ -19,7 +17,6 @@ import { Tags } from '../secret/tags.tsx';
 import { useChanges } from '../secret/use-changes.ts';
 import { Values } from '../secret/values.tsx';
 import { Versions } from '../secret/versions.tsx';
-import { SyncsOf } from '../secret-sync/syncs-of.tsx';
 
 /** A secret with all its details except its values. */
 export function SecretPage({ path, query }: PageProps) {
@@ -143,11 +140,27 @@ function Opened(props: {
   );
 }
 
+const nothing = () => null;
+const LOADING = {
+  LastRequests: nothing,
+  Programs: nothing,
+  LinkPermissions: nothing,
+  SyncsOf: nothing,
+  Rotation: nothing,
+};
+
 /** Shows one kind of detail at a time, and loads only that. */
 function Details(props: Parameters<typeof Opened>[0] & { readonly isCurrent: boolean }) {
   const { path, secret, isCurrent, onChange } = props;
   const { location, rights, metadata } = secret;
   const [chosen, choose] = useState('Versions');
+  const needsMore = chosen !== 'Versions';
+  const [loaded] = useResponse(
+    async () => needsMore && (await import('../secret/more-details.tsx')),
+    [needsMore],
+  );
+  const { LastRequests, Programs, LinkPermissions, SyncsOf, Rotation } =
+    (loaded.kind === 'here' && loaded.value) || LOADING;
   const parts = Object.entries({
     Versions: metadata && <Versions {...props} metadata={metadata} />,
     'Recent requests': rights.audit && <LastRequests path={path} />,
@@ -174,6 +187,7 @@ function Details(props: Parameters<typeof Opened>[0] & { readonly isCurrent: boo
           </button>
         ))}
       </div>
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {parts.find(([title]) => title === chosen)?.[1]}
     </section>
   );
