@@ -166,15 +166,19 @@ const mayImport = {
     'lib/telemetry',
   ],
   'plugins/audit-sinks': ['vault', 'outbound/egress', 'lib/jobs', 'lib', 'lib/telemetry'],
-<<<<<<< HEAD
   // A door of its own, so that other commands start without the checks.
   'doctor/queries': ['lib', 'lib/wire'],
   doctor: ['doctor/queries', 'seal', 'lib', 'lib/wire'],
-  api: ['doctor', 'vault', 'lib/wire', 'lib', 'lib/telemetry'],
-=======
   'formats/yaml': ['lib'],
-  api: ['vault', 'formats/setting-pages', 'formats/yaml', 'lib/wire', 'lib', 'lib/telemetry'],
->>>>>>> main
+  api: [
+    'doctor',
+    'vault',
+    'formats/setting-pages',
+    'formats/yaml',
+    'lib/wire',
+    'lib',
+    'lib/telemetry',
+  ],
   client: ['client/own-identity', 'lib', 'lib/wire'],
   // These also run in browsers, so they use nothing of Node.
   'formats/secret-files': ['lib'],

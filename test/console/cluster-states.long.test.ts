@@ -136,6 +136,7 @@ describe.skipIf(chromiumPath === undefined)(
       await root.press('Seal all nodes');
       for (const { see } of [root, nodes, idle]) await see('This node is sealed');
       await nodes.lose('Serves reads and writes');
+      expect(await idle.page.innerText('main')).not.toContain('network connection');
       await nodes.inspect('nodes-sealed');
       await root.inspect('sealed');
       await root.page.reload();
@@ -183,6 +184,7 @@ describe.skipIf(chromiumPath === undefined)(
       await Promise.all([1, 3].map((node) => cluster.node(node).stop('SIGKILL')));
       await idle.see('a majority of the voters is down');
       await nodes.lose('Serves reads and writes');
+      expect(await idle.page.innerText('main')).not.toContain('network connection');
       await nodes.inspect('no-majority');
       await idle.page.reload();
       await idle.see('a majority of the voters is down');
