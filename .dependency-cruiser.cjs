@@ -167,11 +167,11 @@ const mayImport = {
   ],
   'plugins/audit-sinks': ['vault', 'outbound/egress', 'lib/jobs', 'lib', 'lib/telemetry'],
   // A door of its own, so that other commands start without the checks.
-  'doctor/queries': ['lib', 'lib/wire'],
-  doctor: ['doctor/queries', 'seal', 'lib', 'lib/wire'],
+  'api/doctor/queries': ['lib', 'lib/wire'],
+  'api/doctor': ['api/doctor/queries', 'seal', 'lib', 'lib/wire'],
   'formats/yaml': ['lib'],
   api: [
-    'doctor',
+    'api/doctor',
     'vault',
     'formats/setting-pages',
     'formats/yaml',
@@ -240,8 +240,8 @@ const mayImport = {
   // Nodes of this machine: for `strongroom up`, and for the clusters of chaos/, test/ and bench/.
   'cli/local-cluster': ['client', 'hsm', 'server/config', 'client/vault-http', 'lib'],
   cli: [
-    'doctor',
-    'doctor/queries',
+    'api/doctor',
+    'api/doctor/queries',
     'outbound/aws',
     'outbound/azure',
     'outbound/cloud-tools',

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { checks } from '../../src/doctor/index.ts';
+import { checks } from '../../src/api/doctor/index.ts';
 import { productionCases, smallCases } from '../system/doctor-advice/index.ts';
 
 it('every check of doctor has a case that follows its advice', () => {

@@ -1,6 +1,6 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Result } from '../../src/doctor/index.ts';
+import type { Result } from '../../src/api/doctor/index.ts';
 import { chromiumPath } from '../harness/chromium.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';

@@ -1,4 +1,4 @@
-import { seesLeader } from '../../doctor/queries/index.ts';
+import { seesLeader } from '../../api/doctor/queries/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import type { SignedHead } from '../../plugins/audit-sinks/index.ts';
 import type { Cli } from '../cli.ts';

@@ -1,4 +1,4 @@
-import { allSteps, mergedGroups } from '../../doctor/queries/index.ts';
+import { allSteps, mergedGroups } from '../../api/doctor/queries/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { Progress } from '../output/progress.ts';

@@ -1,4 +1,4 @@
-import { carryCommand, linesOf } from '../../doctor/queries/index.ts';
+import { carryCommand, linesOf } from '../../api/doctor/queries/index.ts';
 import type { messages } from '../../lib/wire/index.ts';
 import { safeForTerminal } from '../output/table.ts';
 import { durationText } from '../output/times.ts';

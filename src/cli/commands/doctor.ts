@@ -1,4 +1,4 @@
-import type { Day } from '../../doctor/index.ts';
+import type { Day } from '../../api/doctor/index.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 

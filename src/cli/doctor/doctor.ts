@@ -1,4 +1,4 @@
-import { checks, type Result, runChecks } from '../../doctor/index.ts';
+import { checks, type Result, runChecks } from '../../api/doctor/index.ts';
 import type { Cli } from '../cli.ts';
 import { exitStatus } from '../errors/exit-status.ts';
 import { safeForTerminal } from '../output/table.ts';

@@ -1,4 +1,4 @@
-import type { Source } from '../../doctor/index.ts';
+import type { Source } from '../../api/doctor/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import { isLike020 } from '../input/compat.ts';

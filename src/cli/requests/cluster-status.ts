@@ -1,4 +1,4 @@
-import { seesLeader } from '../../doctor/queries/index.ts';
+import { seesLeader } from '../../api/doctor/queries/index.ts';
 import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { resolveTarget } from './target.ts';

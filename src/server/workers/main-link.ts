@@ -51,11 +51,12 @@ export class MainLink {
   }
 
   /** Has another node answer a client's request. Only the main process is connected to it. @throws StrongroomError */
-  async forwardTo(
-    node: number,
-    { signal, notes: _, ...request }: VaultRequest,
-  ): Promise<VaultResponse> {
-    const bytes = await this.request('forward-to', serialize([node, request]), signal);
+  async forwardTo(node: number, { signal, ...request }: VaultRequest): Promise<VaultResponse> {
+    const bytes = await this.request(
+      'forward-to',
+      serialize([node, { ...request, notes: undefined }]),
+      signal,
+    );
     return deserialize(bytes) as VaultResponse;
   }
 

@@ -1,7 +1,7 @@
-import type { Source } from '../../../doctor/index.ts';
 import { hasCode, type Payload } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
 import { CallScope } from '../../calls/call-scope.ts';
+import type { Source } from '../../doctor/index.ts';
 import { decodeResponse, encodeResponse } from '../../grpc/on-behalf.ts';
 import type { HttpCall } from '../http-call.ts';
 import type { HttpResponse } from '../message.ts';
@@ -16,7 +16,7 @@ export async function reportChecks(call: HttpCall): Promise<HttpResponse> {
     await source.call('token.lookupSelf', {}).catch((error: unknown) => {
       if (isSessionInvalid(error) || !hasCode(error, 'auth.permission-denied')) throw error;
     });
-    const { checks, runChecks } = await import('../../../doctor/index.ts');
+    const { checks, runChecks } = await import('../../doctor/index.ts');
     const results = await runChecks(source, ({ isSlow }) => !(isQuick && isSlow));
     // The first page has to load fast, and shows only these titles.
     if (isQuick) {

@@ -1,4 +1,4 @@
-import { damagedRecords, titleOf } from '../../../doctor/queries/index.ts';
+import { damagedRecords, titleOf } from '../../../api/doctor/queries/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { carryCommand, isOfOlderLeader, listInSteps } from '../../../doctor/queries/index.ts';
+import { carryCommand, isOfOlderLeader, listInSteps } from '../../../api/doctor/queries/index.ts';
 import { hasCode, StrongroomError } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
 import { carryInSteps } from '../../backups/carry-in-steps.ts';

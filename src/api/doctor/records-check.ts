@@ -1,4 +1,4 @@
-import { hasCode } from '../lib/index.ts';
+import { hasCode } from '../../lib/index.ts';
 import type { Check, Trouble } from './check.ts';
 import { damagedRecords, titleOf } from './queries/index.ts';
 

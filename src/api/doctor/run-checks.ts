@@ -1,4 +1,4 @@
-import { hasCode, StrongroomError } from '../lib/index.ts';
+import { hasCode, StrongroomError } from '../../lib/index.ts';
 import { accessChecks } from './access-checks.ts';
 import { alertCheck } from './alert-check.ts';
 import { apiCertificateCheck } from './api-certificate-check.ts';

@@ -1,5 +1,5 @@
-import { hasCode, StrongroomError, safeForTerminal, shellWord } from '../lib/index.ts';
-import type { KnownName, messages, RequestOf, ResponseOf } from '../lib/wire/index.ts';
+import { hasCode, StrongroomError, safeForTerminal, shellWord } from '../../lib/index.ts';
+import type { KnownName, messages, RequestOf, ResponseOf } from '../../lib/wire/index.ts';
 import { seesLeader } from './queries/index.ts';
 import type { Source } from './source.ts';
 

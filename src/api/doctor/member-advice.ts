@@ -1,6 +1,6 @@
 /** Advice that adds, removes or repairs nodes. */
-import { ANY_CODE, rethrowUnless, safeForTerminal, shellWord } from '../lib/index.ts';
-import type { messages } from '../lib/wire/index.ts';
+import { ANY_CODE, rethrowUnless, safeForTerminal, shellWord } from '../../lib/index.ts';
+import type { messages } from '../../lib/wire/index.ts';
 import type { Trouble } from './check.ts';
 import { canBeChecked, type Facts } from './facts.ts';
 import { AFTER_MANUAL_SEAL, BY_ITSELF } from './seal-advice.ts';

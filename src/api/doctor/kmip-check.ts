@@ -1,4 +1,4 @@
-import { shellWord, timeText } from '../lib/index.ts';
+import { shellWord, timeText } from '../../lib/index.ts';
 import { AS_WRITER, type Check, type Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 import { mountsOf } from './renewals-check.ts';

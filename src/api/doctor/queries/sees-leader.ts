@@ -1,4 +1,4 @@
-import type { ResponseOf } from '../../lib/wire/index.ts';
+import type { ResponseOf } from '../../../lib/wire/index.ts';
 
 export function seesLeader({ members }: ResponseOf<'cluster.status'>): boolean {
   return members.some(({ role, outage }) => role === 'leader' && !outage);

@@ -1,4 +1,4 @@
-import { hasCode } from '../lib/index.ts';
+import { hasCode } from '../../lib/index.ts';
 import { AS_WRITER, type Check, type Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 

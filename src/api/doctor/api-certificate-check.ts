@@ -1,4 +1,4 @@
-import { safeForTerminal, timeText } from '../lib/index.ts';
+import { safeForTerminal, timeText } from '../../lib/index.ts';
 import type { Check } from './check.ts';
 import type { Facts } from './facts.ts';
 

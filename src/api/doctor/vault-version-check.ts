@@ -1,4 +1,4 @@
-import { VAULT_CURRENT, VAULT_SPOKEN } from '../lib/index.ts';
+import { VAULT_CURRENT, VAULT_SPOKEN } from '../../lib/index.ts';
 import type { Check } from './check.ts';
 
 export const vaultVersionCheck: Check = {

@@ -1,5 +1,5 @@
-import { hasCode, type StrongroomError, safeForTerminal } from '../../lib/index.ts';
-import type { messages, ResponseOf } from '../../lib/wire/index.ts';
+import { hasCode, type StrongroomError, safeForTerminal } from '../../../lib/index.ts';
+import type { messages, ResponseOf } from '../../../lib/wire/index.ts';
 
 /** The most names in a group, from all steps together. */
 const NAMED_MAX = 20;

@@ -1,5 +1,5 @@
-import { rethrowUnless } from '../lib/index.ts';
-import type { ResponseOf } from '../lib/wire/index.ts';
+import { rethrowUnless } from '../../lib/index.ts';
+import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Check, Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 

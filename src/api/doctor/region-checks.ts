@@ -1,4 +1,4 @@
-import { shellWord } from '../lib/index.ts';
+import { shellWord } from '../../lib/index.ts';
 import type { Check } from './check.ts';
 import type { Facts } from './facts.ts';
 import { addNode } from './member-advice.ts';

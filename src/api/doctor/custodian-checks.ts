@@ -1,4 +1,4 @@
-import { hasCode } from '../lib/index.ts';
+import { hasCode } from '../../lib/index.ts';
 import type { Check } from './check.ts';
 import type { Facts } from './facts.ts';
 import { newShares } from './seal-advice.ts';

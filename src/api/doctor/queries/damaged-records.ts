@@ -1,4 +1,4 @@
-import type { messages, ResponseOf } from '../../lib/wire/index.ts';
+import type { messages, ResponseOf } from '../../../lib/wire/index.ts';
 
 /** Has the leader decrypt everything, and yields the records for which that fails. */
 export async function* damagedRecords(

@@ -1,4 +1,4 @@
-import { timeText } from '../lib/index.ts';
+import { timeText } from '../../lib/index.ts';
 import type { Check } from './check.ts';
 
 const NAMED_MAX = 20;

@@ -4,8 +4,8 @@ import {
   StrongroomError,
   safeForTerminal,
   timeText,
-} from '../lib/index.ts';
-import type { messages, RequestOf } from '../lib/wire/index.ts';
+} from '../../lib/index.ts';
+import type { messages, RequestOf } from '../../lib/wire/index.ts';
 import { AS_WRITER, type Check, type Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 import { mountsOf } from './renewals-check.ts';

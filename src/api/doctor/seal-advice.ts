@@ -1,6 +1,6 @@
 /** Advice that changes slots. Once a cluster has held a ceremony, a single command would break the chain of transcripts. */
-import { ANY_CODE, rethrowUnless, shellWord } from '../lib/index.ts';
-import type { messages } from '../lib/wire/index.ts';
+import { ANY_CODE, rethrowUnless, shellWord } from '../../lib/index.ts';
+import type { messages } from '../../lib/wire/index.ts';
 import type { Facts } from './facts.ts';
 
 export const BY_ITSELF =
@@ -45,7 +45,7 @@ export async function repairShares(facts: Facts, slot: string): Promise<string> 
 
 /** A ceremony records the key of every slot, so it needs each envelope to be readable. */
 async function canHoldCeremony(facts: Facts): Promise<boolean> {
-  const { sealFactsOf } = await import('../seal/index.ts');
+  const { sealFactsOf } = await import('../../seal/index.ts');
   const { records } = await facts.query('recovery.begin', {});
   try {
     sealFactsOf({ read: (wanted) => records.find(({ name }) => name === wanted)?.value });
@@ -96,7 +96,7 @@ function ceremony(kind: string, slot: string): string {
 }
 
 async function hasCeremonies(facts: Facts): Promise<boolean> {
-  const { CEREMONIES_RECORD } = await import('../seal/index.ts');
+  const { CEREMONIES_RECORD } = await import('../../seal/index.ts');
   const { records } = await facts.query('recovery.begin', {}).catch(unknown);
   return records?.some(({ name }) => name === CEREMONIES_RECORD) === true;
 }

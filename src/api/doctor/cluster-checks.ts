@@ -4,8 +4,8 @@ import {
   StrongroomError,
   safeForTerminal,
   shellWord,
-} from '../lib/index.ts';
-import type { messages } from '../lib/wire/index.ts';
+} from '../../lib/index.ts';
+import type { messages } from '../../lib/wire/index.ts';
 import type { Check } from './check.ts';
 import type { Facts, OfNode } from './facts.ts';
 import { addVoter, repairNode, VOTERS_MIN, waitingNodes } from './member-advice.ts';

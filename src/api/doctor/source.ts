@@ -1,4 +1,4 @@
-import type { CallOperation, messages, ResponseOf } from '../lib/wire/index.ts';
+import type { CallOperation, messages, ResponseOf } from '../../lib/wire/index.ts';
 import type { Progress } from './queries/index.ts';
 
 /** How the checks reach the cluster. Every call has the rights of the user, and no others. */

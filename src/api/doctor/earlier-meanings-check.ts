@@ -1,5 +1,5 @@
-import { shellWord } from '../lib/index.ts';
-import type { ResponseOf } from '../lib/wire/index.ts';
+import { shellWord } from '../../lib/index.ts';
+import type { ResponseOf } from '../../lib/wire/index.ts';
 import type { Check, Trouble } from './check.ts';
 
 type Affected = ResponseOf<'why.earlierMeanings'>['objects'][number];

@@ -1,4 +1,4 @@
-import { shellWord } from '../lib/index.ts';
+import { shellWord } from '../../lib/index.ts';
 import type { Check, Trouble } from './check.ts';
 
 const NAMED_MAX = 10;
