@@ -1,8 +1,12 @@
 import { hasCode, type Payload } from '../../../lib/index.ts';
-import type { messages } from '../../../lib/wire/index.ts';
+import {
+  anyMethods,
+  decodeMessage,
+  encodeMessage,
+  type messages,
+} from '../../../lib/wire/index.ts';
 import { CallScope } from '../../calls/call-scope.ts';
 import type { Source } from '../../doctor/index.ts';
-import { decodeResponse, encodeResponse } from '../../grpc/on-behalf.ts';
 import type { HttpCall } from '../http-call.ts';
 import type { HttpResponse } from '../message.ts';
 import { bodyOf, isSessionInvalid, jsonResponse, reportingErrors } from './calls.ts';
@@ -48,7 +52,8 @@ function sourceOf({ parts, signal }: HttpCall): Source {
     const payload = await runner.invoke(operation, request, caller, scope);
     if (operation === 'cluster.status') ownNode = payload['node'];
     // Decoding fills in the default values, which handlers may omit.
-    return decodeResponse(operation, encodeResponse(operation, { payload })).payload;
+    const type = anyMethods.get(operation)?.response;
+    return type === undefined ? payload : decodeMessage(type, encodeMessage(type, payload));
   };
   return {
     namespace,
