@@ -70,7 +70,7 @@ describe.skipIf(chromiumPath === undefined)(
         .not.toContain('unknown');
       const checks = await doctor();
       await using root = await open('/ui/', cluster.rootToken);
-      await root.see('A root token exists');
+      await root.see('The seal has no HSM');
       await root.inspect('home');
       await root.page.getByRole('link', { name: 'Run all checks' }).click();
       for (const { found, mend } of checks.flatMap(({ troubles }) => troubles))
