@@ -1,6 +1,6 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Result } from '../../src/doctor/index.ts';
+import type { Result } from '../../src/api/doctor/index.ts';
 import { chromiumPath } from '../harness/chromium.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
@@ -70,7 +70,7 @@ describe.skipIf(chromiumPath === undefined)(
         .not.toContain('unknown');
       const checks = await doctor();
       await using root = await open('/ui/', cluster.rootToken);
-      await root.see('Run all checks');
+      await root.see('The seal has no HSM');
       await root.inspect('home');
       await root.page.getByRole('link', { name: 'Run all checks' }).click();
       for (const { found, mend } of checks.flatMap(({ troubles }) => troubles))
@@ -136,6 +136,7 @@ describe.skipIf(chromiumPath === undefined)(
       await root.press('Seal all nodes');
       for (const { see } of [root, nodes, idle]) await see('This node is sealed');
       await nodes.lose('Serves reads and writes');
+      expect(await idle.page.innerText('main')).not.toContain('network connection');
       await nodes.inspect('nodes-sealed');
       await root.inspect('sealed');
       await root.page.reload();
@@ -183,6 +184,7 @@ describe.skipIf(chromiumPath === undefined)(
       await Promise.all([1, 3].map((node) => cluster.node(node).stop('SIGKILL')));
       await idle.see('a majority of the voters is down');
       await nodes.lose('Serves reads and writes');
+      expect(await idle.page.innerText('main')).not.toContain('network connection');
       await nodes.inspect('no-majority');
       await idle.page.reload();
       await idle.see('a majority of the voters is down');

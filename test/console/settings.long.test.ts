@@ -182,12 +182,13 @@ describe.skipIf(chromiumPath === undefined)('the page of settings', { timeout },
     const token = await fixture.tls.vault.tokenWith(`
       path "transit/+/sam*" { capabilities = ["update"] }
       path "database/roles/*" { capabilities = ["read", "list"] }`);
-    const { page, open, context } = await fixture.visitor(token);
-    await open('/ui/keys');
+    const visitor = await fixture.visitor(token);
+    const { page, context } = visitor;
+    await visitor.open('/ui/keys');
     await page.getByLabel('Open a name').fill('sample');
     await page.keyboard.press('Enter');
     await page.getByRole('button', { name: 'Encrypt text' }).waitFor();
-    await open('/ui/databases');
+    await visitor.open('/ui/databases');
     for (const name of ['Manage database/', 'Roles', 'sample'])
       await page.getByRole('link', { name, exact: true }).click();
     await page.getByText('Creation statements').waitFor();

@@ -160,7 +160,7 @@ describe('the page offers what policies allow', () => {
   });
 });
 
-it.each([
+it.each<object>([
   { ttlMs: 'long' },
   { allowedDomains: 7 },
   { unknown: 1 },

@@ -1,5 +1,5 @@
 import type { SettingLink, SettingList } from '../../../../formats/setting-pages/index.ts';
-import { type Payload, rethrowUnless } from '../../../../lib/index.ts';
+import { type Payload, StrongroomError } from '../../../../lib/index.ts';
 import { fileType, listedSettings, pathFields } from '../../../../vault/index.ts';
 import { unlessDenied } from '../session-rights.ts';
 import { entryOf, mountedKind, parentOf } from './catalogue.ts';
@@ -126,10 +126,7 @@ async function mountTypes(
     may('namespace.listPlugins'),
   ]);
   const profile = mayReadProfile
-    ? await call
-        .invoke('tenant.ownProfile')
-        .catch(unlessDenied)
-        .catch((error: unknown) => void rethrowUnless(error, ['tenant.not-found']))
+    ? await call.invoke('tenant.ownProfile').catch(unlessDenied).catch(unlessAbsent)
     : undefined;
   const registered = mayListPlugins
     ? await call.invoke('namespace.listPlugins').catch(unlessDenied)
@@ -157,4 +154,9 @@ async function mountTypes(
       ? { ...one, title: typeTitle(one.type), values }
       : [];
   });
+}
+
+function unlessAbsent(error: unknown): undefined {
+  if (!(error instanceof StrongroomError) || error.traits.grpc !== 'NOT_FOUND') throw error;
+  return undefined;
 }
