@@ -19,6 +19,7 @@ describe.skipIf(chromiumPath === undefined)('the charts of the console', { timeo
       sequence: 200 - at,
       correlationId: `${at}`,
       timeMs: Date.now() - Math.round((at / 200) ** 2 * 40 * HOUR_MS),
+      record: '{}',
       name: 'ana',
       displayName: 'ana',
       operation: 'kv.get',

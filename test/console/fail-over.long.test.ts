@@ -46,9 +46,9 @@ describe.skipIf(chromiumPath === undefined)('the console of a cluster', () => {
     await page.getByLabel('What').selectOption('reads');
     const table = page.getByRole('table', { name: 'Audit log' });
     await table.getByRole('row', { name: 'ana Read secret/team/db' }).waitFor();
-    expect(await table.getByText('Failed').count()).toBe(0);
+    expect(await table.getByText('Denied').count()).toBe(0);
     await page.getByLabel('What').selectOption('refused');
-    await table.getByRole('row', { name: 'ana Failed' }).waitFor();
+    await table.getByRole('row', { name: 'ana Denied' }).waitFor();
     expect(await visitor.faults()).toEqual([]);
     const [file] = await Promise.all([
       page.waitForEvent('download'),

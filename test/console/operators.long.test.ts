@@ -148,6 +148,7 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
     expect(await offered(developer)).toEqual([
       'Secrets: Secrets, Inventory',
       'Sharing: Share text once, Open a shared secret',
+      'Settings: Settings',
     ]);
     // The search offers no more than the menu.
     await developer.page.keyboard.press('Control+k');
@@ -156,26 +157,26 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
     await visitor(ben).open('/ui/');
     expect((await offered(visitor(ben))).slice(2)).toEqual([
       'Requests: Approvals, Emergency access',
+      'Settings: Settings',
     ]);
     await visitor(root).open('/ui/');
     expect(await offered(visitor(root))).toEqual([
       'Secrets: Secrets, Inventory, Rotation',
-      'Engines: Databases, Certificates, Encryption keys, SSH, KMIP',
+      'Engines: Databases, Certificates, Encryption keys, SSH, KMIP, Secrets engines',
       'Integrations: Secret sync, AI agents',
       'Sharing: Share text once, Open a shared secret',
       'Requests: Approvals, Emergency access',
-      'Access: People and access, Auth methods',
+      'Access: People and access, Auth methods, Leases',
       'Audit log: Audit log',
-      'Operations: Nodes, Seal and HSM, Key register, Backups, Deleted items, Load and limits',
+      'Operations: Nodes, Seal and HSM, Key register, Backups, Health check, Deleted items, Load and limits',
+      'Settings: Settings, Namespaces',
     ]);
     expect(developer.complaints).toEqual([]);
     await developer.context.close();
     // In an empty namespace, the page shows users with the right how to begin.
     await fixture.tls.ask('POST sys/namespaces/bank');
     await visitor(root).open('/ui/?namespace=bank');
-    await visitor(root)
-      .page.getByText('strongroom --namespace bank secrets enable --path secret kv')
-      .waitFor();
+    await visitor(root).page.getByRole('link', { name: 'Enable a secrets engine' }).waitFor();
   });
 
   it('shares a text with a colleague, who opens it once', async () => {

@@ -43,14 +43,20 @@ export function OfferedList(props: {
         <ul class="offers">
           {visible.map((offer) => (
             <li key={`${offer.mount}/${offer.name}`}>
-              <a
-                class="path"
-                href={addressOf('settings', `${offer.mount}/${props.folder}/${offer.name}`)}
-              >
+              <span class="path">
                 {isMixed && <span class="within">{offer.mount}/</span>}
                 {offer.name}
-              </a>
-              {action(offer)}
+              </span>
+              <span class="buttons">
+                {action(offer)}
+                <a
+                  class="button"
+                  aria-label={`Settings of ${offer.name}`}
+                  href={addressOf('settings', `${offer.mount}/${props.folder}/${offer.name}`)}
+                >
+                  Settings
+                </a>
+              </span>
             </li>
           ))}
         </ul>

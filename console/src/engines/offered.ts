@@ -61,7 +61,7 @@ export async function enginesWith(kind: Kind): Promise<Engines> {
     mounts,
     partial,
     offered: found.flatMap(({ offered }) => offered),
-    mayAdd: mayWrite(rights, added),
+    mayAdd: found[0]?.mayWrite === true || mayWrite(rights, added),
   };
 }
 
@@ -90,7 +90,12 @@ async function offeredIn(mount: string, kind: Kind) {
   const offered = checked
     .filter((name) => kind.capabilities.some((capability) => may(rights, use + name, capability)))
     .map((name) => ({ mount, name }));
-  return { mount, offered, isPartial: !list.isComplete || names.length > NAMES_MAX };
+  return {
+    mount,
+    offered,
+    mayWrite: list.mayWrite,
+    isPartial: !list.isComplete || names.length > NAMES_MAX,
+  };
 }
 
 /** Creates the first engine of a type, unless an earlier attempt or somebody else already has. */

@@ -1,18 +1,16 @@
-import { call, capabilitiesAt, may } from '../components/call.ts';
+import { allowedOf, call, capabilitiesAt, may } from '../components/call.ts';
 import type { ResponseFields } from '../components/messages.ts';
 import { CallError } from '../components/post.ts';
 
 export type UsableService = ResponseFields<'broker.listUsable'>['services'][number];
 
-const MANAGED = 'sys/broker/services/any';
-
 /** The services that the user may use, and whether they may change them. */
 export async function readServices() {
   const [{ services }, rights] = await Promise.all([
     call('broker.listUsable', {}),
-    capabilitiesAt([MANAGED]),
+    allowedOf(['broker.putService']),
   ]);
-  return { services, mayChange: may(rights, MANAGED, 'update') };
+  return { services, mayChange: rights.length > 0 };
 }
 
 /** One request of a program to a service. */

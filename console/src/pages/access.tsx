@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { GrantAccess } from '../access/grant-access.tsx';
 import { FOR_PROGRAMS, type LoginMethod, loginMethods } from '../access/logins.ts';
 import { addressOf } from '../components/address.ts';
-import { call, capabilitiesAt, may } from '../components/call.ts';
+import { allowedOf, call, capabilitiesAt, may } from '../components/call.ts';
 import { Icon } from '../components/icon.tsx';
 import type { ResponseFields } from '../components/messages.ts';
 import { Problem } from '../components/notice.tsx';
@@ -38,11 +38,8 @@ const RESPONSES_MAX = 20;
 export function AccessPage({ path }: PageProps) {
   const [loaded, again] = useResponse(() => load(path), []);
   const [isGiving, setGiving] = useState(false);
-  const [rights] = useResponse(() => capabilitiesAt([PEOPLE, POLICIES]), []);
-  const mayAdd =
-    rights.kind === 'here' &&
-    may(rights.value, PEOPLE, 'update') &&
-    may(rights.value, POLICIES, 'update');
+  const [rights] = useResponse(() => allowedOf(GRANTING), []);
+  const mayAdd = rights.kind === 'here' && rights.value.length === GRANTING.length;
   const found = loaded.kind === 'failed' ? undefined : loaded.value;
   const [within, name] = path.endsWith('/') ? [path, ''] : splitPath(path);
   return (
@@ -105,8 +102,7 @@ function ExternalReaders({ path }: { readonly path: string }) {
 }
 
 const COPIES = 'sys/sync/associations/destinations';
-const PEOPLE = 'identity/entity';
-const POLICIES = 'sys/policies/acl/person';
+const GRANTING = ['identity.putEntity', 'policy.put'];
 
 function Rows({ rows }: { readonly rows: readonly Row[] }) {
   const [isAll, setAll] = useState(false);

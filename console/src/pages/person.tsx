@@ -9,7 +9,7 @@ import { LOGIN_TYPES, unlessMissing } from '../access/logins.ts';
 import { MayUse } from '../access/may-use.tsx';
 import { NamesRow } from '../access/names-row.tsx';
 import { nameOfHolder, suggestHolders } from '../access/suggest.ts';
-import { call, capabilitiesAt, may } from '../components/call.ts';
+import { allowedOf, call, capabilitiesAt, may } from '../components/call.ts';
 import { ConfirmButton } from '../components/confirm-button.tsx';
 import { Dialog, FormDialog } from '../components/dialog.tsx';
 import { CheckField } from '../components/field.tsx';
@@ -212,12 +212,12 @@ async function load(id: string) {
   const passwords = person.aliases.map(passwordPath);
   const entity = `identity/entity/id/${id}`;
   const leaver = `sys/leavers/${id}`;
-  const teams = 'identity/group/name/team';
   const destroy = 'identity/mfa/method/totp/admin-destroy';
-  const [groups, factors, found] = await Promise.all([
+  const [joining, groups, factors, found] = await Promise.all([
+    allowedOf(['identity.putGroupByName']),
     Promise.all(ids.map((entityId) => call('identity.getGroup', { id: entityId }).catch(() => []))),
     factorsOf(id),
-    capabilitiesAt([entity, teams, destroy, leaver, ...passwords, ...person.aliases.map(userPath)]),
+    capabilitiesAt([entity, destroy, leaver, ...passwords, ...person.aliases.map(userPath)]),
   ]);
   const logins = await Promise.all(
     person.aliases
@@ -230,7 +230,7 @@ async function load(id: string) {
     groups: groups.flat(),
     factors,
     rights: {
-      join: may(found, teams, 'update'),
+      join: joining.length > 0,
       removeFactor: may(found, destroy, 'update'),
       enable: person.disabled && may(found, entity, 'update'),
       remove: may(found, leaver, 'update'),

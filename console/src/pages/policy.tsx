@@ -167,11 +167,11 @@ async function putOver(name: string, policy: string, cas: number, reload: () => 
 
 async function load(name: string) {
   const path = `sys/policies/acl/${name || 'new'}`;
-  const holders = ['identity/entity/id/any', 'identity/group/id/any'];
+  const holders = ['identity.putEntityById', 'identity.putGroupById'];
   const [history, rights, writes] = await Promise.all([
     name === '' ? undefined : call('policy.history', { name }).catch(unlessMissing),
-    capabilitiesAt([path, ...holders]),
-    allowedOf(FOR_PROGRAMS.map((type) => `${type}.putRole`)),
+    capabilitiesAt([path]),
+    allowedOf([...holders, ...FOR_PROGRAMS.map((type) => `${type}.putRole`)]),
   ]);
   const versions = history?.versions ?? [];
   const exists = versions.at(-1)?.deleted === false;
@@ -181,6 +181,6 @@ async function load(name: string) {
     mayChange:
       name === '' || may(rights, path, 'update') || (!exists && may(rights, path, 'create')),
     mayDelete: exists && !/^default(?:-ceiling)?$/.test(name) && may(rights, path, 'delete'),
-    mayAssign: writes.length > 0 || holders.some((one) => may(rights, one, 'update')),
+    mayAssign: writes.length > 0,
   };
 }

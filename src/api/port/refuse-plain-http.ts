@@ -1,8 +1,7 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 
-/** The first sentence is Vault's, which people search for. */
-const TEXT = 'Client sent an HTTP request to an HTTPS server. Use https:// instead of http://\n';
+const TEXT = 'This port of Strongroom needs TLS. Use https:// instead of http://\n';
 const RESPONSE = `HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\ncontent-length: ${TEXT.length}\r\nconnection: close\r\n\r\n${TEXT}`;
 
 /**

@@ -3,6 +3,7 @@ import {
   defineOperation,
   foldedLogin,
   forgetGuessed,
+  isSameSecret,
   MountRecords,
   NamedRecords,
   type Operation,
@@ -100,7 +101,7 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
         const hashed = (await hashOf(passwords, request, requesterOf(c))) ?? stored;
         if (typeof hashed !== 'string')
           throw invalidRequest('Cannot create the user: missing password');
-        if (before && hashed !== before.password) resets.delete(c, name);
+        if (before && !isSameSecret(hashed, before.password)) resets.delete(c, name);
         return { ...settingsFrom(request, before), password: hashed };
       },
     }),
