@@ -65,8 +65,8 @@ describe.skipIf(chromiumPath === undefined)('the page of settings', { timeout },
           "document.querySelectorAll('details').forEach((one) => one.open = true)",
         );
         await see('strongroom write');
-        expect(await root.faults()).toEqual([]);
       }
+      expect(INSPECTED.includes(name) ? await root.faults() : []).toEqual([]);
       await press('Save');
       const outcome = front()
         .getByRole('link', { name: 'Edit', exact: true })

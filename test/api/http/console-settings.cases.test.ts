@@ -55,7 +55,7 @@ async function post(operation: string, body: object, token = http.vault.rootToke
     'sec-fetch-site': 'same-origin',
     'content-type': 'application/json',
     origin: 'https://vault.example',
-    cookie: `__Host-strongroom-session=${new URLSearchParams({ by: 'token', in: '', token })}`,
+    cookie: `__Host-strongroom-session=${new URLSearchParams({ by: 'token', in: '', token }).toString()}`,
   });
   return json;
 }
@@ -176,12 +176,7 @@ it.each([
     { deleteVersionAfterMs: null },
     { deleteVersionAfterMs: 0 },
   ],
-  [
-    'kv/config',
-    { offlineTtlMs: 0 },
-    { offlineTtlMs: null },
-    expect.not.objectContaining({ offlineTtlMs: 0 }),
-  ],
+  ['kv/config', { offlineTtlMs: 0 }, { offlineTtlMs: null }, { offlineTtlMs: undefined }],
   ['pki/roles/sample', { keyType: 'rsa', keyBits: 2048 }, { keyType: 'ec' }, { keyBits: 256 }],
   [
     'sys/quotas/rate-limit/sample',
@@ -202,12 +197,13 @@ it.each([
       const { api } = await draftOf(address, changes);
       expect((await http.ask(`POST /v1/${api.path}`, api.body)).json?.errors).toBeUndefined();
     }
-    expect(await open(address)).toMatchObject({ values });
+    const shown = (await open(address)).values;
+    expect(shown).toEqual({ ...shown, ...values });
   },
 );
 
 it("a test does not send a destination's protected token to a server of another CA", async () => {
-  const { call, codeOf } = http.vault;
+  const { call } = http.vault;
   const destination = { type: 'gitlab', name: 'tested' };
   await call('sync.putDestination', {
     ...destination,
@@ -215,11 +211,11 @@ it("a test does not send a destination's protected token to a server of another 
     projectId: 'a/b',
     accessToken: CREDENTIAL,
   });
-  const { enabled = false } = await call('config.getProtection', {});
+  const { enabled } = await call('config.getProtection', {});
   await call('config.putProtection', { enabled: true });
   const request = { ...destination, caCert: servers.certificate };
-  expect(await codeOf('sync.testDestination', request)).toBe('config.credential-needed');
-  expect(await codeOf('sync.testDestination', { ...request, accessToken: 'new' })).toBe(
+  expect(await http.vault.codeOf('sync.testDestination', request)).toBe('config.credential-needed');
+  expect(await http.vault.codeOf('sync.testDestination', { ...request, accessToken: 'new' })).toBe(
     'request.invalid',
   );
   await call('config.putProtection', { enabled });
@@ -242,14 +238,14 @@ const tried = catalogue.kinds.filter(
 
 describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, kind) => {
   it('changes a field as a write of all values does, also with the API call that it shows', async () => {
-    const { call, codeOf } = http.vault;
+    const { call } = http.vault;
     const sample = samples.get(name) as SampleSetting;
     const address = addressOf(kind, sample.target);
     const read = () => valuesAt(http.vault, sample);
     const update = updateOf(kind);
     const write = async (values: object) => {
       const { version: cas } = await call('config.history', { path: address });
-      return await codeOf(
+      return await http.vault.codeOf(
         update.name,
         fieldsFor(update, {
           ...requestOf(kind, { ...values }, await read()),

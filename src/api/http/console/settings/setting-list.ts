@@ -68,8 +68,13 @@ export async function settingList(
     rows: rows.sort((a, b) => (a.title < b.title ? -1 : 1)),
     isComplete: listed !== undefined && listed.length < ROWS_MAX,
     presets:
-      kind.form.presets?.map(({ common: _, ...one }) => ({ ...one, type: one.values.type })) ??
-      (mayWrite ? await mountTypes(visit, mountedKind(kind)) : []),
+      kind.form.presets?.map(({ id, title, about, values }) => ({
+        id,
+        title,
+        about,
+        values,
+        type: values.type,
+      })) ?? (mayWrite ? await mountTypes(visit, mountedKind(kind)) : []),
   };
 }
 
