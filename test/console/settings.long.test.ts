@@ -218,7 +218,9 @@ describe.skipIf(chromiumPath === undefined)('the page of settings', { timeout },
       ] as const) {
         const startMs = performance.now();
         await root.page.goto(`${fixture.origin}/ui/${address}`);
-        await root.page.waitForFunction(() => document.body.textContent.includes('service-10099'));
+        await root.page.waitForFunction(() =>
+          Reflect.get(globalThis, 'document').body.textContent.includes('service-10099'),
+        );
         times.push(Math.round(performance.now() - startMs));
       }
     await annotate(`secrets: ${secrets.join(', ')} ms; roles: ${roles.join(', ')} ms`);
