@@ -12,6 +12,8 @@ export interface CallOptions {
   readonly wrapMs?: number;
   /** Long polling: the vault answers when the result may have changed since this revision. 0: at once. */
   readonly afterRevision?: number;
+  /** For a write without check-and-set: runs after it has waited for approval, and throws if it is outdated. */
+  readonly recheck?: () => Promise<void>;
   /** The namespace of the call, instead of the one that is open. */
   readonly namespace?: string;
 }
@@ -45,7 +47,7 @@ export async function call(
 ): Promise<unknown> {
   const response = await send(operation, message, options).catch((error: unknown) => {
     if (!(error instanceof CallError) || error.code !== 'auth.approval-needed') throw error;
-    error.request = { operation, message };
+    error.request = { operation, message, recheck: options.recheck };
     // The dialog neither wraps a response nor leaves the open namespace.
     const isPlain = options.wrapMs === undefined && options.namespace === undefined;
     if (error.details['effect'] !== 'write' || !isPlain) throw error;

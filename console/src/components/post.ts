@@ -9,7 +9,13 @@ export class CallError extends Error {
   /** Whether a retry would have the same result. */
   readonly isFinal: boolean;
   /** The refused request, if others can approve it. */
-  request: { readonly operation: string; readonly message: object } | undefined;
+  request:
+    | {
+        readonly operation: string;
+        readonly message: object;
+        readonly recheck?: (() => Promise<void>) | undefined;
+      }
+    | undefined;
 
   constructor(failure: {
     readonly code: string;

@@ -98,17 +98,23 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
       if (current === undefined) showToast('Correct your input first');
       else setWork(onTopOf(work, current, await readSecret(location, 0)));
     });
+  const isOutdated = async () => {
+    const stored = isBlind ? undefined : await readSecret(location, 0).catch(unlessDeleted);
+    return stored !== undefined && changesOf(base, stored.members).length > 0;
+  };
   const save = (members: readonly Member[], renamed: Renamed) =>
     run(async () => {
-      // KV 1 has no check-and-set. Reading again at least notices a change while the editor was open.
-      const stored =
-        isVersioned || isBlind ? undefined : await readSecret(location, 0).catch(unlessDeleted);
-      if (stored !== undefined && changesOf(base, stored.members).length > 0)
-        return setWork(onTopOf(work, members, stored));
       const links = linksToWrite(work, members, renamed);
       try {
         if (isPatch) await patchSecret(location, changesOf(base, members), version, links);
-        else await writeSecret(location, jsonOf(members), isVersioned ? version : undefined, links);
+        else
+          await writeSecret(
+            location,
+            jsonOf(members),
+            isVersioned ? version : undefined,
+            links,
+            isOutdated,
+          );
       } catch (failure) {
         const isLate = failure instanceof CallError && failure.code === 'kv.check-and-set-mismatch';
         if (!isLate || isBlind) throw failure;

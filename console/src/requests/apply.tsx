@@ -58,6 +58,7 @@ export function Apply({ accessor, state }: { readonly accessor: string; readonly
 }
 
 async function responseOf(accessor: string) {
+  await wantedApproval.value?.recheck?.();
   const { body } = await call('approval.apply', { accessor });
   return JSON.parse(body).data;
 }

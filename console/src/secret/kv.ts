@@ -180,6 +180,7 @@ export async function readSecret(
 /**
  * @param cas the version that is replaced; 0: the secret must not exist; undefined: any version.
  * @param links links to keep although `json` lacks their fields. Others stay if their values are unchanged.
+ * @param isOutdated replaces `cas` for KV 1, which has none.
  * @throws CallError `kv.check-and-set-mismatch` if somebody else has changed it in the meantime
  */
 export async function writeSecret(
@@ -187,6 +188,7 @@ export async function writeSecret(
   json: string,
   cas: number | undefined,
   links: Readonly<Record<string, string>> = {},
+  isOutdated = async () => cas === 0 && (await isTaken(location)),
 ): Promise<void> {
   const { mount, inside } = location;
   const about = { mount: mount.path, path: inside, data: base64Of(json) };
@@ -194,12 +196,12 @@ export async function writeSecret(
     await call('kv.put', { ...about, links, ...(cas === undefined ? {} : { cas }) });
     return;
   }
-  if (cas === 0 && (await isTaken(location)))
-    throw new CallError({
-      code: 'kv.check-and-set-mismatch',
-      message: 'The secret already exists',
-    });
-  await call('kv1.put', about);
+  const recheck = async () => {
+    const message = cas === 0 ? 'The secret already exists' : 'The secret has changed meanwhile';
+    if (await isOutdated()) throw new CallError({ code: 'kv.check-and-set-mismatch', message });
+  };
+  await recheck();
+  await call('kv1.put', about, { recheck });
 }
 
 /** Changes single fields, for users who may not replace the secret. @throws CallError */

@@ -45,3 +45,26 @@ journey('A developer tags several secrets at once', {
       });
   },
 });
+
+journey('A developer edits a KV 1 secret that a colleague changes meanwhile', {
+  rights: { 'old/*': 'read update' },
+  async setUp({ api }) {
+    await api('POST sys/mounts/old', { type: 'kv' });
+    await api('POST old/db', { a: '1', b: '1' });
+  },
+  async steps({ page, open, press, fill, see, api, conditions }) {
+    const change = () => api('POST old/db', { a: '1', b: '2' });
+    await open('/ui/edit/old/db');
+    await fill('Value of a', 'mine');
+    if (conditions.has('approvals'))
+      await page.route('**/approval.ask', (route) => change().then(() => route.continue()));
+    else await change();
+    await press('Save');
+    await see('Your changes are now based on it');
+    await press('Save');
+    await see(/^Saved$/);
+  },
+  async check({ api }) {
+    expect((await api('GET old/db')).data).toEqual({ a: 'mine', b: '2' });
+  },
+});
