@@ -23,8 +23,9 @@ import {
 import { type Load, load } from './beside.ts';
 import { type Command, commandTimes } from './command-time.ts';
 import { type CpuProfile, PartsOfTime } from './leader-parts.ts';
-import { timesInTurn } from './load/in-turn.ts';
+import { type TurnLoad, timesInTurn } from './load/in-turn.ts';
 import { median, PeakMemory, privateMegabytes, threadMicroseconds } from './measure.ts';
+import { send } from './peers/hashicorp.ts';
 import { releasedBuild } from './released-build.ts';
 import { renderTable } from './report.ts';
 
@@ -65,11 +66,14 @@ const waste =
   flags.plant === undefined
     ? ''
     : `--import ${import.meta.resolve(`./load/waste-hook.mjs?${flags.plant}`)}`;
-const start = (main: string, options = '') =>
-  startDevelopmentNode([main], folder, {
-    NODE_OPTIONS: `--import ${hook} ${options}`,
-    STRONGROOM_PROFILES: folder,
-  });
+type Node = DevelopmentNode & { readonly caFile: string };
+async function start(main: string, options = ''): Promise<Node> {
+  const env = { NODE_OPTIONS: `--import ${hook} ${options}`, STRONGROOM_PROFILES: folder };
+  const caFolder = await mkdtemp(join(folder, 'ca-'));
+  const tls = ['--dev-tls', `--dev-tls-cert-dir=${caFolder}`];
+  const node = await startDevelopmentNode([main], folder, env, tls);
+  return { ...node, caFile: join(caFolder, 'vault-ca.pem') };
+}
 
 interface Cost {
   readonly ratioMax: number;
@@ -133,7 +137,8 @@ async function playRound(isLast: boolean): Promise<void> {
       await timesInTurn([own, old], how.seconds),
       RATIO_MAX,
     );
-    if (isLast && isWorse(cost))
+    // The load of a profile speaks only HTTP/1.1.
+    if (isLast && isWorse(cost) && own.http2 === undefined)
       profiles.push(async () => {
         const { place, us } = await grownPart([before, old], [after, own]);
         cost.grown = `, most in ${place}, by ${us.toFixed(0)} us`;
@@ -151,8 +156,8 @@ function record(name: string, figures: readonly number[], ratioMax: number): Cos
   return cost;
 }
 
-function kvGet(main: string, { address }: DevelopmentNode): Command {
-  const target = { STRONGROOM_ADDR: address, STRONGROOM_INSECURE_PLAINTEXT: '1' };
+function kvGet(main: string, { address, caFile }: Node): Command {
+  const target = { STRONGROOM_ADDR: address, STRONGROOM_CACERT: caFile };
   const env = { ...target, STRONGROOM_TOKEN: rootToken, HOME: folder };
   return { words: [process.execPath, main, 'kv', 'get', 'secret/guard'], env };
 }
@@ -190,33 +195,32 @@ async function partsOf({ pid }: DevelopmentNode, asked: Load) {
   return parts.perCall();
 }
 
-async function loadsOf(node: DevelopmentNode): Promise<Readonly<Record<string, Load>>> {
-  const url = `http://${node.address}`;
+async function loadsOf(node: Node): Promise<Readonly<Record<string, TurnLoad>>> {
+  const url = `https://${node.address}`;
+  const access = { ca: await readFile(node.caFile, 'utf8'), token: rootToken };
   const headers = { 'x-vault-token': rootToken };
-  const ask = async (method: string, path: string, body?: object) => {
-    const sent = body === undefined ? {} : { body: JSON.stringify(body) };
-    const answer = await fetch(`${url}/v1/${path}`, { method, headers, ...sent });
-    if (!answer.ok) throw new Error(`${path}: ${answer.status} ${await answer.text()}`);
-    const text = await answer.text();
-    return text === '' ? {} : (JSON.parse(text) as { data: Record<string, unknown> }).data;
-  };
-  await ask('POST', 'secret/data/guard', { data: { password: 'x' } });
-  await ask('POST', 'sys/mounts/transit', { type: 'transit' });
-  await ask('POST', 'transit/keys/guard');
-  await ask('POST', 'sys/auth/approle', { type: 'approle' });
-  await ask('POST', 'auth/approle/role/guard', { token_type: 'batch', token_ttl: '1h' });
-  const { role_id } = await ask('GET', 'auth/approle/role/guard/role-id');
-  const { secret_id } = await ask('POST', 'auth/approle/role/guard/secret-id', {});
-  const shared = { urls: [url], headers, keys: 2_000, pids: [node.pid] };
-  const post = (path: string, body: object): Load => ({
+  const call = async (path: string, body?: object) =>
+    (await send<{ data?: Record<string, unknown> } | undefined>(access, url, path, body))?.data ??
+    {};
+  await call('secret/data/guard', { data: { password: 'x' } });
+  await call('sys/mounts/transit', { type: 'transit' });
+  await call('transit/keys/guard', {});
+  await call('sys/auth/approle', { type: 'approle' });
+  await call('auth/approle/role/guard', { token_type: 'batch', token_ttl: '1h' });
+  const { role_id } = await call('auth/approle/role/guard/role-id');
+  const { secret_id } = await call('auth/approle/role/guard/secret-id', {});
+  const shared = { urls: [url], headers, keys: 2_000, pids: [node.pid], caFile: node.caFile };
+  const post = (path: string, body: object): TurnLoad => ({
     ...shared,
     call: 'http.post',
     post: { path, body: JSON.stringify(body) },
   });
-  const put: Load = { ...shared, call: 'http.put' };
+  const put: TurnLoad = { ...shared, call: 'http.put' };
   return {
     put,
     get: { ...shared, call: 'http.get' },
+    'HTTP/2 get': { ...shared, call: 'http.get', http2: 'open' },
+    'new connection': { ...shared, call: 'http.get', http2: 'new', keys: 500 },
     login: post('auth/approle/login', { role_id, secret_id }),
     encrypt: post('transit/encrypt/guard', { plaintext: 'c2VjcmV0' }),
   };

@@ -1,23 +1,28 @@
-// Compares three of our voters with three of HashiCorp Vault, both with TLS and an audit file: requests and fail-over.
-// Both clusters and the load generator share one network namespace, without a relay. They get the same requests, in
-// alternating rounds. Before that, it measures what short-lived jobs leave behind in a single node of ours. It prints
-// the figures of `docs/guides/operations/performance.md`, after a quarter of an hour.
+// Compares three of our voters with three of HashiCorp Vault, both with TLS and an audit file. The requests come from
+// Vault's Go library, in alternating rounds. Both clusters and the load share one network namespace, without a relay. It
+// prints the figures of `docs/guides/operations/performance.md`, after a quarter of an hour.
 //
 //   npm run bench -- hashicorp
-//   npm run bench -- hashicorp --rounds 9 --kills 10 --warm 40
-//   npm run bench -- hashicorp --only comparison   or `growth`, which is what the jobs leave behind
-//   npm run bench -- hashicorp --multiplier 5      Vault's default Raft timeouts, instead of its shortest
-import { readFileSync } from 'node:fs';
+//   npm run bench -- hashicorp --only 'login|rush' --rounds 9   the rows whose names match
+//   npm run bench -- hashicorp --other ../before/dist           another build of ours
+//   npm run bench -- hashicorp --multiplier 5                   Vault's default Raft timeouts, instead of its shortest
+import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { isInLoopbackNetwork, rerunInLoopbackNetwork } from '../scripts/loopback-only.ts';
-import { freePortRow } from '../src/cli/local-cluster/index.ts';
 import { hasHashicorpVault, VAULT_VERSIONS } from '../test/harness/servers/hashicorp-vault.ts';
-import { untilOnlyReads } from './first-reads.ts';
-import { leftByJobs } from './left-by-jobs.ts';
-import type { HttpCall } from './load/http1-requests.ts';
-import { admitJobs, JOBS_AT_ONCE, runJobs, untilExpired } from './load/short-jobs.ts';
-import { cpuMicrosecondsOfTree, median, PeakMemory } from './measure.ts';
+import { ServerFolder, serverIdentity } from '../test/harness/servers/own-server.ts';
+import { buildGoLoad, type GoPlan, type GoRequest, runGoLoad } from './load/go-load.ts';
+import {
+  type Call,
+  jwtLogin,
+  KV_READ,
+  KV_WRITE,
+  prepareKinds,
+  REQUEST_KINDS,
+} from './load/request-kinds.ts';
+import { median, PeakMemory } from './measure.ts';
+import { startFloor } from './peers/echo.ts';
 import {
   type HttpCluster,
   leaderOf,
@@ -26,177 +31,218 @@ import {
   startHashicorp,
   stateOf,
 } from './peers/hashicorp.ts';
-import { startStrongroom } from './peers/strongroom.ts';
+import { startOverHttp } from './peers/strongroom.ts';
 import { renderTable } from './report.ts';
-import { runLoad } from './run-load.ts';
 
 const { values: flags } = parseArgs({
   options: {
     rounds: { type: 'string', default: '3' },
-    seconds: { type: 'string', default: '10' },
-    warm: { type: 'string', default: '15' },
-    kills: { type: 'string', default: '3' },
-    secrets: { type: 'string', default: '2000' },
-    jobs: { type: 'string', default: '30000' },
-    only: { type: 'string' },
+    seconds: { type: 'string', default: '3' },
+    warm: { type: 'string', default: '3' },
     multiplier: { type: 'string', default: '1' },
+    only: { type: 'string', default: '' },
+    other: { type: 'string' },
   },
 });
-const { only, ...counts } = flags;
-for (const [name, value] of Object.entries(counts))
-  if (!/^[1-9]\d*$/.test(value)) throw new Error(`--${name} is a whole number from 1`);
-if (only !== undefined && only !== 'comparison' && only !== 'growth')
-  throw new Error('--only is "comparison" or "growth"');
+for (const name of ['rounds', 'seconds', 'warm', 'multiplier'] as const)
+  if (!/^[1-9]\d*$/.test(flags[name])) throw new Error(`--${name} is a whole number from 1`);
 if (!hasHashicorpVault) throw new Error('This benchmark needs micromamba and network namespaces');
-if (!isInLoopbackNetwork()) process.exit(await rerunInLoopbackNetwork());
+if (!isInLoopbackNetwork()) {
+  await buildGoLoad();
+  process.exit(await rerunInLoopbackNetwork());
+}
 
-const IN_FLIGHT = 32;
+const WORKERS = 16;
+const CONNECTING: GoRequest = { client: 'new', path: 'auth/token/lookup-self' };
+const RUSH_PROGRAMS = 2_000;
+const YOUNG_SECONDS = 8;
 const ATTEMPT_EVERY_MS = 50;
 const FAILOVER_MS_MAX = 60_000;
-const rounds = Number(flags.rounds);
-const keys = Number(flags.secrets);
-const seconds = Number(flags.seconds);
-const jobs = Number(flags.jobs);
-const rows = [['', 'Strongroom', `Vault ${VAULT_VERSIONS[0]}`, 'ratio']];
 
-await using fresh = only === 'comparison' ? undefined : await startOwn(1);
-const left = fresh && (await leftByJobs(fresh, jobs));
-if (only !== 'growth') {
-  await compareWithVault();
-  process.stdout.write(`${renderTable(rows)}\n`);
+interface Side {
+  readonly cluster: HttpCluster;
+  /** The token of the load, which has a policy, as those of programs do. */
+  readonly token: string;
+  readonly call: Call;
 }
-if (left !== undefined) {
-  const { few, all } = left;
-  const table = [
-    ['', `${jobs} jobs`, `${few.jobs} jobs`, 'ratio'],
-    rowOf('MB of the leader, at most', all.peakMb, few.peakMb),
-    rowOf('MB of the leader a minute later', all.laterMb, few.laterMb),
-    ['KB of a snapshot ten minutes later', format((await left.snapshotBytes()) / 1024)],
-  ];
-  process.stdout.write(renderTable(table));
-}
+type Load = Awaited<ReturnType<typeof runGoLoad>>;
 
-async function compareWithVault(): Promise<void> {
-  await using vault = await startHashicorp(flags.multiplier);
-  await using strongroom = await startOwn(3);
-  const both = [strongroom, vault];
-  for (const cluster of both) await fill(cluster);
-  await compareRequests(strongroom, vault);
-  await compare(both, 1, async (one) => ({
-    'ms of one read at a time': (await load(one, 'http.get', 1, seconds)).p50Ms,
-  }));
-  const logins = new Map<HttpCluster, string>();
-  for (const one of both) logins.set(one, await admitJobs(one, (await leaderOf(one)).url));
-  await compare(both, rounds, (one) => rateOfJobs(one, logins.get(one) ?? ''));
-  await compare(both, Number(flags.kills), async (one) => ({
-    'ms until a write after the leader is killed': await failoverMs(one),
-  }));
-}
+const isChosen = (name: string) => new RegExp(flags.only, 'i').test(name);
+const rows = [
+  ['', 'Strongroom', `Vault ${VAULT_VERSIONS[0]}`, 'ratio', 'p50 ms', 'p99 ms', 'cpu us', 'failed'],
+];
+const transports = new Set<string>();
 
-async function compareRequests(strongroom: HttpCluster, vault: HttpCluster): Promise<void> {
-  const both = [strongroom, vault];
-  const pids = [(await leaderOf(strongroom)).pid, (await leaderOf(vault)).pid];
-  using peak = new PeakMemory(pids);
-  await compare(both, rounds, (one) => rateOf(one, 'http.put', 'write'));
-  await load(vault, 'http.get', IN_FLIGHT, 2);
-  await untilOnlyReads((time) => load(strongroom, 'http.get', IN_FLIGHT, time), {
-    ...strongroom,
-    keys,
-    urls: [(await leaderOf(strongroom)).url],
+await using vault = await startHashicorp(flags.multiplier);
+await using strongroom = await startOverHttp(3, flags.other);
+const own = await sideOf(strongroom);
+const peer = await sideOf(vault);
+const sides = [own, peer];
+
+await compareKinds();
+await compareRates('KV 2 read over our gRPC API', (side) => overGrpc(side, KV_READ));
+await compareRates('KV 2 write over our gRPC API', (side) => overGrpc(side, KV_WRITE));
+await compareRates('new connections', async () => CONNECTING);
+if (isChosen('bare Node')) await compareFloor();
+if (isChosen('fail-over and morning rush')) await compareRush();
+if (isChosen('young nodes')) await compareYoung();
+process.stdout.write(`${renderTable(rows)}\nNegotiated: ${[...transports].join(', ')}\n`);
+if (transports.size > 1) throw new Error('The servers have negotiated different transports');
+
+async function sideOf(cluster: HttpCluster): Promise<Side> {
+  const write = async <Body>(path: string, body?: object) =>
+    send<Body | undefined>(cluster, (await leaderOf(cluster)).url, path, body);
+  const call: Call = async (path, body) =>
+    (await write<{ data: Record<string, string> }>(path, body))?.data ?? {};
+  await prepareKinds(call);
+  const created = await write<{ auth: { client_token: string } }>('auth/token/create', {
+    policies: ['load'],
   });
-  await compare(both, rounds, (one) => rateOf(one, 'http.get', 'read'));
-  const [ownMb = 0, vaultMb = 0] = peak.megabytes;
-  const row = rowOf('MB of the leader under that load, at most', ownMb, vaultMb);
-  rows.push(row);
-  process.stderr.write(`${row[0]}: ${row[1]}; Vault: ${row[2]}\n`);
+  return { cluster, call, token: created?.auth.client_token ?? '' };
 }
 
-async function startOwn(voters: number): Promise<HttpCluster & AsyncDisposable> {
-  const basePort = await freePortRow(30);
-  const own = await startStrongroom({ basePort, voters, replicas: 0, tls: true });
-  return {
-    token: own.token,
-    caFile: own.caFile,
-    ca: readFileSync(own.caFile, 'utf8'),
-    nodes: () => own.nodes.map((node) => ({ url: own.urlOf(node), pid: node.pid })),
-    restart: () => own.restart(),
-    [Symbol.asyncDispose]: () => own[Symbol.asyncDispose](),
+async function compareKinds(): Promise<void> {
+  const leaders = await Promise.all(sides.map(({ cluster }) => leaderOf(cluster)));
+  using peak = new PeakMemory(leaders.map(({ pid }) => pid));
+  const ratios: number[] = [];
+  for (const [name, kind] of Object.entries(REQUEST_KINDS)) {
+    const ratio = await compareRates(name, (side) => kind(side.call));
+    if (ratio !== undefined) ratios.push(ratio);
+    if (name === 'KV 2 write' && ratio !== undefined)
+      addRow('MB of the leader in those, at most', peak.megabytes);
+  }
+  if (ratios.length === 0) return;
+  const mean = ratios.reduce((product, ratio) => product * ratio, 1) ** (1 / ratios.length);
+  rows.push([`geometric mean of ${ratios.length} kinds`, '', '', format(mean)]);
+  addRow('MB of the leader in all kinds, at most', peak.megabytes);
+}
+
+/** Vault gets the same request over HTTP. */
+async function overGrpc(side: Side, request: GoRequest): Promise<GoRequest> {
+  return side === own ? { ...request, client: 'grpc' } : request;
+}
+
+/** @returns the ratio, unless the row is left out. */
+async function compareRates(
+  name: string,
+  prepare: (side: Side) => Promise<GoRequest & { readonly stored?: object }>,
+): Promise<number | undefined> {
+  if (!isChosen(name)) return undefined;
+  const loads: (() => Promise<Load>)[] = [];
+  for (const side of sides) {
+    const request = await prepare(side);
+    await store(side, request);
+    await load(side, { ...request, seconds: Number(flags.warm) });
+    loads.push(() => load(side, { ...request, seconds: Number(flags.seconds) }));
+  }
+  return addRates(name, await inRounds(loads));
+}
+
+/** Shows what Node's TLS and HTTP/2 leave to gain. */
+async function compareFloor(): Promise<void> {
+  using folder = new ServerFolder('bench-floor');
+  const { ca, certificate, privateKey } = await serverIdentity();
+  const caFile = folder.file('ca.pem');
+  writeFileSync(caFile, ca);
+  writeFileSync(folder.file('node.pem'), `${privateKey}${certificate}`);
+  await using bare = await startFloor(folder.file('node.pem'), folder.file(''), 'h2');
+  const target = { urls: [bare.url], caFile, token: peer.token, workers: WORKERS };
+  const requests = {
+    'sys/seal-status': { path: 'sys/seal-status' },
+    'new connections': CONNECTING,
   };
-}
-
-/** The figures of one round, by the names of their rows. */
-type Figures = Readonly<Record<string, number>>;
-
-/** Measures our cluster and Vault's in turn, and adds a row with the medians for each figure. */
-async function compare(
-  both: readonly HttpCluster[],
-  count: number,
-  measure: (cluster: HttpCluster) => Promise<Figures>,
-): Promise<void> {
-  const sides = both.map((cluster) => ({ cluster, results: [] as Figures[] }));
-  for (let round = 0; round < count; round++)
-    for (const { cluster, results } of sides) results.push(await measure(cluster));
-  for (const name of Object.keys(sides[0]?.results[0] ?? {})) {
-    const lists = sides.map(({ results }) => results.map((figures) => figures[name] ?? 0));
-    const [first = 0, second = 0] = lists.map(median);
-    rows.push(rowOf(name, first, second));
-    const each = lists.map((list) => list.map(format).join(', '));
-    process.stderr.write(`${name}: ${each.join('; Vault: ')}\n`);
+  for (const [name, request] of Object.entries(requests)) {
+    await runGoLoad({ ...target, ...request, seconds: Number(flags.warm) }, []);
+    const plan = { ...request, seconds: Number(flags.seconds) };
+    const loads = [() => runGoLoad({ ...target, ...plan }, [bare.pid]), () => load(peer, plan)];
+    addRates(`bare Node instead of ours: ${name}`, await inRounds(loads));
   }
 }
 
-function rowOf(name: string, first: number, second: number): string[] {
-  return [name, ...[first, second, first / second].map(format)];
+/** The programs start together, as soon as a write succeeds again, and are spread over the two survivors. */
+async function compareRush(): Promise<void> {
+  const rushes = [];
+  for (const side of sides) {
+    await store(side, KV_READ);
+    const { body } = await jwtLogin(side.call);
+    rushes.push(async () => {
+      const { waitMs, survivors } = await failOver(side.cluster);
+      const counts = { workers: RUSH_PROGRAMS, count: RUSH_PROGRAMS };
+      const plan = { ...KV_READ, ...counts, ...side.cluster, token: '', body };
+      const urls = survivors.map(({ url }) => url);
+      const pids = survivors.map(({ pid }) => pid);
+      const rush = await runGoLoad({ ...plan, client: 'rush', urls }, pids);
+      await side.cluster.restart();
+      return { ...rush, waitMs };
+    });
+  }
+  const results = await inRounds(rushes);
+  const waits = results.map((rounds) => median(rounds.map(({ waitMs }) => waitMs)));
+  addRow('ms until a write after the leader is killed', waits);
+  addRates(`morning rush of ${RUSH_PROGRAMS} programs`, results);
+}
+
+async function compareYoung(): Promise<void> {
+  for (const side of sides) await store(side, KV_READ);
+  const restarts = sides.map((side) => async () => {
+    await side.cluster.restartAll();
+    await retry(() => side.call('secret/data/0'));
+    return await load(side, { ...KV_READ, seconds: YOUNG_SECONDS });
+  });
+  addRates(`KV 2 read in a node's first ${YOUNG_SECONDS} seconds`, await inRounds(restarts));
+}
+
+async function store(side: Side, request: GoRequest & { readonly stored?: object }) {
+  const { path, keys = 1, stored } = request;
+  if (stored !== undefined) await load(side, { path, keys, body: stored, count: keys });
+}
+
+async function load(side: Side, plan: GoRequest & Pick<GoPlan, 'seconds' | 'count'>) {
+  const { cluster, token } = side;
+  const { url } = await leaderOf(cluster);
+  const pids = cluster.nodes().map(({ pid }) => pid);
+  return runGoLoad({ ...plan, urls: [url], caFile: cluster.caFile, token, workers: WORKERS }, pids);
+}
+
+/** Measures our cluster and Vault's in turn. @returns the rounds of each. */
+async function inRounds<Result>(measures: readonly (() => Promise<Result>)[]): Promise<Result[][]> {
+  const results = measures.map((): Result[] => []);
+  for (let round = 0; round < Number(flags.rounds); round++)
+    for (const [side, measure] of measures.entries()) results[side]?.push(await measure());
+  return results;
+}
+
+/** Only successful requests count as done. @returns the ratio. */
+function addRates(name: string, results: readonly (readonly Load[])[]): number {
+  const medians = (of: (one: Load) => number) => results.map((rounds) => median(rounds.map(of)));
+  for (const { transport, firstError } of results.flat()) {
+    transports.add(transport);
+    if (firstError !== '') process.stderr.write(`${name}: ${firstError}\n`);
+  }
+  const details = [
+    medians(({ p50Ms }) => p50Ms),
+    medians(({ p99Ms }) => p99Ms),
+    medians(({ serverCpuUs }) => serverCpuUs),
+  ].map((pair) => pair.map(format).join(' | '));
+  const failed = results.map((rounds) => rounds.reduce((sum, { errors }) => sum + errors, 0));
+  const rates = medians(({ operations, seconds }) => operations / seconds);
+  return addRow(name, rates, [...details, failed.join(' | ')]);
+}
+
+function addRow(name: string, figures: readonly number[], details: readonly string[] = []): number {
+  const [first = 0, second = 0] = figures;
+  const row = [name, ...[first, second, first / second].map(format), ...details];
+  rows.push(row);
+  process.stderr.write(`${row.join('   ')}\n`);
+  return first / second;
 }
 
 function format(figure: number): string {
   return figure.toFixed(figure < 10 ? 2 : 0);
 }
 
-async function rateOf(cluster: HttpCluster, call: HttpCall, noun: string): Promise<Figures> {
-  const { perSecond, serverCpuUs } = await load(cluster, call, IN_FLIGHT, seconds);
-  return {
-    [`${noun}s a second, ${IN_FLIGHT} in flight`]: perSecond,
-    [`ms of processor time for a ${noun}`]: serverCpuUs / 1000,
-  };
-}
-
-/** A round ends when its tokens are removed, so that this work is counted, and doesn't slow the other cluster down. */
-async function rateOfJobs(cluster: HttpCluster, login: string): Promise<Figures> {
-  const { url } = await leaderOf(cluster);
-  const beforeUs = cpuMicrosecondsOfTree(pidsOf(cluster));
-  const done = await runJobs({ url, ca: cluster.ca, login }, { seconds });
-  await untilExpired(cluster);
-  const usedUs = cpuMicrosecondsOfTree(pidsOf(cluster)) - beforeUs;
-  return {
-    [`jobs a second, ${JOBS_AT_ONCE} at once`]: done.jobs / done.seconds,
-    "ms of processor time for a job, with its token's expiry": usedUs / 1000 / done.jobs,
-  };
-}
-
-function pidsOf(cluster: HttpCluster): readonly number[] {
-  return cluster.nodes().map(({ pid }) => pid);
-}
-
-/** Warms a cluster up with writes, until one run has reached every secret. */
-async function fill(cluster: HttpCluster): Promise<void> {
-  let time = Number(flags.warm);
-  while ((await load(cluster, 'http.put', IN_FLIGHT, time)).perSecond * time < keys) time *= 2;
-}
-
-async function load(cluster: HttpCluster, call: HttpCall, inFlight: number, time: number) {
-  const { url } = await leaderOf(cluster);
-  const { caFile, token } = cluster;
-  const target = { urls: [url], caFile, headers: { 'x-vault-token': token } };
-  const sizes = { inFlight, connections: inFlight, keys, valueBytes: 256 };
-  const plan = { ...target, ...sizes, call, seconds: time, warmupSeconds: 1 };
-  const sample = await runLoad('http1', plan, pidsOf(cluster));
-  if (sample.errors > 0) throw new Error(`${url} failed ${sample.errors} times in ${call}`);
-  return sample;
-}
-
 /** Writes go to the survivors in turn without waiting for each other, so no client's timeout or back-off is measured. */
-async function failoverMs(cluster: HttpCluster): Promise<number> {
+async function failOver(cluster: HttpCluster) {
   const leader = await leaderOf(cluster);
   const survivors = cluster.nodes().filter(({ url }) => url !== leader.url);
   const { raft_applied_index: index } = await stateOf(cluster, leader.url);
@@ -216,6 +262,5 @@ async function failoverMs(cluster: HttpCluster): Promise<number> {
       .catch(() => {});
     await sleep(ATTEMPT_EVERY_MS);
   }
-  await cluster.restart();
-  return Math.min(...waits);
+  return { waitMs: Math.min(...waits), survivors };
 }

@@ -18,7 +18,8 @@ const about = {
   guard: 'requests, memory and a command beside the last release',
   functions: 'the first secret of a function, from the start of its process',
   growth: 'a put with a thousand and a million secrets stored',
-  hashicorp: 'requests, short-lived jobs and fail-over beside three voters of HashiCorp Vault',
+  hashicorp:
+    "requests of Vault's Go library, and a fail-over, beside three voters of HashiCorp Vault",
   hsm: 'signatures with a key in an HSM',
   http: 'the HTTP API beside a bare JSON echo',
   idle: 'a node without requests',
@@ -30,6 +31,7 @@ const about = {
   leases: 'voters with many live tokens and leases',
   logins: 'logins of a PostgreSQL beside the same statements',
   openbao: 'memory, requests, a command and tenants beside a running OpenBao',
+  'left-by-jobs': 'the memory and data that short-lived jobs leave behind',
   'many-tenants': 'a cluster with many tenants beside one with ten',
   memory: 'the memory of nodes: empty, under load and after it',
   'move-in': 'an import from a snapshot of another vault',

@@ -56,7 +56,9 @@ if (isLong && process.env.STRONGROOM_TEST_SUITE !== 'essential') {
   installFromConda('.terraform', 'terraform', packages, 'Terraform here, so its tests are skipped');
 }
 const isKmip = isSystem && purposes.includes('kmip');
-if ((isLong || isKmip) && spawnSync('go', ['version']).status !== 0)
+const needsGo =
+  isLong || isKmip || (isSystem && purposes.includes('bench') && purposes.includes('vault'));
+if (needsGo && spawnSync('go', ['version']).status !== 0)
   installFromConda('.go', 'go', ['go-nocgo'], 'Go here, so the tests that need it are skipped');
 if (isLong || (isSystem && purposes.includes('kubernetes'))) installKubernetes();
 if (isLong || (isSystem && purposes.includes('vault'))) installVault();

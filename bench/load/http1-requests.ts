@@ -11,13 +11,14 @@ export interface HttpPlan extends LoadPlan<HttpCall> {
 
 export const HEAD_END = '\r\n\r\n';
 
+export const secretPath = (key: number) => `/v1/secret/data/bench/${key % 997}/k${key}`;
+
 /** Creates the request for a key. The parts that all requests share are joined only once. */
 export function requestsOf(
   plan: Pick<HttpPlan, 'call' | 'headers' | 'post' | 'valueBytes'>,
 ): (key: number) => string {
-  const path = (key: number) => `/v1/secret/data/bench/${key % 997}/k${key}`;
   const head = headOf(plan);
-  if (plan.call === 'http.get') return (key) => `GET ${path(key)}${head}${HEAD_END}`;
+  if (plan.call === 'http.get') return (key) => `GET ${secretPath(key)}${head}${HEAD_END}`;
   if (plan.call === 'http.post') {
     const { path: fixed = '', body = '{}' } = plan.post ?? {};
     const request = `POST /v1/${fixed}${withBody(head, body)}`;
@@ -25,7 +26,7 @@ export function requestsOf(
   }
   const value = new TextDecoder().decode(jsonValue(plan.valueBytes));
   const rest = withBody(head, `{"data":${value}}`);
-  return (key) => `POST ${path(key)}${rest}`;
+  return (key) => `POST ${secretPath(key)}${rest}`;
 }
 
 /** One request for a path below "/v1/". */

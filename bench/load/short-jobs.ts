@@ -2,18 +2,13 @@
 // Then its token expires, so nothing of a job stays alive.
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
-import { type HttpCluster, leaderOf, retry, send, stateOf } from '../peers/hashicorp.ts';
+import { type HttpCluster, send } from '../peers/hashicorp.ts';
 import { jsonValue } from './calls.ts';
 import { exchange, HEAD_END, requestText } from './http1-requests.ts';
 
-export const JOBS_AT_ONCE = 16;
+const JOBS_AT_ONCE = 16;
 const JOB_TOKEN_SECONDS = 5;
-/** Longer than the ten seconds for which Strongroom puts the removal of a token off. */
-const REMOVED_AFTER_MS = 12_000;
-const QUIET_MS = 1_500;
-const QUIET_WRITES_MAX = 3;
 const POLICY = `
 path "secret/data/jobs/*" { capabilities = ["create", "update", "read"] }
 path "secret/metadata/jobs/*" { capabilities = ["delete"] }`;
@@ -34,25 +29,19 @@ export async function admitJobs(access: Access, url: string): Promise<string> {
   return JSON.stringify({ role_id, secret_id });
 }
 
-/**
- * Starts jobs until their number or the time is reached.
- * @returns the number of jobs, and the time until the last has ended.
- * @throws Error if a request fails.
- */
+/** @throws Error if a request fails. */
 export async function runJobs(
   { url, ca, login }: { readonly url: string; readonly ca: string; readonly login: string },
-  { jobs = Number.POSITIVE_INFINITY, seconds = Number.POSITIVE_INFINITY },
-): Promise<{ readonly jobs: number; readonly seconds: number }> {
+  jobs: number,
+): Promise<void> {
   const { hostname: host, port } = new URL(url);
-  const startMs = performance.now();
-  const elapsed = () => (performance.now() - startMs) / 1000;
   let started = 0;
   const runInTurn = async () => {
     const socket = connect({ host, port: Number(port), ca });
     try {
       await once(socket, 'secureConnect');
       socket.setNoDelay(true).setEncoding('latin1');
-      while (started < jobs && elapsed() < seconds) {
+      while (started < jobs) {
         started++;
         await runJob((request) => exchange(socket, request), login);
       }
@@ -61,21 +50,6 @@ export async function runJobs(
     }
   };
   await Promise.all(Array.from({ length: JOBS_AT_ONCE }, runInTurn));
-  return { jobs: started, seconds: elapsed() };
-}
-
-/** Waits until the cluster has removed the tokens of all jobs, which a busy one may put off. */
-export async function untilExpired(cluster: HttpCluster): Promise<void> {
-  await sleep(JOB_TOKEN_SECONDS * 1000 + REMOVED_AFTER_MS);
-  const { url } = await leaderOf(cluster);
-  // Listing the tokens would cost processor time, too. Removing them is the only reason for so many writes.
-  await retry(async () => {
-    const before = await stateOf(cluster, url);
-    await sleep(QUIET_MS);
-    const after = await stateOf(cluster, url);
-    if (after.raft_applied_index - before.raft_applied_index > QUIET_WRITES_MAX)
-      throw new Error(`${url} is still removing tokens`);
-  });
 }
 
 async function runJob(call: (request: string) => Promise<string>, login: string): Promise<void> {

@@ -14,8 +14,12 @@ export function startEcho(): Promise<Echo> {
 }
 
 /** Starts a server with the I/O of a vault. @param pemFile its key and certificate */
-export function startFloor(pemFile: string, folder: string): Promise<Echo> {
-  return start('https', 'floor-server.mjs', [pemFile, folder]);
+export function startFloor(
+  pemFile: string,
+  folder: string,
+  protocol: 'http/1.1' | 'h2' = 'http/1.1',
+): Promise<Echo> {
+  return start('https', 'floor-server.mjs', [pemFile, folder, protocol]);
 }
 
 async function start(scheme: string, file: string, args: readonly string[]): Promise<Echo> {

@@ -2,14 +2,15 @@
 // holds the values in a map. It has no peers, encryption or policies. It is JavaScript, because Node would load a compiler
 // for TypeScript. It prints its port.
 //
-//   node floor-server.mjs KEY_AND_CERTIFICATE FOLDER
+//   node floor-server.mjs KEY_AND_CERTIFICATE FOLDER [h2]
 import { openSync, readFileSync, writeSync } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { createSecureServer } from 'node:http2';
 import { createServer } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
-const [pemFile, folder] = process.argv.slice(2);
+const [pemFile, folder, protocol] = process.argv.slice(2);
 const pem = readFileSync(pemFile);
 const log = await open(join(folder, 'floor.log'), 'a');
 const audit = openSync(join(folder, 'floor.audit'), 'a');
@@ -26,10 +27,19 @@ async function respond(request, response) {
   response.end(JSON.stringify({ data: values.get(request.url) }));
 }
 
-const server = createServer(
-  { key: pem, cert: pem },
-  (request, response) => void respond(request, response),
-);
+// Over HTTP/2 it serves only reads. As in a vault, a status is not recorded.
+function read(stream, headers) {
+  if (!headers[':path'].endsWith('status')) writeSync(audit, JSON.stringify(headers).padEnd(2_000));
+  stream.on('error', () => {});
+  stream.respond({ 'content-type': 'application/json' });
+  stream.end(JSON.stringify({ data: { path: headers[':path'] } }));
+}
+
+const tls = { key: pem, cert: pem };
+const server =
+  protocol === 'h2'
+    ? createSecureServer(tls).on('stream', read)
+    : createServer(tls, (request, response) => void respond(request, response));
 server.listen(0, '127.0.0.1', () => console.log(server.address().port));
 // The parent process has ended.
 process.stdin.on('end', () => process.exit()).resume();

@@ -5,7 +5,7 @@ import { freePortRow } from '../../src/cli/local-cluster/index.ts';
 import { VaultHttp } from '../../src/client/vault-http/index.ts';
 import { LoopbackNetwork } from '../../test/harness/loopback-network.ts';
 import { vaultProgram } from '../../test/harness/servers/hashicorp-vault.ts';
-import { ServerFolder, serverIdentity } from '../../test/harness/servers/own-server.ts';
+import { ended, ServerFolder, serverIdentity } from '../../test/harness/servers/own-server.ts';
 
 /** Three voters that offer Vault's API over TLS. */
 export interface HttpCluster {
@@ -15,6 +15,7 @@ export interface HttpCluster {
   nodes(): readonly { readonly url: string; readonly pid: number }[];
   /** Starts and unseals nodes that were killed. */
   restart(): Promise<void>;
+  restartAll(): Promise<void>;
 }
 
 const WAIT_MS_MAX = 120_000;
@@ -69,15 +70,20 @@ export async function startHashicorp(multiplier: string): Promise<HttpCluster & 
       const { data } = await call<{ data: { voters: string[] } }>(basePort, path);
       if (data.voters.length < ports.length) throw new Error('Vault has too few voters');
     });
+    const restart = async () => {
+      for (const port of ports.filter((one) => children.get(one)?.signalCode)) {
+        launch(port);
+        await unseal(port);
+      }
+    };
     return {
       ...access,
       caFile: files.ca,
       nodes: () => [...children].map(([port, { pid = 0 }]) => ({ url: urlOf(port), pid })),
-      async restart() {
-        for (const port of ports.filter((one) => children.get(one)?.signalCode)) {
-          launch(port);
-          await unseal(port);
-        }
+      restart,
+      async restartAll() {
+        for (const child of children.values()) await ended(child, 'SIGKILL');
+        await restart();
       },
       [Symbol.asyncDispose]: dispose,
     };

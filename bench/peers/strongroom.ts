@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { freePortRow } from '../../src/cli/local-cluster/index.ts';
 import { connect, type StrongroomClient } from '../../src/client/index.ts';
+import type { HttpCluster } from './hashicorp.ts';
 
 const exec = promisify(execFile);
 const builtHere = fileURLToPath(new URL('../../dist', import.meta.url));
@@ -146,6 +148,24 @@ export async function startStrongroom(options: {
       await client.close();
       await stop();
     },
+  };
+}
+
+/** Starts voters with TLS, for the same load as Vault's. @param dist the folder of another build */
+export async function startOverHttp(
+  voters: number,
+  dist = builtHere,
+): Promise<HttpCluster & AsyncDisposable> {
+  const basePort = await freePortRow(30);
+  const own = await startStrongroom({ basePort, voters, replicas: 0, tls: true, dist });
+  return {
+    token: own.token,
+    caFile: own.caFile,
+    ca: await readFile(own.caFile, 'utf8'),
+    nodes: () => own.nodes.map((node) => ({ url: own.urlOf(node), pid: node.pid })),
+    restart: () => own.restart(),
+    restartAll: () => own.reconfigure((config) => config),
+    [Symbol.asyncDispose]: () => own[Symbol.asyncDispose](),
   };
 }
 
