@@ -1,6 +1,6 @@
-import type { RsaPrivateKey } from 'node:crypto';
+import type { RsaPrivateKey, ScryptOptions } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
-import { type Deferred, deferred } from '../../lib/index.ts';
+import { type Deferred, deferred } from './deferred.ts';
 
 const IDLE_MS = 10_000;
 
@@ -14,11 +14,11 @@ const PROGRAM = `
   const { parentPort, workerData: niceness } = require('node:worker_threads');
   if (process.platform === 'linux' && niceness > 0) require('node:os').setPriority(0, niceness);
   const privateKeyEncoding = { type: 'pkcs8', format: 'der' };
-  parentPort.on('message', ({ operation, key, data, modulusLength }) => {
+  parentPort.on('message', ({ operation, parameters, modulusLength }) => {
     try {
       const output = operation === 'create'
         ? crypto.generateKeyPairSync('rsa', { modulusLength, privateKeyEncoding }).privateKey
-        : crypto[operation](key, data);
+        : crypto[operation](...parameters);
       const result = new Uint8Array(output);
       output.fill(0);
       parentPort.postMessage({ result }, [result.buffer]);
@@ -37,8 +37,8 @@ interface Thread {
   idleTimer?: NodeJS.Timeout;
 }
 
-/** Threads for work with RSA that would block the event loop. They start when needed, and end when they are idle. */
-export class RsaThreads {
+/** Threads for cryptography that would block the event loop. They start when needed, and end when they are idle. */
+export class CryptoThreads {
   readonly #threadsMax: number;
   readonly #niceness: number;
   readonly #threads = new Set<Thread>();
@@ -53,7 +53,7 @@ export class RsaThreads {
     return [...this.#threads].filter(({ jobs }) => jobs.length > 0).length >= this.#threadsMax;
   }
 
-  /** @returns a new private key as PKCS#8, in DER. */
+  /** @returns a new private RSA key as PKCS#8, in DER. */
   create(bits: number): Promise<Uint8Array> {
     return this.#send({ operation: 'create', modulusLength: bits }, []);
   }
@@ -66,7 +66,19 @@ export class RsaThreads {
   ): Promise<Uint8Array> {
     // The data is copied, because for a view the whole underlying buffer would be transferred to the thread.
     const own = new Uint8Array(data);
-    return this.#send({ operation, key, data: own }, [own.buffer]);
+    return this.#send({ operation, parameters: [key, own] }, [own.buffer]);
+  }
+
+  scrypt(
+    password: string,
+    salt: Uint8Array,
+    bytes: number,
+    options: ScryptOptions,
+  ): Promise<Uint8Array> {
+    const own = new Uint8Array(salt);
+    return this.#send({ operation: 'scryptSync', parameters: [password, own, bytes, options] }, [
+      own.buffer,
+    ]);
   }
 
   /** Decides whether the jobs in progress keep the process alive. At first they do. */
@@ -123,5 +135,5 @@ export class RsaThreads {
   }
 }
 
-/** The thread for private operations. They take up to 10 ms, and must not wait seconds for a new key. */
-export const rsaThread = new RsaThreads(1, 0);
+/** The thread for private RSA operations. They take up to 10 ms, and must not wait seconds for a new key. */
+export const rsaThread = new CryptoThreads(1, 0);

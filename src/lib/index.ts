@@ -60,6 +60,7 @@ export {
   type StateAge,
 } from './consistency.ts';
 export { faultOfConsumer } from './consumer-name.ts';
+export { CryptoThreads, rsaThread } from './crypto-threads.ts';
 export { type Deferred, deferred } from './deferred.ts';
 export { type DerValue, derInside, derValueAt, derValues } from './der.ts';
 export { durationMs, exactDurationText } from './duration.ts';

@@ -6,9 +6,8 @@ import {
   randomBytes,
   timingSafeEqual,
 } from 'node:crypto';
-import { equalBytes } from '../../lib/index.ts';
+import { equalBytes, rsaThread } from '../../lib/index.ts';
 import type { HashName, SignatureForm } from './private-key.ts';
-import { rsaThread } from './rsa-threads.ts';
 
 // RSA signatures over an existing digest (RFC 8017 8). Node itself signs only data that it hashes.
 

@@ -1,6 +1,11 @@
 import { availableParallelism } from 'node:os';
-import { deferred, FairQueue, type Requester, StrongroomError } from '../../lib/index.ts';
-import { RsaThreads } from './rsa-threads.ts';
+import {
+  CryptoThreads,
+  deferred,
+  FairQueue,
+  type Requester,
+  StrongroomError,
+} from '../../lib/index.ts';
 
 /** The threads and waiting requests of one tenant. One more thread stays free for the other tenants. */
 const THREADS_MAX = 4;
@@ -15,8 +20,8 @@ const STOCK_NICENESS = 10;
  * busy machine, a requested key would otherwise take longer than its request may.
  */
 export class RsaKeys {
-  readonly #requested: RsaThreads;
-  readonly #ahead = new RsaThreads(1, STOCK_NICENESS);
+  readonly #requested: CryptoThreads;
+  readonly #ahead = new CryptoThreads(1, STOCK_NICENESS);
   readonly #queue: FairQueue;
   readonly #stock: Map<number, Uint8Array[]>;
   #waitingCount = 0;
@@ -27,7 +32,7 @@ export class RsaKeys {
     threadsMax = Math.min(THREADS_MAX, Math.max(1, availableParallelism() - 1)),
     stock = new Map<number, Uint8Array[]>(),
   ) {
-    this.#requested = new RsaThreads(threadsMax + 1, 0);
+    this.#requested = new CryptoThreads(threadsMax + 1, 0);
     this.#queue = new FairQueue({
       runningMax: threadsMax + 1,
       tenantRunningMax: threadsMax,

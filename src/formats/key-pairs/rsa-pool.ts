@@ -1,8 +1,7 @@
 import { constants, type KeyObject, type SignKeyObjectInput, sign, webcrypto } from 'node:crypto';
 import { promisify } from 'node:util';
-import { KeyedMutex } from '../../lib/index.ts';
+import { KeyedMutex, rsaThread } from '../../lib/index.ts';
 import type { EncryptionForm, HashName } from './private-key.ts';
-import { rsaThread } from './rsa-threads.ts';
 
 // The most threads of Node's pool that run private RSA operations, which take up to 10 ms each. The same few threads
 // write the log, so some must stay free.

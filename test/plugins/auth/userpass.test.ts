@@ -176,13 +176,17 @@ describe('names and passwords', () => {
     const stored = 'BwcHBwcHBwcHBwcHBwcHBw.C-NMmUCJ4mgEFvYgj6GeLSz-OfPZz0B_MjGUYRxI2U0';
     const { signal } = new AbortController();
     const requester = { remoteAddress: '192.0.2.1:1', user: 'a', signal };
-    const passwords = new Passwords(1, 15);
-    expect(await passwords.isRight('cafe\u0301 au lait', stored, requester)).toBe(true);
-    expect(await passwords.isRight('cafe au lait', stored, requester)).toBe(false);
+    const passwords = new Passwords(1, 15, () => 3);
+    // The first is hashed in Node's pool, and the others in threads.
+    const typed = ['cafe\u0301 au lait', 'cafe\u0301 au lait', 'cafe au lait'];
+    const results = await Promise.all(
+      typed.map((one) => passwords.isRight(one, stored, requester)),
+    );
+    expect(results).toEqual([true, true, false]);
   });
 
   it('wait in bounded queues, so that a flooding client only delays itself', async () => {
-    const passwords = new Passwords(4);
+    const passwords = new Passwords(4, 4, () => 1);
     const order: string[] = [];
     const { signal } = new AbortController();
     const ask = async (remoteAddress: string, user: string) => {
@@ -200,7 +204,7 @@ describe('names and passwords', () => {
   });
 
   it('of one tenant fill only its own queue, and take turns with those of others', async () => {
-    const passwords = new Passwords(4);
+    const passwords = new Passwords(4, 4, () => 1);
     const order: string[] = [];
     const set = (tenant: string) => passwords.hash('x', { tenant }).then(() => order.push(tenant));
     const ended = await Promise.allSettled('a a a a a a b'.split(' ').map(set));

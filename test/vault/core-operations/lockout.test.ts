@@ -51,6 +51,14 @@ beforeEach(async () => {
 });
 afterEach(() => v[Symbol.asyncDispose]());
 
+it('logins of one name that wait for an attempt get it in the order of their arrival', async () => {
+  const order: number[] = [];
+  const arrivals = Array.from({ length: 20 }, (_, at) => at);
+  await Promise.all(arrivals.map((at) => here('sphinx', ANSWER).then(() => order.push(at))));
+  // Five attempts run at once, and may overtake each other.
+  for (const [position, arrival] of order.entries()) expect(arrival).toBeLessThan(position + 5);
+});
+
 describe('a name that was guessed wrongly too often', () => {
   it('stays locked for the rest of its time when another node leads', async () => {
     for (let failed = 0; failed < 5; failed++) expect(await here('sphinx')).toBe('wrong');

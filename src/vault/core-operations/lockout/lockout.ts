@@ -29,7 +29,8 @@ export interface Guess extends Disposable {
 
 interface AttemptQueue {
   underWay: number;
-  readonly waiting: (() => void)[];
+  /** In the order of their arrival. */
+  readonly waiting: { readonly arrival: number; readonly wake: () => void }[];
 }
 
 /**
@@ -46,6 +47,7 @@ export class Lockout {
   /** For each name with a single failure, when that failure is forgotten. */
   readonly #once = new RecentCache<string, number>({ sizeMax: ONCE_MAX });
   readonly #queues = new Map<string, AttemptQueue>();
+  #arrivals = 0;
 
   constructor(storage: StorageAccess, runner: TransactionRunner) {
     this.#storage = storage;
@@ -58,6 +60,7 @@ export class Lockout {
   ): Promise<Guess> {
     const who = { mount: guessed.mount, name: foldedLogin(guessed.name) };
     const key = keyOf(who);
+    const arrival = this.#arrivals++;
     for (;;) {
       const known = this.#find(who, nowMs);
       requireNotLocked(known, nowMs);
@@ -73,7 +76,11 @@ export class Lockout {
           [Symbol.dispose]: () => this.#leave(key, queue, rule),
         };
       }
-      await new Promise<void>((resolve) => queue.waiting.push(resolve));
+      // An attempt that was woken in vain returns to its position.
+      const position = queue.waiting.findIndex((other) => other.arrival > arrival);
+      await new Promise<void>((wake) =>
+        queue.waiting.splice(position < 0 ? queue.waiting.length : position, 0, { arrival, wake }),
+      );
     }
   }
 
@@ -125,7 +132,7 @@ export class Lockout {
     const woken = queue.underWay === 0 ? queue.waiting.length : rule.failuresMax;
     const waiting = queue.waiting.splice(0, woken);
     if (queue.underWay === 0) this.#queues.delete(key);
-    for (const wake of waiting) wake();
+    for (const { wake } of waiting) wake();
   }
 }
 
