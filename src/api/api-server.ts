@@ -138,12 +138,12 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     clock,
     connectionStreamsMax: bounds.connectionStreamsMax,
     requestMsMax: bounds.callMsMax,
-    onStream(stream, headers, peer) {
+    onStream(stream, headers, peer, rawHeaders) {
       const asGrpc = isGrpc(headers);
       const kind = asGrpc ? kinds.get(headers[':path'] ?? '') : undefined;
       if (!admit(runner, stream, kind, peer)) return;
       if (asGrpc) grpc.answer(stream, headers, peer);
-      else void handleStream(stream, headers, peer, http, bounds.messageBytesMax);
+      else void handleStream(stream, { headers, rawHeaders, peer }, http, bounds.messageBytesMax);
     },
     http,
     bodyBytesMax: bounds.messageBytesMax,
@@ -207,13 +207,13 @@ function admit(
     stream.close(constants.NGHTTP2_REFUSED_STREAM);
     return false;
   }
-  stream.once('close', end);
+  stream.on('close', end);
   // Unary calls have one time limit for the whole call.
   if (kind === 'unary') return true;
   // Clients of these streams may pause for long between two messages.
   const isLasting = kind === 'client-stream' || kind === 'duplex';
   stream.setTimeout(parts.bounds.callMsMax, () => {
-    const saysNothing = !stream.readableEnded && !isLasting;
+    const saysNothing = !stream.endAfterHeaders && !stream.readableEnded && !isLasting;
     if (stream.writableLength > 0 || saysNothing) stream.close(constants.NGHTTP2_CANCEL);
   });
   return true;

@@ -1,6 +1,12 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { StrongroomError } from './errors/strongroom-error.ts';
 
+/**
+ * Connections that may wait to be accepted, as far as the system allows. Beyond Node's 511, clients that all reconnect
+ * after a fail-over would wait seconds for TCP to try again.
+ */
+const BACKLOG = 16_384;
+
 /** Splits `host:port`. An IPv6 host is in brackets. */
 export function splitAddress(address: string): { readonly host: string; readonly port: number } {
   const colon = address.lastIndexOf(':');
@@ -40,7 +46,7 @@ export class TcpPort implements Disposable {
       // Later errors mean that one connection could not be accepted, for example for lack of file descriptors. Only
       // that connection is lost.
       server.on('error', (error) => reject(addressUnavailable(address, purpose, error)));
-      server.listen(splitAddress(address), resolve);
+      server.listen({ ...splitAddress(address), backlog: BACKLOG }, resolve);
     });
     const host = address.slice(0, address.lastIndexOf(':'));
     const port = new TcpPort(server, `${host}:${(server.address() as AddressInfo).port}`);

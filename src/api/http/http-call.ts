@@ -202,6 +202,11 @@ export class HttpCall implements RouteCall {
     }
   }
 
+  get withoutToken(): Pick<RouteCall, 'invoke'> {
+    const by = { ...this.parts.caller, token: undefined };
+    return { invoke: (operation, payload) => this.invoke(operation, payload, by) };
+  }
+
   /** Checks the fields unless that was done already. @throws StrongroomError `request.invalid` */
   finishFields(): void {
     const check = this.checkFields;

@@ -16,7 +16,7 @@ export interface HttpRequest {
   /** The whole body, unless it is read while it arrives. */
   readonly body: Uint8Array;
   /** The body of a request that is streamed to its route, such as a snapshot. It may be larger than the memory. */
-  readonly pieces?: AsyncIterable<Uint8Array>;
+  readonly pieces?: AsyncIterable<Uint8Array> | undefined;
 }
 
 /** The parts of a request that are known before its body has arrived. */

@@ -34,6 +34,8 @@ export interface RouteCall {
     operation: Name & KnownName<Name>,
     payload?: RequestOf<Name>,
   ): Promise<HandlerResponseOf<Name>>;
+  /** Runs operations with the rights of an unauthenticated client. */
+  readonly withoutToken?: Pick<RouteCall, 'invoke'>;
 }
 
 /** A request that others have approved, and the response to it. */
@@ -136,6 +138,8 @@ export class RouteTable<Entry extends RouteKey = Route> {
   readonly #belowAuth = new Map<Verb, Compiled<Entry>[]>();
   /** The same by verb and the type of a mounted auth method, filled at first use. */
   readonly #ofAuthMethods = new Map<string, Compiled<Entry>[]>();
+  /** The routes that can match in a folder of the vault's own paths, such as "sys/mounts", by verb. Filled at first use. */
+  readonly #inFolder = new Map<string, Map<Verb, Compiled<Entry>[]>>();
 
   constructor(routes: readonly Entry[]) {
     for (const entry of routes) {
@@ -150,6 +154,8 @@ export class RouteTable<Entry extends RouteKey = Route> {
       pushTo(this.#byVerb, entry.verb, compiled);
       if (tail !== undefined) pushTo(this.#ofEngines, `${entry.verb} ${entry.type}`, compiled);
       const { start } = compiled;
+      const [folder] = OWN_FOLDER.exec(start) ?? [];
+      if (folder !== undefined) this.#inFolder.set(folder, new Map());
       if (start.startsWith(AUTH) || (tail === undefined && AUTH.startsWith(start)))
         pushTo(this.#belowAuth, entry.verb, compiled);
     }
@@ -183,11 +189,24 @@ export class RouteTable<Entry extends RouteKey = Route> {
   }
 
   #candidates(verb: Verb, path: string, mounted: Mounted | undefined) {
-    if (mounted === undefined) return this.#byVerb.get(verb);
+    if (mounted === undefined) return this.#ofFolder(verb, path) ?? this.#byVerb.get(verb);
     if (path.startsWith(AUTH)) return this.#ofAuthMethod(verb, mounted.type);
     return BELOW_MOUNT.test(path)
       ? this.#ofEngines.get(`${verb} ${mounted.type}`)
       : this.#byVerb.get(verb);
+  }
+
+  #ofFolder(verb: Verb, path: string): readonly Compiled<Entry>[] | undefined {
+    const [folder = ''] = OWN_FOLDER.exec(path) ?? [];
+    const byVerb = this.#inFolder.get(folder);
+    if (byVerb === undefined || byVerb.has(verb)) return byVerb?.get(verb);
+    const routes = (this.#byVerb.get(verb) ?? []).filter(
+      ({ start, tail }) =>
+        start.startsWith(folder) ||
+        (folder.startsWith(start) && (start !== '' || tail === undefined)),
+    );
+    byVerb.set(verb, routes);
+    return routes;
   }
 
   #ofAuthMethod(verb: Verb, type: string): readonly Compiled<Entry>[] {
@@ -243,6 +262,7 @@ class PathTail {
 const AUTH = 'auth/';
 /** Web pages and the vault's own paths, where no engine can be mounted. */
 const OWN = '(?!/|(?:sys|auth|identity|cubbyhole|audit|agent-registry)(?:/|$))';
+const OWN_FOLDER = /^(?:sys|auth|identity)\/[^/]+|^cubbyhole\//;
 const BELOW_MOUNT = new RegExp(`^${OWN}`);
 
 function patternOf(template: string): RegExp {

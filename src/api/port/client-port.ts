@@ -1,4 +1,3 @@
-import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import { createServer, type SecureContextOptions, type TLSSocket } from 'node:tls';
 import { type Clock, deferred, TcpPort } from '../../lib/index.ts';
@@ -8,7 +7,7 @@ import type { ClientAddresses } from './client-addresses.ts';
 import type { ClientCertificates } from './client-certificates.ts';
 import { whenRelayed, whenSpoken } from './first-bytes.ts';
 import { Http1Connections } from './http1-connections.ts';
-import { Http2Connections } from './http2-connections.ts';
+import { Http2Connections, type Http2ConnectionsOptions } from './http2-connections.ts';
 import type { PortIdentity } from './port-identity.ts';
 import { refusePlainHttp } from './refuse-plain-http.ts';
 
@@ -56,11 +55,7 @@ export interface ClientPortOptions {
   readonly clock: Clock;
   readonly connectionStreamsMax: number;
   readonly requestMsMax: number;
-  readonly onStream: (
-    stream: ServerHttp2Stream,
-    headers: IncomingHttpHeaders,
-    peer: string,
-  ) => void;
+  readonly onStream: Http2ConnectionsOptions['onStream'];
   /** Answers HTTP/1.1. */
   readonly http: HttpResponder;
   readonly bodyBytesMax: number;

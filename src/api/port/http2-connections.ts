@@ -30,11 +30,16 @@ export interface Http2ConnectionsOptions {
   readonly keepAlive?: KeepAlive;
   /** Runs once for each connection, when the client has sent its greeting. */
   readonly onGreeting: (from: Pick<Socket, 'remoteAddress' | 'remotePort'>) => void;
-  /** Handles a new stream. @param peer the client's address and port, which identify the connection. */
+  /**
+   * Handles a new stream.
+   * @param peer the client's address and port, which identify the connection.
+   * @param rawHeaders the names and values in turn, as they were sent.
+   */
   readonly onStream: (
     stream: ServerHttp2Stream,
     headers: IncomingHttpHeaders,
     peer: string,
+    rawHeaders: readonly string[],
   ) => void;
 }
 
@@ -103,7 +108,7 @@ export class Http2Connections {
     // 5.2).
     session.setLocalWindowSize(RECEIVE_WINDOW_BYTES);
     session.once('remoteSettings', () => onGreeting({ remoteAddress, remotePort }));
-    session.on('stream', (stream, headers) => onStream(stream, headers, peer));
+    session.on('stream', (stream, headers, _flags, raw) => onStream(stream, headers, peer, raw));
     const stopPinging = pingWhenIdle(session, socket, clock, keepAlive);
     session.once('close', () => {
       stopPinging();

@@ -16,6 +16,10 @@ import type { RecordCache, RecordKind } from '../storage/record-cache.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { lifeTimesKind, withCeiling, withLifeTimes } from './life-times.ts';
 
+/** No release has allowed a mount at these paths. Looking for one would read the store, because misses aren't cached. */
+const NEVER_MOUNTED = /^(?:sys|identity|cubbyhole|auth\/token)(?:\/|$)/;
+const AUTH = 'auth/';
+
 /** Finds the mount that a request names. */
 export class MountTable {
   readonly #records: RecordCache;
@@ -67,9 +71,15 @@ export class MountTable {
 
   /** The mount that contains a path. */
   mountOf(namespace: NamespaceRef, path: string): MountOfPath | undefined {
+    if (NEVER_MOUNTED.test(path)) {
+      // A sealed node fails for these paths as for all others.
+      this.#records.barrier();
+      return undefined;
+    }
     const kind = this.#kindOf(namespace);
+    const first = path.startsWith(AUTH) ? AUTH.length - 1 : -1;
     try {
-      for (let count = 0, end = -1; count < SEGMENTS_MAX; count++) {
+      for (let count = 0, end = first; count < SEGMENTS_MAX; count++) {
         end = path.indexOf('/', end + 1);
         const at = end < 0 ? path : path.slice(0, end);
         const found = at === '' ? undefined : this.#records.read(kind, at);

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Fields } from '../../../src/api/http/fields/fields.ts';
 import type { RouteCall } from '../../../src/api/http/route.ts';
 import { sealRoutes } from '../../../src/api/http/vault-api/seal.ts';
@@ -11,6 +11,19 @@ beforeAll(async () => {
   http = await startHttpVault();
 });
 afterAll(() => http[Symbol.asyncDispose]());
+
+it.each(['health', 'seal-status', 'init'])(
+  'sys/%s does not wait for other nodes, even if the client sends its token',
+  async (path) => {
+    const invoke = vi.spyOn(http.runner, 'invoke');
+    onTestFinished(() => invoke.mockRestore());
+    await http.ask(`GET /v1/sys/${path}`);
+    // Only callers with a token get the reports of other nodes.
+    expect(invoke.mock.calls.map(([name, , { token }]) => [name, token])).toEqual([
+      ['seal.status', undefined],
+    ]);
+  },
+);
 
 describe('a token lookup', () => {
   it('shows the issue time and whether the token is renewable, even if it never expires', async () => {

@@ -128,6 +128,24 @@ describe.each(['plain text', 'TLS'])('in %s', (kind) => {
     expect(heard).toContain('"a":"café"');
   });
 
+  it('each request on a shared HTTP/2 connection counts with its own path, token and namespace', async () => {
+    const scheme = kind === 'TLS' ? 'https' : 'http';
+    const session = connectHttp2(`${scheme}://${api.address}`, { ca: api.identity.ca });
+    const usual = { ':path': '/v1/secret/data/db', 'x-vault-token': v.rootToken };
+    const others = [
+      [{ ':path': '/v1/secret/data/none' }, 404],
+      [{ 'x-vault-token': 'wrong' }, 403],
+      [{ 'x-vault-namespace': 'none' }, 404],
+    ] as const;
+    for (const [changed, status] of others) {
+      const sent = [usual, usual, usual, { ...usual, ...changed }, usual];
+      const responses = sent.map((headers) => once(session.request(headers).resume(), 'response'));
+      const statuses = (await Promise.all(responses)).map(([headers]) => headers[':status']);
+      expect(statuses).toEqual([200, 200, 200, status, 200]);
+    }
+    session.destroy();
+  });
+
   it('a header in UTF-8 is recorded in the audit log as it was written', async () => {
     await exchange(head('POST /v1/sys/config/auditing/request-headers/x-team'));
     await exchange(head('GET /v1/sys/mounts', `X-Team: ${raw('Küche')}`));

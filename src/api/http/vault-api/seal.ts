@@ -79,9 +79,17 @@ export function sealRoutes(
   ];
 }
 
-/** Fails during a restore, because readiness probes read only the HTTP status. */
 export async function sealStatus(c: RouteCall): Promise<SealStatus> {
-  const status = await c.invoke('seal.status');
+  return unlessRestoring(await publicStatus(c));
+}
+
+/** With a token, the status would include the other nodes, and so wait for one that hangs. */
+function publicStatus(c: RouteCall): Promise<SealStatus> {
+  return (c.withoutToken ?? c).invoke('seal.status');
+}
+
+/** Fails during a restore, because readiness probes read only the HTTP status. */
+function unlessRestoring(status: SealStatus): SealStatus {
   if (status.refusal !== RESTORING_REFUSAL) return status;
   throw new StrongroomError(
     'cluster.restoring',
@@ -176,7 +184,7 @@ function faultsOf({ refusal = '', warnings = [] }: SealStatus) {
 }
 
 async function slotHealth(c: RouteCall): Promise<Reply> {
-  const { slots = [] } = await sealStatus(c);
+  const { slots = [] } = unlessRestoring(await c.invoke('seal.status'));
   // Slots are hidden from callers who may not read `sys/seal-status`.
   if (slots.length === 0) throw new HttpFault(403, 'permission denied');
   // A stale slot still unseals.
@@ -215,7 +223,7 @@ async function health(
   wallMs: number,
   reported: ReportedVersion,
 ): Promise<Reply> {
-  const status = await c.invoke('seal.status');
+  const status = await publicStatus(c);
   const initialized = status.initialized === true;
   const sealed = status.sealed === true;
   const standby = !facts.isLeader;

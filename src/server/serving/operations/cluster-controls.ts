@@ -1,5 +1,6 @@
 import {
   type Cancellation,
+  CancelSource,
   invalidRequest,
   StrongroomError,
   utf8Bytes,
@@ -31,6 +32,7 @@ import type { Admission } from '../../members/joining/admission.ts';
 import { moreHosts, promotion } from '../../members/member-actions.ts';
 import type { MembershipKeeper } from '../../members/membership-keeper.ts';
 import { describeMember, describeRegions } from './describe-members.ts';
+import { inRounds } from './in-rounds.ts';
 
 const CHANGE_MS = 20_000;
 const WRITE_MS = 15_000;
@@ -69,8 +71,8 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
     otherNodes: deps.otherNodes,
     scrub: deps.scrub,
     verify: deps.verify,
-    async status(context) {
-      const reports = await deps.reports(context.signal);
+    status: inRounds(async () => {
+      const reports = await deps.reports(new CancelSource());
       const own = deps.report();
       const leader = deps.leader();
       const commit = Math.max(
@@ -95,7 +97,7 @@ export function createClusterControls(deps: ClusterControlsDeps): ClusterControl
         preferredRegion: preference?.region ?? '',
         holdDownMs: preference?.holdDownMs ?? 0,
       };
-    },
+    }),
     actions: {
       promote: (node) => promotion(requireMember(deps, node)),
       allowHosts: ({ node, hosts }) => moreHosts(deps.records, requireMember(deps, node), hosts),

@@ -29,6 +29,7 @@ import { rotateRoot } from '../../keys/rotate-root.ts';
 import { type AskPin, slotConfigOf } from '../../keys/slots.ts';
 import type { CaRotation, CaStatus } from '../../members/ca-rotation/ca-rotation.ts';
 import type { NodeHealth } from '../../monitoring/node-health.ts';
+import { inRounds } from './in-rounds.ts';
 import { type InitialiseDeps, initialise } from './initialise.ts';
 import { markRegional } from './regional-slots.ts';
 
@@ -71,6 +72,8 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
   const founding = new KeyedMutex();
   const reports = inRounds(() => deps.reports(new CancelSource()));
   const status = async () => statusOf(deps, await reports());
+  // Health checks don't see the other nodes, so they don't wait for one that hangs.
+  const ownStatus = inRounds(async () => statusOf(deps, new Map()));
   const sealBy = async (token: string) => {
     // No policy can be checked while everything is sealed. So the hash of the token that sealed is stored, and the same
     // token can lift the seal again.
@@ -92,8 +95,7 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
       await dualControl.set(request, signal);
       return dualControl.status();
     },
-    // Health checks don't see the other nodes, so they don't wait for one that hangs.
-    status: async (context) => (context.isTrusted() ? status() : statusOf(deps, new Map())),
+    status: async (context) => (context.isTrusted() ? status() : ownStatus()),
     // One at a time, because a second caller could take the token, and then nobody would get the first caller's shares.
     init: (context, request) =>
       founding.run('init', () => initialise(deps, request, context.signal, sealBy)),
@@ -268,26 +270,6 @@ function rotationsOf({ keyring }: SealControlsDeps, { authority, trusted, nodes 
   };
 }
 
-/**
- * All callers that arrive before a round begins share its result, and only one round runs at a time. This limits the
- * load, because anybody may request the status, and each round makes every other node work. Nobody gets a result that
- * is older than their request.
- */
-function inRounds<T>(query: () => Promise<T>): () => Promise<T> {
-  let last: Promise<unknown> = Promise.resolve();
-  let next: Promise<T> | undefined;
-  const begin = () => {
-    next = undefined;
-    const round = query();
-    last = round.catch(() => {});
-    return round;
-  };
-  return () => {
-    next ??= last.then(begin);
-    return next;
-  };
-}
-
 function fingerprintIn(text: string): Uint8Array {
   if (/^[0-9a-f]{64}$/.test(text)) return fromHex(text);
   throw invalidRequest('Cannot use this key: its fingerprint must be 64 hex digits');
@@ -323,7 +305,7 @@ function statusOf(deps: SealControlsDeps, reports: Reports) {
     hadCompromise: barrier !== undefined && hadCompromise(deps.records),
     version: deps.version,
     manuallySealed: own.manuallySealed,
-    ...kindsOf(deps),
+    ...kindsOf(deps, own),
     node: deps.node,
     ...(Number.isFinite(ageMs) ? { stateAgeMs: Math.round(ageMs) } : {}),
     outage: inOutage,
@@ -332,8 +314,7 @@ function statusOf(deps: SealControlsDeps, reports: Reports) {
 }
 
 /** Returns the kinds of seal slots. Before there is a root key, this node's configuration decides. */
-function kindsOf({ seal, config }: SealControlsDeps) {
-  const { slots, initialized } = seal.status();
+function kindsOf({ config }: SealControlsDeps, { slots, initialized }: ReturnType<Seal['status']>) {
   const kinds = (initialized ? slots : config().seal.slots).map(({ kind }) => kind);
   const sealType = kinds.find((kind) => kind !== 'shamir') ?? 'shamir';
   return { sealType, hasShares: kinds.includes('shamir') };
