@@ -29,6 +29,7 @@ export async function runSteps(
   script: Script,
 ): Promise<Pick<Work, 'firstToken'>> {
   const secrets = sharedSecrets(deps, writer, script);
+  const run: Work['run'] = { startedAtMs: deps.clock.monotonicMs(), pinChangedAtMs: new Map() };
   for (const [at, step] of script.steps.entries()) {
     if (recordsOf(writer.records, 'done').some((record) => record.step === step.id)) continue;
     deps.table.show({
@@ -43,7 +44,7 @@ export async function runSteps(
     if (draft !== undefined) deps.table.report(describeDraft(draft));
     if (actions[step.action].changes) await approve(deps, writer, script, step);
     try {
-      await runStep(deps, writer, script, step, secrets);
+      await runStep(deps, writer, script, step, { ...secrets, run });
     } catch (error) {
       throw await withdrawExchanged({ ...deps, ...secrets }, writer, script, step.id, error);
     }
@@ -71,15 +72,15 @@ async function runStep(
   writer: TranscriptWriter,
   script: Script,
   step: Step,
-  secrets: Pick<Work, 'firstToken' | 'saveFirstToken' | 'call'>,
+  shared: Pick<Work, 'firstToken' | 'saveFirstToken' | 'call' | 'run'>,
 ): Promise<void> {
   const { ceremony, rehearsal, people, records } = writer;
   const action = actionTable[step.action] as Action<'read-aloud'>;
-  const work: Work = { ...deps, ...secrets, ceremony, rehearsal, script, step, people, records };
+  const work: Work = { ...deps, ...shared, ceremony, rehearsal, script, step, people, records };
   const backUp = async (when: 'before' | 'after') => {
     const traits = actions[step.action];
     if (!('needsBackup' in traits) || traits.needsBackup !== when) return;
-    const exception = await secureBackup({ ...deps, token: await secrets.firstToken() });
+    const exception = await secureBackup({ ...deps, token: await shared.firstToken() });
     if (exception !== undefined) writer.write({ kind: 'exception', step: step.id, ...exception });
   };
   await backUp('before');

@@ -73,6 +73,8 @@ export interface Work {
   readonly folder: CeremonyFolder;
   readonly clock: Clock;
   readonly random: Random;
+  /** Monotonic times, which no change of the machine's clock affects: when this run began, and when it changed each slot's PIN. */
+  readonly run: { readonly startedAtMs: number; readonly pinChangedAtMs: Map<string, number> };
   /** The first token of a cluster that was founded here. After a pause, its holder is asked for it. */
   readonly firstToken: () => Promise<string | undefined>;
   /** Keeps the token in memory until this process ends. */

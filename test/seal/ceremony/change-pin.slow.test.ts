@@ -84,13 +84,20 @@ describe.skipIf(!softHsmInstalled || !compilerInstalled)('change-pin', () => {
         ...systemClock,
         after: (_, callback) => systemClock.after(0, callback),
       };
-      if (hasPin) {
+      // Only a login since the resume counts, so the node restarts when the check begins.
+      let restarted: Promise<void> | undefined;
+      const restart = async () => {
         await cluster.node.stop();
         await cluster.ground.putPin('hsm', await newPin.promise);
         await cluster.node.start();
-      }
+      };
+      const call = (async (...input: Parameters<typeof deps.environment.call>) => {
+        if (input[0] === 'seal.status') await (restarted ??= restart());
+        return await deps.environment.call(...input);
+      }) as typeof deps.environment.call;
       const report = vi.spyOn(deps.table, 'report');
-      await resumeCeremony(hasPin ? deps : { ...deps, clock });
+      const environment = { ...deps.environment, call };
+      await resumeCeremony(hasPin ? { ...deps, environment } : { ...deps, clock });
       const verdict = expect.stringContaining(hasPin ? 'would unseal' : 'NOT CHECKED');
       expect(report).toHaveBeenCalledWith([[expect.stringMatching(/^Node /), verdict]]);
     },

@@ -41,7 +41,7 @@ export const changePin: Action<'change-pin'> = async (work) => {
       work.folder.saveBoxes(work.folder.boxes().filter(({ sealed }) => sealed !== box.sealed));
     throw error;
   }
-  const changedAtMs = Math.ceil(work.clock.wallMs());
+  work.run.pinChangedAtMs.set(slot.name, work.clock.monotonicMs());
   const serial = await withToken(work, slot, async (token) => token.info.serial, next);
   const file = await work.environment.putPin(slot.name, pin);
   work.table.report([
@@ -49,7 +49,7 @@ export const changePin: Action<'change-pin'> = async (work) => {
     ['On this machine', file === undefined ? 'no file holds the PIN' : `it is in ${file}`],
     ['For every other node', `strongroom ceremony open ${work.folder.path}, by ${officer.name}`],
   ]);
-  return { slot: slot.name, serial, keeper: officer.name, changedAtMs };
+  return { slot: slot.name, serial, keeper: officer.name };
 };
 
 /** Generates a PIN from random bytes of the token and of this machine. */

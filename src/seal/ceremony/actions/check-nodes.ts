@@ -6,7 +6,7 @@ import type { Action, Work } from '../work.ts';
 const POLLS_MAX = 90;
 const POLL_MS = 1_000;
 const UNCHECKED =
-  'NOT CHECKED: it reports no login with the new PIN. Give it the PIN, and restart it to be sure';
+  'NOT CHECKED: none of its logins is known to have used the new PIN. Give it the PIN, and restart it to be sure';
 
 /** Waits until every node has proved that it would unseal after a restart, which takes up to half a minute. */
 export const checkNodes: Action<'check-nodes'> = async (work) => {
@@ -22,10 +22,10 @@ export const checkNodes: Action<'check-nodes'> = async (work) => {
   }
 };
 
-async function nodesOf({ environment, firstToken, script, records, clock }: Work) {
+async function nodesOf({ environment, firstToken, script, records, clock, run }: Work) {
   const token = await firstToken();
   // Nodes report ages, so their clocks don't matter. A slow response only makes a login look older.
-  const sentAtMs = clock.wallMs();
+  const sentAtMs = clock.monotonicMs();
   const { nodes } = await environment.call('seal.status', {}, token);
   if (nodes.length === 0) {
     throw new StrongroomError(
@@ -37,11 +37,10 @@ async function nodesOf({ environment, firstToken, script, records, clock }: Work
     .filter(({ action }) => action === 'change-pin')
     .map(({ evidence }) => evidence as Evidence['change-pin']);
   // A node's session outlives its PIN, and it tests an unchanged PIN file only once an hour.
+  // If an earlier run changed the PIN, only the start of this one is known to be later.
   const precedesChange = ({ slot, serial, ageMs }: SlotLogin) =>
-    changes.some(
-      ({ changedAtMs = Number.POSITIVE_INFINITY, ...one }) =>
-        one.slot === slot && one.serial === serial && sentAtMs - ageMs < changedAtMs,
-    );
+    changes.some((one) => one.slot === slot && one.serial === serial) &&
+    sentAtMs - ageMs < (run.pinChangedAtMs.get(slot) ?? run.startedAtMs);
   const evidence = nodes.map(
     ({ node, state, restartReady, slots, reason, logins }): NodeEvidence => {
       const usesPin = slots.some(

@@ -222,8 +222,6 @@ export type Evidence = {
     readonly serial: string;
     /** The person to whom the PIN is sealed. */
     readonly keeper: string;
-    /** A time at which the token had the new PIN, by the ceremony's clock. Releases up to 0.3.0 don't record it. */
-    readonly changedAtMs?: number;
   };
   readonly 'restore-backup': {
     readonly sha256: string;
