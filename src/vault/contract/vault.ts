@@ -7,7 +7,7 @@ import type { DelegatedRequest } from '../plugin/operations/contexts.ts';
 import type { NeededRule } from '../plugin/operations/needed-rule.ts';
 import type { OperationFace } from '../plugin/operations/operation.ts';
 import { type Plugin, type SecretEvent } from '../plugin/plugin.ts';
-import type { Capability, Factor } from '../policy/policy-rule.ts';
+import type { Capability, IsApproved } from '../policy/policy-rule.ts';
 import type { Caller } from '../records/caller.ts';
 import type { MountOfPath } from '../records/mount-record.ts';
 import type { CachedResponse } from './cached-response.ts';
@@ -85,7 +85,7 @@ export interface ApprovedRun {
   /** The person who made the request. @throws StrongroomError if their token has ended */
   readonly caller: () => Caller;
   /** Whether the required people have approved the request. */
-  readonly isApproved: (factors: readonly Factor[]) => boolean;
+  readonly isApproved: IsApproved;
 }
 
 export interface VaultResponse {

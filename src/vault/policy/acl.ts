@@ -4,7 +4,7 @@ import { appliesTo } from './control-group.ts';
 import type { Grant } from './grant.ts';
 import type { ParameterFields } from './parameter-fields.ts';
 import { mergeLimits, withinLimits } from './parameters.ts';
-import type { Capability, Factor, PartialRights } from './policy-rule.ts';
+import type { Capability, Factor, IsApproved, PartialRights } from './policy-rule.ts';
 import { byPriority, isOfFolder, type PolicyRule, reportedCapabilities } from './policy-rule.ts';
 import { SegmentTree } from './segment-tree.ts';
 
@@ -41,7 +41,7 @@ export interface AclQuestion {
    */
   readonly isPartEnough?: boolean;
   /** Whether the required people have approved the request; absent: nobody has. */
-  readonly isApproved?: ((factors: readonly Factor[]) => boolean) | undefined;
+  readonly isApproved?: IsApproved | undefined;
   /** Returns the request's parameters. It is called only if a rule limits them. */
   readonly parameters: () => Payload;
   /** The names that rules can use for the parameters. */
@@ -254,7 +254,10 @@ export class Acl {
       !withinLimits(grant.limits, question.parameters(), question.fields)
     )
       return 'parameters';
-    if (isControlled && question.isApproved?.(factorsFor(grant, question)) !== true)
+    if (
+      isControlled &&
+      question.isApproved?.(factorsFor(grant, question), grant.controlled) !== true
+    )
       return 'approval';
     if (isUse === true && grant.uses !== undefined)
       for (const use of grant.uses) use.note(question.capability, question.sudo);

@@ -54,6 +54,9 @@ export interface Controlled {
   readonly factors: readonly Factor[];
 }
 
+/** Whether a request's approvals meet these factors, and the request meets the time limit and reason of their rule. */
+export type IsApproved = (factors: readonly Factor[], rule?: Controlled) => boolean;
+
 /**
  * Capabilities that show only a part of a response. They aren't in the rule's `capabilities`, so code that doesn't know
  * this field, such as a node of an earlier version, refuses them.

@@ -3,7 +3,7 @@ import { checkMessage } from '../../plugin/messages/message.ts';
 import { messageJson, messageOfJson } from '../../plugin/messages/message-json.ts';
 import type { WriteContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
-import type { Factor } from '../../policy/policy-rule.ts';
+import type { Controlled, Factor, IsApproved } from '../../policy/policy-rule.ts';
 import type { RefusedQuestion } from '../../policy/refused-question.ts';
 import { servesTerraform } from '../../records/terraform-run.ts';
 import { permissionDenied } from '../../tokens/authenticator.ts';
@@ -39,7 +39,7 @@ export function askOperation(deps: ApprovalDeps): Operation {
           operation.request,
           messageOfJson(operation.request, jsonOf(request.request)),
         );
-        const { refusals, factors } = requiredApprovals(deps, c, operation, payload);
+        const { refusals, factors, rules } = requiredApprovals(deps, c, operation, payload);
         const [refused] = refusals;
         if (refused === undefined)
           throw notPossible(
@@ -53,7 +53,7 @@ export function askOperation(deps: ApprovalDeps): Operation {
             'request approval',
             'Terraform would report the waiting request as done. Make it with the command line',
           );
-        const controls = refusals.map(({ grant }) => grant?.controlled);
+        const controls = [...refusals.map(({ grant }) => grant?.controlled), ...rules];
         const reason = request.reason.trim();
         if (controls.some((control) => control?.needsReason === true) && reason === '')
           throw notPossible(TYPE, 'request approval', 'the policy requires a reason');
@@ -101,14 +101,19 @@ function requiredApprovals(
 ) {
   const refusals: RefusedQuestion[] = [];
   const factors = new Map<string, Factor>();
-  const isApproved = (needed: readonly Factor[]) =>
-    refusals.length > 0 && needed.every((factor) => factors.has(JSON.stringify(factor)));
+  // A rule whose approvers another has already named causes no refusal, but its time limit and reason still apply.
+  const rules: Controlled[] = [];
+  const isApproved: IsApproved = (needed, rule) => {
+    const isMet = refusals.length > 0 && needed.every((one) => factors.has(JSON.stringify(one)));
+    if (isMet && rule !== undefined) rules.push(rule);
+    return isMet;
+  };
   const approved = { caller: () => caller, isApproved };
   for (;;) {
     const refused = deps.judge({ operation, payload, namespace, approved }, nowMs);
     if (refused !== undefined && refused.because !== 'approval') throw permissionDenied();
     if (refused === undefined || isApproved(refused.factors))
-      return { refusals, factors: [...factors.values()] };
+      return { refusals, rules, factors: [...factors.values()] };
     refusals.push(refused);
     for (const factor of refused.factors) factors.set(JSON.stringify(factor), factor);
   }

@@ -102,7 +102,10 @@ function requestOf(deps: ApprovalDeps, c: Opener, { approval, home }: OpenReques
           "the requester's token has expired or was revoked",
         );
       },
-      isApproved: (factors) => unmetFactors(approval, factors, find, c.nowMs).length === 0,
+      isApproved: (factors, rule) =>
+        unmetFactors(approval, factors, find, c.nowMs).length === 0 &&
+        (rule?.needsReason !== true || approval.reason !== '') &&
+        (!rule?.ttlMs || c.nowMs < approval.asked.atMs + rule.ttlMs),
     },
   } satisfies RequestOnBehalf;
 }

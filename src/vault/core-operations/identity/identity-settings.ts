@@ -93,7 +93,7 @@ export function requireRightTo(
     if (!caller.acl.allows(question))
       throw new StrongroomError(
         'auth.permission-denied',
-        'Permission denied: this passes on the permissions of an entity or group, so it requires permission to update it',
+        'Permission denied: this passes on the permissions of an entity or group, so it requires permission to update it, with the approvals, reason and time limit of that rule',
         { details: { because: 'no-rule' } },
       );
   }

@@ -1,7 +1,7 @@
 import type { Uuid } from '../../../barrier/index.ts';
 import type { Cancellation, Payload, Random } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
-import type { Factor } from '../../policy/policy-rule.ts';
+import type { IsApproved } from '../../policy/policy-rule.ts';
 import type { Caller } from '../../records/caller.ts';
 import type { Egress } from '../../records/egress.ts';
 import type { KnownIdentity } from '../../records/known-identity.ts';
@@ -65,8 +65,8 @@ interface AuthorisedContext<Storage extends StorageView> extends OperationContex
   readonly earlierReleases: EarlierReleases;
   /** For an approved request: the revision at which it was submitted. Approvers may not have seen later data. */
   readonly approvedRevision?: number | undefined;
-  /** For an approved request: whether its approvals also meet these factors. */
-  readonly isApproved?: ((factors: readonly Factor[]) => boolean) | undefined;
+  /** For an approved request: whether it also meets another rule for approval. */
+  readonly isApproved?: IsApproved | undefined;
   /** How long the response will stay wrapped. Needed to check the caller's policies. */
   readonly wrapMs: number | undefined;
   readonly remoteAddress: string;
