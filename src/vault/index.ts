@@ -173,7 +173,7 @@ export type {
 } from './plugin/hooks/restored-secrets.ts';
 export type { Synced } from './plugin/hooks/synced.ts';
 export { authResponse } from './plugin/logins/auth-response.ts';
-export type { IssuedToken, ProofContext } from './plugin/logins/proof.ts';
+export type { FactorContext, IssuedToken, ProofContext } from './plugin/logins/proof.ts';
 export type { TokenGrant } from './plugin/logins/token-grant.ts';
 export { failedCheck, withCheck, wrongCredentials } from './plugin/logins/wrong-credentials.ts';
 export {

@@ -60,7 +60,7 @@ export async function invite(
 
 /** The second factors of a person; none if the user may not see them. */
 export async function factorsOf(id: string) {
-  const mayRead = await mayAt(`identity/entity/id/${id}/mfa`, 'read');
+  const mayRead = await mayAt(`identity/entity/id/${id}`, 'read');
   return mayRead ? (await call('mfa.listOfEntity', { id })).methods : [];
 }
 

@@ -23,8 +23,7 @@ export function Welcome({ token, method }: { readonly token: string; readonly me
   const [password, setPassword] = useState('');
   const [isOver, setOver] = useState(false);
   const [waiting, setWaiting] = useState<WaitingLogin>();
-  /** The new password, once a reset has stored it. A login that timed out starts again with it. */
-  const [stored, setStored] = useState<string>();
+  const [isSet, markSet] = useState(false);
   const enter = async ({ user, isReset }: Invitation) => {
     if (isReset !== true) await call('userpass.putPassword', { mount: method, user, password });
     setUnsaved(false);
@@ -37,8 +36,9 @@ export function Welcome({ token, method }: { readonly token: string; readonly me
     // If a later step fails, the user can send the form again, but not open the link again.
     setInvitation(found);
     setUnsaved(true);
-    const login = { mount: method, user: found.user, password: stored ?? found.password };
-    const next = await (found.isReset === true && stored === undefined
+    const login = { mount: method, user: found.user, password: found.password };
+    // A reset stores the password only with the second factor, so a login that timed out can use it again.
+    const next = await (found.isReset === true
       ? finish('userpass.finishReset', { ...login, newPassword: password }).catch(
           (error: unknown) => {
             // An earlier attempt may have stored the password, although its response was lost.
@@ -47,17 +47,16 @@ export function Welcome({ token, method }: { readonly token: string; readonly me
           },
         )
       : finish('userpass.login', login));
-    if (found.isReset === true) setStored(password);
-    setWaiting(next);
+    if (next !== undefined) setWaiting(next);
     // A key may be for another of the person's logins, and is then shown before they enter.
-    const showsKeys = found.isReset && stored === undefined && found.factorUrls?.length !== 0;
-    if (next === undefined && !showsKeys) await enter(found);
+    else if (found.isReset && found.factorUrls?.length) markSet(true);
+    else await enter(found);
   };
   const keys = invitation?.factorUrls?.map((url) => <OfferedKey key={url} url={url} />);
   if (waiting !== undefined && invitation !== undefined)
     return (
       <div class="login">
-        <p>Logging in as {invitation.user} also takes a one-time code.</p>
+        <p>Setting the password of {invitation.user} also takes a one-time code.</p>
         {keys}
         <CodeForm
           waiting={waiting}
@@ -66,9 +65,9 @@ export function Welcome({ token, method }: { readonly token: string; readonly me
         />
       </div>
     );
-  if (stored !== undefined)
+  if (isSet && invitation !== undefined)
     return (
-      <Form class="login" button="Log in" onSubmit={begin}>
+      <Form class="login" button="Continue" onSubmit={() => enter(invitation)}>
         <p>Your password is set.</p>
         {keys}
       </Form>

@@ -9,7 +9,7 @@ import { LOGIN_TYPES, unlessMissing } from '../access/logins.ts';
 import { MayUse } from '../access/may-use.tsx';
 import { NamesRow } from '../access/names-row.tsx';
 import { nameOfHolder, suggestHolders } from '../access/suggest.ts';
-import { allowedOf, call, capabilitiesAt, may } from '../components/call.ts';
+import { allowedOf, call, capabilitiesAt, may, unlessDenied } from '../components/call.ts';
 import { ConfirmButton } from '../components/confirm-button.tsx';
 import { Dialog, FormDialog } from '../components/dialog.tsx';
 import { CheckField } from '../components/field.tsx';
@@ -20,6 +20,7 @@ import type { PageProps } from '../components/page-props.ts';
 import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useAction, useResponse } from '../components/use-response.ts';
+import { When } from '../components/when.tsx';
 
 type Alias = ResponseFields<'identity.getEntity'>['aliases'][number];
 type PersonDetails = Awaited<ReturnType<typeof load>>;
@@ -47,7 +48,7 @@ export function PersonPage({ path: id }: PageProps) {
 }
 
 function Opened(props: PersonDetails & { readonly onChange: () => void }) {
-  const { person, groups, rights, logins, factors, onChange } = props;
+  const { person, groups, rights, logins, resets, factors, onChange } = props;
   const [isLeaked, setLeaked] = useState(false);
   const [resetting, setResetting] = useState<Alias>();
   const [link, setLink] = useState<Invited>();
@@ -143,6 +144,19 @@ function Opened(props: PersonDetails & { readonly onChange: () => void }) {
             },
           ]}
         />
+        {resets.map(({ login, expiresAtMs, mayCancel }) => (
+          <Notice key={login.mount} kind="fact">
+            A password reset for {login.user} is pending, and expires <When ms={expiresAtMs} />.{' '}
+            {mayCancel && (
+              <button
+                type="button"
+                onClick={() => run(() => call('userpass.cancelReset', login).then(onChange))}
+              >
+                Cancel the reset
+              </button>
+            )}
+          </Notice>
+        ))}
       </section>
       {factors.length > 0 && (
         <section>
@@ -188,7 +202,7 @@ function Opened(props: PersonDetails & { readonly onChange: () => void }) {
         >
           <p>
             You get a link with which they choose a new password. The current one works until then,
-            and a second factor that they have is still required.
+            and a login with it cancels the link. A second factor that they have is still required.
           </p>
           <CheckField
             label="End the current password now, because others may know it"
@@ -209,7 +223,7 @@ function Opened(props: PersonDetails & { readonly onChange: () => void }) {
 async function load(id: string) {
   const person = await call('identity.getEntity', { id });
   const ids = [...new Set([...person.directGroupIds, ...person.inheritedGroupIds])];
-  const passwords = person.aliases.map(passwordPath);
+  const paths = [userPath, passwordPath, resetPath].flatMap((pathOf) => person.aliases.map(pathOf));
   const entity = `identity/entity/id/${id}`;
   const leaver = `sys/leavers/${id}`;
   const destroy = 'identity/mfa/method/totp/admin-destroy';
@@ -217,16 +231,23 @@ async function load(id: string) {
     allowedOf(['identity.putGroupByName']),
     Promise.all(ids.map((entityId) => call('identity.getGroup', { id: entityId }).catch(() => []))),
     factorsOf(id),
-    capabilitiesAt([entity, destroy, leaver, ...passwords, ...person.aliases.map(userPath)]),
+    capabilitiesAt([entity, destroy, leaver, ...paths]),
   ]);
-  const logins = await Promise.all(
-    person.aliases
-      .filter((alias) => alias.mountType === 'userpass' && may(found, userPath(alias), 'read'))
-      .map(policiesOfLogin),
+  const readable = (pathOf: typeof userPath) =>
+    person.aliases.filter((one) => one.mountType === 'userpass' && may(found, pathOf(one), 'read'));
+  const logins = await Promise.all(readable(userPath).map(policiesOfLogin));
+  const resets = await Promise.all(
+    readable(resetPath).map(async (alias) => {
+      const login = loginOf(alias);
+      const { expiresAtMs = 0 } =
+        (await call('userpass.getReset', login).catch(unlessDenied)) ?? {};
+      return { login, expiresAtMs, mayCancel: may(found, resetPath(alias), 'delete') };
+    }),
   );
   return {
     person,
     logins: logins.filter(({ names }) => names.length > 0),
+    resets: resets.filter(({ expiresAtMs }) => expiresAtMs > 0),
     groups: groups.flat(),
     factors,
     rights: {
@@ -256,6 +277,10 @@ function userPath(alias: Alias): string {
 
 function passwordPath(alias: Alias): string {
   return `${userPath(alias)}/password`;
+}
+
+function resetPath(alias: Alias): string {
+  return `${userPath(alias)}/reset`;
 }
 
 function loginOf({ mountPath, name }: Alias) {

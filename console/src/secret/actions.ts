@@ -60,6 +60,7 @@ const ACTIONS: Readonly<Record<string, string>> = {
   'mfa.adminGenerate': 'Second factor created',
   'mfa.adminDestroy': 'Second factor removed',
   'userpass.startReset': 'Password reset started',
+  'userpass.cancelReset': 'Password reset cancelled',
   'userpass.finishReset': 'Password reset',
   'token.revokeSelf': 'Logged out',
   'token.lookupSelf': 'Session checked',

@@ -50,7 +50,7 @@ export interface OwnParts {
   readonly leases: LeaseDeps;
   readonly wrapping: WrappingDeps;
   readonly approvals: ApprovalDeps;
-  readonly factors: FactorDeps;
+  readonly factors: Omit<FactorDeps, 'operations'>;
   readonly imports: ImportDeps;
   readonly consistency: ConsistencyDeps;
   readonly damage: DamageDeps;
@@ -136,7 +136,7 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
     identityPlugin(parts.deleted.storage),
     aiAgentPlugin(),
     oauthPlugin(parts.signedTokens),
-    factorPlugin(parts.factors),
+    factorPlugin({ ...parts.factors, operations: () => parts.approvals.operations() }),
     importPlugin(parts.imports),
     damagePlugin(parts.damage),
     deletedPlugin(parts.deleted),

@@ -1,4 +1,5 @@
 import type { Random } from '../../lib/index.ts';
+import { activePerson } from '../identity/active-person.ts';
 import { readEntity } from '../identity/entities.ts';
 import { submitFactor } from '../identity/factors/submit-factor.ts';
 import {
@@ -11,7 +12,10 @@ import { readGroup } from '../identity/groups.ts';
 import { identityOf } from '../identity/known-identity.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import type { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
+import type { FactorContext } from '../plugin/logins/proof.ts';
 import type { TokenGrant } from '../plugin/logins/token-grant.ts';
+import type { Operation } from '../plugin/operations/define-operation.ts';
+import { MountStorage } from '../storage/mount-storage.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import type { Authenticator } from './authenticator.ts';
 import { type IssuedToken, makeLoginToken } from './issue-token.ts';
@@ -21,6 +25,7 @@ export interface FinishDeps {
   readonly namespaces: NamespaceRegistry;
   readonly mounts: MountTable;
   readonly random: Random;
+  operations(): ReadonlyMap<string, Operation>;
 }
 
 export type FinishedLogin =
@@ -67,6 +72,20 @@ export function finishLogin(
   }
   // Each login issues only one token, so the same code can't be used for another.
   dropWaiting(storage, location);
+  const { deferred } = login.grant;
+  if (deferred !== undefined) {
+    const context: FactorContext = {
+      storage: new MountStorage(storage, mount.area(0)),
+      mount,
+      nowMs,
+      activePerson: (home, id) => activePerson(storage, home, id),
+    };
+    const isApplied = [...deps.operations().values()].some(
+      ({ engine, run }) =>
+        engine === type && run.kind === 'login' && run.afterFactor?.(context, deferred),
+    );
+    if (!isApplied) return refused('unknown');
+  }
   const identity = identityOf(entity, (id) => readGroup(storage, namespace.uuid, id));
   const issuer = { ...deps, namespace, mount, nowMs };
   return { kind: 'let-in', answer: makeLoginToken(storage, issuer, login.grant, identity) };

@@ -1,7 +1,7 @@
-import { hashSync } from 'bcryptjs';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { approle, userpass } from '../../../src/plugins/auth/index.ts';
 import { type HttpVault, startHttpVault } from '../../api/http/http-vault.ts';
+import { codeAt, keyIn } from '../../harness/second-factor.ts';
 
 let http: HttpVault;
 let count = 0;
@@ -12,11 +12,27 @@ const post = (path: string, body: object, token = http.vault.rootToken) =>
   http.ask(`POST /v1/${path}`, body, { 'x-vault-token': token });
 const start = (token?: string, password = 'temporary') =>
   post(`auth/userpass/users/${user.toUpperCase()}/reset`, { password }, token);
-const finish = (password = 'temporary') =>
-  post(`auth/userpass/reset/${user}`, { password, new_password: 'new' }, '');
+const finish = (password = 'temporary', chosen = 'new') =>
+  post(`auth/userpass/reset/${user}`, { password, new_password: chosen }, '');
 const login = (password: string) => post(`auth/userpass/login/${user}`, { password }, '');
 const rule = (path: string, capability: string, more = '') =>
   `path "auth/userpass/users/${path}" { capabilities = ["${capability}"] ${more} }\n`;
+
+/** Requires a second factor of the user. Returns a function that sends its code for a waiting login. */
+async function requireFactor() {
+  const { method_id: id } = (await post('identity/mfa/method/totp', { issuer: 'Us' })).json.data;
+  const owner = { method_id: id, entity_id: entityId };
+  const { url } = (await post('identity/mfa/method/totp/admin-generate', owner)).json.data;
+  await post(`identity/mfa/login-enforcement/${user}`, {
+    mfa_method_ids: [id],
+    identity_entity_ids: [entityId],
+  });
+  return ({ json }: Awaited<ReturnType<typeof post>>) =>
+    post('sys/mfa/validate', {
+      mfa_request_id: json.auth.mfa_requirement.mfa_request_id,
+      mfa_payload: { [id]: [codeAt(keyIn(url), http.vault.clock.wallMs())] },
+    });
+}
 
 beforeAll(async () => {
   http = await startHttpVault([userpass(), approle()]);
@@ -31,9 +47,8 @@ beforeEach(async () => {
 });
 afterAll(() => http[Symbol.asyncDispose]());
 
-it('a reset works once, and the old password lasts until then', async () => {
+it('a reset works once', async () => {
   await start();
-  expect((await login('old')).status).toBe(200);
   expect((await login('temporary')).status).toBe(400);
   expect((await finish('old')).status).toBe(400);
   expect((await finish()).json.auth.entity_id).toBe(entityId);
@@ -43,7 +58,9 @@ it('a reset works once, and the old password lasts until then', async () => {
   expect(JSON.stringify(http.vault.audit)).not.toMatch(/"temporary"|"new"/);
 });
 
-it.each<[string, () => unknown]>([
+const cancellations: [string, () => unknown][] = [
+  ['a login with the old password', async () => expect((await login('old')).status).toBe(200)],
+  ['it was cancelled', () => http.ask(`DELETE /v1/auth/userpass/users/${user}/reset`)],
   ['three days', () => http.vault.clock.advance(3 * 86_400_000)],
   ['another reset', () => start(undefined, 'later')],
   [
@@ -58,7 +75,9 @@ it.each<[string, () => unknown]>([
       await post(`auth/userpass/users/${user}`, { password: 'old' });
     },
   ],
-])('a reset changes nothing after %s', async (_, cancel) => {
+];
+
+it.each(cancellations)('a reset changes nothing after %s', async (_, cancel) => {
   expect((await start()).status).toBe(204);
   await cancel();
   expect((await finish()).status).toBe(400);
@@ -75,20 +94,59 @@ it('a reset ends when its issuer is offboarded', async () => {
   expect((await finish()).status).toBe(400);
 });
 
-it('a reset gives no token without the second factor, and leaves its key alone', async () => {
-  const { method_id: id } = (await post('identity/mfa/method/totp', { issuer: 'Us' })).json.data;
-  await post('identity/mfa/method/totp/admin-generate', { method_id: id, entity_id: entityId });
-  await post('identity/mfa/login-enforcement/one', {
-    mfa_method_ids: [id],
-    identity_entity_ids: [entityId],
-  });
+it('a reset changes the password only with the second factor, to the one of that login', async () => {
+  const validate = await requireFactor();
   await start();
-  expect((await finish()).json.auth).toMatchObject({
-    client_token: '',
-    mfa_requirement: { mfa_request_id: expect.any(String) },
-  });
-  const { methods } = await http.vault.call('mfa.listOfEntity', { id: entityId });
-  expect(methods).toMatchObject([{ id, hasKey: true, isNeeded: true }]);
+  const waiting = await finish();
+  expect((await finish('temporary', 'stolen')).json.auth.client_token).toBe('');
+  for (const password of ['new', 'stolen']) expect((await login(password)).status).toBe(400);
+  expect((await validate(waiting)).json.auth.entity_id).toBe(entityId);
+  expect((await finish()).status).toBe(400);
+  expect((await login('new')).status).toBe(200);
+  for (const password of ['old', 'stolen']) expect((await login(password)).status).toBe(400);
+});
+
+it.each(cancellations)(
+  'a reset that waits for its second factor fails after %s',
+  async (_, cancel) => {
+    const validate = await requireFactor();
+    await start();
+    const waiting = await finish();
+    await cancel();
+    expect((await validate(waiting)).status).toBe(403);
+    await post(`identity/entity/id/${entityId}`, { disabled: false });
+    expect((await login('new')).status).toBe(400);
+  },
+);
+
+it('a pending reset is shown until it expires, but not in the settings of its user', async () => {
+  const read = async (more = '') =>
+    (await http.ask(`GET /v1/auth/userpass/users/${user}${more}`)).json.data;
+  const expiry = async () =>
+    (await http.vault.call('userpass.getReset', { mount: 'userpass', user })).expiresAtMs;
+  const before = await read();
+  await start();
+  expect(await expiry()).toBe(http.vault.clock.wallMs() + 3 * 86_400_000);
+  expect(Object.keys(await read('/reset'))).toHaveLength(2);
+  expect(await read()).toEqual(before);
+  http.vault.clock.advance(3 * 86_400_000);
+  expect(await expiry()).toBe(0);
+});
+
+it("a person's second factors are shown only to those who may read the entity", async () => {
+  await requireFactor();
+  await post(`identity/entity/id/${entityId}`, { name: `Org/${user}` });
+  const read = async (denied: string) => {
+    const token = await http.vault.tokenWith(`path "identity/*" { capabilities = ["read"] }
+      path "identity/entity/${denied}" { capabilities = ["deny"] }`);
+    const line = `GET /v1/identity/entity/id/${entityId}/mfa`;
+    return await http.ask(line, undefined, { 'x-vault-token': token });
+  };
+  expect((await read('name/another')).json.data.methods).toContainEqual(
+    expect.objectContaining({ has_key: true, is_needed: true }),
+  );
+  for (const denied of [`id/${entityId}`, `name/org/${user}`, 'name/+'])
+    expect([denied, (await read(denied)).status]).toEqual([denied, 403]);
 });
 
 it('only somebody who may set a password can start its reset', async () => {
@@ -103,13 +161,6 @@ it('only somebody who may set a password can start its reset', async () => {
       policy,
       403,
     ]);
-});
-
-it('a reset survives the login that replaces an imported hash', async () => {
-  await post(`auth/userpass/users/${user}`, { password_hash: hashSync('imported', 5) });
-  await start();
-  expect((await login('imported')).status).toBe(200);
-  expect((await finish()).status).toBe(200);
 });
 
 it('the path of a reset does not reveal which other auth methods exist', async () => {

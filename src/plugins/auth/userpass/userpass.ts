@@ -1,7 +1,6 @@
 import {
   authResponse,
   defineOperation,
-  isSameSecret,
   type Operation,
   type Plugin,
   requesterOf,
@@ -24,7 +23,7 @@ export function userpass(): Plugin {
     type: auth,
     about: 'Logs users in with a username and a password.',
     forms: { putUser: { common: ['password', 'tokenPolicies', 'tokenTtlMs'] } },
-    actions: ['putPassword', 'startReset'],
+    actions: ['putPassword', 'startReset', 'cancelReset'],
     operations: [login(passwords), ...userOperations(passwords), ...resetOperations(passwords)],
     errors: { 'userpass.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: {
@@ -60,10 +59,9 @@ function login(passwords: Passwords): Operation {
         if (isBcrypt(known.password) && !c.isReadOnly) {
           const hashed = await passwords.hash(request.password, attempt);
           users.write(c, name, { ...known, password: hashed });
-          const reset = resets.read(c, name);
-          if (reset && isSameSecret(reset.replaces, known.password))
-            resets.write(c, [name], { ...reset, replaces: hashed });
         }
+        // A user who knows their password needs no reset, and may not have asked for it.
+        if (!c.isReadOnly && resets.read(c, name) !== undefined) resets.delete(c, name);
         return c.issueToken(grantOfUser(name, known));
       },
       renew(c, { meta, policies }) {

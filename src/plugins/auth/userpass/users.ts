@@ -33,7 +33,7 @@ export interface User extends TokenSettings {
   readonly password: HashedPassword;
 }
 
-interface Reset {
+export interface Reset {
   readonly temporary: HashedPassword;
   /** The user's password at the start. Any change of it cancels the reset. */
   readonly replaces: HashedPassword;

@@ -13,6 +13,7 @@ import { wantedFactors } from '../../identity/factors/waiting-login.ts';
 import { readGroup } from '../../identity/groups.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
 import { identityOf } from '../../identity/known-identity.ts';
+import { foldedName } from '../../identity/names.ts';
 import type { ReadContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
@@ -21,6 +22,8 @@ import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';
 import { ownName } from '../../tokens/known-name.ts';
 import * as messages from './factor-messages.ts';
 import { callerOf, invalid, notFound } from './factor-operations.ts';
+import { namedBy } from './identity-messages.ts';
+import { namesInRules } from './identity-settings.ts';
 
 const OWN = 'identity/mfa/own';
 /** How long a new key waits for its first code. */
@@ -55,8 +58,15 @@ function listOfEntity(): Operation {
   return defineOperation({
     name: 'mfa.listOfEntity',
     summary:
-      'Lists the one-time password methods, and whether an entity has and needs a key for each',
+      'Lists the one-time password methods, and whether an entity has and needs a key for each. Policies are checked at `identity/entity/id/{id}`',
     pathTemplate: 'identity/entity/id/{id}/mfa',
+    // This is part of the entity, so the rules for reading it apply, by its id and by its name.
+    policyPath: ({ id }) => `identity/entity/id/${id}`,
+    alsoAt: Object.values(namedBy('identity/entity')),
+    knownAs({ id }, { storage, namespace }) {
+      const entity = readEntity(storage, namespace.uuid, id);
+      return { id: entity?.id, name: entity ? namesInRules(foldedName(entity.name)) : null };
+    },
     capability: 'read',
     request: { id: { type: 'string', max: 64, about: 'The id of the entity' } },
     response: messages.listOwnResponse,

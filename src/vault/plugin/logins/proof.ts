@@ -4,6 +4,7 @@ import type { MountRef } from '../../records/mount-record.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import type { LoginRead } from '../../records/token-record.ts';
 import type { StorageView } from '../../storage/storage.ts';
+import type { LoginContext } from '../operations/contexts.ts';
 import type { TokenGrant } from './token-grant.ts';
 
 /** Reads data of the mount, with a short-lived view for each read. */
@@ -70,7 +71,14 @@ export interface Renewing {
    * @throws StrongroomError `auth.wrong-credentials` if the person couldn't log in any more.
    */
   renew?(c: ProofContext, token: IssuedToken): CurrentGrant | Promise<CurrentGrant>;
+  /**
+   * Makes the changes that a login has deferred, once its second factor is proven, in the transaction that issues its
+   * token. One login of a method may declare it. @returns false to refuse the login, without having written anything.
+   */
+  afterFactor?(c: FactorContext, deferred: NonNullable<TokenGrant['deferred']>): boolean;
 }
+
+export type FactorContext = Pick<LoginContext, 'storage' | 'mount' | 'nowMs' | 'activePerson'>;
 
 /**
  * What the login would grant now, which limits the renewal. If it has an alias and groups, they apply to all tokens of

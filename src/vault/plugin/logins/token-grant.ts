@@ -38,6 +38,8 @@ export interface TokenGrant {
   readonly groups?: readonly string[];
   /** The role that accepted the caller, for methods whose `roleOf` can't always know it. */
   readonly role?: string;
+  /** For the method's `afterFactor`, if the login has to wait for a second factor. It is never shown. */
+  readonly deferred?: Readonly<Record<string, string>>;
   /** Set by the vault: the name in the path of the login. */
   readonly loginName?: string;
   /** Set by the vault: the role of the login, if a quota counts it. */
