@@ -71,27 +71,10 @@ describe.skipIf(chromiumPath === undefined)('a form for logins', { timeout }, ()
     await page.getByRole('heading', { name: 'Login methods' }).waitFor();
     expect([...root.complaints, ...ben.complaints]).toEqual([]);
     await ben.context.close();
-    // Saving the form again, as for a new client secret, changes nothing else.
-    const { ask } = fixture.tls;
-    const redirects = ['https://other.example/ui/vault/auth/oidc/oidc/callback'];
-    await ask('POST auth/oidc/role/staff', { user_claim: 'sub', allowed_redirect_uris: redirects });
-    await ask('POST auth/oidc/config', {
-      ...(await ask('GET auth/oidc/config')).json.data,
-      oidc_client_secret: 'right',
-      default_role: 'staff',
-      jwt_supported_algs: ['ES256'],
-    });
-    const before = (await ask('GET auth/oidc/config')).json.data;
+    // An existing method is edited on its settings page.
     await root.open('/ui/logins/oidc');
-    await page.getByLabel('Client secret').fill('right');
-    await page.getByRole('button', { name: 'Test and save' }).click();
-    await page.getByText('Single sign-on was tested and saved').waitFor();
-    expect((await ask('GET auth/oidc/config')).json.data).toEqual(before);
-    expect((await ask('GET auth/oidc/role/staff')).json.data).toMatchObject({
-      user_claim: 'sub',
-      allowed_redirect_uris: expect.arrayContaining(redirects),
-    });
-    await ask('DELETE sys/auth/oidc');
+    await page.waitForURL('**/ui/settings/sys/auth/oidc');
+    await fixture.tls.ask('DELETE sys/auth/oidc');
   });
 
   it('tests a Kubernetes cluster, whose pods then log in as a program', async () => {

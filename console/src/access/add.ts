@@ -32,11 +32,12 @@ export async function addPerson(input: {
   if (hasPolicy) await createOwnPolicy(policy);
   const { id } = await call('identity.putEntityByName', {
     name,
+    cas: 0,
     policies: { items: hasPolicy ? [policy.name] : [] },
   });
   const alias = { name, canonicalId: id, mountAccessor: method.accessor };
   const password = randomPassword();
-  if (hasPassword) await call('userpass.putUser', { ...login, password });
+  if (hasPassword) await call('userpass.putUser', { ...login, password, cas: 0 });
   await call('identity.putEntityAlias', alias);
   for (const team of teams) await changeMembers(team, (ids) => [...ids, id]);
   // The link comes last, because the login and the teams decide which second factors are needed.
@@ -66,6 +67,7 @@ export async function addTeam(input: {
   if (hasPolicy) await createOwnPolicy(policy);
   const { id } = await call('identity.putGroupByName', {
     name,
+    cas: 0,
     type: isOutside ? 'external' : 'internal',
     policies: { items: hasPolicy ? [policy.name] : [] },
     ...(isOutside ? {} : { memberEntityIds: { items: people.map((person) => person.id) } }),
@@ -77,17 +79,19 @@ export async function addTeam(input: {
   }
 }
 
-/** @throws CallError */
+/** @param by the path at which the user may update the team. @throws CallError */
 export async function changeMembers(
   team: string,
   change: (ids: readonly string[]) => readonly string[],
+  by: 'id' | 'name' = 'name',
 ): Promise<void> {
   const guard = await unlessChanged(`identity/group/name/${team}`);
-  const { name, memberEntityIds } = await call('identity.getGroup', { name: team });
+  const { id, name, memberEntityIds } = await call('identity.getGroup', { name: team });
   if (memberEntityIds.length >= MEMBERS_SHOWN)
     throw taken(`"${name}" has too many members to edit in the console`);
-  const items = [...new Set(change(memberEntityIds))];
-  await call('identity.putGroupByName', { name, memberEntityIds: { items }, ...guard });
+  const members = { memberEntityIds: { items: [...new Set(change(memberEntityIds))] }, ...guard };
+  if (by === 'id') await call('identity.putGroupById', { id, ...members });
+  else await call('identity.putGroupByName', { name, ...members });
 }
 
 /** Where a program runs, and so how it logs in. */
@@ -119,6 +123,7 @@ export async function addProgram(input: {
   if (hasPolicy) await createOwnPolicy(policy);
   await call(`${type}.putRole`, {
     ...key,
+    cas: 0,
     tokenPolicies: { items: hasPolicy ? [policy.name] : [] },
     ...boundTo(platform),
   });

@@ -8,6 +8,7 @@ import {
   includesApprover,
   policyFor,
 } from './folder-policy.ts';
+import { identityHolder, setHeld } from './holders.ts';
 import { ownPolicyName, policyText, storedPolicy } from './policies.ts';
 import { grantableEngines } from './suggest.ts';
 
@@ -97,13 +98,10 @@ async function extend(
   added: Access,
   change: (access: Access) => Access,
 ): Promise<void> {
-  const [get, put] =
-    kind === 'team'
-      ? (['identity.getGroup', 'identity.putGroupById'] as const)
-      : (['identity.getEntity', 'identity.putEntityById'] as const);
+  const type = kind === 'team' ? 'Group' : 'Entity';
   const own = ownPolicyName(kind, name);
   const [{ id, policies }, mounts, text = ''] = await Promise.all([
-    call(get, { name }),
+    call(kind === 'team' ? 'identity.getGroup' : 'identity.getEntity', { name }),
     grantableEngines(),
     policyText(own),
   ]);
@@ -118,7 +116,7 @@ async function extend(
   if (access !== undefined) await replacePolicy(own, text, policyFor(change(access), mounts));
   else if (added.mayApprove !== true || !includesApprover(text))
     await replacePolicy(own, text, `${text.trimEnd()}\n\n${addedText}`);
-  if (!isHeld) await call(put, { id, policies: { items: [...policies, own] } });
+  if (!isHeld) await setHeld(identityHolder(type, id), own, true);
 }
 
 function refusal(message: string): CallError {

@@ -39,7 +39,8 @@ export function AddService(props: { readonly onClose: () => void; readonly onDon
         // Writing it again would remove its rules.
         if (await exists('broker.getService', { name: serviceName }))
           throw taken(`A service called "${serviceName}" already exists`);
-        await call('broker.putService', { name: serviceName, template, secret, hosts: hostList });
+        const service = { name: serviceName, template, secret, hosts: hostList };
+        await call('broker.putService', { ...service, cas: 0 });
         showToast(`AI agents can now use ${serviceName}`);
       }}
     >

@@ -1,5 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 import { Approvers } from '../access/approvers.tsx';
+import { unlessChanged } from '../access/holders.ts';
 import { letApprove } from '../access/own-policy.ts';
 import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
@@ -34,6 +35,7 @@ export function ServiceRules(props: {
   const keys = useRef(drafts.length);
   const stored = useRef(service.rules);
   const save = async () => {
+    const guard = await unlessChanged(`sys/broker/services/${name}`);
     const { kind, hosts, credentials, readOnly, database, caCert, ...now } = await call(
       'broker.getService',
       { name },
@@ -47,7 +49,7 @@ export function ServiceRules(props: {
       });
     const rules = drafts.map(ruleOf);
     const settings = { kind, hosts, credentials, readOnly, database, caCert };
-    await call('broker.putService', { name, ...settings, rules });
+    await call('broker.putService', { name, ...settings, rules, ...guard });
     // If the next step fails, the form can be sent again.
     stored.current = (await call('broker.getService', { name })).rules;
     const known = approversIn(service.rules);

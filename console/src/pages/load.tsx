@@ -151,7 +151,12 @@ function Quotas() {
           caption="Rate limits"
           rows={loaded.value}
           keyOf={({ name }) => name}
-          empty="No rate limits are set, so one program can overload the vault."
+          empty={
+            <>
+              No rate limits are set, so one program can overload the vault.{' '}
+              <a href={addressOf('settings', 'sys/quotas/rate-limit/')}>Add a rate limit</a>
+            </>
+          }
           columns={[
             { title: 'Name', isName: true, show: ({ name }) => name },
             {

@@ -5,8 +5,7 @@ import {
   type LoginForm,
   READY_METHODS,
 } from '../access/login-forms.ts';
-import { LOGIN_TYPES, type LoginMethod, loginMethods } from '../access/logins.ts';
-import { NEW_ROLE, putSignOnRole, type SignOnRole, signOnRole } from '../access/sign-on-role.ts';
+import { LOGIN_TYPES, loginMethods } from '../access/logins.ts';
 import { addressOf, go } from '../components/address.ts';
 import { allowedOf, call } from '../components/call.ts';
 import { copyPlain } from '../components/clipboard.ts';
@@ -21,6 +20,8 @@ import type { PageProps } from '../components/page-props.ts';
 import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
 import { useResponse } from '../components/use-response.ts';
+
+const SIGN_ON_ROLE = 'people';
 
 /** How people and programs can log in, and forms to set up more. */
 export function LoginsPage({ path }: PageProps) {
@@ -101,37 +102,24 @@ function Overview() {
   );
 }
 
-type Settings = Readonly<Record<string, unknown>>;
-
-interface Before {
-  readonly method: LoginMethod | undefined;
-  readonly settings: Settings;
-  /** For single sign-on: the role with which people log in. */
-  readonly role: SignOnRole;
-}
-
+/** Sets up a new method. An existing one is edited on its settings page, which notices changes by others. */
 function SetUp({ form }: { readonly form: LoginForm }) {
-  const [loaded] = useResponse<Before>(async () => {
-    const method = (await loginMethods()).find(({ path }) => path === form.path);
-    const settings =
-      method === undefined
-        ? {}
-        : await call<Settings>(`${form.type}.getConfig`, { mount: form.path });
-    const isSignOn = method !== undefined && form.type === 'oidc';
-    const role = isSignOn ? await signOnRole(form.path, textOf(settings['defaultRole'])) : NEW_ROLE;
-    return { method, settings, role };
+  const [loaded] = useResponse(async () => {
+    const isNew = !(await loginMethods()).some(({ path }) => path === form.path);
+    if (!isNew) go(addressOf('settings', `sys/auth/${form.path}`), 'instead');
+    return isNew;
   }, []);
   return (
     <>
       <PageHead title={form.title} />
       <p class="soft">{form.about}.</p>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
-      {loaded.kind === 'here' && <Fields form={form} before={loaded.value} />}
+      {loaded.kind === 'here' && loaded.value && <Fields form={form} />}
     </>
   );
 }
 
-function Fields({ form, before }: { readonly form: LoginForm; readonly before: Before }) {
+function Fields({ form }: { readonly form: LoginForm }) {
   const { type, path, fields } = form;
   const isSingle = type === 'oidc';
   const callback = new URL(addressOf(`vault/auth/${path}/oidc/callback`), location.href);
@@ -140,21 +128,24 @@ function Fields({ form, before }: { readonly form: LoginForm; readonly before: B
     const all = Object.fromEntries(fields.map(({ name }) => [name, typed(name)]));
     const stored = fields.filter(({ as }) => as !== 'test').map(({ name }) => [name, all[name]]);
     await call(`${type}.test`, { ...all, ...(isSingle ? { redirectUri: callback.href } : {}) });
-    if (before.method === undefined)
-      await call('namespace.enableAuth', {
-        path,
-        type,
-        description: typed('description') || form.description || '',
-        listingVisibility: form.isForPeople ? 'unauth' : '',
-      });
-    const role = isSingle ? { defaultRole: before.role.name } : {};
+    await call('namespace.enableAuth', {
+      path,
+      type,
+      description: typed('description') || form.description || '',
+      listingVisibility: form.isForPeople ? 'unauth' : '',
+    });
+    const role = isSingle ? { defaultRole: SIGN_ON_ROLE } : {};
     await call(`${type}.configure`, { mount: path, ...Object.fromEntries(stored), ...role });
     if (isSingle)
-      await putSignOnRole(path, {
-        ...before.role,
+      await call('oidc.putRole', {
+        mount: path,
+        name: SIGN_ON_ROLE,
+        roleType: 'oidc',
         userClaim: typed('userClaim'),
         groupsClaim: typed('groupsClaim'),
-        allowedRedirectUris: [...new Set([...before.role.allowedRedirectUris, callback.href])],
+        oidcScopes: { items: ['profile', 'email'] },
+        // The command line logs in with the first address.
+        allowedRedirectUris: { items: ['http://localhost:8250/oidc/callback', callback.href] },
       });
     showToast(`${form.title} was tested and saved`);
     go(addressOf('logins'));
@@ -174,26 +165,23 @@ function Fields({ form, before }: { readonly form: LoginForm; readonly before: B
               Copy
             </button>
           </Notice>
-          {before.method === undefined && (
-            <TextField
-              label="Name on the login page"
-              name="description"
-              placeholder="Company account"
-              required
-              autofocus
-            />
-          )}
+          <TextField
+            label="Name on the login page"
+            name="description"
+            placeholder="Company account"
+            required
+            autofocus
+          />
         </>
       )}
       {fields.map((field) => {
         const { name, label, hint, placeholder, usual, isOptional, as } = field;
-        const isStored = as !== 'password' && as !== 'test';
         return (
           <TypedField
             key={name}
             label={isOptional === true ? `${label} (optional)` : label}
             name={name}
-            start={(isStored ? textOf(before.settings[name]) : '') || (usual ?? '')}
+            start={usual ?? ''}
             as={as}
             required={isOptional !== true}
             {...(hint === undefined ? {} : { hint })}
@@ -203,25 +191,16 @@ function Fields({ form, before }: { readonly form: LoginForm; readonly before: B
       })}
       {isSingle && (
         <>
-          <TypedField
-            label="User claim"
-            name="userClaim"
-            start={before.role.userClaim}
-            as={undefined}
-            required
-          />
+          <TypedField label="User claim" name="userClaim" start="email" as={undefined} required />
           <TypedField
             label="Groups claim (optional)"
             name="groupsClaim"
-            start={before.role.groupsClaim}
+            start="groups"
             hint="Groups can determine team membership."
             as={undefined}
             required={false}
           />
         </>
-      )}
-      {before.method !== undefined && fields.some(({ as }) => as === 'password') && (
-        <p class="hint">Enter passwords again, because the vault never shows them.</p>
       )}
     </Form>
   );
@@ -249,8 +228,4 @@ function TypedField(props: {
       autocapitalize="none"
     />
   );
-}
-
-function textOf(value: unknown): string {
-  return typeof value === 'string' ? value : '';
 }

@@ -1,4 +1,4 @@
-import type { Group } from '../access/add.ts';
+import { changeMembers, type Group } from '../access/add.ts';
 import { identityHolder } from '../access/holders.ts';
 import { MayUse } from '../access/may-use.tsx';
 import { nameOfHolder, suggestHolders } from '../access/suggest.ts';
@@ -65,10 +65,9 @@ function Opened({
   const isExternal = team.type === 'external';
   const isChangeable = rights.change && !isExternal && ids.length <= MEMBERS_MAX;
   const setMember = async (member: string, isMember: boolean) => {
-    // Somebody else may have changed the members since the page was loaded.
-    const { memberEntityIds } = await call('identity.getGroup', { name });
-    const items = memberEntityIds.filter((one) => one !== member).concat(isMember ? [member] : []);
-    await call('identity.putGroupById', { id, memberEntityIds: { items } });
+    const change = (now: readonly string[]) =>
+      isMember ? [...now, member] : now.filter((one) => one !== member);
+    await changeMembers(name, change, 'id');
     onChange();
   };
   return (

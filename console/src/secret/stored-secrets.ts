@@ -44,20 +44,15 @@ export async function writeStored(
   json: string,
   before: StoredSecret,
 ): Promise<void> {
-  const changed = new CallError({
-    code: 'kv.changed-since-preview',
-    message: `${nameOf(location)} has changed since the preview, so it was not written`,
-  });
-  if (location.mount.type === 'kv')
-    return await writeSecret(location, json, before.version).catch((error: unknown) => {
-      throw error instanceof CallError && error.code === 'kv.check-and-set-mismatch'
-        ? changed
-        : error;
+  const isOutdated = async () =>
+    jsonOf((await readStored(location)).fields ?? []) !== jsonOf(before.fields ?? []);
+  await writeSecret(location, json, before.version, {}, isOutdated).catch((error: unknown) => {
+    if (!(error instanceof CallError && error.code === 'kv.check-and-set-mismatch')) throw error;
+    throw new CallError({
+      code: 'kv.changed-since-preview',
+      message: `${nameOf(location)} has changed since the preview, so it was not written`,
     });
-  // This engine has no check-and-set. Reading again at least notices a change while the preview was shown.
-  const { fields } = await readStored(location);
-  if (jsonOf(fields ?? []) !== jsonOf(before.fields ?? [])) throw changed;
-  await writeSecret(location, json, undefined);
+  });
 }
 
 /** Runs work on a file, and turns its faults into errors that a form shows. */
