@@ -91,22 +91,6 @@ describe.skipIf(chromiumPath === undefined)('the console of operators and approv
     expect(deliveries.take(100)).toMatchObject([{ path: 'team/forgotten', holder: 'root' }]);
   });
 
-  it('lets another approve a request, and review it once it was used', async () => {
-    const boss = visitor(ben);
-    const { tls } = fixture;
-    const { json } = await tls.ask('GET secret/data/orders/4711', undefined, { token: tokens.ana });
-    await boss.open('/ui/approvals');
-    await boss.page.getByRole('link', { name: /wants to read secret\/data\/orders\/4711/ }).click();
-    await boss.page.getByRole('button', { name: 'Approve' }).click();
-    await boss.page.getByText('Approved', { exact: true }).waitFor();
-    const { token } = json.wrap_info;
-    expect((await tls.ask('PUT sys/wrapping/unwrap', { token })).json.data.data.card).toBe('4242');
-    await boss.page.getByLabel('What did you find?').fill(`Case closed ${EVIL}`);
-    await boss.page.keyboard.press('Enter');
-    await boss.page.getByText(`Case closed ${EVIL}`).waitFor();
-    expect(boss.complaints).toEqual([]);
-  });
-
   it('shows a request on the home page, and its answer to the person who waits for it', async () => {
     const [asker, boss] = [visitor(ana).page, visitor(ben).page];
     await visitor(ana).open('/ui/secret/secret/orders/4711');

@@ -27,6 +27,8 @@ export interface Journey<Prepared, Result> {
   readonly lookups?: Rights;
   /** The conditions that don't apply, each with the reason. */
   readonly except?: Partial<Record<Condition, string>>;
+  /** The conditions that every run needs. */
+  readonly always?: readonly Condition[];
   /** The operation before which the token expires. Default: the first write. */
   readonly expiresBefore?: string;
   /** Runs before the person's account exists. The namespace has no engine yet, and `userpass/` as its auth method. */
@@ -81,8 +83,9 @@ export function journey<Prepared = void, Result = void>(
       browser = await startBrowser();
     });
     afterAll(() => browser?.close());
-    const applying = CONDITIONS.filter((condition) => declared.except?.[condition] === undefined);
-    for (const conditions of draw(name, applying))
+    const { except = {}, always = [] } = declared;
+    const applying = CONDITIONS.filter((one) => !(one in except) && !always.includes(one));
+    for (const conditions of draw(name, applying).map((drawn) => [...always, ...drawn]))
       it(`with ${conditions.join(', ') || 'no condition'}`, { timeout: RUN_MS_MAX }, async () => {
         const site = await startSite(new Set(conditions));
         expect(await run(browser, site, declared)).toEqual([]);

@@ -81,11 +81,12 @@ journey('The help desk resets the password of somebody who may not change it', {
     await tour.inspect('reset');
     await tour.press('Create link');
     const link = await copied(tour, 'link');
-    // The old password still works.
-    await ana.token();
     const guest = await tour.guest();
     await choosePassword(guest, link);
-    if (tour.conditions.has('mfa')) await guest.see('also takes a one-time code');
+    if (tour.conditions.has('mfa')) {
+      await guest.see('also takes a one-time code');
+      await expect(ana.token(PASSWORD)).rejects.toThrow('invalid username or password');
+    }
     expect(await guest.page.getByText('Copy key').count()).toBe(0);
     await enterCode(guest, await ana.code());
     await guest.press('ana');
@@ -93,6 +94,27 @@ journey('The help desk resets the password of somebody who may not change it', {
   async check(_, __, ana) {
     await ana.token(PASSWORD);
     await expect(ana.token()).rejects.toThrow('invalid username or password');
+  },
+});
+
+journey('An administrator cancels a pending reset', {
+  rights: { 'identity/entity/id/*': 'read', 'auth/userpass/users/+/reset': 'read delete' },
+  async setUp(site) {
+    const { entityId } = await addUser(site, 'ana');
+    await site.api('POST auth/userpass/users/ana/reset', { password: 'temporary' });
+    return entityId;
+  },
+  async steps({ page, open, press, inspect }, entityId) {
+    await open(`/ui/person/${entityId}`);
+    const notice = page.getByText('A password reset for ana is pending');
+    await notice.waitFor();
+    await inspect('pending-reset');
+    await press('Cancel the reset');
+    await notice.waitFor({ state: 'hidden' });
+  },
+  async check({ api }) {
+    const reset = { password: 'temporary', new_password: PASSWORD };
+    await expect(api('POST auth/userpass/reset/ana', reset, '')).rejects.toThrow('invalid');
   },
 });
 
@@ -151,5 +173,39 @@ journey('A person changes their own password', {
   },
   async check(_, me) {
     await me.token(PASSWORD);
+  },
+});
+
+journey('An administrator creates a team, and changes its members while a colleague does', {
+  rights: { 'identity/*': 'create read update list' },
+  async setUp(site) {
+    const ids = new Map<string, string>();
+    for (const name of ['ana', 'ben', 'cleo']) ids.set(name, (await addUser(site, name)).entityId);
+    return ids;
+  },
+  async steps({ page, open, fill, press, see, api }, ids) {
+    await open('/ui/add/team');
+    await fill('Name', 'shop');
+    for (const name of ['ana', 'ben']) await choose(page, 'Members', name);
+    await press('Add shop');
+    await see('shop was added');
+    const removeAna = () =>
+      api('POST identity/group/name/shop', { member_entity_ids: [ids.get('ben')] });
+    await page.route(
+      '**/identity.putGroupById',
+      (route) => removeAna().then(() => route.fallback()),
+      { times: 1 },
+    );
+    await choose(page, 'Add a member', 'cleo');
+    await see('Somebody else has changed this');
+    await choose(page, 'Add a member', 'cleo');
+    await page.getByRole('link', { name: 'cleo' }).waitFor();
+    await page.keyboard.press('Escape');
+    await press('Remove ben from the team');
+    await see('ben was removed from the team');
+  },
+  async check({ api }, _, ids) {
+    const { data } = await api('GET identity/group/name/shop');
+    expect(data.member_entity_ids).toEqual([ids.get('cleo')]);
   },
 });

@@ -2,7 +2,7 @@ import { generateKeyPairSync, sign } from 'node:crypto';
 import { expect } from 'vitest';
 import { logIn } from './interruptions.ts';
 import { journey } from './journey.ts';
-import { addUser, policyOf, type Site } from './site.ts';
+import { APPROVERS, addUser, policyOf, type Site } from './site.ts';
 
 journey('An engineer on call gets emergency access', {
   rights: { 'auth/emergency/ask/db-admin': 'update' },
@@ -38,6 +38,34 @@ journey('An engineer on call gets emergency access', {
   async check({ api }) {
     const [id] = (await api('GET auth/emergency/requests?list=true')).data.keys;
     expect((await api(`GET auth/emergency/requests/${id}`)).data.state).toBe('to-review');
+  },
+});
+
+journey('A lead approves a request, and reviews it once it was used', {
+  rights: { 'sys/control-group/*': 'update list' },
+  except: { approvals: 'The task is the approval.' },
+  expiresBefore: 'approval.approve',
+  async setUp(site) {
+    await site.api('POST sys/mounts/secret', { type: 'kv-v2' });
+    const policy = policyOf({ 'secret/*': 'create' }, { needsApproval: true });
+    const token = await (await addUser(site, 'ana', policy)).token();
+    return (await site.api('POST secret/data/db', { data: { a: '1' } }, token)).wrap_info.token;
+  },
+  async steps({ page, open, press, fill, see, inspect, api, me }, token) {
+    await api('POST identity/group', { name: APPROVERS, member_entity_ids: [me.entityId] });
+    await open('/ui/approvals');
+    await press(/ana wants to create secret\/data\/db/);
+    await see('Required approvals');
+    await inspect('approval');
+    await press('Approve');
+    await see('You have approved the request');
+    await api('POST sys/wrapping/unwrap', {}, token);
+    await fill('What did you find?', '<b>Case closed</b>');
+    await page.keyboard.press('Enter');
+    await see(': <b>Case closed</b>');
+  },
+  async check({ api }) {
+    expect((await api('GET secret/data/db')).data.data).toEqual({ a: '1' });
   },
 });
 

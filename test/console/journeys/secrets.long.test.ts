@@ -68,3 +68,32 @@ journey('A developer edits a KV 1 secret that a colleague changes meanwhile', {
     expect((await api('GET old/db')).data).toEqual({ a: 'mine', b: '2' });
   },
 });
+
+journey('An import leaves a KV 1 secret alone that a colleague changes meanwhile', {
+  rights: { 'old/*': 'read update' },
+  async setUp({ api }) {
+    await api('POST sys/mounts/old', { type: 'kv' });
+    await api('POST old/db', { A: '1' });
+  },
+  async steps({ page, open, press, see, api, conditions }) {
+    const change = () => api('POST old/db', { A: '1', B: '2' });
+    await open('/ui/secret/old/db');
+    await press('Import');
+    const file = { name: '.env', mimeType: 'text/plain', buffer: Buffer.from('A=mine') };
+    await page.getByLabel('File', { exact: true }).setInputFiles(file);
+    await press('Preview');
+    await see('Changed A');
+    if (conditions.has('approvals'))
+      await page.route('**/approval.ask', (route) => change().then(() => route.continue()));
+    else await change();
+    await press('Import');
+    await see('has changed since the preview');
+    await press('Preview');
+    await see('Unchanged B');
+    await press('Import');
+    await see('Imported 1 secret');
+  },
+  async check({ api }) {
+    expect((await api('GET old/db')).data).toEqual({ A: 'mine', B: '2' });
+  },
+});

@@ -69,6 +69,9 @@ journey('An administrator onboards a service, starting from nothing', {
     await choose(page, 'Allowed roles', 'shop');
     await press('Create');
     await see('The connection was created');
+    // The client's credentials later prove that an untouched save has kept the password.
+    await follow(tour, 'Edit', 'Save');
+    await see('shop was saved');
     await follow(tour, 'database', 'Roles', 'New role');
     await fill('Name', 'shop');
     await page.getByLabel('Connection', { exact: true }).selectOption('shop');
@@ -76,7 +79,10 @@ journey('An administrator onboards a service, starting from nothing', {
     await fill('Default lifetime', '1');
     await inspect('settings-database-role');
     await press('Create');
-    await see('Get credentials');
+    await press('Edit');
+    await fill('Default lifetime', '2');
+    await press('Save');
+    await see('Default lifetime: 1 hour → 2 hours');
 
     await goTo('Certificates');
     await press('Create a CA');
@@ -100,8 +106,11 @@ journey('An administrator onboards a service, starting from nothing', {
     await press(/^Another method/);
     await follow(tour, /^AppRole Logs/, 'Create', 'Roles', 'New role');
     await fill('Name', 'shop');
-    await choose(page, 'Policies', 'sh', 'shop');
     await press('Create');
+    await press('Edit');
+    await choose(page, 'Policies', 'sh', 'shop');
+    await press('Save');
+    await see(/Policies: .* → shop/);
     const roleId = await act(tour, 'Show the role ID', {}, 'Role ID');
     return `role_id=${roleId} secret_id=${await act(tour, 'Create a secret ID', {}, 'Secret ID')}`;
   },
@@ -109,7 +118,10 @@ journey('An administrator onboards a service, starting from nothing', {
     const token = shell(site, `strongroom write --field token auth/approle/login ${login}`, '');
     const run = (words: string) => shell(site, `strongroom ${words}`, token);
     expect(run('kv get --field key secret/shop')).toBe('of-the-shop');
-    const { data: account } = JSON.parse(run('read --format json database/creds/shop'));
+    const { data: account, lease_duration: seconds } = JSON.parse(
+      run('read --format json database/creds/shop'),
+    );
+    expect(seconds).toBe(7200);
     expect(await db.queryAs(account, 'SELECT id FROM orders')).toEqual([{ id: 7 }]);
     const pem = run('write --field certificate pki/issue/server common_name=www.shop.example');
     expect(new X509Certificate(pem).checkHost('www.shop.example')).toBeDefined();
@@ -142,9 +154,10 @@ journey('A role is edited, rolled back, deleted and brought back', {
     await see('Allowed domains: a.example → a.example, b.example');
     const after = await role();
     expect(after).toEqual({ ...before, allowed_domains: ['a.example', 'b.example'] });
-    await inspect('settings-role');
-    await follow(tour, 'Restore version 1', 'Restore');
+    await follow(tour, 'Undo', 'Restore');
     await see('Version 1 was restored');
+    await see('Allowed domains: a.example, b.example → a.example');
+    await inspect('settings-role');
     await press('Delete');
     await see('Delete web?');
     await press('Delete');
@@ -337,6 +350,39 @@ journey('An operator adds a tenant with a profile, and sees its usage', {
   },
 });
 
+journey('A secret is synced to a new destination', {
+  rights: { 'sys/sync/*': 'create read update', 'secret/data/*': 'read' },
+  lookups: { 'sys/sync/destinations/+/+/test': 'update' },
+  // Only a tenant's profile lets a development node reach its own machine.
+  always: ['namespace'],
+  expiresBefore: 'sync.setAssociation',
+  async setUp(site) {
+    await site.api('POST sys/mounts/secret', { type: 'kv-v2' });
+    await site.api('POST secret/data/ci', { data: { token: 'first-value' } });
+    return await reachable(site, await startGitlabVariables(['projects/acme/shop']));
+  },
+  async steps(tour, gitlab) {
+    const { page, goTo, fill, press, see } = tour;
+    await goTo('Secret sync');
+    await press(/^GitLab project/);
+    await fill('Name', 'shop');
+    await fill(/^Project/, 'acme/shop');
+    await fill(/^Self-hosted server URL/, gitlab.url);
+    await fill(/^Access token/, gitlab.token);
+    await follow(tour, 'Create', 'Sync secrets');
+    await see('No secrets are synced to this destination yet');
+    await press('Sync secrets');
+    await choose(page, 'Secrets', 'secret/ci');
+    await press('Sync');
+    await page.getByRole('row', { name: 'secret/ci' }).waitFor();
+  },
+  async check(_, __, { variables }) {
+    await expect
+      .poll(() => [...variables.values()].map(({ value }) => value))
+      .toEqual(['first-value']);
+  },
+});
+
 journey('A sync that an offboarding has paused is resumed', {
   rights: { 'sys/sync/*': 'read update', 'secret/data/*': 'read' },
   async setUp(site) {
@@ -394,5 +440,30 @@ journey('A deleted login role returns with its role ID', {
   },
   async check({ api }) {
     expect((await api('GET auth/approle/role/shop/role-id')).data.role_id).toBe('of-the-shop');
+  },
+});
+
+journey('A deleted engine returns, under another name because its path is taken', {
+  rights: { 'sys/deleted/items': 'read', 'sys/deleted/undelete': 'update' },
+  lookups: { 'sys/mounts/*': 'create read update', 'sys/remount': 'update sudo' },
+  async setUp(site) {
+    shell({ ...site, namespace: '' }, 'strongroom write sys/deleted/config waiting_time=24h');
+    await site.api('POST sys/mounts/shop', { type: 'kv-v2' });
+    await site.api('POST shop/data/db', { data: { a: '1' } });
+    await site.api('DELETE sys/mounts/shop');
+    await site.api('POST sys/mounts/shop', { type: 'kv-v2' });
+  },
+  async steps({ open, press, fill, see, inspect }) {
+    await open('/ui/deleted');
+    await press('Undelete shop');
+    await inspect('undelete');
+    await press('Undelete');
+    await see('another mount exists');
+    await fill('New name', 'old');
+    await press('Undelete');
+    await see('Undeleted old');
+  },
+  async check({ api }) {
+    expect((await api('GET old/data/db')).data.data).toEqual({ a: '1' });
   },
 });
