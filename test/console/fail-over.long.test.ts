@@ -14,7 +14,8 @@ describe.skipIf(chromiumPath === undefined)('the console of a cluster', () => {
     const { port } = new URL(`https://${cluster.node(node).ready.apiAddress}`);
     const origin = `https://localhost:${port}`;
     const visitor = await visit(browser, { origin, token: cluster.rootToken });
-    visitor.page.setDefaultTimeout(PATIENCE_MS);
+    // Shorter than a test, so that a failure names the step that waited.
+    visitor.page.setDefaultTimeout(PATIENCE_MS / 2);
     return { ...visitor, port };
   };
   beforeAll(async () => {
