@@ -47,17 +47,18 @@ export function requireAlsoNeeded(
     }
   }
   const factors = controls.flatMap((control) => control.factors);
-  if (factors.length === 0 || request.approved?.isApproved(factors) === true) return;
-  throw approvalNeeded(policyPath, {
+  if (factors.length === 0) return;
+  const ttlMs = Math.min(...controls.map((control) => control.ttlMs || Number.POSITIVE_INFINITY));
+  const rule: Controlled = {
     capabilities: ['use'],
-    ttlMs: Math.min(...controls.map(({ ttlMs }) => ttlMs || Number.POSITIVE_INFINITY)),
+    ttlMs: Number.isFinite(ttlMs) ? ttlMs : 0,
     factors,
     ...(controls.some(({ needsReason }) => needsReason === true) ? { needsReason: true } : {}),
-  });
+  };
+  if (request.approved?.isApproved(factors, rule) !== true) throw approvalNeeded(policyPath, rule);
 }
 
 function approvalNeeded(path: string, controlled: Controlled): PolicyRefusal {
-  const ttlMs = Number.isFinite(controlled.ttlMs) ? controlled.ttlMs : 0;
   return new PolicyRefusal({
     path,
     asked: { path },
@@ -70,7 +71,7 @@ function approvalNeeded(path: string, controlled: Controlled): PolicyRefusal {
       capabilities: new Set(),
       limits: undefined,
       wrappedOnly: false,
-      controlled: { ...controlled, ttlMs },
+      controlled,
     },
     factors: controlled.factors,
     fields: { lacking: [], refused: [], deniedAs: [] },

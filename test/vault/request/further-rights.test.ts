@@ -95,6 +95,18 @@ describe('an operation that needs a further right', () => {
     expect(await codeWith(rule('key', 'read', APPROVAL))).toBe('auth.approval-needed');
   });
 
+  it('needs the reason and meets the time limit of that rule', async () => {
+    const caller = await callerWith(rule('key', 'read'));
+    const terms = APPROVAL.replace('{', '{ ttl = "5m"\n reason_required = true\n');
+    const acl = Acl.of([parsePolicy(DOOR + rule('key', 'read', terms))]);
+    const rules: unknown[] = [];
+    const isApproved = (_: unknown, wanted: unknown) => rules.push(wanted) > 0;
+    await v.call('house.door', at, {
+      approved: { caller: () => ({ ...caller, acl }), isApproved },
+    });
+    expect(rules).toContainEqual(expect.objectContaining({ ttlMs: 300_000, needsReason: true }));
+  });
+
   it('asks for exactly the approvals of that rule', async () => {
     const caller = await callerWith(rule('key', 'read'));
     const acl = Acl.of([parsePolicy(DOOR + rule('key', 'read', APPROVAL))]);
