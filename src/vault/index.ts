@@ -380,7 +380,7 @@ export {
   type StorageTransaction,
   type StorageView,
 } from './storage/index.ts';
-export { folderSegments, pathSegments } from './storage/paths.ts';
+export { folderSegments, isNameOfRoot, pathSegments } from './storage/paths.ts';
 export type { Effect } from './storage/storage.ts';
 export { type StorageAccess, storageAccess } from './storage/storage-access.ts';
 export { openStorageView, type SoundView } from './storage/storage-view.ts';

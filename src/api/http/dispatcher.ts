@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { type Cancellation, hasCode, invalidRequest, nextSlice } from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
-import { tenantOf } from '../../vault/index.ts';
+import { isNameOfRoot, tenantOf } from '../../vault/index.ts';
 import { asFailure } from '../calls/as-failure.ts';
 import type { CallHeaders } from '../calls/call-headers.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
@@ -199,7 +199,11 @@ export class HttpDispatcher implements HttpResponder {
     const { location, found } = await this.#whereIs(target, content, sender, gone);
     if (location.movedTo !== undefined) return toOtherCluster(request, location.movedTo);
     if (found === undefined && !target.isOfApi) return this.#greeting(request);
-    if (location.namespace !== '' && isOfCluster(location.path))
+    if (
+      location.namespace !== '' &&
+      !isNameOfRoot(location.namespace) &&
+      isOfCluster(location.path)
+    )
       throw new HttpFault(400, 'operation unavailable in namespaces');
     const direct = found !== undefined && 'respond' in found.route ? found.route : undefined;
     const redirect = redirectOf({ request, content, location }, direct?.isOfLeader === true, facts);

@@ -25,6 +25,15 @@ it.each(['health', 'seal-status', 'init'])(
   },
 );
 
+it.each([
+  ['root', 200],
+  ['root/', 200],
+  ['team', 400],
+])('a path of the whole cluster in the namespace "%s" gets status %i', async (name, status) => {
+  const response = await http.ask('GET /v1/sys/leader', undefined, { 'x-vault-namespace': name });
+  expect(response.status).toBe(status);
+});
+
 describe('a token lookup', () => {
   it('shows the issue time and whether the token is renewable, even if it never expires', async () => {
     const { data } = (await http.ask('GET /v1/auth/token/lookup-self')).json;

@@ -1,3 +1,5 @@
+import { setImmediate } from 'node:timers/promises';
+
 /**
  * All callers that arrive before a round begins share its result, and only one round runs at a time. This limits the
  * load, because anybody may request the status, and each round makes every other node work. Nobody gets a result that
@@ -13,7 +15,8 @@ export function inRounds<T>(query: () => Promise<T>): () => Promise<T> {
     return round;
   };
   return () => {
-    next ??= last.then(begin);
+    // Requests that were received together are parsed one by one, so the round waits for the end of this turn.
+    next ??= last.then(() => setImmediate()).then(begin);
     return next;
   };
 }
