@@ -4,7 +4,7 @@
 //
 //   npm run bench -- hashicorp
 //   npm run bench -- hashicorp --only 'login|rush' --rounds 9   the rows whose names match
-//   npm run bench -- hashicorp --other ../before/dist           another build of ours
+//   npm run bench -- hashicorp --other ../before/dist           also another build of ours
 //   npm run bench -- hashicorp --multiplier 5                   Vault's default Raft timeouts, instead of its shortest
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -68,16 +68,26 @@ interface Side {
 type Load = Awaited<ReturnType<typeof runGoLoad>>;
 
 const isChosen = (name: string) => new RegExp(flags.only, 'i').test(name);
+const names = ['Strongroom', ...(flags.other === undefined ? [] : ['other build'])];
 const rows = [
-  ['', 'Strongroom', `Vault ${VAULT_VERSIONS[0]}`, 'ratio', 'p50 ms', 'p99 ms', 'cpu us', 'failed'],
+  [
+    '',
+    ...names,
+    `Vault ${VAULT_VERSIONS[0]}`,
+    ...names.map(() => 'ratio'),
+    'p50 ms',
+    'p99 ms',
+    'cpu us',
+    'failed',
+  ],
 ];
 const transports = new Set<string>();
 
 await using vault = await startHashicorp(flags.multiplier);
-await using strongroom = await startOverHttp(3, flags.other);
-const own = await sideOf(strongroom);
+await using strongroom = await startOverHttp(3);
+await using other = flags.other === undefined ? undefined : await startOverHttp(3, flags.other);
 const peer = await sideOf(vault);
-const sides = [own, peer];
+const sides = [await sideOf(strongroom), ...(other ? [await sideOf(other)] : []), peer];
 
 await compareKinds();
 await compareRates('KV 2 read over our gRPC API', (side) => overGrpc(side, KV_READ));
@@ -104,7 +114,7 @@ async function sideOf(cluster: HttpCluster): Promise<Side> {
 async function compareKinds(): Promise<void> {
   const leaders = await Promise.all(sides.map(({ cluster }) => leaderOf(cluster)));
   using peak = new PeakMemory(leaders.map(({ pid }) => pid));
-  const ratios: number[] = [];
+  const ratios: (readonly number[])[] = [];
   for (const [name, kind] of Object.entries(REQUEST_KINDS)) {
     const ratio = await compareRates(name, (side) => kind(side.call));
     if (ratio !== undefined) ratios.push(ratio);
@@ -112,21 +122,28 @@ async function compareKinds(): Promise<void> {
       addRow('MB of the leader in those, at most', peak.megabytes);
   }
   if (ratios.length === 0) return;
-  const mean = ratios.reduce((product, ratio) => product * ratio, 1) ** (1 / ratios.length);
-  rows.push([`geometric mean of ${ratios.length} kinds`, '', '', format(mean)]);
+  const means = names.map(
+    (_, side) =>
+      ratios.reduce((product, row) => product * (row[side] ?? 0), 1) ** (1 / ratios.length),
+  );
+  rows.push([
+    `geometric mean of ${ratios.length} kinds`,
+    ...sides.map(() => ''),
+    ...means.map(format),
+  ]);
   addRow('MB of the leader in all kinds, at most', peak.megabytes);
 }
 
 /** Vault gets the same request over HTTP. */
 async function overGrpc(side: Side, request: GoRequest): Promise<GoRequest> {
-  return side === own ? { ...request, client: 'grpc' } : request;
+  return side === peer ? request : { ...request, client: 'grpc' };
 }
 
-/** @returns the ratio, unless the row is left out. */
+/** @returns the ratios, unless the row is left out. */
 async function compareRates(
   name: string,
   prepare: (side: Side) => Promise<GoRequest & { readonly stored?: object }>,
-): Promise<number | undefined> {
+): Promise<readonly number[] | undefined> {
   if (!isChosen(name)) return undefined;
   const loads: (() => Promise<Load>)[] = [];
   for (const side of sides) {
@@ -154,7 +171,10 @@ async function compareFloor(): Promise<void> {
   for (const [name, request] of Object.entries(requests)) {
     await runGoLoad({ ...target, ...request, seconds: Number(flags.warm) }, []);
     const plan = { ...request, seconds: Number(flags.seconds) };
-    const loads = [() => runGoLoad({ ...target, ...plan }, [bare.pid]), () => load(peer, plan)];
+    const loads = sides.map(
+      (side) => () =>
+        side === peer ? load(peer, plan) : runGoLoad({ ...target, ...plan }, [bare.pid]),
+    );
     addRates(`bare Node instead of ours: ${name}`, await inRounds(loads));
   }
 }
@@ -204,7 +224,7 @@ async function load(side: Side, plan: GoRequest & Pick<GoPlan, 'seconds' | 'coun
   return runGoLoad({ ...plan, urls: [url], caFile: cluster.caFile, token, workers: WORKERS }, pids);
 }
 
-/** Measures our cluster and Vault's in turn. @returns the rounds of each. */
+/** Measures the clusters in turn. @returns the rounds of each. */
 async function inRounds<Result>(measures: readonly (() => Promise<Result>)[]): Promise<Result[][]> {
   const results = measures.map((): Result[] => []);
   for (let round = 0; round < Number(flags.rounds); round++)
@@ -212,8 +232,8 @@ async function inRounds<Result>(measures: readonly (() => Promise<Result>)[]): P
   return results;
 }
 
-/** Only successful requests count as done. @returns the ratio. */
-function addRates(name: string, results: readonly (readonly Load[])[]): number {
+/** Only successful requests count as done. @returns the ratios. */
+function addRates(name: string, results: readonly (readonly Load[])[]): readonly number[] {
   const medians = (of: (one: Load) => number) => results.map((rounds) => median(rounds.map(of)));
   for (const { transport, firstError } of results.flat()) {
     transports.add(transport);
@@ -229,12 +249,16 @@ function addRates(name: string, results: readonly (readonly Load[])[]): number {
   return addRow(name, rates, [...details, failed.join(' | ')]);
 }
 
-function addRow(name: string, figures: readonly number[], details: readonly string[] = []): number {
-  const [first = 0, second = 0] = figures;
-  const row = [name, ...[first, second, first / second].map(format), ...details];
+function addRow(
+  name: string,
+  figures: readonly number[],
+  details: readonly string[] = [],
+): readonly number[] {
+  const ratios = figures.slice(0, -1).map((figure) => figure / (figures.at(-1) ?? 0));
+  const row = [name, ...[...figures, ...ratios].map(format), ...details];
   rows.push(row);
   process.stderr.write(`${row.join('   ')}\n`);
-  return first / second;
+  return ratios;
 }
 
 function format(figure: number): string {
