@@ -123,7 +123,7 @@ const PACKAGES = {
     // People write the Kubernetes objects for their pods' secrets with it.
     tool('kubernetes-client', '/usr/bin/kubectl'),
     // It depends on D-Bus. Ubuntu only has it as a snap, so there the tests use an installed Chrome or are skipped.
-    server('chromium', '/usr/lib/chromium/chromium'),
+    server('chromium-headless-shell', '/usr/lib/chromium/chromium-headless-shell'),
   ],
 };
 
@@ -162,7 +162,7 @@ export function unpackMissing(purposes, say) {
 const packagesFor = (purposes) => purposes.flatMap((purpose) => PACKAGES[purpose] ?? []);
 const namesOf = (packages) => [...new Set(packages.map(({ name }) => name))];
 const compilerMissing = () => (isBindingCompiled() ? [] : toolsMissing());
-const isProgram = (file) => /\/s?bin\/|\/chromium$/.test(file);
+const isProgram = (file) => /\/s?bin\/|\/chromium-headless-shell$/.test(file);
 
 function missingFor(purposes) {
   // Other systems have their programs in other folders.
