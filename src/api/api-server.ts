@@ -213,7 +213,7 @@ function admit(
   // Clients of these streams may pause for long between two messages.
   const isLasting = kind === 'client-stream' || kind === 'duplex';
   stream.setTimeout(parts.bounds.callMsMax, () => {
-    const saysNothing = !stream.endAfterHeaders && !stream.readableEnded && !isLasting;
+    const saysNothing = !stream.readableEnded && !isLasting;
     if (stream.writableLength > 0 || saysNothing) stream.close(constants.NGHTTP2_CANCEL);
   });
   return true;

@@ -42,7 +42,9 @@ export async function handleStream(
   if (headers.expect?.toLowerCase() === '100-continue')
     stream.additionalHeaders({ ':status': 100 });
   const isOpen = http.readsAsItComes?.({ method, target }) === true;
-  // A stream without a body isn't read, because that would take several turns of Node's queue of ticks.
+  // Nothing waits for the end of a stream without a body. But it is read, or some versions of Node never release it if the
+  // client resets it during the response.
+  if (stream.endAfterHeaders && !isOpen) stream.resume();
   const body =
     isOpen || stream.endAfterHeaders
       ? NO_BYTES

@@ -26,12 +26,12 @@ it.each(['health', 'seal-status', 'init'])(
 );
 
 it.each([
-  ['root', 200],
-  ['root/', 200],
-  ['team', 400],
-])('a path of the whole cluster in the namespace "%s" gets status %i', async (name, status) => {
-  const response = await http.ask('GET /v1/sys/leader', undefined, { 'x-vault-namespace': name });
-  expect(response.status).toBe(status);
+  ['root', false],
+  ['root/', false],
+  ['team', true],
+])('a path of the whole cluster in the namespace "%s" is refused: %s', async (name, isRefused) => {
+  const response = await http.ask('GET /v1/sys/health', undefined, { 'x-vault-namespace': name });
+  expect(response.text.includes('unavailable in namespaces')).toBe(isRefused);
 });
 
 describe('a token lookup', () => {
