@@ -21,7 +21,7 @@ import {
   prepareKinds,
   REQUEST_KINDS,
 } from './load/request-kinds.ts';
-import { median, PeakMemory } from './measure.ts';
+import { median, PeakMemory, privateMegabytesOfTree } from './measure.ts';
 import { startFloor } from './peers/echo.ts';
 import {
   type HttpCluster,
@@ -96,6 +96,7 @@ await compareRates('new connections', async () => CONNECTING);
 if (isChosen('bare Node')) await compareFloor();
 if (isChosen('fail-over and morning rush')) await compareRush();
 if (isChosen('young nodes')) await compareYoung();
+if (rows.length === 1) throw new Error('No row matches --only');
 process.stdout.write(`${renderTable(rows)}\nNegotiated: ${[...transports].join(', ')}\n`);
 if (transports.size > 1) throw new Error('The servers have negotiated different transports');
 
@@ -113,7 +114,10 @@ async function sideOf(cluster: HttpCluster): Promise<Side> {
 
 async function compareKinds(): Promise<void> {
   const leaders = await Promise.all(sides.map(({ cluster }) => leaderOf(cluster)));
-  using peak = new PeakMemory(leaders.map(({ pid }) => pid));
+  using peak = new PeakMemory(
+    leaders.map(({ pid }) => pid),
+    privateMegabytesOfTree,
+  );
   const ratios: (readonly number[])[] = [];
   for (const [name, kind] of Object.entries(REQUEST_KINDS)) {
     const ratio = await compareRates(name, (side) => kind(side.call));

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 
 const CLOCK_TICKS_PER_SECOND = 100;
 
@@ -64,6 +64,20 @@ export function privateMegabytes(pid: number): number {
   return Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1] ?? 0) / 1024;
 }
 
+/** The same with its descendants, such as a node's workers and HSM processes. */
+export function privateMegabytesOfTree(pid: number): number {
+  try {
+    return childrenOf(pid).reduce(
+      (sum, child) => sum + privateMegabytesOfTree(child),
+      privateMegabytes(pid),
+    );
+  } catch (error) {
+    // The process has ended since its parent listed it.
+    if (existsSync(`/proc/${pid}/status`)) throw error;
+    return 0;
+  }
+}
+
 const PEAK_LOOK_MS = 50;
 
 /** Samples the private memory of processes until it is disposed. */
@@ -72,11 +86,9 @@ export class PeakMemory implements Disposable {
   megabytes: readonly number[] = [];
   readonly #timer: NodeJS.Timeout;
 
-  constructor(pids: readonly number[]) {
+  constructor(pids: readonly number[], measure = privateMegabytes) {
     this.#timer = setInterval(() => {
-      this.megabytes = pids.map((pid, at) =>
-        Math.max(privateMegabytes(pid), this.megabytes[at] ?? 0),
-      );
+      this.megabytes = pids.map((pid, at) => Math.max(measure(pid), this.megabytes[at] ?? 0));
     }, PEAK_LOOK_MS);
   }
 

@@ -12,6 +12,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/vault/api"
@@ -40,10 +41,12 @@ func rush(plan Plan) Request {
 	trust := tlsConfig(plan)
 	var body map[string]any
 	check(json.Unmarshal([]byte(plan.Body), &body))
+	var started atomic.Int64
 	return func(key int) error {
 		client, connections := newClient(plan, trust, plan.URLs[key%len(plan.URLs)])
 		defer connections.CloseIdleConnections()
-		address := &net.TCPAddr{IP: net.IPv4(127, 1, byte(key/250), byte(1+key%250))}
+		number := started.Add(1)
+		address := &net.TCPAddr{IP: net.IPv4(127, 1, byte(number/250), byte(1+number%250))}
 		connections.DialContext = (&net.Dialer{LocalAddr: address, Timeout: 30 * time.Second}).DialContext
 		client.ClearToken()
 		login, err := client.Logical().Write("auth/jwt/login", body)
