@@ -20,7 +20,7 @@ export function sourcesOf(file: string): readonly string[] {
 
 /** A top-level folder of `src/`, or one below it that has dependencies of its own. */
 const NESTED_OR_TOP =
-  /^src\/((?:formats|outbound|plugins)\/[^/]+|lib\/(?:jobs|telemetry|wire)|client\/(?:functions|local-proxy|own-identity|vault-http)|cli\/(?:migration|local-cluster)|[^/]+)\//;
+  /^src\/((?:formats|outbound|plugins)\/[^/]+|lib\/(?:jobs|telemetry|wire)|client\/(?:functions|local-proxy|own-identity|vault-http)|cli\/(?:migration|local-cluster)|api\/doctor\/queries|[^/]+)\//;
 
 /** Packages, and folders of `src/`, that were loaded by processes of the release with `NODE_V8_COVERAGE=folder`. */
 export function loadedIn(folder: string, folders = NESTED_OR_TOP) {

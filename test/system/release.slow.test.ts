@@ -118,7 +118,9 @@ test.each([['version'], ['--help'], ['server', '--help'], ['server', '-c', 'chao
     const env = { ...process.env, NODE_V8_COVERAGE: folder };
     const words = args.filter((arg) => arg !== undefined);
     execFileSync(process.execPath, [join(release, 'cli/main.js'), ...words], { env });
-    expect(loadedIn(folder)).toEqual({ packages: ['commander'], folders: ['cli', 'lib'] });
+    // The queries that commands share with `doctor` import only `lib/`.
+    const folders = ['api/doctor/queries', 'cli', 'lib'];
+    expect(loadedIn(folder)).toEqual({ packages: ['commander'], folders });
   },
   START_MS,
 );

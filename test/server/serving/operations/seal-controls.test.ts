@@ -176,7 +176,7 @@ describe('the seal of a cluster', () => {
       },
     } as unknown as SealControlsDeps);
     const first = seen.status(context);
-    await new Promise(setImmediate);
+    while (rounds === 0) await new Promise(setImmediate);
     answers.set(2, undefined);
     const later = await Promise.all(Array.from({ length: 100 }, () => seen.status(context)));
     expect(rounds).toBe(2);
