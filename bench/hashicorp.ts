@@ -239,10 +239,11 @@ async function inRounds<Result>(measures: readonly (() => Promise<Result>)[]): P
 /** Only successful requests count as done. @returns the ratios. */
 function addRates(name: string, results: readonly (readonly Load[])[]): readonly number[] {
   const medians = (of: (one: Load) => number) => results.map((rounds) => median(rounds.map(of)));
-  for (const { transport, firstError } of results.flat()) {
-    transports.add(transport);
-    if (firstError !== '') process.stderr.write(`${name}: ${firstError}\n`);
-  }
+  for (const [side, rounds] of results.entries())
+    for (const { transport, firstError } of rounds) {
+      transports.add(transport);
+      if (firstError !== '') process.stderr.write(`${names[side] ?? 'Vault'}: ${firstError}\n`);
+    }
   const details = [
     medians(({ p50Ms }) => p50Ms),
     medians(({ p99Ms }) => p99Ms),

@@ -53,6 +53,9 @@ func rush(plan Plan) Request {
 		if err != nil {
 			return err
 		}
+		if login == nil || login.Auth == nil {
+			return fmt.Errorf("%s answered a login without a token: %+v", client.Address(), login)
+		}
 		client.SetToken(login.Auth.ClientToken)
 		for n := range 5 {
 			path := pathOf(plan, (key*5+n)%plan.Keys)
