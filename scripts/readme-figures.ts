@@ -1,8 +1,8 @@
 /** Measured figures that the README repeats, in its order, and their place in docs/guides/operations/performance.md. */
 const sources = [
-  { name: 'writes', pattern: /^\| Writes a second.*?\(([\d.]+) times\)/m },
-  { name: 'reads', pattern: /^\| Reads a second.*?\(([\d.]+) times\)/m },
-  { name: 'fail-over', pattern: /^\| From killing the leader.*?\(([\d.]+) times/m },
+  { name: 'the mean', pattern: /^\| Geometric mean.*\| ([\d.]+) +\|$/m },
+  { name: 'writes', pattern: /^\| KV 2 writes a second.*\| ([\d.]+) +\|$/m },
+  { name: 'reads', pattern: /^\| KV 2 reads a second.*\| ([\d.]+) +\|$/m },
 ] as const;
 
 /** @returns the figures in the README ("**3.4 times**") that differ from the page about performance. */

@@ -10,7 +10,10 @@ test('the README has the measured figures of the page about performance', () => 
 });
 
 test('a figure that was measured again is reported until the README has it too', () => {
-  const measuredAgain = performance.replace(/(?<=Reads a second.*\()[\d.]+/, '99.9');
+  const measuredAgain = performance.replace(
+    /(?<=KV 2 reads a second.*\| )[\d.]+(?= +\|$)/m,
+    '99.9',
+  );
   expect(wrongFigures(readme, measuredAgain)).toEqual([
     expect.stringMatching(
       /^README.md: [\d.]+ times for reads, but docs\/guides\/operations\/performance.md has 99.9$/,
