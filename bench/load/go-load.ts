@@ -14,7 +14,7 @@ export interface GoRequest {
    * program connects, logs in with the body, and reads five secrets.
    */
   readonly client?: 'open' | 'new' | 'grpc' | 'rush';
-  /** The path below `/v1/`, in which `{key}` stands for a number below `keys`. */
+  /** The request path, without `/v1/`. The generator replaces `{key}` with a number from 0 to `keys` - 1. */
   readonly path: string;
   readonly keys?: number;
   /** Without a body, the request is a read. */

@@ -42,8 +42,7 @@ export async function handleStream(
   if (headers.expect?.toLowerCase() === '100-continue')
     stream.additionalHeaders({ ':status': 100 });
   const isOpen = http.readsAsItComes?.({ method, target }) === true;
-  // Nothing waits for the end of a stream without a body. But it is read, or some versions of Node never release it if the
-  // client resets it during the response.
+  // A stream without a body is drained, because older versions of Node leak an unread stream that the client resets.
   if (stream.endAfterHeaders && !isOpen) stream.resume();
   const body =
     isOpen || stream.endAfterHeaders
