@@ -58,6 +58,24 @@ describe.skipIf(chromiumPath === undefined)('changing secrets in the console', {
     expect(await read('secret/metadata/erased')).toBeUndefined();
   });
 
+  it.each(['patch', 'update'])(
+    'keeps the tags that others change meanwhile, with %s',
+    async (right) => {
+      const path = `secret/metadata/tagged-${right}`;
+      await fixture.tls.ask(`POST secret/data/tagged-${right}`, { data: { a: '1' } });
+      await fixture.tls.ask(`POST ${path}`, { custom_metadata: { team: 'shop' } });
+      const { page, press } = await open(`/ui/secret/secret/tagged-${right}`, {
+        'secret/*': `read ${right}`,
+      });
+      await press('Edit tags');
+      await page.getByLabel('Name').fill('owner');
+      await fixture.tls.ask(`POST ${path}`, { custom_metadata: { team: 'shop', tier: 'gold' } });
+      await press('Save');
+      await page.getByRole('dialog').waitFor({ state: 'detached' });
+      expect((await read(path)).custom_metadata).toEqual({ owner: 'shop', tier: 'gold' });
+    },
+  );
+
   it('edits fields and tags with only patch', async () => {
     await fixture.tls.ask('POST secret/data/patched', { data: { a: '1', b: '2', c: { d: null } } });
     await fixture.tls.ask('POST secret/metadata/patched', { custom_metadata: { team: 'shop' } });

@@ -183,7 +183,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
       one.click();
     });
     await page.getByRole('button', { name: 'Edit tags' }).waitFor();
-    expect(recorded(from).filter((one) => one === 'kv.putMetadata')).toHaveLength(1);
+    expect(recorded(from).filter((one) => one === 'kv.patchMetadata')).toHaveLength(1);
     await page.getByRole('button', { name: 'Versions' }).click();
     await page.getByRole('button', { name: 'Delete version 1' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();

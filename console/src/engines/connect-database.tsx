@@ -26,8 +26,9 @@ export function ConnectDatabase(props: {
   const [password, setPassword] = useState('');
   const [name, setName] = useState<string | undefined>(undefined);
   const [isShared, setShared] = useState(false);
-  // The connection that this dialog has stored, which it may write again after a later step has failed.
-  const [stored, setStored] = useState('');
+  // The settings that this dialog has stored, which it may write again after a later step has failed.
+  const [stored] = useState(new Set<string>());
+  const onlyNew = (path: string) => (stored.has(path) ? {} : { cas: 0 });
   const databaseName = name ?? nameIn(address);
   const read = parseDatabaseAddress(address.trim());
   const type = (text: string) => {
@@ -46,21 +47,24 @@ export function ConnectDatabase(props: {
         details: { field: 'address' },
       });
     if (props.mount === undefined) await mountEngine('database', 'Logins of databases');
-    if (stored !== databaseName) await requireFreeName(mount, databaseName);
+    if (!stored.has(databaseName)) await requireFreeName(mount, databaseName);
     const { settings, username, roles } = read;
     const allowedRoles = { items: [`${databaseName}-read`, `${databaseName}-write`] };
     const connection = { mount, name: databaseName, username, password, allowedRoles, ...settings };
-    await call('database.putConnection', connection);
-    setStored(databaseName);
-    for (const kind of ['read', 'write'] as const)
+    await call('database.putConnection', { ...connection, ...onlyNew(databaseName) });
+    stored.add(databaseName);
+    for (const kind of ['read', 'write'] as const) {
       await call('database.putRole', {
         mount,
         name: `${databaseName}-${kind}`,
+        ...onlyNew(`${databaseName}/${kind}`),
         dbName: databaseName,
         creationStatements: { items: roles[kind] },
         defaultTtlMs: HOUR_MS,
         maxTtlMs: 24 * HOUR_MS,
       });
+      stored.add(`${databaseName}/${kind}`);
+    }
     if (!isShared) await call('database.rotateRoot', { mount, name: databaseName });
     showToast(`${databaseName} is connected`);
   };

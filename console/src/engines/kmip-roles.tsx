@@ -29,14 +29,14 @@ export function NewKmipRole(props: {
   const create = async () => {
     if (mounts.length === 0) await mountEngine('kmip', 'Keys of KMIP clients');
     if (isNewScope && (await isMissing(call('kmip.getConfig', { mount }))))
-      await call('kmip.putConfig', { mount, ...firstConfig });
+      await call('kmip.putConfig', { mount, ...firstConfig, cas: 0 });
     const wasAbsent = isNewScope && (await call('kmip.putScope', { mount, scope: at.scope })).isNew;
     const isTaken = isNewScope
       ? (await call('kmip.listRoles', { mount, scope: at.scope })).keys.length > 0
       : !(await isMissing(call('kmip.getRole', at)));
     const message = `This ${isNewScope ? 'scope' : 'role'} already exists`;
     if (isTaken) throw new CallError({ code: 'request.invalid', message });
-    await call('kmip.putRole', { ...at, ...newRole(operations) });
+    await call('kmip.putRole', { ...at, ...newRole(operations), cas: 0 });
     if (wasAbsent && kmipClients.get(product)?.needsUniqueNames) await setUniqueNames(at);
     onDone(`${mount}/${at.scope}`);
   };

@@ -33,6 +33,7 @@ export function NewAuthority(props: {
     await call('pki.putRole', {
       mount,
       name: 'server',
+      cas: 0,
       allowedDomains: { items: [wanted] },
       allowBareDomains: true,
       allowSubdomains: true,

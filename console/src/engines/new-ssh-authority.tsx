@@ -47,6 +47,7 @@ export function NewSshAuthority(props: {
     await call('ssh.putRole', {
       mount,
       role: 'login',
+      cas: 0,
       keyType: 'ca',
       allowUserCertificates: true,
       defaultUser: first,

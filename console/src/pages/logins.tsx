@@ -135,11 +135,17 @@ function Fields({ form }: { readonly form: LoginForm }) {
       listingVisibility: form.isForPeople ? 'unauth' : '',
     });
     const role = isSingle ? { defaultRole: SIGN_ON_ROLE } : {};
-    await call(`${type}.configure`, { mount: path, ...Object.fromEntries(stored), ...role });
+    await call(`${type}.configure`, {
+      mount: path,
+      ...Object.fromEntries(stored),
+      ...role,
+      cas: 0,
+    });
     if (isSingle)
       await call('oidc.putRole', {
         mount: path,
         name: SIGN_ON_ROLE,
+        cas: 0,
         roleType: 'oidc',
         userClaim: typed('userClaim'),
         groupsClaim: typed('groupsClaim'),

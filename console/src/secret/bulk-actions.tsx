@@ -10,7 +10,7 @@ import { useResponse } from '../components/use-response.ts';
 import { deleteVersion, rightsAt } from './kv.ts';
 import type { ListedSecret } from './listed-secrets.ts';
 import { locationOf, type SecretLocation, splitPath } from './location.ts';
-import { replaceTags } from './tags.tsx';
+import { changeTags } from './tags.tsx';
 import { about } from './versions.tsx';
 
 interface Chosen extends SecretLocation {
@@ -170,8 +170,8 @@ const ACTIONS: Readonly<Record<Question, Action>> = {
       const { [typed('name')]: _, ...others } = before;
       const text = typed('text');
       const after = text === '' ? others : { ...others, [typed('name')]: text };
-      await replaceTags(secret, before, after);
-      return () => replaceTags(secret, after, before);
+      await changeTags(secret, before, after);
+      return () => changeTags(secret, after, before);
     },
   },
   delete: {

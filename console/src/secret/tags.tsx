@@ -1,7 +1,8 @@
 import { useState } from 'preact/hooks';
-import { call } from '../components/call.ts';
+import { call, unlessDenied } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
+import { CallError } from '../components/post.ts';
 import { rightsAt } from './kv.ts';
 import type { SecretLocation } from './location.ts';
 import { about } from './versions.tsx';
@@ -48,19 +49,27 @@ export function Tags(props: {
 /** The tag that lists the fields of one environment. */
 export const ENVIRONMENT_FIELDS = 'environment_fields';
 
-/** Replaces all tags. The vault removes the marks of an environment only if they are set to "". @throws CallError */
-export async function replaceTags(location: SecretLocation, before: TagTexts, after: TagTexts) {
-  const marks = Object.keys(before).filter(
-    (key) => key.startsWith(ENVIRONMENT_FIELDS) && before[key],
-  );
-  const entries = { ...Object.fromEntries(marks.map((key) => [key, ''])), ...after };
-  if ((await rightsAt(location)).writeMetadata)
-    return await call('kv.putMetadata', { ...about(location), customMetadata: { entries } });
-  const remove = Object.keys(before).filter((key) => !Object.hasOwn(entries, key));
-  return await call('kv.patchMetadata', {
-    ...about(location),
-    customMetadata: { entries, remove },
-  });
+/** Changes the tags that differ, and keeps what others have changed meanwhile. @throws CallError */
+export async function changeTags(location: SecretLocation, before: TagTexts, after: TagTexts) {
+  const gone = Object.keys(before).filter((key) => !Object.hasOwn(after, key));
+  // The vault removes the marks of an environment only if they are set to "".
+  const marks = gone.filter((key) => key.startsWith(ENVIRONMENT_FIELDS) && before[key]);
+  const remove = gone.filter((key) => !marks.includes(key));
+  const changed = Object.entries(after).filter(([key, text]) => before[key] !== text);
+  const entries = Object.fromEntries([...marks.map((key) => [key, '']), ...changed]);
+  const secret = about(location);
+  if ((await rightsAt(location)).patchMetadata)
+    return await call('kv.patchMetadata', { ...secret, customMetadata: { entries, remove } });
+  const read = async () =>
+    (await call('kv.getMetadata', secret).catch(unlessDenied))?.customMetadata ?? before;
+  const current = await read();
+  const recheck = async () => {
+    if (JSON.stringify(await read()) !== JSON.stringify(current))
+      throw new CallError({ code: 'console.refused', message: 'The tags have changed meanwhile' });
+  };
+  const others = Object.entries(current).filter(([key]) => !remove.includes(key));
+  const customMetadata = { entries: { ...Object.fromEntries(others), ...entries } };
+  return await call('kv.putMetadata', { ...secret, customMetadata }, { recheck });
 }
 
 function TagsDialog(props: {
@@ -79,7 +88,7 @@ function TagsDialog(props: {
   const save = () => {
     const stored = rows.filter(([name, text]) => name.trim() !== '' && text.trim() !== '');
     const entries = Object.fromEntries(stored.map(([name, text]) => [name.trim(), text.trim()]));
-    return replaceTags(location, before, entries);
+    return changeTags(location, before, entries);
   };
   return (
     <FormDialog

@@ -94,6 +94,19 @@ it('a reset ends when its issuer is offboarded', async () => {
   expect((await finish()).status).toBe(400);
 });
 
+it('a reset ends when its issuer leaves the group that allowed it, but not when they gain a policy', async () => {
+  await post('sys/policies/acl/desk', { policy: rule('+/password', 'update') });
+  await post('auth/userpass/users/helper', { password: 'ink' });
+  const { auth } = (await post('auth/userpass/login/helper', { password: 'ink' }, '')).json;
+  await post('identity/group/name/desk', { policies: 'desk', member_entity_ids: auth.entity_id });
+  await start(auth.client_token);
+  await post(`identity/entity/id/${auth.entity_id}`, { policies: 'more' });
+  expect((await finish()).status).toBe(200);
+  expect((await start(auth.client_token)).status).toBe(204);
+  await post('identity/group/name/desk', { member_entity_ids: [] });
+  expect((await finish()).status).toBe(400);
+});
+
 it('a reset changes the password only with the second factor, to the one of that login', async () => {
   const validate = await requireFactor();
   await start();

@@ -69,7 +69,13 @@ function startReset(passwords: Passwords): Operation {
           temporary: await passwords.hash(request.password, requesterOf(c)),
           replaces: user.password,
           expiresAtMs: c.nowMs + RESET_MS,
-          ...(identity && { issuer: { namespace: hex(namespace.uuid), id: identity.id } }),
+          ...(identity && {
+            issuer: {
+              namespace: hex(namespace.uuid),
+              id: identity.id,
+              policies: identity.policies,
+            },
+          }),
         });
         return {};
       },
@@ -178,7 +184,10 @@ function faultOf(c: FactorContext, user: User, reset: Reset): string | undefined
   if (expiresAtMs <= c.nowMs) return 'The reset has expired';
   if (!isSameSecret(replaces, user.password))
     return 'The password was changed after the reset began';
-  if (issuer && c.activePerson(fromHex(issuer.namespace), issuer.id) === undefined)
-    return 'The issuer of the reset is disabled or deleted';
+  if (issuer === undefined) return undefined;
+  const person = c.activePerson(fromHex(issuer.namespace), issuer.id);
+  if (person === undefined) return 'The issuer of the reset is disabled or deleted';
+  if (issuer.policies?.some((name) => !person.policies.includes(name)))
+    return 'The issuer of the reset has lost a policy';
   return undefined;
 }

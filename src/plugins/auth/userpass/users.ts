@@ -38,8 +38,12 @@ export interface Reset {
   /** The user's password at the start. Any change of it cancels the reset. */
   readonly replaces: HashedPassword;
   readonly expiresAtMs: number;
-  /** The issuer's entity, and the hex id of its namespace. */
-  readonly issuer?: { readonly namespace: string; readonly id: string };
+  /** The issuer's entity, the hex id of its namespace, and the policies of the entity and its groups at the start. */
+  readonly issuer?: {
+    readonly namespace: string;
+    readonly id: string;
+    readonly policies?: readonly string[];
+  };
 }
 
 export const resets = new MountRecords<Reset>(RESET);
