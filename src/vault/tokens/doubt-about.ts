@@ -7,6 +7,8 @@ const OF_OTHER_RECORDS: readonly RefusedToken['fault'][] = [
   'entity-disabled',
   'method-gone',
 ];
+/** A token's time of creation is by the leader's clock, and the state's age was read earlier in the request. */
+const TIME_ERROR_MS = 3_000;
 
 /**
  * Why the leader might accept a token that a state of this age refuses.
@@ -27,6 +29,7 @@ export function doubtAbout(
   const { renewable, expiresAtMs, createdAtMs, type, outage } = holder.record;
   const stateAtMs = nowMs - ageMs;
   if (fault === 'ended') return renewable && expiresAtMs > stateAtMs ? 'may-be-renewed' : undefined;
-  const isNewer = type === 'batch' && outage === undefined && createdAtMs > stateAtMs;
+  const isNewer =
+    type === 'batch' && outage === undefined && createdAtMs > stateAtMs - TIME_ERROR_MS;
   return isNewer && OF_OTHER_RECORDS.includes(fault) ? 'may-be-new' : undefined;
 }
