@@ -17,7 +17,7 @@ import {
   unpackEarlierChart,
 } from '../harness/kubernetes/helm.ts';
 import type { Thing } from '../harness/kubernetes/places.ts';
-import { samplesOf } from '../harness/manual/samples.ts';
+import { clusterFileOfPage, samplesIn } from '../harness/production/manual.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const chartWith = (server: Thing) => helmTemplate({ valuesVersion: 2, server });
@@ -58,7 +58,7 @@ const cluster = {
   join: { keyFile: 'join-key', hosts: ['localhost', 'west.vault.svc', 'east.vault.svc'] },
   api: { tls: { certificateFile: 'tls.crt', keyFile: 'tls.key' } },
   seal: { slots: [hsm('east'), hsm('west'), { name: 'shares', kind: 'shamir' }] },
-  audit: { files: [{ name: 'main', path: '/var/log/strongroom/audit.log' }] },
+  audit: { files: [{ name: 'main', path: '/var/lib/strongroom/own.log' }] },
   backups: { to: 's3://bucket/vault', everyMs: 86_400_000 },
 };
 
@@ -246,12 +246,23 @@ describe.runIf(hasHelm)('the chart of a cluster', () => {
     }
   });
 
-  it("renders the README's regions", () => {
-    const samples = samplesOf(readFileSync('deploy/kubernetes/README.md', 'utf8'));
-    const values = parse(samples.find(({ text }) => text.includes('regions:'))?.text ?? '');
-    const server = { ...values.server, region: 'west' };
-    const all = helmTemplate({ ...values, server }, { release: 'west' });
-    expect(configIn(all, 'west-replica-0').seal.slots).toMatchObject([{ name: 'hsm-west' }]);
+  it('renders the production cluster, but not without the volumes for its audit log and backups', () => {
+    const page = 'operations/production-kubernetes.md';
+    const [pods, values] = samplesIn(page, 'yaml').map(({ text }) => parse(text));
+    const render = (changes: Thing) =>
+      helmTemplate(
+        {
+          cluster: { ...parse(clusterFileOfPage()), ...pods },
+          server: { ...values.server, region: 'west', ...changes },
+        },
+        { release: 'west' },
+      );
+    const { slots } = configIn(render({}), 'west-replica-0').seal;
+    expect(slots.map(({ name }) => name)).toEqual(['hsm-west', 'shares']);
+    expect(() => render({ auditStorage: { enabled: false } })).toThrow(
+      'write to /var/log/strongroom/audit.log',
+    );
+    expect(() => render({ volumeMounts: [] })).toThrow('write to /mnt/backups/strongroom');
   });
 
   it.each([

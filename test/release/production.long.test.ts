@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { bootMachines, type Machine } from '../harness/machines.ts';
-import { Company } from '../harness/production/company.ts';
+import { Company, logServerScript } from '../harness/production/company.ts';
 import { clusterFileOfPage, samplesIn } from '../harness/production/manual.ts';
 import { PASSPHRASE, PASSWORDS, People } from '../harness/production/people.ts';
 import { PAGE, PIN } from '../harness/production/production-cluster.ts';
@@ -11,10 +11,6 @@ import { Terminal } from '../harness/production/terminal.ts';
 import { releaseFile, releaseFolder } from '../harness/release.ts';
 import { hasRoot } from '../harness/requirements.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
-
-const LOG_SERVER = `const { readFileSync: read } = require('node:fs');
-const tls = { cert: read('/carried/siem/fullchain.pem'), key: read('/carried/siem/key.pem') };
-require('node:https').createServer(tls, (request, response) => request.resume().on('end', () => response.end())).listen(443);`;
 
 const commandsOf = (section: string) => samplesIn(`${PAGE}#${section}`, 'sh')[0]?.text ?? '';
 
@@ -59,7 +55,7 @@ async function prepare(names: readonly string[]) {
     await first.sh(
       `runuser -u strongroom -g softhsm -- softhsm2-util --init-token --free --label ${label} --pin ${PIN} --so-pin 87654321`,
     );
-  writeFileSync(join(carried, 'siem.cjs'), LOG_SERVER);
+  writeFileSync(join(carried, 'siem.cjs'), logServerScript('/carried/siem'));
   await machines
     .find(({ host }) => host.startsWith('siem.'))
     ?.sh('systemd-run /opt/node/node /carried/siem.cjs');

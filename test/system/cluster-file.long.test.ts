@@ -251,6 +251,7 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
     write('pin', 'a-wrong-pin');
     expect(await check('STRONGROOM_MEMBER=b')).toMatchObject({
       'slot hsm': like(/^trouble: .*PIN/),
+      listeners: like(/^ok: .* waits to join/),
       [`peer ${hosts.a}:8200`]: like(/^ok: it answers/),
       clock: `ok: it agrees with that of ${hosts.a}:8200`,
     });

@@ -20,6 +20,7 @@ import {
   caAt,
   clusterAt,
   hostOf,
+  isAddressProofAt,
   JoinKey,
   NODE_SERVER_NAME,
 } from '../cluster/certificates/index.ts';
@@ -144,8 +145,10 @@ async function checkCertificate(
 
 async function checkListeners(config: NodeConfig, own: string): Promise<Outcome> {
   await lookup(hostOf(own));
-  // A node of a cluster has its ports already. Any other server there is in the way.
-  if (await clusterAt(own, AbortSignal.timeout(CALL_MS))) return ok(`a node answers at ${own}`);
+  // A running node has its ports already. Any other server there is in the way.
+  const signal = AbortSignal.timeout(CALL_MS);
+  if (await clusterAt(own, signal)) return ok(`a node answers at ${own}`);
+  if (await isAddressProofAt(own, signal)) return ok(`a node at ${own} waits to join`);
   const addresses = listenAddresses(config);
   for (const address of addresses)
     (await TcpPort.open(address, 'the node', () => {}))[Symbol.dispose]();

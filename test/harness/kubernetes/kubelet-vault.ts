@@ -92,9 +92,9 @@ export class KubeletVault {
     await this.expectNoLostWrite(pod);
   }
 
-  async printState(): Promise<void> {
+  async printState(releases = 'strongroom'): Promise<void> {
     const state = `kubectl get pods -A -o wide; kubectl events -A --types=Warning | tail -n 20
-      kubectl logs -l app=strongroom --prefix --tail=30 --ignore-errors`;
+      kubectl logs -l 'app in (${releases})' --prefix --tail=30 --ignore-errors`;
     process.stderr.write(await this.#cluster.shell(state).catch(String));
   }
 

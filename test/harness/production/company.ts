@@ -10,6 +10,13 @@ const NEW_KEY = 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -
 const CA_DAYS = 3650;
 const SERVER_DAYS = 397;
 
+/** A program that accepts audit records at port 443, for networks that `Company`'s own server is not in. */
+export const logServerScript = (
+  folder: string,
+): string => `const { readFileSync: read } = require('node:fs');
+const tls = { cert: read('${folder}/fullchain.pem'), key: read('${folder}/key.pem') };
+require('node:https').createServer(tls, (request, response) => request.resume().on('end', () => response.end())).listen(443);`;
+
 /** What the cluster's owner already has: a CA, and a log server. */
 export class Company implements AsyncDisposable {
   /** The sequence numbers of the audit records that have arrived, by the path that their node posts to. */

@@ -13,13 +13,13 @@ export interface Outcome {
 const HANGS_MS = 900_000;
 
 /** Supplies what people would type at the prompts of ceremonies and logins. */
-const COMMAND = `#!/bin/sh
+export const answeringCommand = (program: string): string => `#!/bin/sh
 case "$1 $2 $*" in
   'ceremony run '* | 'ceremony rehearse '* | 'ceremony resume '* | 'ceremony abandon '*) set -- "$@" --answers answers.json ;;
   'login --method '*) set -- "$@" password=@passphrase ;;
   *' --identity '*) set -- "$@" --passphrase-from @passphrase ;;
 esac
-exec ${resolve('bin/strongroom')} "$@"
+exec ${program} "$@"
 `;
 
 /** One person's shell, which remembers exported variables and logins. */
@@ -33,7 +33,9 @@ export class Terminal {
     this.#folder = folder;
     this.#home = join(folder, 'home', person);
     mkdirSync(this.#home, { recursive: true });
-    writeFileSync(join(this.#home, 'strongroom'), COMMAND, { mode: 0o755 });
+    writeFileSync(join(this.#home, 'strongroom'), answeringCommand(resolve('bin/strongroom')), {
+      mode: 0o755,
+    });
     writeFileSync(join(this.#home, 'exported'), '', { flag: 'a' });
     this.#environment = {
       ...environment,

@@ -31,6 +31,7 @@ pod's name. `helm upgrade --reuse-values` has no defaults for values that the in
 {{- end }}
 {{- include "strongroom.merge" (list $config (deepCopy ($server.config | default dict))) }}
 {{- if .Values.cluster }}{{ include "strongroom.describe" (list . $plan $config) }}{{ end }}
+{{- if .Values.cluster }}{{ include "strongroom.requireVolumes" (list . $plan $config) }}{{ end }}
 
 {{- /* Two releases that both found a cluster could do so at the same moment. */}}
 {{- $others := ($config.join).addresses | default list }}
@@ -130,6 +131,21 @@ pod's name. `helm upgrade --reuse-values` has no defaults for values that the in
   {{- range $config.seal.slots }}{{ if has .name $own.slots }}{{ $reached = append $reached . }}{{ end }}{{ end }}
   {{- if ne (len $reached) (len (uniq .)) }}{{ fail (printf "Region %q names a slot that is not in seal.slots" $wanted) }}{{ end }}
   {{- $_ := set $config.seal "slots" $reached }}
+{{- end }}
+{{- end }}
+
+{{- /* The root file system is read-only, so a pod would crash or take no backup. */}}
+{{- define "strongroom.requireVolumes" }}
+{{- $config := index . 2 }}
+{{- $folders := compact (list "/var/lib/strongroom" (index . 1).auditFolder) }}
+{{- range (index . 0).Values.server.volumeMounts }}{{ if not .readOnly }}{{ $folders = append $folders .mountPath }}{{ end }}{{ end }}
+{{- $written := dict }}
+{{- range ($config.audit).files }}{{ $_ := set $written (toString .path) "server.auditStorage or server.volumeMounts" }}{{ end }}
+{{- with ($config.backups).to }}{{ $_ := set $written (toString .) "server.volumeMounts" }}{{ end }}
+{{- range $path, $values := $written }}
+  {{- $isWritable := or (contains "://" $path) (hasPrefix "/dev/" $path) }}
+  {{- range $folders }}{{ if hasPrefix (print (clean .) "/") (print (clean $path) "/") }}{{ $isWritable = true }}{{ end }}{{ end }}
+  {{- if not $isWritable }}{{ fail (printf "The pods cannot write to %s. Mount a volume there with %s" $path $values) }}{{ end }}
 {{- end }}
 {{- end }}
 

@@ -1,8 +1,10 @@
 import { createSecureContext, TLSSocket } from 'node:tls';
-import { TcpPort } from '../../../lib/index.ts';
+import { type Cancellation, TcpPort } from '../../../lib/index.ts';
+import { chainOf } from './pinned-ca.ts';
 import { selfSigned } from './self-signed.ts';
 
 const HANDSHAKE_MS = 10_000;
+const COMMON_NAME = 'Strongroom node that joins';
 
 /**
  * Listens at a node's addresses before it has a certificate, so that the issuer can connect there and recognize the
@@ -17,7 +19,7 @@ export async function openAddressProof(
 ): Promise<Disposable> {
   const context = createSecureContext({
     key: privateKeyPem,
-    cert: await selfSigned(privateKeyPem, 'Strongroom node that joins'),
+    cert: await selfSigned(privateKeyPem, COMMON_NAME),
     minVersion: 'TLSv1.3',
   });
   const opened = await Promise.allSettled(
@@ -37,4 +39,10 @@ export async function openAddressProof(
   if (failed === undefined) return { [Symbol.dispose]: close };
   close();
   throw failed.reason;
+}
+
+/** Whether the listener at `address` says that it is such a proof. Nothing verifies this. */
+export async function isAddressProofAt(address: string, signal: Cancellation): Promise<boolean> {
+  const [leaf] = await chainOf(address, signal).catch(() => []);
+  return leaf?.subject === `CN=${COMMON_NAME}`;
 }

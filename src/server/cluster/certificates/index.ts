@@ -1,4 +1,4 @@
-export { openAddressProof } from './address-proof.ts';
+export { isAddressProofAt, openAddressProof } from './address-proof.ts';
 export { type ClusterCa, createClusterCa, issueNodeCertificate } from './authority.ts';
 export {
   checkCertificate,
