@@ -1,8 +1,10 @@
+import dns from 'node:dns';
 import { rmSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createServer } from 'node:tls';
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { type Clock, SystemRandom, systemClock } from '../../../../src/lib/index.ts';
 import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
 import {
@@ -92,4 +94,62 @@ it('under an orchestrator, a node that has seen a cluster founds none until its 
 it('the first node founds a cluster, at once or when nobody answers', async () => {
   expect(await founder(undefined).founds()).toBe(true);
   expect(await founder(['127.0.0.1:1']).founds()).toBe(true);
+});
+
+/** The only pod that the orchestrator still lists. Only the names in `addresses` resolve. */
+function lastPod(port: string, addresses: Map<string, string>) {
+  const resolve = async (host: string) => {
+    const address = addresses.get(host);
+    if (address === undefined) throw new Error(`${host} does not resolve`);
+    return { address, family: 4 };
+  };
+  const spies = [
+    vi.spyOn(dns.promises, 'lookup').mockImplementation(resolve as never),
+    vi.spyOn(dns, 'lookup').mockImplementation(((host, _, done) => {
+      resolve(host).then((found) => done(null, [found]), done);
+    }) as never),
+  ];
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    for (const spy of spies) spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+  const dataDir = temporaryFolder();
+  writeFileSync(join(dataDir, 'members.json'), '{"pod-*.test:8201": 1}');
+  vi.stubEnv('STRONGROOM_MEMBERS_FILE', join(dataDir, 'members.json'));
+  const advertise = `pod-0.test:${port}`;
+  const config = parseNodeConfig(
+    JSON.stringify({
+      name: 'pod-0',
+      dataDir,
+      api: { listen: '127.0.0.1:1', advertise },
+      peer: { listen: '127.0.0.1:2' },
+      bootstrap: true,
+      join: { keyFile: 'join-key', addresses: [advertise] },
+      seal: { slots: [{ name: 'paper', kind: 'shamir' }] },
+    }),
+    'test',
+  );
+  const info = vi.fn();
+  const log = { ...quietLogger, info };
+  const options = { clock: quickClock(), log, signal: new AbortController().signal };
+  const waitsFor = (host: string) =>
+    expect.poll(() => info.mock.lastCall?.[0]).toEqual({ silent: [`${host}:${port}`] });
+  return { founds: founds(config, options), waitsFor };
+}
+
+it('the first pod waits for its own name, and for an unlisted pod as long as that has a name', async () => {
+  const addresses = new Map([['pod-1.test', '127.0.0.1']]);
+  const pod = lastPod('1', addresses);
+  await pod.waitsFor('pod-0.test');
+  addresses.set('pod-0.test', '127.0.0.1');
+  await pod.waitsFor('pod-1.test');
+  addresses.delete('pod-1.test');
+  expect(await pod.founds).toBe(true);
+});
+
+it('the first pod joins the cluster of an unlisted pod', async () => {
+  await using other = await member();
+  const addresses = new Map(['pod-0.test', 'pod-2.test'].map((host) => [host, '127.0.0.1']));
+  expect(await lastPod(other.address.replace(/.*:/, ''), addresses).founds).toBe(false);
 });
