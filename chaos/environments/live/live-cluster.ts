@@ -4,7 +4,13 @@ import type { StrongroomClient } from '../../../src/client/index.ts';
 import { errorMessage, StrongroomError, sleep } from '../../../src/lib/index.ts';
 import type { HealPlan } from '../../heal/heal-plan.ts';
 import type { Capability } from '../capabilities.ts';
-import type { Cluster, UndoCommands, VaultClient, VaultClientOptions } from '../environment.ts';
+import type {
+  Cluster,
+  StartOptions,
+  UndoCommands,
+  VaultClient,
+  VaultClientOptions,
+} from '../environment.ts';
 import type { FaultControls } from '../fault-controls.ts';
 import type { Instruments } from '../instruments.ts';
 import { machineClock } from '../machine-clock.ts';
@@ -35,6 +41,7 @@ export class LiveCluster implements Cluster {
   readonly #namespace: RunNamespace;
   readonly #target: Target;
   readonly #healPlan: HealPlan;
+  readonly #say: StartOptions['say'];
   readonly #connection: Connection;
   readonly #platform: PlatformControls | undefined;
   readonly #controls: LiveControls;
@@ -48,8 +55,7 @@ export class LiveCluster implements Cluster {
    */
   static async open(
     target: Target,
-    healPlan: HealPlan,
-    needs: ReadonlySet<Capability>,
+    options: StartOptions,
     faults: readonly string[],
   ): Promise<LiveCluster> {
     const connection = await connectTo(target);
@@ -57,9 +63,9 @@ export class LiveCluster implements Cluster {
       await connection[Symbol.asyncDispose]();
       throw error;
     });
-    const cluster = new LiveCluster(connection, healPlan, namespace);
+    const cluster = new LiveCluster(connection, options, namespace);
     try {
-      await cluster.#prepare(needs, faults);
+      await cluster.#prepare(options.needs, faults);
       await cluster.#namespace.open();
       return cluster;
     } catch (error) {
@@ -68,11 +74,12 @@ export class LiveCluster implements Cluster {
     }
   }
 
-  private constructor(connection: Connection, healPlan: HealPlan, namespace: string) {
+  private constructor(connection: Connection, { healPlan, say }: StartOptions, namespace: string) {
     const { target, platform } = connection;
     this.#connection = connection;
     this.#target = target;
     this.#healPlan = healPlan;
+    this.#say = say;
     this.#admin = connection.admin;
     this.#addresses = connection.addresses;
     this.#platform = platform && new PlatformControls(platform, connection, healPlan);
@@ -139,7 +146,9 @@ export class LiveCluster implements Cluster {
     await this.heal();
     await Promise.all(this.#clients.map((client) => client.close()));
     // If the namespace cannot be cleaned up now, the step stays in the plan.
-    await this.#namespace.close().catch(() => undefined);
+    await this.#namespace
+      .close()
+      .catch((error: unknown) => this.#say?.(`Cannot clean up: ${errorMessage(error)}`));
     await this.#platform?.close().catch(() => undefined);
     await this.#connection[Symbol.asyncDispose]();
   }

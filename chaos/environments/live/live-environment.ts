@@ -21,9 +21,9 @@ export function liveEnvironmentOf(
           ? 'name the cluster with --target FILE; see docs/guides/game-days/README.md'
           : undefined,
       ),
-    start: (_shape, { healPlan, needs }) => {
+    start: (_shape, options) => {
       if (target === undefined) throw new Error('A running cluster has to be named');
-      return LiveCluster.open(target, healPlan, needs, faults);
+      return LiveCluster.open(target, options, faults);
     },
   };
 }

@@ -124,7 +124,6 @@ export class RunNamespace {
   readonly #call: StrongroomClient['call'] = (operation, request) =>
     this.#admin.call(operation, request, {
       namespace: this.path,
-      timeoutMs: CALL_MS,
       consistency: { kind: 'linearizable' },
     });
 }
