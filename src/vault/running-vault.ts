@@ -88,7 +88,7 @@ export interface RunningVault extends Vault {
   ageLimits(): AgeLimits;
   /** Whether quotas or profiles limit the rate of requests, so that one process has to count all of them. */
   hasRateQuotas(): boolean;
-  /** The same for tenants' watches. */
+  /** The same for the number and the rate of tenants' watches. */
   hasWatchLimits(): boolean;
   /** Whether responses say what is left of a rate quota, which only the process that counts knows. */
   reportsAllowances(): boolean;
@@ -159,7 +159,8 @@ export function runningVault<Features extends VaultFeatures>(
     hasRateQuotas: () =>
       core.tenants.requests.inUse?.rates === true ||
       unlessUnreadable(() => quotas.hasRates) === true,
-    hasWatchLimits: () => core.tenants.requests.inUse?.watches === true,
+    hasWatchLimits: () =>
+      core.tenants.requests.inUse?.watches === true || core.tenants.requests.inUse?.rates === true,
     reportsAllowances: () => unlessUnreadable(() => quotas.reportsAllowances) === true,
     serves: () => (unlessUnreadable(() => records.barrier()) ? freshness.serves() : 'nothing'),
     outageLeftMs: () => freshness.outageLeftMs(),

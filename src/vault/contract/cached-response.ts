@@ -4,6 +4,8 @@ import type { Cancellation, Payload } from '../../lib/index.ts';
 export interface CachedResponse {
   readonly operation: string;
   readonly namespace: string;
+  /** The wait counts as a watch of this token's tenant. */
+  readonly token?: string | undefined;
   readonly payload: Payload;
   /** The revision at which the response was made. */
   readonly revision: number;

@@ -10,17 +10,20 @@ import type { RequestDeps } from './request-deps.ts';
 /**
  * Waits until the records that an operation reads have changed, or until `signal` fires. If they can't be determined,
  * it returns immediately. It reveals nothing, because the caller has to repeat the request, which can be refused.
+ * @throws StrongroomError `namespace.over-limit`
  */
 export async function untilChanged(
-  { backend, mounts, namespaces, operations }: RequestDeps,
+  { authenticator, backend, clock, mounts, namespaces, operations, tenants }: RequestDeps,
   plugins: readonly Plugin[],
-  { operation: name, namespace: path, payload, revision, signal }: CachedResponse,
+  { operation: name, namespace: path, payload, revision, signal, token = '' }: CachedResponse,
 ): Promise<void> {
   const operation = operations.get(name);
   const plugin = plugins.find((candidate) => candidate.operations.some((it) => it.name === name));
   const kinds = new Set(Object.values(plugin?.records ?? {}).map(({ number }) => number));
   if (operation === undefined || kinds.size === 0) return;
   kinds.add(mountedKind.removal);
+  const sender = authenticator.namespaceOf(token, clock.wallMs());
+  using _counted = sender && tenants.requests.watch(sender);
   try {
     const namespace = namespaces.find(path);
     const mount =

@@ -59,6 +59,7 @@ export async function* watchSecrets(
   request: WatchRequest,
 ): AsyncGenerator<WatchBatch> {
   deps.records.barrier();
+  deps.tenants.requests.enterWatch(request);
   const noted = { ...request, notes: {} };
   const { mount, path } = request;
   yield* await runWithRecheck(deps, LOCAL_WATCH, noted, { mount, path }, (admitted) =>

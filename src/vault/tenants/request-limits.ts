@@ -67,14 +67,36 @@ export class RequestLimits {
     if (this.inUse?.rates !== true || request.isCounted === true) return undefined;
     if (this.#counted.has(request.signal)) return undefined;
     const namespace = guestIn ?? this.#senderOf(operation, request);
-    const profile = namespace?.profile;
-    if (namespace === undefined || !profile?.maxRequestsPerSecond) return undefined;
+    return (
+      namespace && this.#take(namespace, purposeOf(operation, request), request, isOpen(operation))
+    );
+  }
+
+  /** Counts the start of a watch, which is audited like a request. @throws StrongroomError `request.rate-limited` */
+  enterWatch(request: Pick<VaultRequest, 'token' | 'signal'>): void {
+    if (this.inUse?.rates !== true) return;
+    const namespace = this.#deps.authenticator.namespaceOf(
+      request.token ?? '',
+      this.#deps.clock.wallMs(),
+    );
+    const refusal = namespace && this.#take(namespace, 'watch', request, false);
+    if (refusal !== undefined) throw refusal;
+  }
+
+  #take(
+    namespace: NamespaceRef,
+    purpose: string,
+    { signal }: Pick<VaultRequest, 'signal'>,
+    isAnonymous: boolean,
+  ): StrongroomError | undefined {
+    const { profile } = namespace;
+    if (!profile?.maxRequestsPerSecond) return undefined;
     const { name, maxRequestsPerSecond: rate } = profile;
     const { isAllowed, resetMs } = this.#limiter.take(
       { name, rate, intervalMs: SECOND_MS, blockMs: 0 },
-      `${purposeOf(operation, request)} ${tenantOf(namespace)}`,
+      `${purpose} ${tenantOf(namespace)}`,
     );
-    if (isAllowed) return void this.#counted.add(request.signal);
+    if (isAllowed) return void this.#counted.add(signal);
     const retryAfterMs = Math.max(1, Math.ceil(resetMs));
     const { message, details } = this.#deps.events.refused(
       overLimit(
@@ -85,7 +107,7 @@ export class RequestLimits {
       ),
     );
     // A client without a token must not learn the profile.
-    if (isOpen(operation))
+    if (isAnonymous)
       return new StrongroomError(
         'request.rate-limited',
         `Too many requests from this address (max_requests_per_second); retry after ${retryAfterMs} ms`,

@@ -224,10 +224,35 @@ describe('counts', () => {
     await Promise.all([second.return?.(), ofOperator.return?.()]);
     expect((await t.usage())?.watches).toBe(0);
   });
+
+  it("of watches include the console's long polls", async () => {
+    const t = await tenantWith({ maxWatches: 1 });
+    const stop = new AbortController();
+    const { revision } = await t.call('kv.put', secret('a', 1));
+    const payload = { mount: 'kv', path: 'a' };
+    const known = { operation: 'kv.get', namespace: t.name, token: t.token, payload, revision };
+    const poll = () => v.vault.untilChanged({ ...known, signal: stop.signal });
+    const first = poll();
+    await expect(poll()).rejects.toMatchObject({ code: OVER });
+    stop.abort();
+    await first;
+    expect((await t.usage())?.watches).toBe(0);
+  });
 });
 
 describe('the rate of requests', () => {
   const read = { mount: 'kv', path: 'absent' };
+
+  it('limits new watches, with an allowance of their own', async () => {
+    const t = await tenantWith({ maxRequestsPerSecond: 1 });
+    const first = watchOf(t, t.token);
+    await first.next();
+    await expect(watchOf(t, t.token).next()).rejects.toMatchObject({
+      code: 'request.rate-limited',
+    });
+    expect(await t.codeOf('kv.get', read)).toBe('kv.not-found');
+    await first.return?.();
+  });
 
   it("counts only the tenant's own tokens, and leaves revocations an allowance of their own", async () => {
     const t = await tenantWith({ maxRequestsPerSecond: 2 });

@@ -36,7 +36,7 @@ export class NextResponses {
         try {
           const { namespace } = call.parts.caller;
           const known = { operation: operation.name, namespace, payload, revision: Number(after) };
-          await vault.untilChanged({ ...known, signal: limit });
+          await vault.untilChanged({ ...known, token: call.token, signal: limit });
         } finally {
           this.#held--;
         }

@@ -2,6 +2,7 @@ import { hasCode } from '../../../lib/index.ts';
 import { pageOf } from '../../plugin/messages/common-fields.ts';
 import type { ReadContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
+import { whenRulesReady } from '../../policy-store/index.ts';
 import type { Caller } from '../../records/caller.ts';
 import { systemArea, systemKind } from '../../records/record-areas.ts';
 import { unlessDamaged } from '../../storage/damaged.ts';
@@ -24,9 +25,11 @@ export function lookupOperations(deps: TokenDeps): readonly Operation[] {
       response: messages.lookupResponse,
       run: {
         kind: 'read',
-        handle(context, request) {
+        async handle(context, request) {
           try {
-            const { location, caller } = findToken(deps, context, request);
+            const { location, caller } = await whenRulesReady(() =>
+              findToken(deps, context, request),
+            );
             return {
               ...describeForLookup(deps, context, location, caller),
               namespace: caller.namespace.path,
