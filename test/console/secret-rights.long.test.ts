@@ -58,14 +58,16 @@ describe.skipIf(chromiumPath === undefined)('changing secrets in the console', {
     expect(await read('secret/metadata/erased')).toBeUndefined();
   });
 
-  it.each(['patch', 'update'])(
-    'keeps the tags that others change meanwhile, with %s',
+  it.each(['read patch', 'read update', 'update'])(
+    'keeps the tags that others change meanwhile, with %s on the metadata',
     async (right) => {
-      const path = `secret/metadata/tagged-${right}`;
-      await fixture.tls.ask(`POST secret/data/tagged-${right}`, { data: { a: '1' } });
+      const name = `tagged-${right.replace(' ', '-')}`;
+      const path = `secret/metadata/${name}`;
+      await fixture.tls.ask(`POST secret/data/${name}`, { data: { a: '1' } });
       await fixture.tls.ask(`POST ${path}`, { custom_metadata: { team: 'shop' } });
-      const { page, press } = await open(`/ui/secret/secret/tagged-${right}`, {
-        'secret/*': `read ${right}`,
+      const { page, press } = await open(`/ui/secret/secret/${name}`, {
+        'secret/data/*': 'read',
+        'secret/metadata/*': right,
       });
       await press('Edit tags');
       await page.getByLabel('Name').fill('owner');

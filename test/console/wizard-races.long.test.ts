@@ -4,6 +4,7 @@ import {
   kmipEngine,
   pkiEngine,
   sshEngine,
+  transitEngine,
 } from '../../src/plugins/engines/index.ts';
 import { managedKeys, noHsms } from '../../src/vault/index.ts';
 import { chromiumPath } from '../harness/chromium.ts';
@@ -57,6 +58,7 @@ describe.skipIf(chromiumPath === undefined)('a wizard of the console', { timeout
       kmipEngine(),
       pkiEngine(keys),
       sshEngine(keys),
+      transitEngine(keys),
     ]);
     fixture.tls.vault.clock.nowMs = Date.now();
   }, timeout);
@@ -80,5 +82,32 @@ describe.skipIf(chromiumPath === undefined)('a wizard of the console', { timeout
     await page.getByText('Somebody else has changed this, or created it already').waitFor();
     expect(created).toBeDefined();
     expect(await read()).toEqual(created);
+  });
+
+  it('keeps the key of an SSH engine that has one', async () => {
+    const { ask, vault } = fixture.tls;
+    await ask('DELETE ssh/roles/login');
+    await ask('POST sys/mounts/ssh', { type: 'ssh' });
+    const { public_key: key } = (await ask('POST ssh/config/ca', { key_type: 'ed25519' })).json
+      .data;
+    const { page, open } = await fixture.visitor(vault.rootToken);
+    await open('/ui/ssh');
+    await page.getByRole('button', { name: 'Set up', exact: true }).click();
+    await page.getByLabel('Users on your servers').fill('ubuntu');
+    await page.keyboard.press('Enter');
+    await page.getByText(key.trim()).waitFor();
+    expect((await ask('GET ssh/config/ca')).json.data.public_key).toBe(key);
+  });
+
+  it('refuses the name of an existing encryption key', async () => {
+    const { ask, vault } = fixture.tls;
+    await ask('POST sys/mounts/transit', { type: 'transit' });
+    await ask('POST transit/keys/orders', { type: 'ed25519' });
+    const { page, open } = await fixture.visitor(vault.rootToken);
+    await open('/ui/keys');
+    await page.getByRole('button', { name: 'New key' }).click();
+    await page.getByLabel('Name').fill('orders');
+    await page.keyboard.press('Enter');
+    await expect.poll(() => page.getByRole('dialog').innerText()).toContain('already exists');
   });
 });

@@ -10,6 +10,7 @@ import { CheckField, TextField } from '../components/field.tsx';
 import { CallError } from '../components/post.ts';
 import { atMount, httpName, SameAction } from '../components/same-action.tsx';
 import { showToast } from '../components/toast.tsx';
+import { useCreate } from '../components/use-create.ts';
 import { mountEngine } from './offered.ts';
 
 const HOUR_MS = 3_600_000;
@@ -26,9 +27,7 @@ export function ConnectDatabase(props: {
   const [password, setPassword] = useState('');
   const [name, setName] = useState<string | undefined>(undefined);
   const [isShared, setShared] = useState(false);
-  // The settings that this dialog has stored, which it may write again after a later step has failed.
-  const [stored] = useState(new Set<string>());
-  const onlyNew = (path: string) => (stored.has(path) ? {} : { cas: 0 });
+  const { create, created } = useCreate();
   const databaseName = name ?? nameIn(address);
   const read = parseDatabaseAddress(address.trim());
   const type = (text: string) => {
@@ -47,23 +46,25 @@ export function ConnectDatabase(props: {
         details: { field: 'address' },
       });
     if (props.mount === undefined) await mountEngine('database', 'Logins of databases');
-    if (!stored.has(databaseName)) await requireFreeName(mount, databaseName);
+    if (!created.has(databaseName)) await requireFreeName(mount, databaseName);
     const { settings, username, roles } = read;
     const allowedRoles = { items: [`${databaseName}-read`, `${databaseName}-write`] };
     const connection = { mount, name: databaseName, username, password, allowedRoles, ...settings };
-    await call('database.putConnection', { ...connection, ...onlyNew(databaseName) });
-    stored.add(databaseName);
+    await create(databaseName, (guard) =>
+      call('database.putConnection', { ...connection, ...guard }),
+    );
     for (const kind of ['read', 'write'] as const) {
-      await call('database.putRole', {
+      const role = {
         mount,
         name: `${databaseName}-${kind}`,
-        ...onlyNew(`${databaseName}/${kind}`),
         dbName: databaseName,
         creationStatements: { items: roles[kind] },
         defaultTtlMs: HOUR_MS,
         maxTtlMs: 24 * HOUR_MS,
-      });
-      stored.add(`${databaseName}/${kind}`);
+      };
+      await create(`roles/${role.name}`, (guard) =>
+        call('database.putRole', { ...role, ...guard }),
+      );
     }
     if (!isShared) await call('database.rotateRoot', { mount, name: databaseName });
     showToast(`${databaseName} is connected`);

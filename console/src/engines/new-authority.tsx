@@ -4,6 +4,7 @@ import { FormDialog } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
 import { SameAction, type Step, writeStep } from '../components/same-action.tsx';
 import { showToast } from '../components/toast.tsx';
+import { useCreate } from '../components/use-create.ts';
 import { mountEngine } from './offered.ts';
 
 const DAY_MS = 86_400_000;
@@ -20,8 +21,20 @@ export function NewAuthority(props: {
   const { mount = 'pki', onClose, onDone } = props;
   const [domain, setDomain] = useState('');
   const wanted = domain.trim().toLowerCase();
-  const create = async () => {
+  const { create } = useCreate();
+  const save = async () => {
     if (props.mount === undefined) await mountEngine('pki', 'Certificates', AUTHORITY_MS);
+    const role = {
+      mount,
+      name: 'server',
+      allowedDomains: { items: [wanted] },
+      allowBareDomains: true,
+      allowSubdomains: true,
+      keyType: 'ec',
+      ttlMs: CERTIFICATE_MS,
+      maxTtlMs: 365 * DAY_MS,
+    };
+    await create('role', (guard) => call('pki.putRole', { ...role, ...guard }));
     await call('pki.generateRoot', {
       mount,
       exported: 'internal',
@@ -29,17 +42,6 @@ export function NewAuthority(props: {
       issuerName: 'root',
       keyType: 'ec',
       ttlMs: AUTHORITY_MS,
-    });
-    await call('pki.putRole', {
-      mount,
-      name: 'server',
-      cas: 0,
-      allowedDomains: { items: [wanted] },
-      allowBareDomains: true,
-      allowSubdomains: true,
-      keyType: 'ec',
-      ttlMs: CERTIFICATE_MS,
-      maxTtlMs: 365 * DAY_MS,
     });
     showToast('The CA was created and can issue certificates');
   };
@@ -49,7 +51,7 @@ export function NewAuthority(props: {
       onDone={onDone}
       title="Create a CA"
       button="Create"
-      onSubmit={create}
+      onSubmit={save}
       isReady={/^[^\s/]+$/.test(wanted)}
     >
       <TextField

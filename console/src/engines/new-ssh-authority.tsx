@@ -3,7 +3,9 @@ import { call } from '../components/call.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
+import { CallError } from '../components/post.ts';
 import { SameAction, type Step, writeStep } from '../components/same-action.tsx';
+import { useCreate } from '../components/use-create.ts';
 import { IssuedDialog } from './issued.tsx';
 import { mountEngine } from './offered.ts';
 
@@ -18,6 +20,7 @@ export function NewSshAuthority(props: {
   const [users, setUsers] = useState('');
   const [publicKey, setPublicKey] = useState<string | undefined>(undefined);
   const [first = '', ...others] = users.split(/[\s,]+/).filter(Boolean);
+  const { create } = useCreate();
   const close = () => {
     onClose();
     if (publicKey !== undefined) onDone();
@@ -39,15 +42,12 @@ export function NewSshAuthority(props: {
         onClose={close}
       />
     );
-  const create = async () => {
+  const save = async () => {
     const mount = 'ssh';
     await mountEngine(mount, 'Logins with SSH');
-    const authority = { mount, generateSigningKey: true, keyType: 'ed25519' };
-    const made = await call('ssh.putAuthority', authority);
-    await call('ssh.putRole', {
+    const role = {
       mount,
       role: 'login',
-      cas: 0,
       keyType: 'ca',
       allowUserCertificates: true,
       defaultUser: first,
@@ -55,12 +55,13 @@ export function NewSshAuthority(props: {
       defaultExtensions: { 'permit-pty': '' },
       ttlMs: 8 * HOUR_MS,
       maxTtlMs: 24 * HOUR_MS,
-    });
-    setPublicKey(made.publicKey);
+    };
+    await create('role', (guard) => call('ssh.putRole', { ...role, ...guard }));
+    setPublicKey(await authorityKey(mount));
   };
   return (
     <Dialog title="Set up SSH certificates" onClose={onClose}>
-      <Form button="Create" onCancel={onClose} onSubmit={create} isReady={first !== ''}>
+      <Form button="Create" onCancel={onClose} onSubmit={save} isReady={first !== ''}>
         <TextField
           label="Users on your servers"
           value={users}
@@ -74,6 +75,20 @@ export function NewSshAuthority(props: {
       </Form>
     </Dialog>
   );
+}
+
+/** Generates a key only if the engine has none, because servers would refuse the certificates of a new one. */
+async function authorityKey(mount: string): Promise<string> {
+  const existing = () =>
+    call('ssh.getPublicKey', { mount }).catch((error: unknown) => {
+      if (!(error instanceof CallError && error.code === 'request.invalid')) throw error;
+    });
+  const recheck = async () => {
+    if (await existing())
+      throw new CallError({ code: 'console.refused', message: 'The engine has a CA by now' });
+  };
+  const authority = { mount, generateSigningKey: true, keyType: 'ed25519' };
+  return ((await existing()) ?? (await call('ssh.putAuthority', authority, { recheck }))).publicKey;
 }
 
 function stepsFor(first: string, others: readonly string[]): readonly Step[] {

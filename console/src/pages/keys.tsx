@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { taken } from '../access/logins.ts';
 import { addressOf, go } from '../components/address.ts';
 import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
@@ -96,7 +97,9 @@ function NewKey(props: { readonly mount: string | undefined; readonly onClose: (
   const wanted = name.trim();
   const create = async () => {
     if (props.mount === undefined) await mountEngine('transit', 'Encryption keys');
-    await call('transit.createKey', { mount, name: wanted, type });
+    const { warnings } = await call('transit.createKey', { mount, name: wanted, type });
+    if (warnings.some((text) => text.includes('already existed')))
+      throw taken(`A key called "${wanted}" already exists`);
     go(addressOf('keys', `${mount}/${wanted}`));
   };
   return (

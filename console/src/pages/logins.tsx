@@ -19,6 +19,7 @@ import { PageHead } from '../components/page-head.tsx';
 import type { PageProps } from '../components/page-props.ts';
 import { Table } from '../components/table.tsx';
 import { showToast } from '../components/toast.tsx';
+import { useCreate } from '../components/use-create.ts';
 import { useResponse } from '../components/use-response.ts';
 
 const SIGN_ON_ROLE = 'people';
@@ -124,23 +125,26 @@ function Fields({ form }: { readonly form: LoginForm }) {
   const isSingle = type === 'oidc';
   const callback = new URL(addressOf(`vault/auth/${path}/oidc/callback`), location.href);
   callback.search = '';
+  const { create, created } = useCreate();
   const save = async (typed: Typed) => {
     const all = Object.fromEntries(fields.map(({ name }) => [name, typed(name)]));
     const stored = fields.filter(({ as }) => as !== 'test').map(({ name }) => [name, all[name]]);
     await call(`${type}.test`, { ...all, ...(isSingle ? { redirectUri: callback.href } : {}) });
-    await call('namespace.enableAuth', {
-      path,
-      type,
-      description: typed('description') || form.description || '',
-      listingVisibility: form.isForPeople ? 'unauth' : '',
-    });
-    const role = isSingle ? { defaultRole: SIGN_ON_ROLE } : {};
-    await call(`${type}.configure`, {
-      mount: path,
+    if (!created.has('mount'))
+      await call('namespace.enableAuth', {
+        path,
+        type,
+        description: typed('description') || form.description || '',
+        listingVisibility: form.isForPeople ? 'unauth' : '',
+      });
+    created.add('mount');
+    const config = {
       ...Object.fromEntries(stored),
-      ...role,
-      cas: 0,
-    });
+      ...(isSingle && { defaultRole: SIGN_ON_ROLE }),
+    };
+    await create('config', (guard) =>
+      call(`${type}.configure`, { mount: path, ...config, ...guard }),
+    );
     if (isSingle)
       await call('oidc.putRole', {
         mount: path,

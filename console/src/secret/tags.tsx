@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { call, unlessDenied } from '../components/call.ts';
+import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { TextField } from '../components/field.tsx';
 import { CallError } from '../components/post.ts';
@@ -58,10 +58,12 @@ export async function changeTags(location: SecretLocation, before: TagTexts, aft
   const changed = Object.entries(after).filter(([key, text]) => before[key] !== text);
   const entries = Object.fromEntries([...marks.map((key) => [key, '']), ...changed]);
   const secret = about(location);
-  if ((await rightsAt(location)).patchMetadata)
+  const rights = await rightsAt(location);
+  if (rights.patchMetadata)
     return await call('kv.patchMetadata', { ...secret, customMetadata: { entries, remove } });
   const read = async () =>
-    (await call('kv.getMetadata', secret).catch(unlessDenied))?.customMetadata ?? before;
+    (await (rights.metadata ? call('kv.getMetadata', secret) : call('kv.getSubkeys', secret)))
+      .customMetadata;
   const current = await read();
   const recheck = async () => {
     if (JSON.stringify(await read()) !== JSON.stringify(current))

@@ -97,3 +97,34 @@ journey('An administrator sets up single sign-on', {
     );
   },
 });
+
+journey('An administrator sets up SSH certificates', {
+  rights: { 'sys/mounts/ssh': 'update', 'ssh/*': 'create read update list' },
+  expiresBefore: 'ssh.putAuthority',
+  async steps({ page, goTo, press, fill }) {
+    await goTo('SSH');
+    await press('Set up');
+    await fill('Users on your servers', 'deploy');
+    await press('Create');
+    return await page.getByText(/^ssh-ed25519 /).innerText();
+  },
+  async check({ api }, key) {
+    expect((await api('GET ssh/config/ca')).data.public_key.trim()).toBe(key.trim());
+    expect((await api('GET ssh/roles/login')).data.allowed_users).toBe('deploy');
+  },
+});
+
+journey('An administrator gives a database a KMIP scope', {
+  rights: { 'sys/mounts/kmip': 'update', 'kmip/*': 'create read update list' },
+  expiresBefore: 'kmip.putRole',
+  async steps({ page, goTo, press, fill }) {
+    await goTo('KMIP');
+    await press('New scope');
+    await fill('Scope', 'shop');
+    await press('Create');
+    await page.getByRole('button', { name: 'New certificate: mongodb' }).waitFor();
+  },
+  async check({ api }) {
+    expect((await api('GET kmip/scope/shop/role/mongodb')).data.operation_get).toBe(true);
+  },
+});
