@@ -11,7 +11,7 @@ let v: VaultFixture;
 let ana: { token: string };
 
 beforeEach(async () => {
-  v = await startVault({ plugins: pluginsOf('userpass', 'transit') });
+  v = await startVault({ plugins: pluginsOf('userpass', 'transit', 'kv1') });
   await v.call('deleted.putConfig', { waitingTimeMs: DAY_MS });
   await v.call('namespace.mount', { path: 'apps', type: 'kv' });
   ana = await administrator('');
@@ -83,6 +83,34 @@ it('an overwritten secret goes back only with --yes, and only once', async () =>
   expect(await undo('apps/db --yes', { token })).toEqual(['undone apps/db']);
   expect(await undo('apps/db --yes')).toEqual(['left apps/db']);
   expect(await get('db')).toBe('right');
+});
+
+it.each(['app', 'keys/app'])(
+  'no backup replaces the KV 1 value at %s unless it is named',
+  async (path) => {
+    await v.call('namespace.mount', { path: 'legacy', type: 'kv1' });
+    const listed = vi.fn<() => Payload>(() => ({}));
+    const answers = { 'restore.listSources': listed };
+    await undo(`legacy/${path} --yes`, {}, answers);
+    expect(listed).toHaveBeenCalledOnce();
+    await v.call('kv1.put', { mount: 'legacy', path, data: utf8Bytes('{"value":"B"}') });
+    const writer = { token: await v.tokenWith(allow('legacy/*', 'update')) };
+    for (const caller of [{}, writer])
+      for (const flags of ['--yes', '--since 1h --yes'])
+        expect(await undo(`legacy/${path} ${flags}`, caller, answers)).toContain(
+          `left legacy/${path}`,
+        );
+    expect(listed).toHaveBeenCalledOnce();
+  },
+);
+
+it('an unchanged secret with the path of a key is not taken from a backup', async () => {
+  await put('keys/db', 'a');
+  const listed = vi.fn<() => Payload>(() => ({}));
+  v.clock.advance(1000);
+  const since = new Date(v.clock.wallMs()).toISOString();
+  await undo(`apps/keys/db --since ${since} --yes`, {}, { 'restore.listSources': listed });
+  expect(listed).not.toHaveBeenCalled();
 });
 
 it('a folder without a time gets its deleted secrets back, and keeps its changes', async () => {

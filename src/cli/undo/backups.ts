@@ -3,10 +3,13 @@ import { sourceOf } from '../commands/restore.ts';
 import { timeText } from '../output/times.ts';
 import { itemOf, mountAt } from './paths.ts';
 import { failure, type Undoing, unless } from './report.ts';
+import { mayHavePlainValue } from './secrets.ts';
 import type { Outcome } from './selection.ts';
 
 /** The leader reads each backup whole. */
 const SOURCES_MAX = 5;
+const NO_VERSIONS =
+  'KV 1 has no versions, so a backup would replace the present value for good. Name one with --from, or see "restore secret --as"';
 
 /** Restores the first of these paths that the named backup has, or else the newest replaced state or backup. */
 export async function fromBackups(
@@ -15,6 +18,8 @@ export async function fromBackups(
   beforeMs = 0,
 ): Promise<Outcome | undefined> {
   const named = cli.options.text('from');
+  for (const path of named ? [] : paths)
+    if (await mayHavePlainValue(cli, path)) return ['left', NO_VERSIONS];
   const listed = named ? undefined : await report.look(cli, 'backups', restoreSources(cli));
   for (const warning of listed?.warnings ?? []) report.add(cli, 'backups', ['unchecked', warning]);
   const earlier =

@@ -3,6 +3,7 @@ import type { messages } from '../../lib/wire/index.ts';
 import type { Cli } from '../cli.ts';
 import { type SecretPath, trimSlashes } from '../input/secret-path.ts';
 import { listAll } from '../requests/list-all.ts';
+import { mountAt } from './paths.ts';
 import { failure, take, type Undoing, unless } from './report.ts';
 import {
   ALREADY_BACK,
@@ -136,6 +137,14 @@ export async function isInUse(cli: Cli, { path, writtenAtMs }: messages.SettingV
     -1,
   );
   return current !== undefined && (!current.destroyed || current.createdAtMs > writtenAtMs);
+}
+
+/** Whether a path is in a KV 1 mount, and has a value or cannot be read. */
+export async function mayHavePlainValue(cli: Cli, path: string): Promise<boolean> {
+  const mount = await mountAt(cli, path);
+  if (mount?.type !== 'kv1') return false;
+  const secret = { mount: mount.path, path: path.slice(mount.path.length + 1) };
+  return (await readVersion(cli, secret, 0).catch(failure)) !== undefined;
 }
 
 /** The data of a version; undefined if it is deleted or missing. */

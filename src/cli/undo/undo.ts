@@ -119,8 +119,8 @@ async function undoPath(outer: Undoing, typed: string): Promise<void> {
   const mount = await mountAt(cli, typed);
   const inside = mount?.isKv ? typed.slice(mount.path.length + 1) : '';
   const missing = mount && inside ? await undoKv(c, mount, inside) : [];
-  if (!inside || found().length === 0)
-    missing.push(...(await undoSetting(c, inside ? [typed] : spellings(typed), items)));
+  if (!inside) missing.push(...(await undoSetting(c, spellings(typed), items)));
+  else if (found().length === 0) await undoSetting(c, [typed], items);
   if (found().length > 0) report.items = found();
   else if (!selection.author && missing.length > 0) await restore(c, typed, missing);
 }
