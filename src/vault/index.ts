@@ -256,6 +256,7 @@ export {
   grantRule,
   type Label,
   latestRule,
+  mappingRule,
   namedKeyRule,
   namespaceOf,
   recordIn,

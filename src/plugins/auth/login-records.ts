@@ -1,6 +1,7 @@
 import {
   grantRule,
   type Label,
+  mappingRule,
   NamedRecords,
   type RecordKind,
   storeOf,
@@ -38,4 +39,9 @@ export function configKind(
 /** A kind of record that also grants policies. */
 export function grantKind(number: number, label: Label = ['role', 'role/{name}']): RecordKind {
   return { ...configKind(number, label), policiesOf };
+}
+
+/** A kind of record whose policies add up with those of others at a login. */
+export function mappingKind(number: number, ...rule: Parameters<typeof mappingRule>): RecordKind {
+  return { ...grantKind(number), inRestore: { revocation: mappingRule(...rule) } };
 }

@@ -63,7 +63,7 @@ function covers(rule: PolicyRule, other: PolicyRule): boolean {
   );
 }
 
-const fixedStart = (path: string) => path.replace(/[*+{].*/s, '');
+export const fixedStart = (path: string) => path.replace(/[*+{].*/s, '');
 
 function mayOverlap(one: string, other: string): boolean {
   return one.startsWith(fixedStart(other)) || other.startsWith(fixedStart(one));

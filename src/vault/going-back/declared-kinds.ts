@@ -4,7 +4,7 @@ import { settingItem } from '../plugin/records/setting-rules.ts';
 
 export type DeclaredKind = Pick<
   RecordKind,
-  'number' | 'inRestore' | 'comesWithMount' | 'items' | 'refersTo'
+  'number' | 'inRestore' | 'comesWithMount' | 'items' | 'refersTo' | 'policiesOf'
 >;
 
 /** Adds the items that follow from the declarations of settings, so that no plug-in can forget them. */

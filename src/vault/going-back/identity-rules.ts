@@ -26,6 +26,7 @@ import {
 } from '../identity/groups.ts';
 import {
   type EntityRecord,
+  type GroupAlias,
   type GroupRecord,
   identityKind,
   isOfAlias,
@@ -47,6 +48,8 @@ import {
   type Label,
   namespaceOf,
 } from '../plugin/records/restore-rules.ts';
+
+type Metadata = EntityRecord['metadata'];
 
 export const ENTITY: Label = ['entity', 'identity/entity/name/{name}'];
 export const GROUP: Label = ['group', 'identity/group/name/{name}'];
@@ -97,17 +100,41 @@ function isRestricted(
   );
 }
 
-/** Whether the members of a group are denied something, or need a second factor. */
-function isRestricting(c: MountState, group: string): boolean {
+/** Whether the members of a group need a second factor, or get a policy for which `restricts` is true. */
+export function isRestricting(
+  c: MountState,
+  group: string,
+  restricts = (policy: string) => isDenying(c, policy),
+): boolean {
   const rules = readRules(c.storage, namespaceOf(c));
   const above = new Set([group]);
   for (const id of above) {
     const { policies = [], parents = [] } = readGroup(c.storage, namespaceOf(c), id) ?? {};
-    if (policies.some((policy) => isDenying(c, policy))) return true;
+    if (policies.some(restricts)) return true;
     if (rules.some(({ groupIds }) => groupIds.includes(id))) return true;
     for (const parent of parents) above.add(parent);
   }
   return false;
+}
+
+/** Whether a group restricts, and grants nothing after the restore. Only then its new members and its new alias stay. */
+function onlyRestricts({ source, target }: RecordPair, group: string): boolean {
+  const above = new Set([group]);
+  for (const id of above) {
+    const present = readGroup(source.storage, namespaceOf(source), id);
+    const restored = readGroup(target.storage, namespaceOf(target), id);
+    if (!present || !restored) continue;
+    const policies = narrowed(present.policies, restored.policies, () => false);
+    if (policies.some((policy) => !isDenying(source, policy))) return false;
+    for (const parent of narrowed(present.parents, restored.parents, () => false))
+      above.add(parent);
+  }
+  return isRestricting(source, group);
+}
+
+/** Policies can have metadata in their paths, so a changed or removed entry stays so. */
+function narrowedMetadata(source: Metadata, target: Metadata): Metadata {
+  return Object.fromEntries(Object.entries(source).filter(([name]) => Object.hasOwn(target, name)));
 }
 
 /** The items that both lists have, and those of the source that restrict. */
@@ -153,15 +180,17 @@ function narrowedEntity(
       (entityIdOfAlias(pair.target.storage, namespaceOf(pair.target), mount, name) ?? target.id) ===
         target.id,
     ({ id, name }) => `${id} ${name}`,
-  );
+  ).map((alias) => {
+    const { customMetadata } = source.aliases.find(({ id }) => id === alias.id) ?? alias;
+    return { ...alias, customMetadata: narrowedMetadata(customMetadata, alias.customMetadata) };
+  });
   const groups = narrowed(
     source.groups,
     target.groups,
-    ({ group }) => isRestricting(pair.source, group),
-    ({ group }) => group,
+    ({ group }) => onlyRestricts(pair, group),
+    // A membership that an auth method has reported is valid only under the group's alias of that time.
+    ({ group, name }) => `${group} ${name}`,
   );
-  // Policies can have metadata in their paths.
-  const metadata = Object.entries(source.metadata).filter(([name]) => name in target.metadata);
   const { agent, agentUntilMs } = source.id === target.id ? source : target;
   const { agent: _, ...rest } = target;
   return {
@@ -170,7 +199,7 @@ function narrowedEntity(
     ...(agentUntilMs !== undefined && { agentUntilMs }),
     disabled,
     aliases,
-    metadata: Object.fromEntries(metadata),
+    metadata: narrowedMetadata(source.metadata, target.metadata),
     groups: groups.filter((group) => isOfAlias(aliases, group)),
     policies: narrowed(source.policies, target.policies, (policy) =>
       isDenying(pair.source, policy),
@@ -190,7 +219,8 @@ function storeEntity(
     (one) => (entityIdOfName(storage, namespace, one) ?? entity.id) === entity.id,
   );
   for (const alias of before?.aliases ?? [])
-    if (!entity.aliases.includes(alias)) dropAliasIndex(storage, namespace, alias);
+    if (!entity.aliases.some((one) => one.id === alias.id && one.name === alias.name))
+      dropAliasIndex(storage, namespace, alias);
   for (const alias of entity.aliases) putAliasIndex(storage, namespace, alias, entity.id);
   const stored = withMemberships(
     storage,
@@ -204,7 +234,7 @@ function storeEntity(
 }
 
 export const groupRule: RestoreRule = {
-  compare(pair) {
+  async compare(pair) {
     const { source, target } = decodePair<GroupRecord>(pair);
     if (!pair.isSourceLater) return undefined;
     if (source === undefined)
@@ -214,7 +244,7 @@ export const groupRule: RestoreRule = {
           carry: (c) => dropGroup(c.storage, namespaceOf(c), target),
         }
       );
-    const restricts = isRestricting(pair.source, source.id);
+    const restricts = onlyRestricts(pair, source.id);
     if (target === undefined && !restricts) return undefined;
     const policies = narrowed(source.policies, target?.policies ?? [], (policy) =>
       isDenying(pair.source, policy),
@@ -223,13 +253,14 @@ export const groupRule: RestoreRule = {
     const narrowedOuter = (list: 'outerEntities' | 'outerGroups') =>
       narrowed(source[list] ?? [], target?.[list] ?? [], () => restricts);
     const outer = [narrowedOuter('outerEntities'), narrowedOuter('outerGroups')] as const;
-    const hasLostAlias =
-      target?.alias !== undefined &&
-      (target.alias.name !== source.alias?.name ||
-        target.alias.mount.uuid !== source.alias.mount.uuid);
+    const metadata = narrowedMetadata(source.metadata, (target ?? source).metadata);
+    const alias = await narrowedAlias(pair, source, target, restricts);
     if (
-      !hasLostAlias &&
-      isDeepStrictEqual([policies, members], [target?.policies, target?.memberGroups]) &&
+      alias === target?.alias &&
+      isDeepStrictEqual(
+        [policies, members, metadata],
+        [target?.policies, target?.memberGroups, target?.metadata],
+      ) &&
       isDeepStrictEqual(outer, [target?.outerEntities ?? [], target?.outerGroups ?? []])
     )
       return undefined;
@@ -242,22 +273,55 @@ export const groupRule: RestoreRule = {
           if (member && !readGroup(c.storage, namespace, id)) addEmptyGroup(c, member);
         }
         const before = target ?? addEmptyGroup(c, source);
-        const { alias, ...group } = withMemberGroups(c.storage, namespace, before, members);
-        if (alias && hasLostAlias) dropGroupAliasIndex(c.storage, namespace, alias);
+        const { alias: previous, ...group } = withMemberGroups(
+          c.storage,
+          namespace,
+          before,
+          members,
+        );
+        if (previous && previous !== alias) dropGroupAliasIndex(c.storage, namespace, previous);
+        if (alias && previous !== alias) takeAlias(c, alias, group.id);
         putGroup(
           c.storage,
           namespace,
-          {
-            ...withOuterMembers(group, ...outer),
-            policies,
-            ...(alias && !hasLostAlias && { alias }),
-          },
+          { ...withOuterMembers(group, ...outer), policies, metadata, ...(alias && { alias }) },
           before,
         );
       },
     };
   },
 };
+
+/** The alias that a group has after carrying. Without its new one, a group that restricts would apply to nobody. */
+async function narrowedAlias(
+  pair: RecordPair,
+  { id, alias }: GroupRecord,
+  target: GroupRecord | undefined,
+  restricts: boolean,
+): Promise<GroupAlias | undefined> {
+  if (alias === undefined) return undefined;
+  if (target?.alias?.name === alias.name && target.alias.mount.uuid === alias.mount.uuid)
+    return target.alias;
+  if (!restricts) return undefined;
+  // Another group that has the name loses it in its turn, unless it was written after the states parted.
+  const holder =
+    groupIdOfAlias(pair.target.storage, namespaceOf(pair.target), alias.mount.uuid, alias.name) ??
+    id;
+  const isFree = holder === id || (await pair.isSourceLaterAt({ kind: pair.kind, path: [holder] }));
+  return isFree ? alias : undefined;
+}
+
+function takeAlias(c: CarryContext, alias: GroupAlias, group: string): void {
+  const namespace = namespaceOf(c);
+  const id = groupIdOfAlias(c.storage, namespace, alias.mount.uuid, alias.name);
+  const holder = id === undefined ? undefined : readGroup(c.storage, namespace, id);
+  if (holder?.alias) {
+    const { alias: lost, ...rest } = holder;
+    dropGroupAliasIndex(c.storage, namespace, lost);
+    putGroup(c.storage, namespace, rest, holder);
+  }
+  putGroupAliasIndex(c.storage, namespace, alias, group);
+}
 
 function addEmptyGroup(c: CarryContext, { alias, ...like }: GroupRecord): GroupRecord {
   const { storage } = c;

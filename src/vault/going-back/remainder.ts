@@ -4,13 +4,14 @@
  */
 import { SEALED_SPACE, sealedRange } from '../../barrier/index.ts';
 import { equalBytes, hex, invariant, rethrowUnless } from '../../lib/index.ts';
-import type { Item } from '../plugin/records/in-restore.ts';
-import { describeChange } from '../plugin/records/restore-rules.ts';
+import type { Item, MountState } from '../plugin/records/in-restore.ts';
+import { describeChange, namespaceOf } from '../plugin/records/restore-rules.ts';
 import { type SealedDifference, sealedDifferences } from '../storage/sealed-differences.ts';
 import type { SoundView } from '../storage/storage-view.ts';
 import { itemAt } from './declared-kinds.ts';
 import { type CompareOptions, pathIn } from './difference.ts';
 import type { GoingBack } from './going-back.ts';
+import { LostRestrictions } from './lost-restrictions.ts';
 import { MountComparison } from './mount-comparison.ts';
 import type { RestoreReport } from './restore-report.ts';
 import { type StateMount, stateMounts } from './state-mounts.ts';
@@ -28,6 +29,11 @@ const ROWS = {
 
 type Event = (typeof EVENTS)[number];
 type States<Each> = Readonly<Record<'source' | 'target', Each>>;
+
+interface Accounting {
+  readonly goingBack: GoingBack;
+  readonly restrictionsIn: (state: MountState) => Promise<LostRestrictions>;
+}
 
 interface Accounted {
   readonly row: keyof typeof ROWS;
@@ -52,10 +58,17 @@ export async function reportRemainder(
   const targets = await mountsByPrefix(target);
   const counts = new Map<string, number>();
   let total = 0;
+  // The store's keys begin with their namespace, so each is opened once.
+  let opened: { readonly id: string; readonly lost: LostRestrictions } | undefined;
+  const restrictionsIn = async (state: MountState) => {
+    const id = hex(namespaceOf(state));
+    if (opened?.id !== id) opened = { id, lost: await LostRestrictions.open(state, target) };
+    return opened.lost;
+  };
   for await (const sealed of sealedDifferences(source.sealed.view, target.sealed.view, SEALED)) {
     const prefix = hex(sealed.key.subarray(0, KIND_AT));
     const mounts = { source: sources.get(prefix), target: targets.get(prefix) };
-    const one = await account(goingBack, views, mounts, sealed, options).catch(
+    const one = await account({ goingBack, restrictionsIn }, views, mounts, sealed, options).catch(
       (error): Accounted => {
         rethrowUnless(error, [
           'barrier.tampered',
@@ -84,7 +97,7 @@ export async function reportRemainder(
 
 /** Returns undefined if only the encryption differs, or if the record is counted under its key in the source. */
 async function account(
-  goingBack: GoingBack,
+  { goingBack, restrictionsIn }: Accounting,
   views: States<SoundView>,
   mounts: States<StateMount | undefined>,
   sealed: SealedDifference,
@@ -123,9 +136,15 @@ async function account(
   const { what, policyPath } = describeChange(item.label, name, event);
   // The caller's policies are for the present paths.
   const at = { namespace: mounts.source.namespace.path, mount: source.mount.path };
-  const meaning = item.sort ?? 'setting';
+  const row = rowOf(item);
+  const carriesForward = options.deletesNamespaces === true;
+  const mayReopen =
+    carriesForward &&
+    row === 'setting' &&
+    (await restrictionsIn(source)).isIn(source.mount, kind, values);
+  const meaning = mayReopen ? 'reopened' : (item.sort ?? 'setting');
   return {
-    row: meaning,
+    row,
     event,
     finding: { ...at, meaning, what, event, path: pathIn(source.mount, policyPath) },
   };

@@ -5,6 +5,7 @@ import { type MessageOf, message } from '../plugin/messages/message.ts';
 const TITLES = {
   revocation: ['Access that becomes valid or looser again', 'Revocations and restrictions'],
   excepted: ['Access that becomes valid or looser again because of --except'],
+  reopened: ['Access that may reopen, because undone grants may also have restricted it'],
   key: ['Keys that are lost', 'Keys'],
   mirror: ['Passwords and leases that no longer match their servers', 'Passwords and leases'],
   unreadable: ['Records that cannot be compared'],
@@ -17,6 +18,7 @@ const TITLES = {
 } as const;
 const WARNINGS: Readonly<Record<string, string>> = {
   revocation: 'The restore undid this change, so repeat it',
+  reopened: 'The restore undid a grant that may also have restricted access, so check it',
   key: 'The restore removed a key',
   mirror: 'The vault no longer matches a server',
   unreadable: 'The restore may have undone changes',
@@ -36,7 +38,7 @@ const group = message('ClusterRestoreGroup', {
   meaning: {
     type: 'string',
     about:
-      'revocation, key or mirror: a change since the snapshot; unreadable; password: its server refuses it; untried: a password that could not be tried; credential: it stays invalid; excepted: a revocation that the request lets go back; setting or secret: it goes back; count: numbers of all records that go back',
+      'revocation, key or mirror: a change since the snapshot; unreadable; password: its server refuses it; untried: a password that could not be tried; credential: it stays invalid; excepted: a revocation that the request lets go back; reopened: a grant that goes back, but may also have restricted access; setting or secret: it goes back; count: numbers of all records that go back',
   },
   isCarried: { type: 'bool', about: 'Whether these changes are carried forward' },
   title: { type: 'string', about: 'A heading for people' },
@@ -151,7 +153,7 @@ export class RestoreReport {
   #limit(meaning: Finding['meaning'], isCarried: boolean): number {
     if (this.#isBrief) return NAMED_MAX.brief;
     const isToRepair =
-      !isCarried && ['revocation', 'excepted', 'password', 'setting'].includes(meaning);
+      !isCarried && ['revocation', 'excepted', 'reopened', 'password', 'setting'].includes(meaning);
     return isToRepair ? NAMED_MAX.toRepair : NAMED_MAX.usual;
   }
 }

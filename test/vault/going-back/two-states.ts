@@ -8,6 +8,7 @@ import {
   Exceptions,
   type Holding,
   type HsmKeys,
+  keepToken,
   RestoreReport,
   reportRemainder,
   type Sight,
@@ -108,9 +109,16 @@ export function twoStates(v: VaultFixture) {
       assert(replaced !== undefined);
       using target = storage.view();
       const report = new RestoreReport(sight);
-      const options = { nowMs: v.clock.nowMs, allowedFormat: 6 };
+      const options = { nowMs: v.clock.nowMs, allowedFormat: 6, deletesNamespaces: true };
       await reportRemainder(goingBack, report, { source: replaced, target }, options);
       return report.groups();
+    },
+    /** Adds the token of a restore's caller to the restored state. */
+    keepToken(hash = '') {
+      const barrier = v.barrier();
+      assert(replaced !== undefined && barrier !== undefined);
+      const staged = { store: v.store, barrier, transact };
+      return keepToken({ goingBack, clock: v.clock }, hash, replaced, staged);
     },
     /** All records of the vault, decrypted. */
     async plaintext() {

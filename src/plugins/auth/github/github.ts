@@ -1,19 +1,20 @@
 import {
   authResponse,
   defineOperation,
+  grantRule,
   type Operation,
   type Plugin,
   type ProofContext,
   type TokenGrant,
   wrongCredentials,
 } from '../../../vault/index.ts';
-import { grantKind } from '../login-records.ts';
+import { grantKind, mappingKind } from '../login-records.ts';
 import { mountField } from '../names.ts';
 import { requireSamePolicies } from '../renewal.ts';
 import { grantOf } from '../token-settings.ts';
 import { configOperations, kinds, loginConfig, serverOf } from './config.ts';
 import { GithubApi } from './github-api.ts';
-import { mappedPolicies, mappingOperations } from './mappings.ts';
+import { EVERYBODY, mappedPolicies, mappingOperations } from './mappings.ts';
 
 /**
  * Logs members of an organization on GitHub in with a personal access token. The engine for GitHub has the same type, so
@@ -36,9 +37,18 @@ export function github(): Plugin {
       'github.unavailable': { grpc: 'UNAVAILABLE', http: 503, retry: 'same-node' },
     },
     records: {
-      config: grantKind(kinds.config, ['login configuration', 'config']),
-      team: grantKind(kinds.team, ['team', 'map/teams/{name}']),
-      user: grantKind(kinds.user, ['user', 'map/users/{name}']),
+      config: {
+        ...grantKind(kinds.config),
+        inRestore: {
+          revocation: { ...grantRule(['login configuration', 'config']), appliesTo: () => 'yes' },
+        },
+      },
+      team: mappingKind(kinds.team, ['team', 'map/teams/{name}'], (name) =>
+        name === EVERYBODY ? 'yes' : 'maybe',
+      ),
+      user: mappingKind(kinds.user, ['user', 'map/users/{name}'], (name, user) =>
+        name === EVERYBODY || name === user.toLowerCase() ? 'yes' : 'no',
+      ),
     },
   };
 }

@@ -18,7 +18,7 @@ interface Mapping {
 }
 
 /** As in Vault, the mapping of this name applies to every member. */
-const EVERYBODY = 'default';
+export const EVERYBODY = 'default';
 
 const request = {
   mount: mountField,

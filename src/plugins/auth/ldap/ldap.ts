@@ -24,7 +24,7 @@ import {
   wrongCredentials,
 } from '../../../vault/index.ts';
 import { assignable } from '../assignable-policies.ts';
-import { grantKind } from '../login-records.ts';
+import { mappingKind } from '../login-records.ts';
 import { mountField, nameField, namesLike } from '../names.ts';
 import { requireSamePolicies } from '../renewal.ts';
 import { grantOf } from '../token-settings.ts';
@@ -109,8 +109,10 @@ export function ldap(isLenient = false): Plugin {
         inRestore: configInRestore(rules),
         exportedTo: 'all',
       },
-      user: grantKind(kinds.user, ['user', 'users/{name}']),
-      group: grantKind(kinds.group, ['group', 'groups/{name}']),
+      user: mappingKind(kinds.user, ['user', 'users/{name}'], (name, user) =>
+        name === user.toLowerCase() ? 'yes' : 'no',
+      ),
+      group: mappingKind(kinds.group, ['group', 'groups/{name}'], () => 'maybe'),
     },
   };
 }
@@ -119,7 +121,7 @@ export function ldap(isLenient = false): Plugin {
 function configInRestore(rules: DirectoryRules): InRestore {
   const label: Label = ['bind password', 'config'];
   return {
-    revocation: grantRule(['login configuration', 'config']),
+    revocation: { ...grantRule(['login configuration', 'config']), appliesTo: () => 'yes' },
     mirror: {
       compare(pair) {
         const { source, target } = decodePair<LdapConfig>(pair);

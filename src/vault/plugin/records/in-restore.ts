@@ -126,6 +126,11 @@ export interface RevocationRule extends RestoreRule {
    * nothing is carried forward. Credentials that no longer exist are never brought back.
    */
   isUnspent?(c: RestoredMount<StorageView>, path: readonly string[], value: Uint8Array): boolean;
+  /**
+   * For records whose policies add up at a login: whether the one with this name counts for a user. By default a login
+   * has only the record of its own user or role.
+   */
+  readonly appliesTo?: (name: string, user: string) => 'yes' | 'maybe' | 'no';
 }
 
 /** One mount in one state. */

@@ -2,6 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import type { PolicyRule } from '../../policy/policy-rule.ts';
 import { storedPolicies } from '../../records/policy-record.ts';
 import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';
 import type {
@@ -22,7 +23,10 @@ export type { Label };
 /** The index entries and other records that move with a record. */
 type PartsOf<Stored> = (record: Stored, path: readonly string[]) => readonly RecordAddress[];
 
-/** For a record that grants access, such as a user. It stays deleted or changed, unless it only got more policies. */
+/** A record that gives policies to logins. */
+export type Grant = Partial<Record<'policies' | 'tokenPolicies' | 'groups', readonly string[]>>;
+
+/** For a record that grants access, such as a user. It stays deleted or changed. Of added policies, only denying ones stay. */
 export function grantRule<Stored extends object>(
   label: Label,
   parts?: PartsOf<Stored>,
@@ -31,8 +35,32 @@ export function grantRule<Stored extends object>(
     compare(pair) {
       const { source, target } = decodePair<Stored>(pair);
       if (target === undefined || !pair.isSourceLater) return undefined;
-      if (source !== undefined && isOnlyWidened(pair.source, source, target)) return undefined;
-      return copyChange(pair, label, parts);
+      const change = copyChange(pair, label, parts);
+      if (source === undefined || !hasOnlyMorePolicies(source, target)) return change;
+      const narrowed = withoutNewGrants(pair.source, source, target);
+      if (isDeepStrictEqual(narrowed, target)) return undefined;
+      return { ...change, carry: (c) => c.write(pair.kind, pair.path, narrowed) };
+    },
+  };
+}
+
+/** For a record whose policies add up with those of others, and which no login needs. A new one stays with its denying policies. */
+export function mappingRule(
+  label: Label,
+  appliesTo: NonNullable<RevocationRule['appliesTo']>,
+): RevocationRule {
+  return {
+    appliesTo,
+    compare(pair) {
+      const { source = {}, target } = decodePair<Grant>(pair);
+      const denying = {
+        ...withoutNewGrants(pair.source, source, {}),
+        ...(source.groups && { groups: [] }),
+      };
+      if (!denying.policies?.length) return grantRule(label).compare(pair);
+      if (!pair.isSourceLater || isDeepStrictEqual(denying, target)) return undefined;
+      if (target !== undefined) return grantRule(label).compare(pair);
+      return { ...copyChange(pair, label), carry: (c) => c.write(pair.kind, pair.path, denying) };
     },
   };
 }
@@ -181,13 +209,32 @@ export function namespaceOf({ mount }: Pick<MountState, 'mount'>): Uint8Array {
   return mount.area(0).namespace;
 }
 
-/** Whether a policy denies anything, so that its holder has more rights without it. */
-export function isDenying(c: MountState, policy: string): boolean {
-  const rules = storedPolicies.read(c.storage, namespaceOf(c), [policy])?.rules ?? [];
-  return rules.some(({ capabilities }) => capabilities.includes('deny'));
+export function policyRules(c: MountState, policy: string): readonly PolicyRule[] {
+  return storedPolicies.read(c.storage, namespaceOf(c), [policy])?.rules ?? [];
 }
 
-function isOnlyWidened(c: MountState, source: object, target: object): boolean {
+/** Whether a policy only denies, so that nobody gains a right by getting it. */
+export function isDenying(c: MountState, policy: string): boolean {
+  const rules = policyRules(c, policy);
+  return rules.length > 0 && rules.every(({ capabilities }) => capabilities.includes('deny'));
+}
+
+export function policiesIn({ policies = [], tokenPolicies = [] }: Grant = {}): readonly string[] {
+  return [...policies, ...tokenPolicies];
+}
+
+function withoutNewGrants(c: MountState, source: Grant, target: Grant): Grant {
+  const narrowed = { ...source };
+  for (const field of ['policies', 'tokenPolicies'] as const) {
+    const names = source[field];
+    const before = target[field] ?? [];
+    const added = names?.filter((name) => !before.includes(name) && isDenying(c, name));
+    if (added) narrowed[field] = [...before, ...added];
+  }
+  return narrowed;
+}
+
+function hasOnlyMorePolicies(source: object, target: object): boolean {
   const later = new Map<string, unknown>(Object.entries(source));
   const earlier = new Map<string, unknown>(Object.entries(target));
   return [...later.keys(), ...earlier.keys()].every((field) => {
@@ -196,9 +243,6 @@ function isOnlyWidened(c: MountState, source: object, target: object): boolean {
     const isPolicies = field === 'policies' || field === 'tokenPolicies';
     if (!isPolicies || !Array.isArray(after) || !Array.isArray(before))
       return isDeepStrictEqual(after, before);
-    return (
-      before.every((policy) => after.includes(policy)) &&
-      after.every((policy) => before.includes(policy) || !isDenying(c, String(policy)))
-    );
+    return before.every((policy) => after.includes(policy));
   });
 }
