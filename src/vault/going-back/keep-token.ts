@@ -1,6 +1,6 @@
 /**
  * Adds the token of a restore's caller to a staged state that is older than their login. The token keeps its expiry, but
- * loses the policies that the restore takes from its user or role. No user, policy or membership comes with it. If the caller
+ * loses the policies that the restore takes from its user, role, groups or mount. No user, policy or membership comes with it. If the caller
  * would need one of those, nobody may be left to manage the restored cluster, so the restore is refused.
  */
 
@@ -18,21 +18,21 @@ import { IdentitySource } from '../identity/identity-source.ts';
 import { MountTable } from '../mounts/mount-table.ts';
 import { NamespaceRegistry } from '../namespaces/namespace-registry.ts';
 import { rulesOf } from '../plugin/records/in-restore.ts';
-import { recordIn } from '../plugin/records/restore-rules.ts';
+import { type Grant, policiesIn, recordIn } from '../plugin/records/restore-rules.ts';
 import type { Acl } from '../policy/acl.ts';
 import { AclSource } from '../policy-store/acl-source.ts';
 import type { MountRef } from '../records/mount-record.ts';
-import { ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
+import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import { RecordCache } from '../storage/record-cache.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
+import type { SoundView } from '../storage/storage-view.ts';
 import { TOKEN_KEY_LOCATION, TOKEN_KEY_PATH } from '../tokens/authenticator.ts';
 import { TokenLife } from '../tokens/token-life.ts';
 import { addToken, readToken } from '../tokens/token-store.ts';
 import type { CarryTarget } from './difference.ts';
 import type { GoingBack } from './going-back.ts';
-
-type Grant = Partial<Record<'policies' | 'tokenPolicies', readonly string[]>>;
+import { intactRecords } from './state-mounts.ts';
 
 /** The token's key in the store, or why it cannot stay. */
 export type KeptToken =
@@ -43,7 +43,7 @@ export type KeptToken =
 export async function keepToken(
   { goingBack, clock }: { readonly goingBack: GoingBack; readonly clock: Clock },
   hash: string,
-  source: StorageView,
+  source: SoundView,
   staged: CarryTarget & { readonly store: Store; readonly barrier: Barrier },
 ): Promise<KeptToken> {
   const location = { namespace: ROOT_NAMESPACE, hash };
@@ -66,11 +66,11 @@ export async function keepToken(
   if (entityId !== undefined && identity === undefined)
     return { whyNot: 'the snapshot has a disabled or different entity for you' };
   const mount = issuer && mounts.withId(root, issuer.path, issuer.mount);
-  return await staged.transact((target): KeptToken => {
+  return await staged.transact(async (target): Promise<KeptToken> => {
     if (!equalBytes(tokenKeyOf(source), tokenKeyOf(target)))
       return { whyNot: 'the snapshot has another key for tokens' };
     const policies = mount
-      ? policiesOfNextLogin(goingBack, token, mount, { source, target })
+      ? await policiesOfNextLogin(goingBack, token, mount, { source, target })
       : token.policies;
     if (policies === undefined) return { whyNot: 'its user or role is newer than the snapshot' };
     if (!mayTakeBack(new AclSource(records).aclOf(root, policies, identity, token)))
@@ -100,25 +100,40 @@ function addEntity(source: StorageView, target: StorageTransaction, id: string):
   putEntity(target, ROOT_NAMESPACE, { ...entity, policies: [], groups: [], mergedIds: [] });
 }
 
-/** Auth methods name the user or role in a token's metadata. @returns undefined if the target lacks that record. */
-function policiesOfNextLogin(
+/**
+ * The token's policies without those that it may owe to a change that goes back. A token does not record its groups, so a
+ * policy that any group loses stays only if the user or the mount still has it.
+ * @returns undefined if the target lacks the user or role that the token's metadata names.
+ */
+async function policiesOfNextLogin(
   goingBack: GoingBack,
-  { meta, policies }: TokenRecord,
+  { meta, loginName, policies }: TokenRecord,
   mount: MountRef,
-  { source, target }: Readonly<Record<'source' | 'target', StorageView>>,
-): readonly string[] | undefined {
-  const name = meta['role_name'] ?? meta['role'] ?? meta['cert_name'] ?? meta['username'];
-  if (name === undefined) return policies;
-  const granted = (one: Grant) => [...(one.policies ?? []), ...(one.tokenPolicies ?? [])];
-  const lost: string[] = [];
-  for (const kind of goingBack.kindsOf(mount).filter((one) => rulesOf(one).revocation)) {
-    const present = recordIn<Grant>({ storage: source, mount }, kind.number, [name]);
-    if (present === undefined) continue;
-    const restored = recordIn<Grant>({ storage: target, mount }, kind.number, [name]);
-    if (restored === undefined) return undefined;
-    lost.push(...granted(present).filter((policy) => !granted(restored).includes(policy)));
+  { source, target }: { readonly source: SoundView; readonly target: StorageView },
+): Promise<readonly string[] | undefined> {
+  const user = meta['role_name'] ?? meta['role'] ?? meta['cert_name'] ?? meta['username'];
+  const ownRecord = (name: string) => (user === undefined ? 'maybe' : name === user ? 'yes' : 'no');
+  const lost = new Set<string>();
+  const certain = new Set<string>();
+  const leftGroups = new Set<string>();
+  for (const kind of goingBack.kindsOf(mount)) {
+    const { appliesTo } = rulesOf(kind).revocation ?? {};
+    if (!appliesTo && !kind.policiesOf) continue;
+    for await (const { path, value } of intactRecords(source, mount.area(kind.number))) {
+      const name = path.join('/');
+      const applies = appliesTo?.(name, loginName ?? user ?? '') ?? ownRecord(name);
+      if (applies === 'no') continue;
+      const present = decodeRecord<Grant>(value);
+      const restored = recordIn<Grant>({ storage: target, mount }, kind.number, path);
+      if (applies === 'yes' && !appliesTo && restored === undefined) return undefined;
+      const staying = applies === 'maybe' && leftGroups.has(name) ? [] : policiesIn(restored);
+      for (const policy of policiesIn(present)) if (!staying.includes(policy)) lost.add(policy);
+      for (const policy of applies === 'yes' ? staying : []) certain.add(policy);
+      for (const group of present.groups ?? [])
+        if (!restored?.groups?.includes(group)) leftGroups.add(group.toLowerCase());
+    }
   }
-  return policies.filter((policy) => !lost.includes(policy));
+  return policies.filter((policy) => certain.has(policy) || !lost.has(policy));
 }
 
 function tokenKeyOf(storage: StorageView): Uint8Array {
