@@ -117,21 +117,6 @@ export function isRestricting(
   return false;
 }
 
-/** Whether a group restricts, and grants nothing after the restore. Only then its new members and its new alias stay. */
-function onlyRestricts({ source, target }: RecordPair, group: string): boolean {
-  const above = new Set([group]);
-  for (const id of above) {
-    const present = readGroup(source.storage, namespaceOf(source), id);
-    const restored = readGroup(target.storage, namespaceOf(target), id);
-    if (!present || !restored) continue;
-    const policies = narrowed(present.policies, restored.policies, () => false);
-    if (policies.some((policy) => !isDenying(source, policy))) return false;
-    for (const parent of narrowed(present.parents, restored.parents, () => false))
-      above.add(parent);
-  }
-  return isRestricting(source, group);
-}
-
 /** Policies can have metadata in their paths, so a changed or removed entry stays so. */
 function narrowedMetadata(source: Metadata, target: Metadata): Metadata {
   return Object.fromEntries(Object.entries(source).filter(([name]) => Object.hasOwn(target, name)));
@@ -187,7 +172,7 @@ function narrowedEntity(
   const groups = narrowed(
     source.groups,
     target.groups,
-    ({ group }) => onlyRestricts(pair, group),
+    ({ group }) => isRestricting(pair.source, group),
     // A membership that an auth method has reported is valid only under the group's alias of that time.
     ({ group, name }) => `${group} ${name}`,
   );
@@ -244,7 +229,7 @@ export const groupRule: RestoreRule = {
           carry: (c) => dropGroup(c.storage, namespaceOf(c), target),
         }
       );
-    const restricts = onlyRestricts(pair, source.id);
+    const restricts = isRestricting(pair.source, source.id);
     if (target === undefined && !restricts) return undefined;
     const policies = narrowed(source.policies, target?.policies ?? [], (policy) =>
       isDenying(pair.source, policy),

@@ -76,19 +76,14 @@ test('two denying groups that have swapped their aliases stay so', async () => {
   expect([await first.alias(), await second.alias()]).toEqual(['b', 'a']);
 });
 
-test('a group that denies and grants gets no new alias or member, and is named', async () => {
+test('a policy or group that both denies and grants keeps its new holders', async () => {
   await using v = await staffedVault();
-  const group = await externalGroup(v, 'outsiders', ['blocked', 'other']);
-  await v.write(TEAM, { policies: ['blocked', 'other'] });
-  await v.write(v.entity, { name: 'ana' });
+  const { id } = await v.write(TEAM, { policies: ['blocked', 'other'] });
   await v.save();
-  await group.setAlias('intruders');
   await v.write(TEAM, { member_entity_ids: [v.id] });
-  expect(await restoreAndCarry(v)).toEqual(['entity ana, changed', 'group outsiders, changed']);
-  expect([await group.alias(), (await v.ask(`GET ${v.entity}`)).group_ids]).toEqual([
-    undefined,
-    [],
-  ]);
+  await v.write(v.entity, { policies: ['mixed'] });
+  expect(await restoreAndCarry(v)).toEqual([]);
+  expect(await v.ask(`GET ${v.entity}`)).toMatchObject({ group_ids: [id], policies: ['mixed'] });
 });
 
 const attachments: Readonly<Record<string, (v: Staffed, policy: string) => Promise<unknown>>> = {
@@ -103,7 +98,7 @@ test.each(Object.entries(attachments))(
     await using v = await staffedVault();
     await v.write(TEAM, { member_entity_ids: [v.id] });
     await v.save();
-    for (const policy of ['guard', 'limited', 'mixed', 'other']) {
+    for (const policy of ['guard', 'limited', 'other']) {
       await attach(v, policy);
       const named = (await restoreAndCarry(v)).map((what) => what.split(' ')[0]);
       expect([policy, named]).toEqual([policy, policy === 'other' ? [] : [noun]]);

@@ -213,10 +213,9 @@ export function policyRules(c: MountState, policy: string): readonly PolicyRule[
   return storedPolicies.read(c.storage, namespaceOf(c), [policy])?.rules ?? [];
 }
 
-/** Whether a policy only denies, so that nobody gains a right by getting it. */
+/** Whether a policy denies anything, so that its holder has more rights without it. */
 export function isDenying(c: MountState, policy: string): boolean {
-  const rules = policyRules(c, policy);
-  return rules.length > 0 && rules.every(({ capabilities }) => capabilities.includes('deny'));
+  return policyRules(c, policy).some(({ capabilities }) => capabilities.includes('deny'));
 }
 
 export function policiesIn({ policies = [], tokenPolicies = [] }: Grant = {}): readonly string[] {
