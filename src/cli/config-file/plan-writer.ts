@@ -150,7 +150,7 @@ export class PlanWriter {
     const response = await this.#send(change, current ? updateOf(kind) : kind.put, {
       ...requestOf(kind, fieldsFor(kind.put, sent), current?.stored),
       ...(current?.target ?? naming),
-      cas: this.#versions.get(change) ?? (await this.#unwrittenVersion(change)),
+      cas: this.#versions.get(change) ?? (await this.#impliedVersion(change)),
     });
     const written = current ?? createdTarget(change, response);
     if (later[0] !== undefined) {
@@ -165,9 +165,9 @@ export class PlanWriter {
     return outcome;
   }
 
-  /** The configuration of a new mount may exist with its defaults. It then has a version without an author. */
-  async #unwrittenVersion({ kind, naming }: Change): Promise<number> {
-    if (nameField(kind) !== undefined && !kind.declared.isImplied) return 0;
+  /** An earlier write of the plan may have created the setting too. It then has a version without an author. */
+  async #impliedVersion({ kind, naming }: Change): Promise<number> {
+    if (!kind.declared.isImplied) return 0;
     const { version, versions } = await this.#plan.live.history({ kind, naming, target: naming });
     return versions.at(-1)?.writtenAtMs === 0 ? version : 0;
   }

@@ -90,7 +90,7 @@ export async function makePlan(cli: Cli, file: string, options: PlanOptions): Pr
       checkReferences(sides, entry);
     if (reason !== undefined) unchecked.set(key, { path: key, reason });
     else if (!current || (await awaitsCredentials(live, entry, current)))
-      writes.push(creation(sides, entry));
+      writes.push({ ...creation(sides, entry), ...(current && { current }) });
     else {
       const change = update(entry, current, resent.includes(key));
       if (change.fields.length > 0 || resent.includes(key)) writes.push(change);

@@ -8,6 +8,7 @@ import {
   rethrowUnless,
   StrongroomError,
 } from '../../lib/index.ts';
+import { withoutDefaults } from '../core-operations/settings/file-values.ts';
 import { isEmpty } from '../core-operations/settings/recorded-values.ts';
 import {
   historyOf,
@@ -27,7 +28,7 @@ import {
 import { retainSetting } from '../deleted-items/deleted-settings.ts';
 import type { ReadContext, WriteContext } from '../plugin/operations/contexts.ts';
 import type { IdentityTies } from '../plugin/settings/setting.ts';
-import type { SettingKind } from '../plugin/settings/setting-kinds.ts';
+import { nameField, type SettingKind } from '../plugin/settings/setting-kinds.ts';
 import { admitFields } from '../plugin/settings/tenant-guards.ts';
 import type { RequestDeps } from './request-deps.ts';
 import type { AllowedRequest } from './resolved-request.ts';
@@ -90,7 +91,9 @@ export class SettingWrite {
     admitFields(c.egress, operation.request, payload);
     for (const kind of this.#kinds.filter((one) => this.#hasCas(one))) {
       const setting = await settingOf(c, kind, payload);
-      this.#requireVersion(c, setting, setting && (await readValues(c, setting)));
+      const values = setting && (await readValues(c, setting));
+      const stored = setting && values && kind.declared.stored?.(c, setting.target);
+      this.#requireVersion(c, setting, { values, stored });
     }
     if (this.protection === undefined) return payload;
     const state = await this.#stateOf(c, this.protection.kind);
@@ -131,7 +134,7 @@ export class SettingWrite {
       !this.#hasChanged &&
       this.#hasCas(setting.kind)
     )
-      this.#requireVersion(c, setting, before?.values);
+      this.#requireVersion(c, setting, before);
     if (!this.#hasChanged) this.#request.request.undeleted?.settle?.(c.storage);
     c.afterCommit(() => {
       this.#hasChanged = true;
@@ -174,11 +177,12 @@ export class SettingWrite {
   #requireVersion(
     c: ReadContext,
     setting: SettingRef | undefined,
-    values: Payload | undefined,
+    { values, stored }: Partial<State> = {},
   ): void {
     const current = setting ? versionInForce(historyOf(c, setting, values)) : 0;
     const cas = Number(this.#request.payload['cas']);
     if (cas === current) return;
+    if (cas === 0 && setting && values && isUnwritten(setting, values, stored)) return;
     const expected = cas === 0 ? 'a new setting' : `version ${cas}`;
     const shown = current < UNCOUNTED_MIN ? current : 'the `version` at sys/config/history/PATH';
     const found = current === 0 ? 'it does not exist' : `its current version is ${shown}`;
@@ -187,6 +191,14 @@ export class SettingWrite {
       `Cannot write the setting: check-and-set expected ${expected}, but ${found}`,
     );
   }
+}
+
+/** The read of a setting without a name may show defaults before the first write, and after a deletion. */
+function isUnwritten({ kind, target }: SettingRef, values: Payload, stored: unknown): boolean {
+  if (nameField(kind) !== undefined) return false;
+  // A record may hold nothing but credentials, which the values lack.
+  if (kind.declared.stored) return stored === undefined;
+  return isEmpty(withoutDefaults({ kind, naming: target, values }));
 }
 
 /** A damaged or misnamed setting has no state, so that the handler alone decides whether it can be repaired. */

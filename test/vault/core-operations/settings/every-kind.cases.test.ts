@@ -87,6 +87,17 @@ it('a setting that was never written is absent or has its declared defaults', as
   }
 });
 
+it('a setting without a name takes cas=0 until its first write, even if its read shows defaults', async () => {
+  await using vault = await startVault(sampleVaultOptions(servers));
+  await mountEveryType(vault.call);
+  for (const { kind, sent } of samples.values()) {
+    if (!isSingle(kind) || kind.declared.isOfKeys) continue;
+    const write = () => vault.codeOf(kind.put.name, { ...requestOf(kind, sent), cas: 0 });
+    expect.soft(await write(), `first ${kind.put.name}`).toBe('ok');
+    expect.soft(await write(), `second ${kind.put.name}`).toMatch(MISMATCH);
+  }
+});
+
 /** Unlike `runIf`, it doesn't count a test as skipped for the kinds that it does not concern. */
 const onlyIf = (applies: unknown) => (applies ? [true] : []);
 
