@@ -2,6 +2,7 @@ import { type Payload } from '../../../lib/index.ts';
 import {
   CallerRights,
   exposureOf,
+  isProtected,
   isRestoredCopy,
   mountsWithDeleted,
   type ProcedureContext,
@@ -67,7 +68,7 @@ export async function sharingConnections(
 
 /**
  * Completes a login with the password from another connection of this mount to the same servers, because only the
- * vault may know that password. The caller needs the right to change the other connection.
+ * vault may know that password. The caller needs the right to change the other connection, and under the protection `sudo`.
  */
 export async function withKnownPassword(
   databases: Databases,
@@ -79,12 +80,14 @@ export async function withKnownPassword(
   const { result } = await c.transact(async (storage) => {
     const at = { storage, mount: c.mount };
     const rights = new CallerRights(c);
+    // With `sudo` on the new connection, this write or a later one could send the password anywhere.
+    const needsSudo = isProtected(storage);
     const lenders = [];
     for await (const [name, connection] of connections.all(at)) {
       const theirs = roots.read(at, connection.id)?.login;
       const isIt =
         theirs?.username === login.username && hasAllServers(databases, connection, target);
-      if (!isIt || !rights.may(`${c.mount.path}/config/${name}`, 'update')) continue;
+      if (!isIt || !rights.may(`${c.mount.path}/config/${name}`, 'update', needsSudo)) continue;
       const root = { login: theirs };
       const wanted = heldBy(databases, target, root, request);
       lenders.push({ ...root, wanted, source: heldBy(databases, connection, root) });

@@ -13,16 +13,20 @@ test.runIf(hasPostgres)(
     await other.query(`ALTER ROLE "${username}" PASSWORD '${password}'`);
     await using v = await startVault({ plugins: [databaseEngine()] });
     await v.call('namespace.mount', { path: 'database', type: 'database' });
-    const connect = (name: string, servers: readonly { port: number }[], login = {}) => {
+    const connect = (name: string, servers: readonly { port: number }[], login = {}, as = {}) => {
       const hosts = servers.map(({ port }) => `127.0.0.1:${port}`).join(',');
-      return v.codeOf('database.putConnection', {
-        mount: 'database',
-        name,
-        pluginName: 'postgresql-database-plugin',
-        connectionUrl: `postgresql://{{username}}:{{password}}@${hosts}/postgres?sslmode=disable`,
-        username,
-        ...login,
-      });
+      return v.codeOf(
+        'database.putConnection',
+        {
+          mount: 'database',
+          name,
+          pluginName: 'postgresql-database-plugin',
+          connectionUrl: `postgresql://{{username}}:{{password}}@${hosts}/postgres?sslmode=disable`,
+          username,
+          ...login,
+        },
+        as,
+      );
     };
     expect(await connect('first', [known], { password })).toBe('ok');
 
@@ -36,6 +40,18 @@ test.runIf(hasPostgres)(
 
     const at = (name: string) => ({ mount: 'database', name });
     await v.call('config.putProtection', { enabled: true });
+    const rules = 'path "database/config/*" { capabilities = ["update"] }';
+    const sudoAt = (name: string) =>
+      `\npath "database/config/${name}" { capabilities = ["create", "update", "sudo"] }`;
+    const token = await v.tokenWith(rules + sudoAt('mine'));
+    for (const reuseCredentials of [true, false])
+      expect(await connect('mine', [known], { reuseCredentials }, { token })).toBe(
+        'request.invalid',
+      );
+    const trusted = { token: await v.tokenWith(sudoAt('mine') + sudoAt('first')) };
+    expect(await connect('mine', [known], {}, trusted)).toBe('ok');
+    await v.call('database.deleteConnection', at('mine'));
+
     expect(await v.codeOf('database.rotateRoot', at('first'))).toBe('config.credential-needed');
     await v.call('config.putProtection', { enabled: false });
     await v.call('database.deleteConnection', at('reordered'));
