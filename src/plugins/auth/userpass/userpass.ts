@@ -23,7 +23,7 @@ export function userpass(): Plugin {
     type: auth,
     about: 'Logs users in with a username and a password.',
     forms: { putUser: { common: ['password', 'tokenPolicies', 'tokenTtlMs'] } },
-    actions: ['putPassword', 'startReset', 'cancelReset'],
+    actions: ['startReset', 'cancelReset'],
     operations: [login(passwords), ...userOperations(passwords), ...resetOperations(passwords)],
     errors: { 'userpass.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     records: {

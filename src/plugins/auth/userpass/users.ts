@@ -69,7 +69,7 @@ export const users = new NamedRecords<User>({
   setting: {
     rotated: { fields: ['password', 'passwordHash'] },
     credentials: { fields: ['password', 'passwordHash'], boundTo: {} },
-    alsoChangedBy: ['userpass.putPolicies'],
+    alsoChangedBy: ['userpass.putPassword', 'userpass.putPolicies'],
     undelete: {
       save: (c, { user }): Payload => ({ storedHash: users.require(c, String(user)).password }),
       adapt: () => ({ warnings: ['Its password of that time works again, so set a new one'] }),
@@ -135,7 +135,7 @@ function changeOperations(passwords: Passwords): readonly Operation[] {
       name: 'userpass.putPassword',
       summary: "Changes a user's password",
       pathTemplate: `${path}/password`,
-      request: { ...named, password, passwordHash },
+      request: { ...named, password, passwordHash, ...steeringFields },
       run: {
         kind: 'write',
         async handle(c, request) {

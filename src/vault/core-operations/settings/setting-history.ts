@@ -112,7 +112,8 @@ export function recordVersion(
   // On a nearly full disk, the history must not keep anybody from taking access away. The old versions make way.
   const { growthBytesMax = Number.POSITIVE_INFINITY } = c;
   if (encodeRecord(added).length + RECORD_BYTES > growthBytesMax / 2) return;
-  const versions = latestVersions(earlier, added, Math.min(HISTORY_BYTES_MAX, growthBytesMax / 2));
+  const bytesMax = Math.min(HISTORY_BYTES_MAX, growthBytesMax / 2);
+  const versions = latestVersions(...withoutRepetition(earlier, added), bytesMax);
   const record = { kind: setting.kind.put.name, target: setting.target, versions };
   const { mount, name } = locationOf(c, setting);
   const dueAtMs = after === undefined ? c.nowMs + AFTER_DELETION_MS : 0;
@@ -130,6 +131,18 @@ function locationOf(c: ReadContext, setting: SettingRef) {
   const others = (setting.kind.declared.alsoNamedBy ?? []).map((field) => setting.target[field]);
   const key = [pathOf(setting).slice(mount.path.length), ...others].join('\0');
   return { mount, name: hash('sha256', key, 'base64url') };
+}
+
+/** Merges an author's consecutive changes of credentials, so that users cannot flush a history with new passwords. */
+function withoutRepetition(earlier: readonly SettingVersion[], added: SettingVersion) {
+  const last = earlier.at(-1);
+  const isRepeated =
+    last?.credentials !== undefined &&
+    isDeepStrictEqual(last.author, added.author) &&
+    [last, earlier.at(-2)].every((one) => one && isDeepStrictEqual(one.values, added.values));
+  if (!isRepeated) return [earlier, added] as const;
+  const credentials = [...new Set([...last.credentials, ...(added.credentials ?? [])])];
+  return [earlier.slice(0, -1), { ...added, credentials }] as const;
 }
 
 function nextNumber(versions: readonly SettingVersion[]): number {

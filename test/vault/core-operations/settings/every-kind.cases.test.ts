@@ -30,6 +30,7 @@ import {
   MORE_VARIATIONS,
   NEVER_SHOWN,
   NOT_BACK_AT_ONCE,
+  ONLY_CREDENTIALS,
   OTHER_WRITES,
   PERMANENT,
   WITHOUT_VARIATIONS,
@@ -182,7 +183,7 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
   const others = kind.writes.filter(
     (one) => one !== kind.put && one !== kind.delete && one.name !== kind.declared.updatedBy,
   );
-  for (const operation of others)
+  for (const operation of others.filter((one) => !ONLY_CREDENTIALS.includes(one.name)))
     it(`records a change by ${operation.name}`, async () => {
       const { version, values } = await setting.state();
       expect(await changeBy(setting, operation, variations)).toBe(true);

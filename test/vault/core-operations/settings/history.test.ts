@@ -157,6 +157,22 @@ it('a new password is recorded by its name only, and a deleted user is not rolle
   await expect(rollBack(v, 'auth/userpass/users/ana')).rejects.toThrow('does not hold password');
 });
 
+it("a user's own password changes are recorded, and push no other version out", async () => {
+  const v = await start();
+  const user = { mount: 'userpass', user: 'ana' };
+  const path = 'auth/userpass/users/ana';
+  await v.call('userpass.putUser', { ...user, password: 'first' });
+  await v.call('userpass.putPassword', { ...user, password: 'second' });
+  const token = await v.tokenWith(allow(`${path}/password`, 'update'));
+  for (const password of ['third', 'fourth', 'fifth'])
+    await v.call('userpass.putPassword', { ...user, password }, { token });
+  expect(await versionsAt(v, path)).toMatchObject([
+    { version: 1 },
+    { version: 2, writtenBy: 'root', credentials: ['password'] },
+    { version: 5, changes: [], credentials: ['password'] },
+  ]);
+});
+
 it('a write that changes nothing stores no version', async () => {
   const v = await start();
   await v.call('approle.putRole', { ...role, tokenTtlMs: 60_000 });

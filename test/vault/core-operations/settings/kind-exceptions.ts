@@ -18,6 +18,9 @@ export const ALWAYS_SENT: FieldsByKind = { 'acme.putZone': ['tsigSecret'] };
 /** The same credential changes the record again: a password gets a new salt, and a binding registers a new account. */
 export const CREDENTIAL_NOT_STORED = ['userpass.putUser', 'acme.configure'];
 
+/** Operations that change no value. `history.test.ts` checks their versions. */
+export const ONLY_CREDENTIALS = ['userpass.putPassword'];
+
 /** Fields whose change cannot be undone. */
 export const PERMANENT: FieldsByKind = {
   // A key that may have left the vault must not look as if it never could.
