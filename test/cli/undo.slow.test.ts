@@ -269,6 +269,25 @@ it('an entity gets no alias without its groups, and a repeat says so', async () 
   expect((await v.call('identity.getEntity', { name })).aliases).toEqual([]);
 });
 
+it.each([true, false])(
+  'an external group gets its alias only with its MFA rule (deleted too: %s)',
+  async (isDeleted) => {
+    const { accessor: mountAccessor } = await v.call('namespace.getAuth', { path: 'userpass' });
+    const { id } = await v.call('identity.putGroup', { name: 'ops', type: 'external' });
+    await v.call('identity.putGroupAlias', { name: 'admins', mountAccessor, canonicalId: id });
+    const method = await v.call('mfa.putMethod', { issuer: 'Shop' });
+    await v.call('mfa.putRule', { name: 'ops', methodIds: [method.id], groupIds: [id] });
+    const mistake = fromNow();
+    if (isDeleted) await v.call('mfa.deleteRule', { name: 'ops' }, ana);
+    await v.call('identity.deleteGroup', { id }, ana);
+    expect(await undo(mistake)).toContain(
+      `${isDeleted ? 'undone' : 'left'} identity/mfa/login-enforcement/ops`,
+    );
+    const { alias } = await v.call('identity.getGroup', { name: 'ops' });
+    expect(alias?.name).toBe(isDeleted ? 'admins' : undefined);
+  },
+);
+
 it('a changed password is not reported as back', async () => {
   await v.call('userpass.putUser', {
     mount: 'userpass',

@@ -6,6 +6,7 @@ import { failure, take, type Undoing, unless } from './report.ts';
 import { ALREADY_BACK, type Outcome } from './selection.ts';
 
 export const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/g;
+const MFA_RULES = 'identity/mfa/login-enforcement/';
 
 /** Reads the entity or group at the path of a history, or the one with this id. */
 export function identityAt(cli: Cli, path: string, id = '') {
@@ -35,22 +36,42 @@ export async function retie(
       const write = () => join(cli, groupId, isGroup ? 'memberGroupIds' : 'memberEntityIds', id);
       report.add(cli, path, await step(`add it to the group ${groupId}`, write));
     }
+  const outdated = await outdatedRules(cli, deletions, renewed);
+  for (const path of outdated)
+    report.add(cli, path, ['left', 'replace any old ids of entities and groups there']);
   // A group or its parent can deny access, so nobody may log in before all of them are back.
-  const isIncomplete = report.items.some(
-    ({ namespace, path, result }) =>
-      namespace === cli.namespace &&
-      /^identity\/(?:entity|group)\//.test(path) &&
-      ['failed', 'waiting'].includes(result),
-  );
+  const isIncomplete =
+    outdated.length > 0 ||
+    report.items.some(
+      ({ namespace, path, result }) =>
+        namespace === cli.namespace &&
+        /^identity\/(?:entity|group)\//.test(path) &&
+        ['failed', 'waiting'].includes(result),
+    );
   for (const { path, id, isGroup, aliases } of returned)
     for (const [mountAccessor, name] of Object.entries(aliases)) {
       const put = isGroup ? 'identity.putGroupAlias' : 'identity.putEntityAlias';
       const write = () => cli.call(put, { mountAccessor, name, canonicalId: id, cas: 0 });
       const way = `create its alias at ${mountAccessor}`;
       if (isIncomplete)
-        report.add(cli, path, ['left', `${way} yourself, once its groups are back`]);
+        report.add(cli, path, ['left', `${way} yourself, once its groups and MFA rules are back`]);
       else report.add(cli, path, await step(`${way}, without custom metadata`, write));
     }
+}
+
+/** The paths of the MFA rules that name an entity or group by the id that it has lost. */
+async function outdatedRules(
+  cli: Cli,
+  deletions: readonly messages.SettingVersion[],
+  renewed: (id: string) => string,
+): Promise<readonly string[]> {
+  const isLost = (id: string) => renewed(id) !== id;
+  if (!deletions.some(({ ties }) => ties && isLost(ties.id))) return [];
+  const listed = await unless(cli.call('mfa.listRules', {}), 'auth.permission-denied');
+  if (listed === undefined) return [MFA_RULES];
+  return listed.rules
+    .filter(({ groupIds, entityIds }) => [...groupIds, ...entityIds].some(isLost))
+    .map(({ name }) => MFA_RULES + name);
 }
 
 /** Names the ties that a returned entity or group lacks. They are not added, because somebody may have removed them since. */

@@ -87,6 +87,7 @@ export async function undeleteSetting(
   const { hidden = {} } = record;
   const values = messageOfJson(put.request, record.values);
   const adapted = declared.undelete?.adapt?.({ storage, namespace: c.namespace }, values, hidden);
+  const ties = declared.undelete?.ended?.({ storage, namespace: c.namespace }, hidden) ?? [];
   const payload = {
     ...requestOf(kind, { ...values, ...adapted?.values }),
     ...(mount && mountField(mount.path)),
@@ -109,7 +110,6 @@ export async function undeleteSetting(
         throw refused('another one has its name now');
       throw withoutApproval(error);
     });
-  const ties = declared.undelete?.ended?.(hidden) ?? [];
   const lost = withoutTies ? ties.map((tie) => tie.lost) : await restoreTies(c, ties, written);
   const warnings = [...lost, ...(adapted?.warnings ?? [])];
   const response = { path: put.policyPath(payload), warnings };
@@ -124,7 +124,7 @@ async function restoreTies(c: ProcedureContext, ties: readonly EndedTie[], writt
   const warnings: string[] = [];
   for (const tie of ties) {
     try {
-      if (tie.needsOthers && warnings.length > 0) warnings.push(tie.lost);
+      if (!tie.restore || (tie.needsOthers && warnings.length > 0)) warnings.push(tie.lost);
       else await tie.restore(send, written);
     } catch (error) {
       rethrowUnless(error, ANY_CODE);

@@ -1,5 +1,6 @@
 import type { Payload } from '../../../lib/index.ts';
 import { readEntity } from '../../identity/entities.ts';
+import { readRules } from '../../identity/factors/factor-records.ts';
 import { MEMBERS_MAX } from '../../identity/group-members.ts';
 import { groupIdOfName, readGroup } from '../../identity/groups.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
@@ -43,11 +44,18 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
       warnings.push(`Members that are deleted, merged or disabled were left out: ${leftOut}`);
     return { values: { memberEntityIds, memberGroupIds }, warnings };
   },
-  ended({ parents, alias, mountAccessor }) {
+  ended({ storage, namespace }, { id: oldId, parents, alias, mountAccessor }) {
     const memberships = textsIn(parents).map(membershipOf);
     if (alias === undefined) return memberships;
+    const lost = `Its alias "${text(alias)}" must be created again`;
+    // Only an external group has an alias, and it gets a new id. Its people would log in without a second factor.
+    if (readRules(storage, namespace.uuid).some(({ groupIds }) => groupIds.includes(text(oldId))))
+      return [
+        ...memberships,
+        { lost: `${lost}, after the MFA rules that name ${text(oldId)} have its new id` },
+      ];
     const login: EndedTie = {
-      lost: `Its alias "${text(alias)}" must be created again`,
+      lost,
       needsOthers: true,
       restore: (send, { id }) =>
         send('identity.putGroupAlias', { mountAccessor, name: alias, canonicalId: id, cas: 0 }),

@@ -49,7 +49,7 @@ export interface Setting {
       saved: Payload,
     ): { readonly values?: Payload; readonly warnings: readonly string[] };
     /** Returns what its deletion has ended in other settings. */
-    ended?(saved: Payload): readonly EndedTie[];
+    ended?(c: Pick<ReadContext, 'storage' | 'namespace'>, saved: Payload): readonly EndedTie[];
   };
   /** For an entity or group: what its read shows and its deletion ends, besides its values. The history records it. */
   ties?(c: ReadContext, target: Payload): IdentityTies | undefined;
@@ -113,8 +113,8 @@ export interface EndedTie {
   readonly lost: string;
   /** It lets people in, so it stays lost if an earlier tie does, which may have restricted them. */
   readonly needsOthers?: true;
-  /** @param written the response of the setting's write. @throws StrongroomError */
-  restore(
+  /** Absent if it must not return. @param written the response of the setting's write. @throws StrongroomError */
+  restore?(
     send: (operation: string, request: Payload) => Promise<Payload>,
     written: Payload,
   ): Promise<unknown>;
