@@ -90,7 +90,7 @@ function described(change: Change) {
     action,
     path: key,
     line: file?.line ?? null,
-    note: action === 'delete' ? lossOf(kind) : ACTIONS[action].note,
+    note: action === 'delete' ? lossOf(kind) : rotationOf(change) || ACTIONS[action].note,
     fields: fields.map((field) => ({
       ...named(field),
       before: shown(field, current?.values[field]),
@@ -102,6 +102,12 @@ function described(change: Change) {
     })),
     credentials: credentials.map(named),
   };
+}
+
+function rotationOf({ kind, file, values, current }: Change): string {
+  const rotated =
+    file && kind.declared.rotatesNow?.({ ...values, ...file.credentials }, current?.values);
+  return rotated ? `ROTATES ${rotated.toUpperCase()} NOW` : '';
 }
 
 function lossOf(kind: SettingKind): string {

@@ -158,7 +158,7 @@ export class SettingsUndo {
       this.#newIds.set(id, at.slice(-id.length));
       return ['unchanged', `it was created again as ${at}`];
     }
-    return await take(this.#c.cli, `${CREATED_AGAIN}\n${changesText(plan.changes)}`, async () => {
+    return await take(this.#c.cli, `${CREATED_AGAIN}\n${plan.preview}`, async () => {
       const response = await plan.write(0);
       if (id) this.#newIds.set(id, String(response['id']));
       return response;
@@ -167,9 +167,9 @@ export class SettingsUndo {
 
   async #rollBack(target: Version, cas: number, remark: string): Promise<Outcome | undefined> {
     invariant(cas > target.version, 'An undo replaces a later version', { cas });
-    const { changes, write } = await this.#plan(target);
+    const { changes, preview, write } = await this.#plan(target);
     if (changes.length === 0) return undefined;
-    const way = `roll back to version ${target.version}${remark}\n${changesText(changes)}`;
+    const way = `roll back to version ${target.version}${remark}\n${preview}`;
     const outcome = await take(this.#c.cli, way, () => write(cas));
     if (outcome[0] !== 'undone') return outcome;
     // Some fields can only be set once, and their writes ignore other values.
@@ -182,7 +182,8 @@ export class SettingsUndo {
   /** Plans the write of a version, with the new ids of what has returned. */
   async #plan({ path, version }: Version) {
     const { cli } = this.#c;
-    const plan = await cli.call('config.planRollback', { path, version });
+    // An undo restores the ties of an entity or group itself, and its preview names a rotation.
+    const plan = await cli.call('config.planRollback', { path, version, force: true });
     const ids = (text: string) => [text.replace(UUID, ''), text.match(UUID)?.sort()];
     const changes = plan.changes
       .map((change) => ({ ...change, after: this.#renewed(change.after) }))
@@ -201,7 +202,8 @@ export class SettingsUndo {
       const warnings = departed.map((id) => `The member ${id} is deleted, merged or disabled`);
       return warnings.length === 0 ? response : { warnings };
     };
-    return { changes, write };
+    const preview = changesText(changes) + plan.warnings.join('\n');
+    return { changes, preview, write };
   }
 
   async #isCurrent(version: Version): Promise<boolean> {

@@ -254,6 +254,27 @@ it('a plan names the keys and credentials that --prune loses', async () => {
   expect(out).toContain('- auth/people/users/ana (DELETES ITS STORED CREDENTIALS)');
 });
 
+it('a plan says which passwords and keys it rotates at once', async () => {
+  const role = 'db_name: shop, username: app, rotation_period: 1d';
+  const { out, err } = await config(
+    v,
+    'apply',
+    `sys/mounts/db: { type: database }
+sys/mounts/aws: { type: aws }
+sys/mounts/ldap: { type: ldap }
+db/static-roles/app: { ${role} }
+db/static-roles/known: { ${role}, password: "env:PASSWORD" }
+db/static-roles/skipped: { ${role}, skip_import_rotation: true }
+aws/static-roles/app: { username: app, rotation_period: 1d }
+ldap/library/shifts: { service_account_names: [night] }`,
+  );
+  expect(out.match(/\S+ \(ROTATES.*/g)?.sort(), `${out}${err}`).toEqual([
+    "aws/static-roles/app (ROTATES THE USER'S ACCESS KEY NOW)",
+    "db/static-roles/app (ROTATES THE ACCOUNT'S PASSWORD NOW)",
+    'ldap/library/shifts (ROTATES THE PASSWORDS OF ITS NEW ACCOUNTS NOW)',
+  ]);
+});
+
 it('a plan lists what an update sends without comparing it', async () => {
   await apply();
   const out = await apply('auth/approle/role/web: { role_id: chosen }');

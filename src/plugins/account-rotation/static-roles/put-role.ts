@@ -41,6 +41,10 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
         rotated: { fields: ['password'] },
         credentials: { fields: ['password'], boundTo: {} },
         transient: ['skipImportRotation'],
+        rotatesNow: (values, current) =>
+          current || values['password'] || values['skipImportRotation']
+            ? undefined
+            : "the account's password",
       },
       summary:
         'Creates or updates a static role, whose password the vault rotates now and on a schedule',

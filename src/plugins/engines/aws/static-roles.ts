@@ -105,6 +105,7 @@ export function staticRoleOperations(deps: AwsDeps, rotator: KeyRotator): readon
 function putStaticRole(deps: AwsDeps, rotator: KeyRotator): Operation {
   return defineOperation({
     ...staticRoles.putFace({
+      setting: { rotatesNow: (_, current) => (current ? undefined : "the user's access key") },
       summary:
         "Creates or updates a static role, whose IAM user's key the vault rotates now and periodically",
     }),

@@ -142,7 +142,16 @@ function planRollback(deps: HistoryDeps): Operation {
     alsoAt: ['sys/config/history/{path}'],
     capability: 'read',
     isReadAt: '{path}',
-    request: { path, version: { type: 'uint32', about: 'The version; 0: the previous one' } },
+    request: {
+      path,
+      version: { type: 'uint32', about: 'The version; 0: the previous one' },
+      force: {
+        type: 'bool',
+        since: '0.4.0',
+        about:
+          'Also if the write rotates a password, or creates an entity, group, mount or namespace with a new id',
+      },
+    },
     response: {
       revision,
       version: { type: 'uint32', about: 'The version that the request writes' },
@@ -154,11 +163,12 @@ function planRollback(deps: HistoryDeps): Operation {
         about: "Its message in protobuf's JSON, with `cas`",
       },
       changes,
+      warnings: { ...warnings, since: '0.4.0' },
     },
     run: {
       kind: 'read',
       handle: async (c, request) =>
-        rollbackRequest(await historyAt(deps, c, request.path), request.version),
+        rollbackRequest(await historyAt(deps, c, request.path), request),
     },
   });
 }

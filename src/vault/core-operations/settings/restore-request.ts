@@ -45,6 +45,8 @@ export async function restoreRequest(backup: ReadContext, c: ReadContext, named:
           ...(declared.referredBy ? [NEW_ID] : []),
         ]),
       ];
+  const rotated = declared.rotatesNow?.(values, current);
+  if (rotated) warnings.push(`It rotates ${rotated} now`);
   const refused = (why: string) => pluginError('restore.refused', `Cannot restore: ${why}`);
   if (!current && (declared.isOfKeys || kind.put.name.startsWith('namespace.')))
     throw refused('this setting belongs to a key, mount or namespace, so restore that');

@@ -4,7 +4,7 @@ import { messageJson } from '../../plugin/messages/message-json.ts';
 import { requestOf, updateOf } from '../../plugin/settings/setting-kinds.ts';
 import { differingFields, fieldChanges, fieldName, isRecordedWhole } from './recorded-values.ts';
 import type { SettingVersion } from './setting-history.ts';
-import { namingFields, type SettingRef } from './setting-ref.ts';
+import { namingFields, pathOf, type SettingRef } from './setting-ref.ts';
 
 interface History {
   readonly setting: SettingRef;
@@ -14,7 +14,10 @@ interface History {
 }
 
 /** Builds the ordinary write that brings a version back. @param number 0: the previous version. @throws StrongroomError */
-export function rollbackRequest({ setting, current, versions, cas }: History, number: number) {
+export function rollbackRequest(
+  { setting, current, versions, cas }: History,
+  { version: number, force }: { readonly version: number; readonly force: boolean },
+) {
   const { kind } = setting;
   const wanted =
     number === 0
@@ -25,6 +28,7 @@ export function rollbackRequest({ setting, current, versions, cas }: History, nu
       'config.not-found',
       `Cannot roll back: the history has no ${number === 0 ? 'previous version' : `values for version ${number}`}`,
     );
+  if (!current && !force) requireRecreatable(setting);
   // Without its credentials, a connection might log in anonymously, or as the node.
   const lost = current ? [] : possibleCredentials(setting, versions);
   const latest = current && versions.at(-1)?.values;
@@ -36,6 +40,11 @@ export function rollbackRequest({ setting, current, versions, cas }: History, nu
     else if (type !== undefined) values[name] = wanted.values[name] ?? absent({ type }) ?? {};
     if (!isRecordedWhole(values[name])) lost.push(name);
   }
+  const rotated = kind.declared.rotatesNow?.(values, current);
+  if (rotated && !force)
+    throw invalidRequest(
+      `Cannot roll back: it would rotate ${rotated} now. If you want that, write the setting again`,
+    );
   if (lost.length > 0)
     throw invalidRequest(
       `Cannot roll back: the history does not hold ${[...new Set(lost)].map((name) => fieldName(kind, name)).join(', ')}. Write the setting again`,
@@ -48,6 +57,7 @@ export function rollbackRequest({ setting, current, versions, cas }: History, nu
     operation: write.name,
     request: JSON.stringify(messageJson({ ...request, cas })),
     changes: fieldChanges(kind, latest, wanted.values),
+    warnings: rotated ? [`It rotates ${rotated} now`] : [],
   };
 }
 
@@ -74,6 +84,18 @@ export function settingWrite(
     ...namingFields(setting),
   };
   return { write, request };
+}
+
+/** A write would create a namesake with a new id, to which the restrictions of the deleted one don't apply. */
+function requireRecreatable(setting: SettingRef): void {
+  const { ties, updatedBy, undelete } = setting.kind.declared;
+  // Only mounts and namespaces have a write that does nothing but create them.
+  if (!ties && !updatedBy) return;
+  const lost = ties ? 'its groups, aliases and MFA rules' : 'its contents';
+  const way = updatedBy || undelete ? '"deleted undelete" or ' : '';
+  throw invalidRequest(
+    `Cannot roll back: it is deleted, and would return with a new id and without ${lost}. Use ${way}"undo ${pathOf(setting)}"`,
+  );
 }
 
 /** The credentials that a setting has had. A history with gaps can rule out none. */

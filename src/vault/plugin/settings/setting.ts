@@ -84,6 +84,11 @@ export interface Setting {
   readonly referredBy?: string;
   /** The fields that rotations or users change later. A file writes them again only if the field `account` changes. */
   readonly rotated?: { readonly fields: readonly string[]; readonly account?: string };
+  /**
+   * Says which credential on another server a write replaces at once, such as "the account's password"; undefined if none.
+   * @param current undefined if the write creates the setting.
+   */
+  rotatesNow?(values: Payload, current: Payload | undefined): string | undefined;
   /** The names of those that exist without a write. */
   readonly builtIn?: readonly string[];
   /** The creation of what it names may create it, too, with a default. */

@@ -29,7 +29,7 @@ import {
   DELETED_LATER,
   MORE_VARIATIONS,
   NEVER_SHOWN,
-  NOT_BACK_AT_ONCE,
+  NOT_ROLLED_BACK,
   ONLY_CREDENTIALS,
   OTHER_WRITES,
   PERMANENT,
@@ -224,7 +224,7 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
     },
   );
 
-  it('is deleted alone, and a rollback brings it back unless it had a secret', async () => {
+  it('is deleted alone, and a rollback brings it back unless it had a secret or that would do harm', async () => {
     const neighbours = await valuesBeside(setting);
     const { refusal, before, after } = await setting.send(remove, setting.target);
     expect(refusal).toBeUndefined();
@@ -240,9 +240,9 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
         (field) => field in setting.sent || versions[0]?.version !== 1,
       );
       const restored = await setting.rollBack(before.version);
-      const isRefused = kind.declared.isOfKeys || NOT_BACK_AT_ONCE.includes(name);
-      const why = expect.stringContaining(isRefused ? '' : 'does not hold');
-      expect(restored).toEqual(isRefused || hasCredential ? why : before.values);
+      const reason = NOT_ROLLED_BACK[name] ?? (hasCredential ? 'does not hold' : undefined);
+      const why = kind.declared.isOfKeys ? '' : reason;
+      expect(restored).toEqual(why === undefined ? before.values : expect.stringContaining(why));
     } finally {
       // Other kinds need the mount's connection.
       if (isSingle(kind)) await http.vault.call(name, requestOf(kind, setting.sent));

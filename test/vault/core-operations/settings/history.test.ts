@@ -173,6 +173,18 @@ it("a user's own password changes are recorded, and push no other version out", 
   ]);
 });
 
+it('a deleted group, entity or mount is not rolled back, because restrictions name its old id', async () => {
+  const v = await start();
+  for (const what of ['Group', 'Entity'] as const) {
+    await v.call(`identity.put${what}`, { name: 'admins' });
+    await v.call(`identity.delete${what}`, { name: 'admins' });
+  }
+  await v.call('namespace.disableAuth', { path: 'userpass' });
+  await expect(rollBack(v, 'identity/entity/name/admins')).rejects.toThrow('Use "undo identity/');
+  for (const path of ['identity/group/name/admins', 'sys/auth/userpass'])
+    await expect(rollBack(v, path)).rejects.toThrow('Use "deleted undelete"');
+});
+
 it('a write that changes nothing stores no version', async () => {
   const v = await start();
   await v.call('approle.putRole', { ...role, tokenTtlMs: 60_000 });

@@ -51,8 +51,18 @@ export const RESPELLED_OVER_HTTP: FieldsByKind = {
   'ssh.putRole': ['cidrList', 'excludeCidrList'],
 };
 
-/** A background job must first delete the role's keys at AWS. */
-export const NOT_BACK_AT_ONCE = ['awscredentials.putStaticRole'];
+/** Why a rollback is refused after a deletion. */
+export const NOT_ROLLED_BACK: Readonly<Record<string, string>> = {
+  'namespace.create': 'new id',
+  'namespace.mount': 'new id',
+  'namespace.enableAuth': 'new id',
+  'identity.putEntityByName': 'new id',
+  'identity.putGroupByName': 'new id',
+  'awscredentials.putStaticRole': 'would rotate',
+  'database.putStaticRole': 'would rotate',
+  'directory.putStaticRole': 'would rotate',
+  'directory.putLibrary': 'would rotate',
+};
 
 /** A destination can be read until a background job has removed its copies. */
 export const DELETED_LATER = ['sync.putDestination'];

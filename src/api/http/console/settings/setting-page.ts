@@ -81,7 +81,9 @@ export async function settingPage(visit: Visit, location: Location): Promise<Set
         ? mayUpdate && (read.version !== undefined || !kind.declared.credentials)
         : mayCreate,
     mayRestore: isAbsent
-      ? !kind.declared.updatedBy && (await rights.may(kind.put, naming, false))
+      ? !kind.declared.updatedBy &&
+        !kind.declared.ties &&
+        (await rights.may(kind.put, naming, false))
       : mayUpdate,
     below: isAbsent ? [] : below,
     actions: isAbsent ? [] : actions,

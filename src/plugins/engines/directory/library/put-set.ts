@@ -41,6 +41,16 @@ export function putSet(parts: Parts): Operation {
       summary:
         'Creates or changes a library of shared accounts, each of which can be checked out by one user at a time',
       defaults,
+      setting: {
+        rotatesNow(values, current) {
+          const [wanted = [], had = []] = [values, current].map((one) =>
+            [one?.['serviceAccountNames'] ?? []].flat().map(String).map(accountKey),
+          );
+          return wanted.every((key) => had.includes(key))
+            ? undefined
+            : 'the passwords of its new accounts';
+        },
+      },
     }),
     request: { mount: mountField, name: setField, ...changeOf(setFields) },
     response: { revision },
