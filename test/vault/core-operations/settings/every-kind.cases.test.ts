@@ -33,7 +33,9 @@ import {
   ONLY_CREDENTIALS,
   OTHER_WRITES,
   PERMANENT,
+  STILL_NEW,
   WITHOUT_VARIATIONS,
+  WRITTEN_AT_FOUNDING,
 } from './kind-exceptions.ts';
 import { type Author, pick, TriedSetting, valuesAt } from './tried-setting.ts';
 import { expectWrittenBack, writeOverHttp } from './write-back.ts';
@@ -43,6 +45,8 @@ const SECRETS = RegExp(`${CREDENTIAL}|PRIVATE KEY`);
 const MISMATCH = /^\w+\.check-and-set-mismatch/;
 
 const tally = { tried: 0, accepted: 0 };
+/** The results of the first writes with `cas=0`, for settings without a name. */
+const asNew = new Map<string, string>();
 let servers: SampleServers;
 let http: HttpVault;
 let author: Author;
@@ -58,7 +62,12 @@ beforeAll(async () => {
   await call('policy.put', { name: 'admin', policy });
   await call('token.putRole', { role: 'authors', allowedEntityAliases: { items: ['ada'] } });
   author = await call('token.create', { role: 'authors', entityAlias: 'ada', policies: ['admin'] });
-  samples = await createEverySetting(call, servers);
+  samples = await createEverySetting(async (operation, request) => {
+    const kind = allKinds.find(({ put }) => put.name === operation);
+    if (kind && isSingle(kind) && !kind.declared.isOfKeys && !asNew.has(operation))
+      asNew.set(operation, await http.vault.codeOf(operation, { ...request, cas: 0 }));
+    return asNew.get(operation) === 'ok' ? {} : await call(operation, request);
+  }, servers);
   await call('pki.generateKey', {
     mount: 'pki',
     exported: 'internal',
@@ -88,15 +97,10 @@ it('a setting that was never written is absent or has its declared defaults', as
   }
 });
 
-it('a setting without a name takes cas=0 until its first write, even if its read shows defaults', async () => {
-  await using vault = await startVault(sampleVaultOptions(servers));
-  await mountEveryType(vault.call);
-  for (const { kind, sent } of samples.values()) {
-    if (!isSingle(kind) || kind.declared.isOfKeys) continue;
-    const write = () => vault.codeOf(kind.put.name, { ...requestOf(kind, sent), cas: 0 });
-    expect.soft(await write(), `first ${kind.put.name}`).toBe('ok');
-    expect.soft(await write(), `second ${kind.put.name}`).toMatch(MISMATCH);
-  }
+it('a setting without a name takes cas=0 at first, even if its read shows defaults', () => {
+  expect(asNew.get('ldap.configure')).toBe('ok');
+  const refused = [...asNew].filter(([, code]) => code !== 'ok');
+  expect(refused.map(([name]) => name)).toEqual(WRITTEN_AT_FOUNDING);
 });
 
 /** Unlike `runIf`, it doesn't count a test as skipped for the kinds that it does not concern. */
@@ -150,7 +154,7 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
     const write = async (cas: number) =>
       (await setting.send(setting.update.name, { ...setting.request(values), cas })).refusal ??
       'ok';
-    expect(await write(0)).toMatch(MISMATCH);
+    expect(await write(0)).toMatch(STILL_NEW.includes(name) ? 'ok' : MISMATCH);
     expect(await write(version + 1)).toMatch(MISMATCH);
     const { text } = await writeOverHttp(http, setting, { cas: version + 1 });
     expect(text).toContain('check-and-set');

@@ -21,6 +21,12 @@ export const CREDENTIAL_NOT_STORED = ['userpass.putUser', 'acme.configure'];
 /** Operations that change no value. `history.test.ts` checks their versions. */
 export const ONLY_CREDENTIALS = ['userpass.putPassword'];
 
+/** A new cluster has stored it already, so `cas=0` fails. */
+export const WRITTEN_AT_FOUNDING = ['config.putVaultVersion'];
+
+/** The sample has only defaults and no record of its own, so `cas=0` still succeeds. */
+export const STILL_NEW = ['tenant.putConfig'];
+
 /** Fields whose change cannot be undone. */
 export const PERMANENT: FieldsByKind = {
   // A key that may have left the vault must not look as if it never could.

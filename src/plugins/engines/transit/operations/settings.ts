@@ -33,8 +33,19 @@ const size = {
 
 /** Both paths share one record. */
 const shared = { type: ENGINE, kind: SETTING, onlyName: NAME, ifUnset: 'defaults' } as const;
-const part = (what: string, path: string, readableFields: MessageSpec) =>
-  new MountSetting<Settings>({ ...shared, what, path, readableFields, defaults });
+function part(what: string, path: string, readableFields: MessageSpec) {
+  // A write at the other path must not make this one exist for `cas=0`.
+  const stored = (c: InMount) =>
+    Object.entries(settingsOf(c)).find(([name, value]) => name in readableFields && value);
+  return new MountSetting<Settings>({
+    ...shared,
+    what,
+    path,
+    readableFields,
+    defaults,
+    setting: { stored },
+  });
+}
 const keyConfig = part('Settings', '{mount}/config/keys', { disableUpsert });
 const cacheConfig = part('CacheSettings', '{mount}/cache-config', { size });
 
