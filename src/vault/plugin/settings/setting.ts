@@ -52,7 +52,7 @@ export interface Setting {
     ended?(c: Pick<ReadContext, 'storage' | 'namespace'>, saved: Payload): readonly EndedTie[];
   };
   /** For an entity or group: what its read shows and its deletion ends, besides its values. The history records it. */
-  ties?(c: ReadContext, target: Payload): IdentityTies | undefined;
+  readonly ties?: (c: ReadContext, target: Payload) => IdentityTies | undefined;
   /** Returns the fields that the read shows under other names or in other forms than the write takes them. */
   writtenAs?(response: Payload): Payload;
   /**

@@ -245,8 +245,8 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
       );
       const restored = await setting.rollBack(before.version);
       const reason = NOT_ROLLED_BACK[name] ?? (hasCredential ? 'does not hold' : undefined);
-      const why = kind.declared.isOfKeys ? '' : reason;
-      expect(restored).toEqual(why === undefined ? before.values : expect.stringContaining(why));
+      const why = expect.stringContaining(reason ?? '');
+      expect(restored).toEqual(kind.declared.isOfKeys || reason ? why : before.values);
     } finally {
       // Other kinds need the mount's connection.
       if (isSingle(kind)) await http.vault.call(name, requestOf(kind, setting.sent));

@@ -1,8 +1,10 @@
 import {
   decodeRecord,
   type MessageSpec,
+  MountRecords,
   MountSetting,
   type Operation,
+  type ReadsMount,
 } from '../../../../vault/index.ts';
 import { invalid } from '../keys/faults.ts';
 import { type InMount, SETTING } from '../keys/key-record.ts';
@@ -33,10 +35,14 @@ const size = {
 
 /** Both paths share one record. */
 const shared = { type: ENGINE, kind: SETTING, onlyName: NAME, ifUnset: 'defaults' } as const;
+const records = new MountRecords<Partial<Settings>>(SETTING);
+
 function part(what: string, path: string, readableFields: MessageSpec) {
   // A write at the other path must not make this one exist for `cas=0`.
-  const stored = (c: InMount) =>
-    Object.entries(settingsOf(c)).find(([name, value]) => name in readableFields && value);
+  const stored = (c: ReadsMount) =>
+    Object.entries(records.read(c, NAME) ?? {}).find(
+      ([name, value]) => name in readableFields && value,
+    );
   return new MountSetting<Settings>({
     ...shared,
     what,
