@@ -30,7 +30,7 @@ export async function restoreRequest(backup: ReadContext, c: ReadContext, named:
   const values = { ...wanted, ...adapted?.values };
   if (current) fitTo(named, values, { wanted, current });
   const changed = differingFields(current ?? {}, values);
-  const lostTies = declared.undelete?.ended?.(saved ?? {}).map(({ lost }) => lost) ?? [];
+  const lostTies = declared.undelete?.ended?.(c, saved ?? {}).map(({ lost }) => lost) ?? [];
   const warnings = current
     ? differingFields(wanted, values)
         .filter((name) => name in wanted)
@@ -45,6 +45,8 @@ export async function restoreRequest(backup: ReadContext, c: ReadContext, named:
           ...(declared.referredBy ? [NEW_ID] : []),
         ]),
       ];
+  const rotated = declared.rotatesNow?.(values, current);
+  if (rotated) warnings.push(`It rotates ${rotated} now`);
   const refused = (why: string) => pluginError('restore.refused', `Cannot restore: ${why}`);
   if (!current && (declared.isOfKeys || kind.put.name.startsWith('namespace.')))
     throw refused('this setting belongs to a key, mount or namespace, so restore that');

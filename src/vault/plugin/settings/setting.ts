@@ -49,10 +49,10 @@ export interface Setting {
       saved: Payload,
     ): { readonly values?: Payload; readonly warnings: readonly string[] };
     /** Returns what its deletion has ended in other settings. */
-    ended?(saved: Payload): readonly EndedTie[];
+    ended?(c: Pick<ReadContext, 'storage' | 'namespace'>, saved: Payload): readonly EndedTie[];
   };
   /** For an entity or group: what its read shows and its deletion ends, besides its values. The history records it. */
-  ties?(c: ReadContext, target: Payload): IdentityTies | undefined;
+  readonly ties?: (c: ReadContext, target: Payload) => IdentityTies | undefined;
   /** Returns the fields that the read shows under other names or in other forms than the write takes them. */
   writtenAs?(response: Payload): Payload;
   /**
@@ -84,6 +84,11 @@ export interface Setting {
   readonly referredBy?: string;
   /** The fields that rotations or users change later. A file writes them again only if the field `account` changes. */
   readonly rotated?: { readonly fields: readonly string[]; readonly account?: string };
+  /**
+   * Says which credential on another server a write replaces at once, such as "the account's password"; undefined if none.
+   * @param current undefined if the write creates the setting.
+   */
+  rotatesNow?(values: Payload, current: Payload | undefined): string | undefined;
   /** The names of those that exist without a write. */
   readonly builtIn?: readonly string[];
   /** The creation of what it names may create it, too, with a default. */
@@ -113,8 +118,8 @@ export interface EndedTie {
   readonly lost: string;
   /** It lets people in, so it stays lost if an earlier tie does, which may have restricted them. */
   readonly needsOthers?: true;
-  /** @param written the response of the setting's write. @throws StrongroomError */
-  restore(
+  /** Absent if it must not return. @param written the response of the setting's write. @throws StrongroomError */
+  restore?(
     send: (operation: string, request: Payload) => Promise<Payload>,
     written: Payload,
   ): Promise<unknown>;

@@ -29,10 +29,13 @@ import {
   DELETED_LATER,
   MORE_VARIATIONS,
   NEVER_SHOWN,
-  NOT_BACK_AT_ONCE,
+  NOT_ROLLED_BACK,
+  ONLY_CREDENTIALS,
   OTHER_WRITES,
   PERMANENT,
+  STILL_NEW,
   WITHOUT_VARIATIONS,
+  WRITTEN_AT_FOUNDING,
 } from './kind-exceptions.ts';
 import { type Author, pick, TriedSetting, valuesAt } from './tried-setting.ts';
 import { expectWrittenBack, writeOverHttp } from './write-back.ts';
@@ -42,6 +45,8 @@ const SECRETS = RegExp(`${CREDENTIAL}|PRIVATE KEY`);
 const MISMATCH = /^\w+\.check-and-set-mismatch/;
 
 const tally = { tried: 0, accepted: 0 };
+/** The results of the first writes with `cas=0`, for settings without a name. */
+const asNew = new Map<string, string>();
 let servers: SampleServers;
 let http: HttpVault;
 let author: Author;
@@ -57,7 +62,12 @@ beforeAll(async () => {
   await call('policy.put', { name: 'admin', policy });
   await call('token.putRole', { role: 'authors', allowedEntityAliases: { items: ['ada'] } });
   author = await call('token.create', { role: 'authors', entityAlias: 'ada', policies: ['admin'] });
-  samples = await createEverySetting(call, servers);
+  samples = await createEverySetting(async (operation, request) => {
+    const kind = allKinds.find(({ put }) => put.name === operation);
+    if (kind && isSingle(kind) && !kind.declared.isOfKeys && !asNew.has(operation))
+      asNew.set(operation, await http.vault.codeOf(operation, { ...request, cas: 0 }));
+    return asNew.get(operation) === 'ok' ? {} : await call(operation, request);
+  }, servers);
   await call('pki.generateKey', {
     mount: 'pki',
     exported: 'internal',
@@ -85,6 +95,12 @@ it('a setting that was never written is absent or has its declared defaults', as
     const values = await valuesAt(vault, { kind, target });
     expect(values, `of ${kind.put.name}`).toEqual(values && withDefaults(kind, target, values));
   }
+});
+
+it('a setting without a name takes cas=0 at first, even if its read shows defaults', () => {
+  expect(asNew.get('ldap.configure')).toBe('ok');
+  const refused = [...asNew].filter(([, code]) => code !== 'ok');
+  expect(refused.map(([name]) => name)).toEqual(WRITTEN_AT_FOUNDING);
 });
 
 /** Unlike `runIf`, it doesn't count a test as skipped for the kinds that it does not concern. */
@@ -138,7 +154,7 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
     const write = async (cas: number) =>
       (await setting.send(setting.update.name, { ...setting.request(values), cas })).refusal ??
       'ok';
-    expect(await write(0)).toMatch(MISMATCH);
+    expect(await write(0)).toMatch(STILL_NEW.includes(name) ? 'ok' : MISMATCH);
     expect(await write(version + 1)).toMatch(MISMATCH);
     const { text } = await writeOverHttp(http, setting, { cas: version + 1 });
     expect(text).toContain('check-and-set');
@@ -171,7 +187,7 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
   const others = kind.writes.filter(
     (one) => one !== kind.put && one !== kind.delete && one.name !== kind.declared.updatedBy,
   );
-  for (const operation of others)
+  for (const operation of others.filter((one) => !ONLY_CREDENTIALS.includes(one.name)))
     it(`records a change by ${operation.name}`, async () => {
       const { version, values } = await setting.state();
       expect(await changeBy(setting, operation, variations)).toBe(true);
@@ -212,7 +228,7 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
     },
   );
 
-  it('is deleted alone, and a rollback brings it back unless it had a secret', async () => {
+  it('is deleted alone, and a rollback brings it back unless it had a secret or that would do harm', async () => {
     const neighbours = await valuesBeside(setting);
     const { refusal, before, after } = await setting.send(remove, setting.target);
     expect(refusal).toBeUndefined();
@@ -228,9 +244,9 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
         (field) => field in setting.sent || versions[0]?.version !== 1,
       );
       const restored = await setting.rollBack(before.version);
-      const isRefused = kind.declared.isOfKeys || NOT_BACK_AT_ONCE.includes(name);
-      const why = expect.stringContaining(isRefused ? '' : 'does not hold');
-      expect(restored).toEqual(isRefused || hasCredential ? why : before.values);
+      const reason = NOT_ROLLED_BACK[name] ?? (hasCredential ? 'does not hold' : undefined);
+      const why = expect.stringContaining(reason ?? '');
+      expect(restored).toEqual(kind.declared.isOfKeys || reason ? why : before.values);
     } finally {
       // Other kinds need the mount's connection.
       if (isSingle(kind)) await http.vault.call(name, requestOf(kind, setting.sent));

@@ -18,6 +18,15 @@ export const ALWAYS_SENT: FieldsByKind = { 'acme.putZone': ['tsigSecret'] };
 /** The same credential changes the record again: a password gets a new salt, and a binding registers a new account. */
 export const CREDENTIAL_NOT_STORED = ['userpass.putUser', 'acme.configure'];
 
+/** Operations that change no value. `history.test.ts` checks their versions. */
+export const ONLY_CREDENTIALS = ['userpass.putPassword'];
+
+/** A new cluster has stored it already, so `cas=0` fails. */
+export const WRITTEN_AT_FOUNDING = ['config.putVaultVersion'];
+
+/** The sample has only defaults and no record of its own, so `cas=0` still succeeds. */
+export const STILL_NEW = ['tenant.putConfig'];
+
 /** Fields whose change cannot be undone. */
 export const PERMANENT: FieldsByKind = {
   // A key that may have left the vault must not look as if it never could.
@@ -48,8 +57,18 @@ export const RESPELLED_OVER_HTTP: FieldsByKind = {
   'ssh.putRole': ['cidrList', 'excludeCidrList'],
 };
 
-/** A background job must first delete the role's keys at AWS. */
-export const NOT_BACK_AT_ONCE = ['awscredentials.putStaticRole'];
+/** Why a rollback is refused after a deletion. */
+export const NOT_ROLLED_BACK: Readonly<Record<string, string>> = {
+  'namespace.create': 'new id',
+  'namespace.mount': 'new id',
+  'namespace.enableAuth': 'new id',
+  'identity.putEntityByName': 'new id',
+  'identity.putGroupByName': 'new id',
+  'awscredentials.putStaticRole': 'would rotate',
+  'database.putStaticRole': 'would rotate',
+  'directory.putStaticRole': 'would rotate',
+  'directory.putLibrary': 'would rotate',
+};
 
 /** A destination can be read until a background job has removed its copies. */
 export const DELETED_LATER = ['sync.putDestination'];

@@ -1,8 +1,10 @@
 import {
   decodeRecord,
   type MessageSpec,
+  MountRecords,
   MountSetting,
   type Operation,
+  type ReadsMount,
 } from '../../../../vault/index.ts';
 import { invalid } from '../keys/faults.ts';
 import { type InMount, SETTING } from '../keys/key-record.ts';
@@ -33,8 +35,23 @@ const size = {
 
 /** Both paths share one record. */
 const shared = { type: ENGINE, kind: SETTING, onlyName: NAME, ifUnset: 'defaults' } as const;
-const part = (what: string, path: string, readableFields: MessageSpec) =>
-  new MountSetting<Settings>({ ...shared, what, path, readableFields, defaults });
+const records = new MountRecords<Partial<Settings>>(SETTING);
+
+function part(what: string, path: string, readableFields: MessageSpec) {
+  // A write at the other path must not make this one exist for `cas=0`.
+  const stored = (c: ReadsMount) =>
+    Object.entries(records.read(c, NAME) ?? {}).find(
+      ([name, value]) => name in readableFields && value,
+    );
+  return new MountSetting<Settings>({
+    ...shared,
+    what,
+    path,
+    readableFields,
+    defaults,
+    setting: { stored },
+  });
+}
 const keyConfig = part('Settings', '{mount}/config/keys', { disableUpsert });
 const cacheConfig = part('CacheSettings', '{mount}/cache-config', { size });
 
