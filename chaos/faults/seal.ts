@@ -130,7 +130,7 @@ async function untilDone(
 
 /**
  * Returns a call that lifts the seal, and may be repeated. An attempt can fail after its change was committed, for
- * example if the leader changes. The next one is then refused, because nothing is sealed by hand any more.
+ * example if the leader changes. Release 0.3.0 then refuses the next one, because nothing is sealed by hand any more.
  */
 export function repeatableLift(client: Pick<VaultClient, 'call'>): () => Promise<void> {
   let mayBeLifted = false;

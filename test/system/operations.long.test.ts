@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { repeatableLift } from '../../chaos/index.ts';
 import type { StrongroomClient } from '../../src/client/index.ts';
 import { hasCode } from '../../src/lib/index.ts';
 import {
@@ -188,12 +187,16 @@ describe('what operators do to a running cluster', () => {
     ).rejects.toMatchObject({ code: 'auth.permission-denied' });
     expect(await allSealed()).toBe(true);
 
-    await insist(repeatableLift(client), 'the seal is lifted');
+    await insist(() => client.call('seal.unseal', { auto: true }), 'the seal is lifted');
     await eventually(
       async () => (await states()).every((state) => state === 'unsealed false'),
       'every node is unsealed',
     );
     expect(valueOf(await client.call('kv.get', place))).toBe('behind the seal');
+    expect(await client.call('seal.unseal', { auto: true })).toMatchObject({ sealed: false });
+    await expect(
+      client.call('seal.unseal', { auto: true }, { token: 'srt.no-such-token' }),
+    ).rejects.toMatchObject({ code: 'request.invalid' });
   });
 });
 

@@ -102,8 +102,8 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
     async unseal(context, request) {
       if (request.reset) requireMayReset(deps, context.token, request.share);
       if (request.auto) {
-        requireSealedByHand(seal);
-        await seal.lift(requireLifter(records, context.token));
+        if (seal.status().manuallySealed) await seal.lift(requireLifter(records, context.token));
+        else requireRepeatedLift(records, context.token);
         await seal.unseal();
       }
       if (request.share !== '') await seal.submitShare(request.share, { restart: request.reset });
@@ -394,9 +394,9 @@ function configuredSlot(deps: SealControlsDeps, name: string, kind: string) {
   );
 }
 
-/** Requires that the cluster was sealed by hand. Otherwise, an error about the token would mislead. */
-function requireSealedByHand(seal: Seal): void {
-  if (seal.status().manuallySealed) return;
+/** A lift can fail after its commit, so the token that sealed may repeat it. For others, an error about the token would mislead. */
+function requireRepeatedLift(records: SystemRecords, token: string | undefined): void {
+  if (token !== undefined && isSealersToken(records, utf8Bytes(token))) return;
   throw invalidRequest(
     'Cannot lift a seal: the cluster is not sealed by hand. A node unseals as soon as one of its slots is available; "strongroom status" shows what it is waiting for',
   );
