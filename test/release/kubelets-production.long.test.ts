@@ -96,7 +96,7 @@ test.runIf(hasKubelets())(
 async function found({ folder, shell }: RealCluster): Promise<void> {
   const [ca = '', forward = '', exported = ''] = commandsOf('Connect to the first pod').split('\n');
   await eventually(() => shell(ca)).toBe('');
-  await shell(`exec 2> /dev/null; ${forward}`);
+  await shell(`while sleep 2; do ${forward} wait; done > /dev/null 2>&1 &`);
   const passwords = Object.entries(PASSWORDS).map(([name, value]) => `${name}='${value}'`);
   const ana = (script: string) =>
     shell(`${exported} PATH=$PWD/bin:$PATH SOFTHSM2_CONF=$PWD/softhsm.conf STRONGROOM_TIMEOUT=2m ${passwords.join(' ')}
@@ -109,7 +109,7 @@ async function found({ folder, shell }: RealCluster): Promise<void> {
   const [script = '', ...holding] = commandsOf('Found the cluster').trim().split('\n');
   await ana(script);
   people.seat(readFileSync(join(folder, 'found.yaml'), 'utf8'));
-  const held = ana(`(${holding.join(' && ')}) > held 2>&1 || ! cat held >&2; cat held`);
+  const held = ana(`(${holding.join(' && ')}) > held 2>&1 || { cat held >&2; exit 1; }; cat held`);
   const consent = () => shell("grep -o 'strongroom operator consent .* --identity' held");
   const untilAsked = async () => await eventually(consent).toBeTruthy();
   await Promise.race([held, untilAsked()]);

@@ -34,7 +34,10 @@ export function NewAuthority(props: {
       ttlMs: CERTIFICATE_MS,
       maxTtlMs: 365 * DAY_MS,
     };
-    await create('role', (guard) => call('pki.putRole', { ...role, ...guard }));
+    // An earlier attempt may have left the role.
+    const left = await call('pki.getRole', { mount, name: role.name }).catch(() => undefined);
+    if (left?.allowedDomains.join() !== wanted)
+      await create('role', (guard) => call('pki.putRole', { ...role, ...guard }));
     await call('pki.generateRoot', {
       mount,
       exported: 'internal',

@@ -5,7 +5,6 @@ import { TextField } from '../components/field.tsx';
 import { Form } from '../components/form.tsx';
 import { CallError } from '../components/post.ts';
 import { SameAction, type Step, writeStep } from '../components/same-action.tsx';
-import { useCreate } from '../components/use-create.ts';
 import { IssuedDialog } from './issued.tsx';
 import { mountEngine } from './offered.ts';
 
@@ -20,7 +19,6 @@ export function NewSshAuthority(props: {
   const [users, setUsers] = useState('');
   const [publicKey, setPublicKey] = useState<string | undefined>(undefined);
   const [first = '', ...others] = users.split(/[\s,]+/).filter(Boolean);
-  const { create } = useCreate();
   const close = () => {
     onClose();
     if (publicKey !== undefined) onDone();
@@ -45,7 +43,9 @@ export function NewSshAuthority(props: {
   const save = async () => {
     const mount = 'ssh';
     await mountEngine(mount, 'Logins with SSH');
-    const role = {
+    const key = await authorityKey(mount);
+    await call('ssh.putRole', {
+      cas: 0,
       mount,
       role: 'login',
       keyType: 'ca',
@@ -55,9 +55,8 @@ export function NewSshAuthority(props: {
       defaultExtensions: { 'permit-pty': '' },
       ttlMs: 8 * HOUR_MS,
       maxTtlMs: 24 * HOUR_MS,
-    };
-    await create('role', (guard) => call('ssh.putRole', { ...role, ...guard }));
-    setPublicKey(await authorityKey(mount));
+    });
+    setPublicKey(key);
   };
   return (
     <Dialog title="Set up SSH certificates" onClose={onClose}>

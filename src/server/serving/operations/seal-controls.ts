@@ -103,7 +103,7 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
       if (request.reset) requireMayReset(deps, context.token, request.share);
       if (request.auto) {
         if (seal.status().manuallySealed) await seal.lift(requireLifter(records, context.token));
-        else requireRepeatedLift(records, context.token);
+        else requireRepeatedLift(deps, context.token);
         await seal.unseal();
       }
       if (request.share !== '') await seal.submitShare(request.share, { restart: request.reset });
@@ -395,8 +395,12 @@ function configuredSlot(deps: SealControlsDeps, name: string, kind: string) {
 }
 
 /** A lift can fail after its commit, so the token that sealed may repeat it. For others, an error about the token would mislead. */
-function requireRepeatedLift(records: SystemRecords, token: string | undefined): void {
-  if (token !== undefined && isSealersToken(records, utf8Bytes(token))) return;
+function requireRepeatedLift(
+  { records, stateAge }: SealControlsDeps,
+  token: string | undefined,
+): void {
+  // A node in an outage may have missed a new seal.
+  if (token && isSealersToken(records, utf8Bytes(token)) && !stateAge().inOutage) return;
   throw invalidRequest(
     'Cannot lift a seal: the cluster is not sealed by hand. A node unseals as soon as one of its slots is available; "strongroom status" shows what it is waiting for',
   );
