@@ -22,7 +22,13 @@ const PATHS = ['GOOGLE_APPLICATION_CREDENTIALS', 'NFAST_NFKM_TOKENSFILE'];
 /** The HSM process needs a thread for each parallel operation of a token. */
 const THREADS = '8';
 
+/** SoftHSM empties and rewrites a token's main file in these calls. A kill in between destroys the token with its keys. */
+const REWRITING: readonly HsmMethod[] = ['login', 'changePin'];
+/** How long such a call may continue after the process was closed. */
+const GRACE_MS = 2_000;
+
 interface Pending {
+  readonly method: HsmMethod;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
   timer: Timer;
@@ -131,6 +137,7 @@ export class HsmProcess {
     const endsAtMs = this.#clock.monotonicMs() + limitMs;
     return new Promise((resolve, reject) => {
       const pending: Pending = {
+        method,
         resolve: resolve as (result: unknown) => void,
         reject,
         timer: this.#clock.after(deadlineMs, () => expired()),
@@ -160,7 +167,7 @@ export class HsmProcess {
     });
   }
 
-  /** Ends the HSM process at once. Waiting calls fail with `hsm.closed`. */
+  /** Ends the HSM process, after a running login. Waiting calls fail at once with `hsm.closed`. */
   kill(): void {
     this.#end('hsm.closed', 'was closed');
   }
@@ -190,7 +197,15 @@ export class HsmProcess {
       details: { token: this.#token },
     });
     this.#ended = error;
-    this.#child.kill('SIGKILL');
+    const kill = () => this.#child.kill('SIGKILL');
+    const isRewriting = [...this.#pending.values()].some(({ method }) =>
+      REWRITING.includes(method),
+    );
+    if (code === 'hsm.closed' && isRewriting) {
+      // The disconnect ends the process as soon as its call has returned.
+      const timer = this.#clock.after(GRACE_MS, kill);
+      this.#child.once('exit', () => timer.cancel());
+    } else kill();
     if (this.#child.connected) this.#child.disconnect();
     // A helper program of the module could hold the pipes open.
     setImmediate(() => {
