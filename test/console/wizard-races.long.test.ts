@@ -67,14 +67,15 @@ describe.skipIf(chromiumPath === undefined)('a wizard of the console', { timeout
   it.each(WIZARDS)('does not replace $path if somebody creates it meanwhile', async (wizard) => {
     const { ask, vault } = fixture.tls;
     const read = async () => (await ask(`GET ${wizard.path}`)).json.data;
-    const { page, open } = await fixture.visitor(vault.rootToken);
+    const visitor = await fixture.visitor(vault.rootToken);
+    const { page } = visitor;
     let created: unknown;
     await page.route(`**/${wizard.operation}`, async (route) => {
       await ask(`POST ${wizard.path}`, wizard.other);
       created = await read();
       await route.continue();
     });
-    await open(`/ui/${wizard.address}`);
+    await visitor.open(`/ui/${wizard.address}`);
     await page.getByRole('button', { name: wizard.button, exact: true }).click();
     for (const [label, text] of Object.entries(wizard.typed))
       await page.getByRole('dialog').getByLabel(label, { exact: true }).fill(text);
@@ -90,8 +91,9 @@ describe.skipIf(chromiumPath === undefined)('a wizard of the console', { timeout
     await ask('POST sys/mounts/ssh', { type: 'ssh' });
     const { public_key: key } = (await ask('POST ssh/config/ca', { key_type: 'ed25519' })).json
       .data;
-    const { page, open } = await fixture.visitor(vault.rootToken);
-    await open('/ui/ssh');
+    const visitor = await fixture.visitor(vault.rootToken);
+    const { page } = visitor;
+    await visitor.open('/ui/ssh');
     await page.getByRole('button', { name: 'Set up', exact: true }).click();
     await page.getByLabel('Users on your servers').fill('ubuntu');
     await page.keyboard.press('Enter');
@@ -103,8 +105,9 @@ describe.skipIf(chromiumPath === undefined)('a wizard of the console', { timeout
     const { ask, vault } = fixture.tls;
     await ask('POST sys/mounts/transit', { type: 'transit' });
     await ask('POST transit/keys/orders', { type: 'ed25519' });
-    const { page, open } = await fixture.visitor(vault.rootToken);
-    await open('/ui/keys');
+    const visitor = await fixture.visitor(vault.rootToken);
+    const { page } = visitor;
+    await visitor.open('/ui/keys');
     await page.getByRole('button', { name: 'New key' }).click();
     await page.getByLabel('Name').fill('orders');
     await page.keyboard.press('Enter');

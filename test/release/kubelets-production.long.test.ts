@@ -89,11 +89,16 @@ test.runIf(hasKubelets())(
       await vault.printState('east,west');
       throw error;
     }
+    const restarts =
+      "kubectl get pods -o jsonpath='{.items[*].status.containerStatuses[0].restartCount}'";
+    expect(await sh(restarts)).toBe('0 0 0 0');
   },
   1_800_000,
 );
 
-async function found({ folder, shell }: RealCluster): Promise<void> {
+async function found(cluster: RealCluster): Promise<void> {
+  const { folder } = cluster;
+  const shell = (script: string) => cluster.shell(script);
   const [ca = '', forward = '', exported = ''] = commandsOf('Connect to the first pod').split('\n');
   await eventually(() => shell(ca)).toBe('');
   await shell(`while sleep 2; do ${forward} wait; done > /dev/null 2>&1 &`);
@@ -122,7 +127,4 @@ async function found({ folder, shell }: RealCluster): Promise<void> {
   // `doctor` waits for the first verified backup.
   const checks = () => ana(`{ ${commandsOf('Check it')} } >&2`);
   await expect.poll(checks, { interval: 15_000, timeout: 600_000 }).toBe('');
-  const restarts =
-    "kubectl get pods -o jsonpath='{.items[*].status.containerStatuses[0].restartCount}'";
-  expect(await shell(restarts)).toBe('0 0 0 0');
 }

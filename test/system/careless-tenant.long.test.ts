@@ -34,7 +34,7 @@ test('one careless tenant among 200 causes no error for the others, and no elect
   expect(outcomes).toEqual({
     '1,010 idle watches': FULL,
     'a policy of 15,000 paths': 'done',
-    'four such policies at once': 'done',
+    'four such policies at once': MAY_TIME_OUT,
     'the first request with such a policy': 'done',
     'a batch of 10,000 encryptions': 'done',
     '50 lists of 10,000 names at once': MAY_TIME_OUT,

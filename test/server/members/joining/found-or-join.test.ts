@@ -105,7 +105,11 @@ function lastPod(port: string, addresses: Map<string, string>) {
   };
   const spies = [
     vi.spyOn(dns.promises, 'lookup').mockImplementation(resolve as never),
-    vi.spyOn(dns, 'lookup').mockImplementation(((host, _, done) => {
+    vi.spyOn(dns, 'lookup').mockImplementation(((
+      host: string,
+      _: unknown,
+      done: (...result: unknown[]) => void,
+    ) => {
       resolve(host).then((found) => done(null, [found]), done);
     }) as never),
   ];
@@ -130,7 +134,7 @@ function lastPod(port: string, addresses: Map<string, string>) {
     }),
     'test',
   );
-  const info = vi.fn();
+  const info = vi.fn<(typeof quietLogger)['info']>();
   const log = { ...quietLogger, info };
   const options = { clock: quickClock(), log, signal: new AbortController().signal };
   const waitsFor = (host: string) =>
