@@ -3,7 +3,6 @@ import { restoreItem } from '../../../harness/restore-item.ts';
 import { createEverySetting, sampleVaultOptions } from '../../../harness/settings/every-setting.ts';
 import { startSampleServers } from '../../../harness/settings/sample-servers.ts';
 import { startVault } from '../../../harness/vault.ts';
-import { NOT_BACK_AT_ONCE } from '../../../vault/core-operations/settings/kind-exceptions.ts';
 import { valuesAt } from '../../../vault/core-operations/settings/tried-setting.ts';
 
 test('every kind of setting is found in a backup, and a deleted one returns whole or is refused', async () => {
@@ -22,7 +21,8 @@ test('every kind of setting is found in a backup, and a deleted one returns whol
   for (const sample of named) {
     const { kind, target } = sample;
     if (!kind.delete || kind.declared.isOfKeys || kind.put.name.startsWith('namespace.')) continue;
-    if (NOT_BACK_AT_ONCE.includes(kind.put.name)) continue;
+    // A background job must first delete the role's keys at AWS.
+    if (kind.put.name === 'awscredentials.putStaticRole') continue;
     // Others refer to these by ids, which change.
     if (kind.declared.referredBy || kind.declared.identifiedBy) continue;
     const before = await valuesAt(v, sample);
