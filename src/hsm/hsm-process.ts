@@ -5,6 +5,7 @@ import {
   forkProgram,
   reportedError,
   StrongroomError,
+  systemClock,
   type Timer,
 } from '../lib/index.ts';
 import type { HsmCalls, HsmMethod, HsmReply, HsmRequest, HsmResult } from './process/protocol.ts';
@@ -23,9 +24,15 @@ const PATHS = ['GOOGLE_APPLICATION_CREDENTIALS', 'NFAST_NFKM_TOKENSFILE'];
 const THREADS = '8';
 
 /** SoftHSM empties and rewrites a token's main file in these calls. A kill in between destroys the token with its keys. */
-const REWRITING: readonly HsmMethod[] = ['login', 'changePin'];
-/** How long such a call may continue after the process was closed. */
+const REWRITING: readonly HsmMethod[] = ['login', 'changePin', 'trustCarrier'];
+/** How long such a call may continue after the process was closed, or after its deadline. */
 const GRACE_MS = 2_000;
+const graces = new Set<Promise<void>>();
+
+/** A program must await this before it exits, because a container's end kills all its processes. */
+export async function untilTokensAreWritten(): Promise<void> {
+  await Promise.all(graces);
+}
 
 interface Pending {
   readonly method: HsmMethod;
@@ -197,15 +204,12 @@ export class HsmProcess {
       details: { token: this.#token },
     });
     this.#ended = error;
-    const kill = () => this.#child.kill('SIGKILL');
     const isRewriting = [...this.#pending.values()].some(({ method }) =>
       REWRITING.includes(method),
     );
-    if (code === 'hsm.closed' && isRewriting) {
-      // The disconnect ends the process as soon as its call has returned.
-      const timer = this.#clock.after(GRACE_MS, kill);
-      this.#child.once('exit', () => timer.cancel());
-    } else kill();
+    if (isRewriting && (code === 'hsm.closed' || code === 'hsm.timeout'))
+      killAfterGrace(this.#child);
+    else this.#child.kill('SIGKILL');
     if (this.#child.connected) this.#child.disconnect();
     // A helper program of the module could hold the pipes open.
     setImmediate(() => {
@@ -218,6 +222,21 @@ export class HsmProcess {
     }
     this.#pending.clear();
   }
+}
+
+/** A process that was disconnected ends by itself as soon as its call has returned. */
+function killAfterGrace(child: ChildProcess): void {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const end = () => {
+    timer.cancel();
+    child.kill('SIGKILL');
+    graces.delete(promise);
+    resolve();
+  };
+  // A disposal waits for this, so it must end even if the caller's clock stands still.
+  const timer = systemClock.after(GRACE_MS, end);
+  child.once('exit', end);
+  graces.add(promise);
 }
 
 function passedOn(

@@ -11,13 +11,14 @@ import type { TokenService } from './process/token-service.ts';
 
 /**
  * A thread that ends the process when its parent is gone. A module that never answers blocks the process's main thread
- * forever, and with it a session of the HSM. This is a string, because it must be JavaScript even if the process runs
- * from TypeScript source.
+ * forever, and with it a session of the HSM. It waits two seconds, so that a running login can finish writing the token.
+ * This is a string, because it must be JavaScript even if the process runs from TypeScript source.
  */
 const ORPHAN_WATCH = `
   const { workerData } = require('node:worker_threads');
+  let ticks = 0;
   setInterval(() => {
-    if (process.ppid !== workerData) process.kill(process.pid, 'SIGKILL');
+    if (process.ppid !== workerData && ++ticks > 2) process.kill(process.pid, 'SIGKILL');
   }, 1000);
 `;
 

@@ -8,7 +8,7 @@ import {
 } from '../lib/index.ts';
 import type { Counter, Histogram } from '../lib/telemetry/index.ts';
 import { Breaker } from './breaker.ts';
-import type { HsmProcess } from './hsm-process.ts';
+import { type HsmProcess, untilTokensAreWritten } from './hsm-process.ts';
 import type { PinSource } from './pin-source.ts';
 import { startHsmProcess } from './prestarted-processes.ts';
 import type { HsmCalls, HsmMethod, HsmResult } from './process/protocol.ts';
@@ -254,6 +254,7 @@ export class SupervisedToken implements Token {
     await this.#opening?.catch(() => undefined);
     this.#child?.kill();
     this.#child = undefined;
+    await untilTokensAreWritten();
   }
 
   /** Neither this class nor a client retries a generation, because each try may leave a key in the token. */
