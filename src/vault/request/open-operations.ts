@@ -2,6 +2,7 @@ import { hasCode, invariant, type Payload } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { CallContext } from '../plugin/operations/contexts.ts';
 import { neededCapability, type Operation } from '../plugin/operations/define-operation.ts';
+import { unlessUnreadable } from '../storage/unreadable.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { type ResolvedRequest, withRevision } from './resolved-request.ts';
 
@@ -18,11 +19,13 @@ export async function handleOpen(
   });
   const { backend, auditor } = deps;
   if (run.at === 'leader' && !backend.isLeader()) return (await backend.forward(request)).payload;
+  const loginIn = run.finishesLoginIn?.(payload);
+  const ofLogin = loginIn && unlessUnreadable(() => deps.namespaces.byUuid(loginIn));
   const resolved: ResolvedRequest = {
     request,
     operation,
     payload,
-    namespace: deps.namespaces.resolve(''),
+    namespace: ofLogin ?? deps.namespaces.resolve(''),
     policyPath: operation.policyPath(payload),
     nowMs: deps.clock.wallMs(),
   };

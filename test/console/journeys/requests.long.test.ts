@@ -89,13 +89,12 @@ journey('An auditor sees who logged in, and what waits for approval', {
     );
     await site.api('POST secret/data/db', { data: {} }, await ana.token());
   },
-  async steps({ page, open, inspect, conditions }) {
+  async steps({ page, open, inspect }) {
     const row = (name: string) => page.getByRole('row', { name }).first().waitFor();
     await open('/ui/audit?who=bea');
     await row('bea Logged in');
     await open('/ui/audit?who=ana-lopez');
-    // The record of a login's second step belongs to no namespace, so a tenant doesn't see it.
-    if (!conditions.has('namespace') || !conditions.has('mfa')) await row('ana-lopez Logged in');
+    await row('ana-lopez Logged in');
     await row('ana-lopez Needs approval');
     await inspect('audit');
   },

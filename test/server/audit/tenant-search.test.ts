@@ -4,6 +4,7 @@ import type { RequestOf } from '../../../src/lib/wire/index.ts';
 import { openFileSink } from '../../../src/plugins/audit-sinks/index.ts';
 import { findRecords } from '../../../src/server/audit/audit-search.ts';
 import { SEARCHES_WAITING_MAX } from '../../../src/vault/core-operations/audit-api/tenant-searches.ts';
+import { codeAt, keyIn } from '../../harness/second-factor.ts';
 import { sinkOptions, temporaryFolder } from '../../plugins/audit-sinks/chain-fixture.ts';
 import { auditHash } from '../../plugins/engines/kv/guarded/audit-trail.ts';
 import { rule, tenantsVault } from '../../vault/identity/guests.ts';
@@ -78,6 +79,25 @@ it('a tenant finds its failed logins, and its people by their names', async () =
   await v.call('kv.get', DB, v.asAuditor);
   expect(await v.namespacesOf({ operation: 'riddle.login', only: 'refused' })).toEqual(['shop/eu']);
   expect((await v.search({ who: 'audra' })).records).toMatchObject([{ name: 'riddle-audra' }]);
+});
+
+it('a tenant finds the second step of its logins, with right and wrong codes', async () => {
+  await using v = await audited();
+  for (const namespace of ['shop/eu', 'shopping']) {
+    const { id: entityId } = await v.login(namespace, 'ana');
+    const { id } = await v.call('mfa.putMethod', { issuer: 'Shop' }, { namespace });
+    const { url } = await v.call('mfa.adminGenerate', { methodId: id, entityId }, { namespace });
+    const required = { name: 'ana', methodIds: [id], entityIds: [entityId] };
+    await v.call('mfa.putRule', required, { namespace });
+    const login = { mount: 'riddle', name: 'ana', answer: 'ink' };
+    const waiting = await v.call('riddle.login', login, { namespace, token: undefined });
+    for (const code of ['wrong', codeAt(keyIn(url), v.clock.wallMs())]) {
+      const request = { requestId: waiting.mfaRequestId, codes: { [id]: code } };
+      await v.codeOf('mfa.validate', request, { token: undefined });
+    }
+  }
+  expect(await v.namespacesOf({ operation: 'mfa.validate' })).toEqual(['shop/eu', 'shop/eu']);
+  expect(await v.namespacesOf({ operation: 'mfa.validate', who: 'ana' })).toEqual(['shop/eu']);
 });
 
 it('records follow the id of a namespace, and not its name', async () => {

@@ -71,7 +71,10 @@ export function searchOperation(deps: AuditDeps): Operation {
 function viewOf({ audit, namespaces, operations }: AuditDeps, namespace: NamespaceRef): TenantView {
   return new TenantView(namespace, {
     hash: (value) => audit.hashOf(value),
-    isLogin: (name) => operations().get(name)?.run.kind === 'login',
+    isLogin(name) {
+      const run = operations().get(name)?.run;
+      return run?.kind === 'login' || (run?.kind === 'node' && run.finishesLoginIn !== undefined);
+    },
     pathOf: (id) => namespaces.byUuid(fromHex(id))?.path,
   });
 }

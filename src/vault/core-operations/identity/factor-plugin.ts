@@ -1,4 +1,5 @@
 import { StrongroomError } from '../../../lib/index.ts';
+import { locationOfWaiting } from '../../identity/factors/waiting-login.ts';
 import { type IdentityKind, identityArea, identityKind } from '../../identity/identity-records.ts';
 import { authResponse } from '../../plugin/logins/auth-response.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
@@ -95,6 +96,7 @@ function validate(deps: FactorDeps): Operation {
     run: {
       kind: 'node',
       at: 'leader',
+      finishesLoginIn: ({ requestId }) => locationOfWaiting(requestId)?.namespace,
       async handle({ signal, nowMs }, { requestId, codes }) {
         const outcome = await deps.runner.run(
           (storage) => finishLogin(deps, storage, { id: requestId, codes }, nowMs),

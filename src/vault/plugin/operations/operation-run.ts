@@ -1,3 +1,4 @@
+import type { Uuid } from '../../../barrier/index.ts';
 import type { Payload } from '../../../lib/index.ts';
 import type { TokenRecord } from '../../records/token-record.ts';
 import {
@@ -77,6 +78,8 @@ export type OperationRun<Request extends MessageSpec, Response extends MessageSp
       readonly kind: 'node';
       readonly at: 'here' | 'leader';
       readonly answersWhenCutOff?: true;
+      /** For the last step of a login: the namespace in which it is audited, if the request names one. */
+      finishesLoginIn?(request: MessageOf<Request>): Uuid | undefined;
       handle(
         c: CallContext,
         request: MessageOf<Request>,
@@ -134,5 +137,6 @@ export type BoundRun =
       readonly kind: 'node';
       readonly at: 'here' | 'leader';
       readonly answersWhenCutOff?: true;
+      finishesLoginIn?(request: Payload): Uuid | undefined;
       handle(c: CallContext, request: Payload): Payload | Promise<Payload>;
     };
