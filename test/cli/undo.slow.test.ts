@@ -297,6 +297,18 @@ it('an entity gets no alias without its groups, and a repeat says so', async () 
   expect((await v.call('identity.getEntity', { name })).aliases).toEqual([]);
 });
 
+it('an external group gets no alias while a policy denies by its old id', async () => {
+  const { accessor: mountAccessor } = await v.call('namespace.getAuth', { path: 'userpass' });
+  const { id } = await v.call('identity.putGroup', { name: 'ops', type: 'external' });
+  await v.call('identity.putGroupAlias', { name: 'admins', mountAccessor, canonicalId: id });
+  const policy = `path "secret/{{identity.groups.ids.${id}.name}}/*" { capabilities = ["deny"] }`;
+  await v.call('policy.put', { name: 'not-ops', policy });
+  const mistake = fromNow();
+  await v.call('identity.deleteGroup', { id }, ana);
+  expect(await undo(mistake)).toContain('left sys/policies/acl/not-ops');
+  expect((await v.call('identity.getGroup', { name: 'ops' })).alias?.name).toBeUndefined();
+});
+
 it.each([true, false])(
   'an external group gets its alias only with its MFA rule (deleted too: %s)',
   async (isDeleted) => {

@@ -7,6 +7,7 @@ import { ALREADY_BACK, type Outcome } from './selection.ts';
 
 export const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/g;
 const MFA_RULES = 'identity/mfa/login-enforcement/';
+const POLICIES = 'sys/policies/acl/';
 
 /** Reads the entity or group at the path of a history, or the one with this id. */
 export function identityAt(cli: Cli, path: string, id = '') {
@@ -36,7 +37,10 @@ export async function retie(
       const write = () => join(cli, groupId, isGroup ? 'memberGroupIds' : 'memberEntityIds', id);
       report.add(cli, path, await step(`add it to the group ${groupId}`, write));
     }
-  const outdated = await outdatedRules(cli, deletions, renewed);
+  const outdated = [
+    ...(await outdatedRules(cli, deletions, renewed)),
+    ...(await outdatedPolicies(cli, deletions, renewed)),
+  ];
   for (const path of outdated)
     report.add(cli, path, ['left', 'replace any old ids of entities and groups there']);
   // A group or its parent can deny access, so nobody may log in before all of them are back.
@@ -54,7 +58,10 @@ export async function retie(
       const write = () => cli.call(put, { mountAccessor, name, canonicalId: id, cas: 0 });
       const way = `create its alias at ${mountAccessor}`;
       if (isIncomplete)
-        report.add(cli, path, ['left', `${way} yourself, once its groups and MFA rules are back`]);
+        report.add(cli, path, [
+          'left',
+          `${way} yourself, once its groups and restrictions are back`,
+        ]);
       else report.add(cli, path, await step(`${way}, without custom metadata`, write));
     }
 }
@@ -72,6 +79,30 @@ async function outdatedRules(
   return listed.rules
     .filter(({ groupIds, entityIds }) => [...groupIds, ...entityIds].some(isLost))
     .map(({ name }) => MFA_RULES + name);
+}
+
+/** The paths of the policies whose templates name a group by the id that it has lost. */
+async function outdatedPolicies(
+  cli: Cli,
+  deletions: readonly messages.SettingVersion[],
+  renewed: (id: string) => string,
+): Promise<readonly string[]> {
+  const templates = deletions.flatMap(({ path, ties }) =>
+    ties && path.startsWith('identity/group/') && renewed(ties.id) !== ties.id
+      ? `identity.groups.ids.${ties.id}`
+      : [],
+  );
+  if (templates.length === 0) return [];
+  const find = async () => {
+    const found: string[] = [];
+    const { names } = await listAll(cli, 'policy.list', {}, 'names');
+    for (const name of names) {
+      const { policy } = await cli.call('policy.get', { name });
+      if (templates.some((one) => policy.includes(one))) found.push(POLICIES + name);
+    }
+    return found;
+  };
+  return (await unless(find(), 'auth.permission-denied')) ?? [POLICIES];
 }
 
 /** Names the ties that a returned entity or group lacks. They are not added, because somebody may have removed them since. */

@@ -87,7 +87,8 @@ export async function undeleteSetting(
   const { hidden = {} } = record;
   const values = messageOfJson(put.request, record.values);
   const adapted = declared.undelete?.adapt?.({ storage, namespace: c.namespace }, values, hidden);
-  const ties = declared.undelete?.ended?.({ storage, namespace: c.namespace }, hidden) ?? [];
+  const ties =
+    (await declared.undelete?.ended?.({ storage, namespace: c.namespace }, hidden)) ?? [];
   const payload = {
     ...requestOf(kind, { ...values, ...adapted?.values }),
     ...(mount && mountField(mount.path)),

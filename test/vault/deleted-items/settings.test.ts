@@ -171,18 +171,23 @@ it('a group joins no parent that the caller may not change, and then gets no ali
   expect([parentGroupIds, alias?.name]).toEqual([[], undefined]);
 });
 
-it('an external group gets no alias while an MFA rule names its old id', async () => {
-  const { v } = await start();
-  const { accessor: mountAccessor } = await v.call('namespace.getAuth', { path: 'approle' });
-  const { id } = await v.call('identity.putGroup', { name: 'ops', type: 'external' });
-  await v.call('identity.putGroupAlias', { name: 'admins', mountAccessor, canonicalId: id });
-  const method = await v.call('mfa.putMethod', { issuer: 'Shop' });
-  await v.call('mfa.putRule', { name: 'ops', methodIds: [method.id], groupIds: [id] });
-  await v.call('identity.deleteGroup', { id });
-  const { warnings } = await v.call('deleted.undelete', { item: 'identity/group/name/ops' });
-  expect(warnings[0]).toMatch(/must be created again, after the MFA rules/);
-  expect((await v.call('identity.getGroup', { name: 'ops' })).alias?.name).toBeUndefined();
-});
+it.each(['MFA rules', 'policies'])(
+  'an external group gets no alias while %s name its old id',
+  async (naming) => {
+    const { v } = await start();
+    const { accessor: mountAccessor } = await v.call('namespace.getAuth', { path: 'approle' });
+    const { id } = await v.call('identity.putGroup', { name: 'ops', type: 'external' });
+    await v.call('identity.putGroupAlias', { name: 'admins', mountAccessor, canonicalId: id });
+    const method = await v.call('mfa.putMethod', { issuer: 'Shop' });
+    const policy = `path "secret/{{identity.groups.ids.${id}.name}}/*" { capabilities = ["deny"] }`;
+    if (naming === 'policies') await v.call('policy.put', { name: 'ops', policy });
+    else await v.call('mfa.putRule', { name: 'ops', methodIds: [method.id], groupIds: [id] });
+    await v.call('identity.deleteGroup', { id });
+    const { warnings } = await v.call('deleted.undelete', { item: 'identity/group/name/ops' });
+    expect(warnings[0]).toContain(`must be created again, after the ${naming}`);
+    expect((await v.call('identity.getGroup', { name: 'ops' })).alias?.name).toBeUndefined();
+  },
+);
 
 it('a group does not take its alias away from the group that has it now', async () => {
   const { v } = await start();

@@ -4,9 +4,10 @@ import { readRules } from '../../identity/factors/factor-records.ts';
 import { MEMBERS_MAX } from '../../identity/group-members.ts';
 import { groupIdOfName, readGroup } from '../../identity/groups.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
-import type { WriteContext } from '../../plugin/operations/contexts.ts';
+import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
 import { text } from '../../plugin/operations/path-template.ts';
 import type { EndedTie, Setting } from '../../plugin/settings/setting.ts';
+import { storedPolicies } from '../../records/policy-record.ts';
 import { invalid } from './identity-settings.ts';
 import { splitMembers } from './split-members.ts';
 
@@ -44,15 +45,16 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
       warnings.push(`Members that are deleted, merged or disabled were left out: ${leftOut}`);
     return { values: { memberEntityIds, memberGroupIds }, warnings };
   },
-  ended({ storage, namespace }, { id: oldId, parents, alias, mountAccessor }) {
+  async ended(c, { id: oldId, parents, alias, mountAccessor }) {
     const memberships = textsIn(parents).map(membershipOf);
     if (alias === undefined) return memberships;
     const lost = `Its alias "${text(alias)}" must be created again`;
-    // Only an external group has an alias, and it gets a new id. Its people would log in without a second factor.
-    if (readRules(storage, namespace.uuid).some(({ groupIds }) => groupIds.includes(text(oldId))))
+    // Only an external group has an alias, and it gets a new id. Its people would escape a second factor or a deny.
+    const naming = await restrictionsNaming(c, text(oldId));
+    if (naming !== undefined)
       return [
         ...memberships,
-        { lost: `${lost}, after the MFA rules that name ${text(oldId)} have its new id` },
+        { lost: `${lost}, after the ${naming} that name ${text(oldId)} have its new id` },
       ];
     const login: EndedTie = {
       lost,
@@ -63,6 +65,16 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
     return [...memberships, login];
   },
 };
+
+async function restrictionsNaming(
+  { storage, namespace: { uuid } }: Pick<ReadContext, 'storage' | 'namespace'>,
+  id: string,
+): Promise<string | undefined> {
+  if (readRules(storage, uuid).some(({ groupIds }) => groupIds.includes(id))) return 'MFA rules';
+  for await (const [policy] of storedPolicies.walk(storage, uuid))
+    if (policy.text.includes(`identity.groups.ids.${id}`)) return 'policies';
+  return undefined;
+}
 
 function membershipOf(id: string): EndedTie {
   return {

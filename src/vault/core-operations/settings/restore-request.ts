@@ -30,7 +30,8 @@ export async function restoreRequest(backup: ReadContext, c: ReadContext, named:
   const values = { ...wanted, ...adapted?.values };
   if (current) fitTo(named, values, { wanted, current });
   const changed = differingFields(current ?? {}, values);
-  const lostTies = declared.undelete?.ended?.(c, saved ?? {}).map(({ lost }) => lost) ?? [];
+  const ties = await declared.undelete?.ended?.(c, saved ?? {});
+  const lostTies = ties?.map(({ lost }) => lost) ?? [];
   const warnings = current
     ? differingFields(wanted, values)
         .filter((name) => name in wanted)

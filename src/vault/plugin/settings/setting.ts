@@ -49,7 +49,10 @@ export interface Setting {
       saved: Payload,
     ): { readonly values?: Payload; readonly warnings: readonly string[] };
     /** Returns what its deletion has ended in other settings. */
-    ended?(c: Pick<ReadContext, 'storage' | 'namespace'>, saved: Payload): readonly EndedTie[];
+    ended?(
+      c: Pick<ReadContext, 'storage' | 'namespace'>,
+      saved: Payload,
+    ): Promise<readonly EndedTie[]>;
   };
   /** For an entity or group: what its read shows and its deletion ends, besides its values. The history records it. */
   readonly ties?: (c: ReadContext, target: Payload) => IdentityTies | undefined;
