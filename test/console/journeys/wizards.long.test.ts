@@ -106,7 +106,10 @@ journey('An administrator sets up SSH certificates', {
     await press('Set up');
     await fill('Users on your servers', 'deploy');
     await press('Create');
-    return await page.getByText(/^ssh-ed25519 /).innerText();
+    const key = page.getByText(/^ssh-ed25519 /);
+    // Playwright answers interruptions only while it waits for a state.
+    await key.waitFor();
+    return await key.innerText();
   },
   async check({ api }, key) {
     expect((await api('GET ssh/config/ca')).data.public_key.trim()).toBe(key.trim());
