@@ -69,9 +69,13 @@ function compact(messages: string): string {
     })
     .replace(/^ {2}readonly ('.*'): Method<\1, (.*)>;/gm, '$1:Method<string,$2>')
     .replace(/ ?([|,]) /g, '$1')
+    .replaceAll("Method<string,'unary',", 'Unary<')
     .replaceAll('|undefined;', '|U;')
     .replaceAll('readonly string[]', 'Texts')
     .replace(/:string(?=[;|])/g, ':S')
     .replace(/:number(?=[;|])/g, ':N')
-    .concat('\ntype S=string\ntype N=number\ntype U=undefined\ntype Texts=readonly string[]\n');
+    .replace(/:boolean(?=[;|])/g, ':B')
+    .concat('\ntype S=string\ntype N=number\ntype B=boolean\ntype U=undefined\n')
+    .concat('type Texts=readonly string[]\n')
+    .concat("type Unary<Request,Response>=Method<string,'unary',Request,Response>\n");
 }
