@@ -89,10 +89,13 @@ function buildInCopy(out: string, platforms: readonly string[]): void {
     const stash = ['git', '-c', 'user.name=release', '-c', 'user.email=', 'stash', 'create'];
     run(['git', 'archive', '--output', join(copy, 'sources.tar'), run(stash).trim() || 'HEAD']);
     run(['tar', '--no-same-permissions', '--no-same-owner', '-xf', 'sources.tar'], { cwd: copy });
+    const epoch = String(Date.parse(sourceDateOf('.')) / 1_000);
+    // The packages take over the times of the manual's files.
+    run(['find', '.', '-exec', 'touch', '-h', '-d', `@${epoch}`, '{}', '+'], { cwd: copy });
     const env = {
       ...process.env,
       SOURCE_COMMIT: commitOf('.'),
-      SOURCE_DATE_EPOCH: String(Date.parse(sourceDateOf('.')) / 1_000),
+      SOURCE_DATE_EPOCH: epoch,
       STRONGROOM_RELEASE_TOOLS: toolsFolder,
     };
     runVisibly([process.execPath, 'scripts/setup.mjs', '--no-native-code'], { cwd: copy, env });
