@@ -173,12 +173,24 @@ describe.runIf(softHsmInstalled)('a cluster file', () => {
     expect((await terminal.run(hold)).err).toContain('has changed since the script was made');
     write('cluster.yaml', agreed);
 
-    let consents: Promise<void> | undefined;
-    const held = await terminal.run(hold, {
+    let isKilled = false;
+    const crashed = await terminal.run(`echo $$ > pid; exec ${hold}`, {
       onOutput(all) {
         // The ceremony applies the file that was agreed on, whatever is written to it meanwhile.
         if (existsSync(join(folder, 'ceremony')))
           write('cluster.yaml', agreed.replaceAll('users/ben', 'users/eve'));
+        if (all.includes('operator consent'))
+          isKilled ||= process.kill(Number(readFileSync(join(folder, 'pid'), 'utf8')), 'SIGKILL');
+      },
+    });
+    expect(crashed.status).not.toBe(0);
+    const resume = 'strongroom ceremony resume ceremony -c cluster.yaml';
+    expect((await terminal.run(resume)).err).toContain('has changed since the script was made');
+    write('cluster.yaml', agreed);
+
+    let consents: Promise<void> | undefined;
+    const held = await terminal.run(resume, {
+      onOutput(all) {
         const [, ids] = /operator consent (.+) --identity/.exec(all) ?? [];
         if (ids !== undefined) consents ??= people.consent(ids.split(' '));
       },
