@@ -12,6 +12,7 @@ import {
 } from '../../../src/server/cluster/records/identity.ts';
 import { SystemRecords } from '../../../src/server/cluster/records/system-records.ts';
 import {
+  allowOwnFormat,
   noteFormatsInUse,
   prepareFormat,
   requireReadsAll,
@@ -145,6 +146,15 @@ it('the first link waits for every node, and then keeps older releases out', asy
     const note: unknown = JSON.parse(await readFile(join(dataDir, 'format.json'), 'utf8'));
     expect(note).toEqual({ version: 3, program: '3.0' });
   });
+});
+
+it('a first use in a new cluster waits for an older node, but not for one that is still starting', async () => {
+  await allowOwnFormat(records);
+  const prepare = (report: NodeReport | undefined) =>
+    prepareFormat({ records, reports: async () => new Map([[2, report]]) }, 'consistency', signal);
+  await expect(prepare(reportOf('2.0', 4))).rejects.toThrow('2 (2.0)');
+  await prepare(undefined);
+  expect(records.get('format/consistency')).toBeDefined();
 });
 
 it('the first link notices an older node that joins while the others are checked', async () => {

@@ -163,9 +163,15 @@ export async function prepareFormat(
 ): Promise<void> {
   const { records } = deps;
   const { record } = FEATURES[feature];
+  // A finished upgrade has checked every node, and each later join, so one that is away or still starting is no obstacle.
+  const reports: FormatDeps['reports'] = async () => {
+    const all = await deps.reports(signal);
+    if (allowedFormat(records) <= AUTOMATIC_FORMAT_MAX) return all;
+    return new Map([...all].filter(([, report]) => report !== undefined));
+  };
   while (records.get(record) === undefined) {
     const expected = untilNextJoin(records, record);
-    await requireAllNodesKnow(deps, feature, signal);
+    await requireAllNodesKnow({ records, reports }, feature, signal);
     if (await records.write(new Map([[record, Uint8Array.of(1)]]), expected, signal)) return;
   }
 }
