@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import {
   type Clock,
+  deferred,
   type ErrorCode,
   forkProgram,
   reportedError,
@@ -226,7 +227,7 @@ export class HsmProcess {
 
 /** A process that was disconnected ends by itself as soon as its call has returned. */
 function killAfterGrace(child: ChildProcess): void {
-  const { promise, resolve } = Promise.withResolvers<void>();
+  const { promise, resolve } = deferred<void>();
   const end = () => {
     timer.cancel();
     child.kill('SIGKILL');

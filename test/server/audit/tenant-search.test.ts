@@ -92,7 +92,7 @@ it('a tenant finds the second step of its logins, with right and wrong codes', a
     const login = { mount: 'riddle', name: 'ana', answer: 'ink' };
     const waiting = await v.call('riddle.login', login, { namespace, token: undefined });
     for (const code of ['wrong', codeAt(keyIn(url), v.clock.wallMs())]) {
-      const request = { requestId: waiting.mfaRequestId, codes: { [id]: code } };
+      const request = { requestId: String(waiting['mfaRequestId']), codes: { [id]: code } };
       await v.codeOf('mfa.validate', request, { token: undefined });
     }
   }
