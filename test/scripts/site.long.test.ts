@@ -173,7 +173,10 @@ describe.runIf(chromiumPath !== undefined)('the documentation site', () => {
   });
 
   it.each([
-    ['how do I restore a backup', /^\/docs\/guides\/operations\/backups\.html/],
+    [
+      'how do I restore a backup',
+      /^\/docs\/guides\/problems\/gone-or-wrong\.html#restore-a-backup$/,
+    ],
     ['revoke token', /^\/docs\/(?!reference\/api-reference)/],
     ['token.revoke', /^\/docs\/reference\/api-reference\/token\.html#tokenrevoke$/],
     ['kv.deleteVersions', /^\/docs\/reference\/api-reference\/kv\.html#kvdeleteversions$/],
