@@ -140,10 +140,10 @@ async function* watchOnce(
     }
   } catch (error) {
     const failure = failureFrom(error);
+    // A cancelled, denied or rate-limited watch says nothing about its node.
+    const isRefused = failure.traits.retry === 'never' || failure.code === 'request.rate-limited';
     if (isOutage(failure)) cutOff.add(node);
-    // A cancelled or denied watch is not retried, because it would fail on every node.
-    else if (options.signal?.aborted !== true && failure.traits.retry !== 'never')
-      caller.failed(node);
+    else if (options.signal?.aborted !== true && !isRefused) caller.failed(node);
     throw failure;
   }
   caller.failed(node);
