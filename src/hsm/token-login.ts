@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { errorMessage, hasCode, StrongroomError } from '../lib/index.ts';
-import type { HsmProcess } from './hsm-process.ts';
+import { type HsmProcess, untilTokensAreWritten } from './hsm-process.ts';
 import type { PinSource } from './pin-source.ts';
 import type { TokenFacts } from './process/protocol.ts';
 import type { TokenAddress, TokenDeadlines, TokenInfo } from './token.ts';
@@ -54,6 +54,8 @@ export class TokenLogin {
     const { environment: _own, passEnvironment: _too, ...address } = this.#address;
     const atMs = this.#options.clock.monotonicMs();
     const setup = await this.#setup().catch(() => '');
+    // The token must have counted an earlier process's attempt, or a wrong PIN would be tried again.
+    await untilTokensAreWritten();
     const facts = await this.#openModule(child, address);
     refuseEndangeredPin(facts);
     const version = await this.#pin.version();
