@@ -147,7 +147,12 @@ export async function requireAllNodesKnow(
   const { format, record, name } = FEATURES[feature];
   if (records.get(record) !== undefined) return;
   requireAllowed(allowedFormat(records), format, `create the first ${name}`);
-  const old = [...(await reports(signal))].filter(([, report]) => formatOf(report) < format);
+  // A finished upgrade has checked every node and each later join, so one that is away or still starting is no obstacle.
+  // The keys of namespaces still wait for it, because that refuses no request.
+  const mayBeAway = allowedFormat(records) > AUTOMATIC_FORMAT_MAX && feature !== 'keyRecords';
+  const old = [...(await reports(signal))].filter(([, report]) =>
+    report === undefined ? !mayBeAway : formatOf(report) < format,
+  );
   if (old.length === 0) return;
   throw new StrongroomError(
     'cluster.change-refused',
@@ -163,15 +168,9 @@ export async function prepareFormat(
 ): Promise<void> {
   const { records } = deps;
   const { record } = FEATURES[feature];
-  // A finished upgrade has checked every node, and each later join, so one that is away or still starting is no obstacle.
-  const reports: FormatDeps['reports'] = async () => {
-    const all = await deps.reports(signal);
-    if (allowedFormat(records) <= AUTOMATIC_FORMAT_MAX) return all;
-    return new Map([...all].filter(([, report]) => report !== undefined));
-  };
   while (records.get(record) === undefined) {
     const expected = untilNextJoin(records, record);
-    await requireAllNodesKnow({ records, reports }, feature, signal);
+    await requireAllNodesKnow(deps, feature, signal);
     if (await records.write(new Map([[record, Uint8Array.of(1)]]), expected, signal)) return;
   }
 }
