@@ -297,11 +297,14 @@ it('an entity gets no alias without its groups, and a repeat says so', async () 
   expect((await v.call('identity.getEntity', { name })).aliases).toEqual([]);
 });
 
-it('an external group gets no alias while a policy denies by its old id', async () => {
+it('an external group gets no alias while a policy restricts it by its old id', async () => {
   const { accessor: mountAccessor } = await v.call('namespace.getAuth', { path: 'userpass' });
   const { id } = await v.call('identity.putGroup', { name: 'ops', type: 'external' });
   await v.call('identity.putGroupAlias', { name: 'admins', mountAccessor, canonicalId: id });
-  const policy = `path "secret/{{identity.groups.ids.${id}.name}}/*" { capabilities = ["deny"] }`;
+  const policy = `path "secret/{{identity.groups.ids.${id}.name}}/*" {
+    capabilities = ["update"]
+    denied_parameters = { "ttl" = [] }
+  }`;
   await v.call('policy.put', { name: 'not-ops', policy });
   const mistake = fromNow();
   await v.call('identity.deleteGroup', { id }, ana);

@@ -97,7 +97,8 @@ async function outdatedPolicies(
     const found: string[] = [];
     const { names } = await listAll(cli, 'policy.list', {}, 'names');
     for (const name of names) {
-      const { policy } = await cli.call('policy.get', { name });
+      const read = cli.call('policy.get', { name });
+      const { policy = '' } = (await unless(read, 'policy.protected', 'policy.not-found')) ?? {};
       if (templates.some((one) => policy.includes(one))) found.push(POLICIES + name);
     }
     return found;

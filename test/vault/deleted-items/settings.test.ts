@@ -179,7 +179,10 @@ it.each(['MFA rules', 'policies'])(
     const { id } = await v.call('identity.putGroup', { name: 'ops', type: 'external' });
     await v.call('identity.putGroupAlias', { name: 'admins', mountAccessor, canonicalId: id });
     const method = await v.call('mfa.putMethod', { issuer: 'Shop' });
-    const policy = `path "secret/{{identity.groups.ids.${id}.name}}/*" { capabilities = ["deny"] }`;
+    const policy = `path "secret/{{identity.groups.ids.${id}.name}}/*" {
+    capabilities = ["update"]
+    denied_parameters = { "ttl" = [] }
+  }`;
     if (naming === 'policies') await v.call('policy.put', { name: 'ops', policy });
     else await v.call('mfa.putRule', { name: 'ops', methodIds: [method.id], groupIds: [id] });
     await v.call('identity.deleteGroup', { id });
