@@ -90,7 +90,7 @@ function buildInCopy(out: string, platforms: readonly string[]): void {
     run(['git', 'archive', '--output', join(copy, 'sources.tar'), run(stash).trim() || 'HEAD']);
     run(['tar', '--no-same-permissions', '--no-same-owner', '-xf', 'sources.tar'], { cwd: copy });
     const epoch = String(Date.parse(sourceDateOf('.')) / 1_000);
-    // The packages take over the times of the manual's files.
+    // The .deb and .rpm store each file's modification time, which must be the same in every build.
     run(['find', '.', '-exec', 'touch', '-h', '-d', `@${epoch}`, '{}', '+'], { cwd: copy });
     const env = {
       ...process.env,

@@ -140,7 +140,7 @@ async function* watchOnce(
     }
   } catch (error) {
     const failure = failureFrom(error);
-    // A cancelled, denied or rate-limited watch says nothing about its node.
+    // The node is not marked as failed if the watch was cancelled, denied or rate-limited.
     const isRefused = failure.traits.retry === 'never' || failure.code === 'request.rate-limited';
     if (isOutage(failure)) cutOff.add(node);
     else if (options.signal?.aborted !== true && !isRefused) caller.failed(node);

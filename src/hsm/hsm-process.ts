@@ -30,7 +30,7 @@ const REWRITING: readonly HsmMethod[] = ['login', 'changePin', 'trustCarrier'];
 const GRACE_MS = 2_000;
 const graces = new Set<Promise<void>>();
 
-/** A program must await this before it exits, because a container's end kills all its processes. */
+/** Waits for the calls in their grace period. Await it before exiting, because a container then kills its other processes. */
 export async function untilTokensAreWritten(): Promise<void> {
   await Promise.all(graces);
 }
@@ -225,7 +225,7 @@ export class HsmProcess {
   }
 }
 
-/** A process that was disconnected ends by itself as soon as its call has returned. */
+/** Kills a disconnected process if it is still running after the grace period. It normally exits when its call returns. */
 function killAfterGrace(child: ChildProcess): void {
   const { promise, resolve } = deferred<void>();
   const end = () => {
@@ -234,7 +234,7 @@ function killAfterGrace(child: ChildProcess): void {
     graces.delete(promise);
     resolve();
   };
-  // A disposal waits for this, so it must end even if the caller's clock stands still.
+  // The timer uses the system clock, because closing a token would hang if a test's clock never advanced.
   const timer = systemClock.after(GRACE_MS, end);
   child.once('exit', end);
   graces.add(promise);

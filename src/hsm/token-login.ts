@@ -54,7 +54,7 @@ export class TokenLogin {
     const { environment: _own, passEnvironment: _too, ...address } = this.#address;
     const atMs = this.#options.clock.monotonicMs();
     const setup = await this.#setup().catch(() => '');
-    // The token must have counted an earlier process's attempt, or a wrong PIN would be tried again.
+    // A previous login must finish first, so that the token's counter shows whether its PIN was wrong.
     await untilTokensAreWritten();
     const facts = await this.#openModule(child, address);
     refuseEndangeredPin(facts);

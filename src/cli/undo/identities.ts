@@ -81,7 +81,7 @@ async function outdatedRules(
     .map(({ name }) => MFA_RULES + name);
 }
 
-/** The paths of the policies whose templates name a group by the id that it has lost. */
+/** The paths of the policies whose templates name a group by its previous id. */
 async function outdatedPolicies(
   cli: Cli,
   deletions: readonly messages.SettingVersion[],

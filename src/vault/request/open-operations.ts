@@ -19,13 +19,13 @@ export async function handleOpen(
   });
   const { backend, auditor } = deps;
   if (run.at === 'leader' && !backend.isLeader()) return (await backend.forward(request)).payload;
-  const loginIn = run.finishesLoginIn?.(payload);
-  const ofLogin = loginIn && unlessUnreadable(() => deps.namespaces.byUuid(loginIn));
+  const uuid = run.finishesLoginIn?.(payload);
+  const loginNamespace = uuid && unlessUnreadable(() => deps.namespaces.byUuid(uuid));
   const resolved: ResolvedRequest = {
     request,
     operation,
     payload,
-    namespace: ofLogin ?? deps.namespaces.resolve(''),
+    namespace: loginNamespace ?? deps.namespaces.resolve(''),
     policyPath: operation.policyPath(payload),
     nowMs: deps.clock.wallMs(),
   };

@@ -147,11 +147,12 @@ export async function requireAllNodesKnow(
   const { format, record, name } = FEATURES[feature];
   if (records.get(record) !== undefined) return;
   requireAllowed(allowedFormat(records), format, `create the first ${name}`);
-  // A finished upgrade has checked every node and each later join, so one that is away or still starting is no obstacle.
-  // The keys of namespaces still wait for it, because that refuses no request.
-  const mayBeAway = allowedFormat(records) > AUTOMATIC_FORMAT_MAX && feature !== 'keyRecords';
+  // Unreachable nodes are ignored after a finished upgrade, because it checked their release, and so does each join.
+  // The move of namespace keys still waits for them, because postponing it fails no request.
+  const ignoresUnreachable =
+    allowedFormat(records) > AUTOMATIC_FORMAT_MAX && feature !== 'keyRecords';
   const old = [...(await reports(signal))].filter(([, report]) =>
-    report === undefined ? !mayBeAway : formatOf(report) < format,
+    report === undefined ? !ignoresUnreachable : formatOf(report) < format,
   );
   if (old.length === 0) return;
   throw new StrongroomError(

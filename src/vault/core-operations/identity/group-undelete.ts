@@ -49,7 +49,7 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
     const memberships = textsIn(parents).map(membershipOf);
     if (alias === undefined) return memberships;
     const lost = `Its alias "${text(alias)}" must be created again`;
-    // Only an external group has an alias, and it gets a new id. Its people would escape a second factor, an approval or a limit.
+    // Only an external group has an alias, and it gets a new id. Rules that name the old id would not restrict its members.
     const naming = await restrictionsNaming(c, text(oldId));
     if (naming !== undefined)
       return [
