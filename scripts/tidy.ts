@@ -141,6 +141,19 @@ function secretsComparedInConstantTime(): void {
   }
 }
 
+/**
+ * V8 allocates a function in the old generation if it is written directly after `object.property =`. There it keeps its
+ * whole request alive until a full collection, which costs a write a tenth of its time.
+ */
+function noFunctionAssignedInRequests(): void {
+  const assigned = /\.#?\w+ (?:\?\?)?= (?:async )?(?:\([^()]*\)|\w+) =>/;
+  const ofRequests = /^src\/(?:api\/(?:calls|grpc|http)|vault\/(?:request|storage|tenants))\//;
+  for (const file of sources.filter((path) => ofRequests.test(path)))
+    for (const [at, line] of readFileSync(file, 'utf8').split('\n').entries())
+      if (assigned.test(line))
+        problems.push(`${file}:${at + 1}: assign this function to a constant first`);
+}
+
 /** Checks that the protocol files match the declared operations. */
 function protocolInStep(): void {
   for (const file of staleFiles().keys())
@@ -168,6 +181,7 @@ noLeftovers();
 problems.push(...unclearFolders(sources));
 noUrlForAPath();
 secretsComparedInConstantTime();
+noFunctionAssignedInRequests();
 for (const file of sources)
   for (const line of catchAlls(readFileSync(file, 'utf8')))
     problems.push(`${file}:${line}: every failure is discarded, name the codes with rethrowUnless`);

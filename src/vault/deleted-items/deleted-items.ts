@@ -57,14 +57,14 @@ export class DeletedItems implements DeletionKeeper {
   ): void {
     const wait = this.runningTime.begin(storage, waitingMs);
     const deletedAtMs = wait.purgeAtMs - waitingMs;
-    const author = storage.author?.();
+    const { author } = storage;
     putItem(storage, namespace, { ...deletion, ...wait, deletedAtMs, author }, wait.purgeAtMs);
   }
 
   /** Like `add`, but the leader begins the wait afterwards. */
   addUncounted(storage: StorageTransaction, namespace: Uuid, deletion: Deletion): void {
     const times = { deletedAtMs: this.#deps.clock.wallMs(), waitingMs: this.waitingMs(storage) };
-    addDeletedItem(storage, namespace, { ...deletion, ...times, author: storage.author?.() });
+    addDeletedItem(storage, namespace, { ...deletion, ...times, author: storage.author });
   }
 
   /** Whether the item stays after its waiting time, until the custodians consent to its purge. */

@@ -146,7 +146,7 @@ export class WriteRunner {
           const work = (storage: StorageTransaction) => {
             if (isAuthorised(resolved) && resolved.dependsOnStored)
               this.#reauthorise(resolved, storage);
-            if (isAuthorised(resolved)) storage.author = () => authorOf(resolved.caller);
+            if (isAuthorised(resolved)) storage.author = authorOf(resolved.caller);
             storage.isDiskFull = this.#growth.isDiskFull;
             const known = new WritingContext(this.#deps, resolved, storage);
             known.growthBytesMax = limit?.bytesMax;
@@ -294,7 +294,7 @@ export class WriteRunner {
       const responseOf = options?.answer;
       let attempt: WritingContext | undefined;
       const watched: typeof work = (storage) => {
-        if (isAuthorised(resolved)) storage.author = () => authorOf(resolved.caller);
+        if (isAuthorised(resolved)) storage.author = authorOf(resolved.caller);
         storage.isDiskFull = this.#growth.isDiskFull;
         if (setting === undefined) return work(storage);
         attempt = new WritingContext(this.#deps, resolved, storage);

@@ -87,8 +87,8 @@ export interface StorageView extends Disposable {
  * it is refused and runs again. Reads include the transaction's own writes.
  */
 export interface StorageTransaction extends StorageView {
-  /** Names the caller whose request has opened the transaction, for the deleted items that it leaves. */
-  author?: () => { readonly name: string; readonly entityId?: string };
+  /** The caller whose request has opened the transaction, for the deleted items that it leaves. */
+  author?: { readonly name: string; readonly entityId?: string };
   /** Whether a disk is nearly full, so that a request must leave out optional records. */
   isDiskFull?: () => boolean;
   /** The revision that last wrote a record, before this transaction; 0 if there is no such record. */
