@@ -21,6 +21,9 @@ export interface Caller {
   readonly guest?: KnownIdentity | undefined;
 }
 
+/** A valid token without its policies, which can take long to compile. */
+export type TokenHolder = Pick<Caller, 'record' | 'hash' | 'namespace'>;
+
 /** Whether the root namespace's own policies have allowed the request. A tenant's group makes nobody an operator. */
 export function isOperator({ namespace, withoutGuestRights }: Caller): boolean {
   return namespace.path === '' && withoutGuestRights === undefined;

@@ -44,7 +44,7 @@ export function lookups(deps: RequestDeps): Lookups {
       unlessUnreadable(() => auditedHeadersOf(records, deps.auditor.hash, valueOf)),
     knows(token) {
       try {
-        return authenticator.isValid(token, clock.wallMs());
+        return authenticator.holderOf(token, clock.wallMs()) !== undefined;
       } catch (error) {
         // The caller is not authenticated, so they must not learn why their token cannot be checked.
         rethrowUnless(error, ANY_CODE);

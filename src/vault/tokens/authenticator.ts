@@ -11,7 +11,7 @@ import type { IdentitySource } from '../identity/identity-source.ts';
 import type { MountTable } from '../mounts/mount-table.ts';
 import { type NamespaceRegistry, relativePath } from '../namespaces/namespace-registry.ts';
 import type { AclSource } from '../policy-store/acl-source.ts';
-import type { Caller } from '../records/caller.ts';
+import type { Caller, TokenHolder } from '../records/caller.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { ROOT_NAMESPACE, systemKind } from '../records/record-areas.ts';
 import type { TokenRecord } from '../records/token-record.ts';
@@ -233,21 +233,22 @@ export class Authenticator {
     return caller;
   }
 
-  /** Whether a token is valid. Unlike `find`, it reads no policy, because preparing a large one takes long. */
-  isValid(token: string, nowMs: number): boolean {
+  /** Like `find`, but it reads no policy, because preparing a large one takes long. */
+  holderOf(token: string, nowMs: number): TokenHolder | undefined {
     const key = this.#tokenKey();
     const known = this.#known.get(token);
     const found = known ?? this.#identify(key, token);
     const namespace = found && this.#namespaces.byUuid(found.namespace);
     if (found === undefined || namespace === undefined)
-      return isSignedToken(token) && this.find(token, nowMs) !== undefined;
+      return isSignedToken(token) ? this.find(token, nowMs) : undefined;
     const { batch, hash } = found;
-    const isValid =
-      batch === undefined
-        ? this.validRecord(hash, namespace, nowMs) !== undefined
-        : this.#hasCurrentKey(batch) && this.#identityOf(batch, namespace, nowMs) !== 'invalid';
-    if (isValid && known === undefined) this.#remember(token, found);
-    return isValid;
+    if (batch !== undefined && !this.#hasCurrentKey(batch)) return undefined;
+    const record = batch ?? this.#life.read(namespace, hash);
+    if (record === undefined || this.#identityOf(record, namespace, nowMs) === 'invalid')
+      return undefined;
+    found.seen = record;
+    if (known === undefined) this.#remember(token, found);
+    return { record, hash, namespace };
   }
 
   /** The reason why `authenticate` refuses a token. Its holder must not see this. */

@@ -13,7 +13,7 @@ export function isLiving(
   hash: string,
   nowMs: number,
 ): boolean {
-  return unlessDamaged(() => authenticator.findByHash(hash, namespace, nowMs)) !== undefined;
+  return unlessDamaged(() => authenticator.validRecord(hash, namespace, nowMs)) !== undefined;
 }
 
 /**

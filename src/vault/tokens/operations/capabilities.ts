@@ -1,8 +1,7 @@
 import { relativePath } from '../../namespaces/namespace-registry.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { capabilitiesAt } from '../../policy/capabilities-at.ts';
-import { whenRulesReady } from '../../policy-store/index.ts';
-import { findToken, type TokenDeps } from '../find-token.ts';
+import { findCaller, type TokenDeps } from '../find-token.ts';
 import * as messages from '../token-messages.ts';
 
 /** Paths whose capabilities are looked up in one turn of the event loop. */
@@ -28,9 +27,7 @@ export function capabilitiesOperation(deps: TokenDeps): Operation {
       kind: 'read',
       async handle(context, request) {
         const isSelf = request.token === '' && request.accessor === '';
-        const about = isSelf
-          ? context.caller
-          : (await whenRulesReady(() => findToken(deps, context, request))).caller;
+        const about = isSelf ? context.caller : await findCaller(deps, context, request);
         const { guests } = deps.authenticator;
         const below = relativePath(about.namespace, context.namespace);
         const paths: { readonly path: string; readonly capabilities: readonly string[] }[] = [];

@@ -2,16 +2,15 @@ import { hasCode } from '../../../lib/index.ts';
 import { pageOf } from '../../plugin/messages/common-fields.ts';
 import type { ReadContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
-import { whenRulesReady } from '../../policy-store/index.ts';
 import type { Caller } from '../../records/caller.ts';
 import { systemArea, systemKind } from '../../records/record-areas.ts';
 import { unlessDamaged } from '../../storage/damaged.ts';
 import { describedToken } from '../describe-token.ts';
-import { byTokenOrAccessor, findToken, locationOf, type TokenDeps } from '../find-token.ts';
+import { byTokenOrAccessor, findCaller, locationOf, type TokenDeps } from '../find-token.ts';
 import { ownName } from '../known-name.ts';
 import { isLiving, livingPage } from '../living-tokens.ts';
 import * as messages from '../token-messages.ts';
-import { locationOfAccessor, readToken, type TokenLocation } from '../token-store.ts';
+import { locationOfAccessor, readToken } from '../token-store.ts';
 import { findWrapped, isWrappedAccessor, wrappedArea } from '../wrapped-response.ts';
 
 export function lookupOperations(deps: TokenDeps): readonly Operation[] {
@@ -27,11 +26,9 @@ export function lookupOperations(deps: TokenDeps): readonly Operation[] {
         kind: 'read',
         async handle(context, request) {
           try {
-            const { location, caller } = await whenRulesReady(() =>
-              findToken(deps, context, request),
-            );
+            const caller = await findCaller(deps, context, request);
             return {
-              ...describeForLookup(deps, context, location, caller),
+              ...describeForLookup(deps, context, caller),
               namespace: caller.namespace.path,
               token: request.token,
             };
@@ -54,7 +51,7 @@ export function lookupOperations(deps: TokenDeps): readonly Operation[] {
       run: {
         kind: 'read',
         handle: (context) => ({
-          ...describeForLookup(deps, context, locationOf(context.caller), context.caller),
+          ...describeForLookup(deps, context, context.caller),
           namespace: context.caller.namespace.path,
         }),
       },
@@ -100,14 +97,9 @@ export function lookupOperations(deps: TokenDeps): readonly Operation[] {
   ];
 }
 
-function describeForLookup(
-  deps: TokenDeps,
-  context: ReadContext,
-  location: TokenLocation,
-  seen: Caller,
-) {
+function describeForLookup(deps: TokenDeps, context: ReadContext, seen: Caller) {
   // The record is read from the view, so that uses and renewals match the revision of the response.
-  const record = readToken(context.storage, location) ?? seen.record;
+  const record = readToken(context.storage, locationOf(seen)) ?? seen.record;
   const expiresAtMs = deps.authenticator.endOf(record);
   return {
     ...describedToken(record, expiresAtMs, context.nowMs, seen.identity),

@@ -3,7 +3,7 @@ import { authResponse } from '../../plugin/logins/auth-response.ts';
 import { type CurrentGrant } from '../../plugin/logins/proof.ts';
 import type { WriteContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
-import type { Caller } from '../../records/caller.ts';
+import type { TokenHolder } from '../../records/caller.ts';
 import { TOKEN_TTL_MAX_MS } from '../../records/token-record.ts';
 import { isBatchToken } from '../batch-token.ts';
 import { countClient } from '../client-records.ts';
@@ -18,7 +18,7 @@ import { putToken } from '../token-uses.ts';
 export function renewOperations(deps: TokenDeps): readonly Operation[] {
   const renew = (
     context: WriteContext,
-    caller: Caller,
+    caller: TokenHolder,
     incrementMs: number,
     grant: CurrentGrant | undefined,
   ) => {
@@ -63,7 +63,7 @@ export function renewOperations(deps: TokenDeps): readonly Operation[] {
         kind: 'write',
         renews: (context, request) => findToken(deps, context, request).record,
         handle: (context, request, grant) =>
-          renew(context, findToken(deps, context, request).caller, request.incrementMs, grant),
+          renew(context, findToken(deps, context, request), request.incrementMs, grant),
       },
     }),
     defineOperation({

@@ -2,13 +2,19 @@ import { hasCode, invalidRequest, StrongroomError } from '../../../lib/index.ts'
 import { relativePath } from '../../namespaces/namespace-registry.ts';
 import type { WriteContext } from '../../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
-import type { Caller } from '../../records/caller.ts';
+import type { TokenHolder } from '../../records/caller.ts';
 import { systemArea, systemKind } from '../../records/record-areas.ts';
 import type { TokenRecord } from '../../records/token-record.ts';
 import { isDamaged } from '../../storage/damaged.ts';
 import { isBatchToken } from '../batch-token.ts';
 import { replaceDamaged } from '../damaged-token.ts';
-import { byTokenOrAccessor, findToken, locationOf, type TokenDeps } from '../find-token.ts';
+import {
+  byTokenOrAccessor,
+  findToken,
+  locationOf,
+  type NamedToken,
+  type TokenDeps,
+} from '../find-token.ts';
 import * as messages from '../token-messages.ts';
 import { badToken, locationOfAccessor, readToken } from '../token-store.ts';
 import { putToken } from '../token-uses.ts';
@@ -17,7 +23,7 @@ import { findWrapped, wrappedArea } from '../wrapped-response.ts';
 export function revokeOperations(deps: TokenDeps): readonly Operation[] {
   const revoke = (
     context: WriteContext,
-    caller: Caller,
+    caller: TokenHolder,
     how: NonNullable<TokenRecord['revoked']>,
   ) => {
     if (caller.record.type === 'batch') throw invalidRequest('batch tokens cannot be revoked');
@@ -53,7 +59,7 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
         kind: 'write',
         handle(context, request) {
           try {
-            return revoke(context, findToken(deps, context, request).caller, how);
+            return revoke(context, findToken(deps, context, request), how);
           } catch (error) {
             const isUnreadable = hasCode(error, 'barrier.tampered') && how === 'with-children';
             if (isUnreadable && revokeDamaged(deps, context, request)) return {};
@@ -62,7 +68,7 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
             if (wrapped === undefined) {
               if (revokeExpired(deps, context, request)) return { hadEnded: true };
               const isInOtherNamespace =
-                deps.authenticator.find(request.token, context.nowMs) !== undefined;
+                deps.authenticator.holderOf(request.token, context.nowMs) !== undefined;
               throw isInOtherNamespace ? wrongNamespace() : error;
             }
             // From now on, the wrapped response can't be opened.
@@ -98,7 +104,7 @@ export function revokeOperations(deps: TokenDeps): readonly Operation[] {
 function revokeExpired(
   { authenticator, revoked }: TokenDeps,
   context: WriteContext,
-  { token, accessor }: Parameters<typeof findToken>[2],
+  { token, accessor }: NamedToken,
 ): boolean {
   const { storage, namespace, nowMs } = context;
   const holder =
@@ -124,7 +130,7 @@ function revokeExpired(
 function revokeDamaged(
   deps: TokenDeps,
   context: WriteContext,
-  { token, accessor }: Parameters<typeof findToken>[2],
+  { token, accessor }: NamedToken,
 ): boolean {
   const { storage, namespace } = context;
   const hash =
