@@ -1,5 +1,5 @@
 import type { Uuid } from '../../barrier/index.ts';
-import { eachInSteps, inSlices, type Requester } from '../../lib/index.ts';
+import { eachInSteps, inSlices, type Requester, slicePacer } from '../../lib/index.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
@@ -36,13 +36,16 @@ export async function dropGroup(
       eachInSteps(known, (id) => storage.delete(members, [group.id, id])),
       requester,
     );
+  const pacer = slicePacer(requester);
   for (const id of group.memberGroups) {
+    await pacer.pause();
     const member = readGroup(storage, namespace, id);
     if (member === undefined) continue;
     const parents = member.parents.filter((parent) => parent !== group.id);
     putGroup(storage, namespace, { ...member, parents }, member);
   }
   for (const id of group.parents) {
+    await pacer.pause();
     const parent = readGroup(storage, namespace, id);
     if (parent === undefined) continue;
     const memberGroups = parent.memberGroups.filter((member) => member !== group.id);

@@ -1,5 +1,13 @@
 import type { Uuid } from '../../barrier/index.ts';
-import { invalidRequest, type Requester, StrongroomError, slicePacer } from '../../lib/index.ts';
+import {
+  atOnce,
+  invalidRequest,
+  mapInSteps,
+  type Requester,
+  type Steps,
+  StrongroomError,
+  slicePacer,
+} from '../../lib/index.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { putEntity, readEntity } from './entities.ts';
 import { putGroup, readGroup, withMemberships } from './groups.ts';
@@ -68,16 +76,17 @@ export async function setMembers(
  * Sets the groups that are members of another group. Both sides are updated, so that an entity's indirect groups can be
  * found. @throws StrongroomError `request.invalid` if the groups form a cycle or are nested too deeply
  */
-export function withMemberGroups(
+export function* withMemberGroupsInSteps(
   storage: StorageTransaction,
   namespace: Uuid,
   group: GroupRecord,
   wanted: readonly string[],
-): GroupRecord {
+): Steps<GroupRecord> {
   const groupOf = (id: string) => readGroup(storage, namespace, id);
   const after = [...new Set(wanted)];
   const above = new Set(groupsAbove([group], groupOf).map(({ id }) => id));
   for (const id of after) {
+    yield;
     const member = groupOf(id);
     if (member === undefined) throw invalid(`invalid group ID ${JSON.stringify(id)}`);
     if (above.has(id))
@@ -88,21 +97,28 @@ export function withMemberGroups(
       putGroup(storage, namespace, { ...member, parents: [...member.parents, group.id] }, member);
   }
   for (const id of group.memberGroups) {
+    yield;
     const member = after.includes(id) ? undefined : groupOf(id);
     if (member === undefined) continue;
     const parents = member.parents.filter((parent) => parent !== group.id);
     putGroup(storage, namespace, { ...member, parents }, member);
   }
   const changed = { ...group, memberGroups: after };
-  const below = levels(after, (id) => groupOf(id)?.memberGroups ?? []);
-  const over = levels(group.parents, (id) => groupOf(id)?.parents ?? []);
+  const below = yield* levels(after, (id) => groupOf(id)?.memberGroups ?? []);
+  const over = yield* levels(group.parents, (id) => groupOf(id)?.parents ?? []);
   if (below + over + 1 > NESTED_MAX)
     throw invalid(`groups would be nested more than ${NESTED_MAX} deep`);
   return changed;
 }
 
+export function withMemberGroups(
+  ...change: Parameters<typeof withMemberGroupsInSteps>
+): GroupRecord {
+  return atOnce(withMemberGroupsInSteps(...change));
+}
+
 /** Number of nesting levels, counted from these groups. */
-function levels(start: readonly string[], next: (id: string) => readonly string[]): number {
+function* levels(start: readonly string[], next: (id: string) => readonly string[]): Steps<number> {
   const seen = new Set<string>();
   let count = 0;
   for (let level = start; level.length > 0; count++) {
@@ -110,7 +126,8 @@ function levels(start: readonly string[], next: (id: string) => readonly string[
     for (const id of level) seen.add(id);
     if (seen.size > GROUPS_OF_ONE_MAX)
       throw invalid(`more than ${GROUPS_OF_ONE_MAX} groups would be connected`);
-    level = [...new Set(level.flatMap(next))];
+    const found = yield* mapInSteps(level, next);
+    level = [...new Set(found.flat())];
   }
   return count;
 }

@@ -1,5 +1,6 @@
+import { inSlices } from '../../../lib/index.ts';
 import { dropGroup } from '../../identity/drop-group.ts';
-import { membersOf, setMembers, withMemberGroups } from '../../identity/group-members.ts';
+import { membersOf, setMembers, withMemberGroupsInSteps } from '../../identity/group-members.ts';
 import { groupIdOfName, newGroupRecord, putGroup, readGroup } from '../../identity/groups.ts';
 import { type GroupRecord, identityKind } from '../../identity/identity-records.ts';
 import { requireOuterCapacity, withOuterMembers } from '../../identity/outer-members.ts';
@@ -96,16 +97,25 @@ async function changeGroup(
     updatedAtMs: nowMs,
   };
   const { memberEntityIds, memberGroupIds } = request;
+  const requester = requesterOf(c);
   const members =
-    memberEntityIds && splitMembers(c, 'entity', memberEntityIds.items, base.outerEntities);
-  const groups = memberGroupIds && splitMembers(c, 'group', memberGroupIds.items, base.outerGroups);
+    memberEntityIds &&
+    (await inSlices(
+      splitMembers(c, 'entity', memberEntityIds.items, base.outerEntities),
+      requester,
+    ));
+  const groups =
+    memberGroupIds &&
+    (await inSlices(splitMembers(c, 'group', memberGroupIds.items, base.outerGroups), requester));
   const nested =
-    groups === undefined ? changed : withMemberGroups(storage, namespace, changed, groups.own);
+    groups === undefined
+      ? changed
+      : await inSlices(withMemberGroupsInSteps(storage, namespace, changed, groups.own), requester);
   const record = withOuterMembers(nested, members?.outer, groups?.outer);
   requireOuterCapacity(storage, namespace, record, before);
   putGroup(storage, namespace, record, before);
   if (members !== undefined && base.type === 'internal')
-    await setMembers(storage, namespace, record.id, members.own, requesterOf(c));
+    await setMembers(storage, namespace, record.id, members.own, requester);
   const made = { id: record.id, name: record.name, isNew: before === undefined };
   const isTaken = !made.isNew && !isInPath && request.id === '';
   return isTaken && base.type === 'internal' && (members ?? groups)

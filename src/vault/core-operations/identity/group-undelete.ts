@@ -1,4 +1,4 @@
-import type { Payload } from '../../../lib/index.ts';
+import { atOnce, type Payload } from '../../../lib/index.ts';
 import { readEntity } from '../../identity/entities.ts';
 import { readRules } from '../../identity/factors/factor-records.ts';
 import { MEMBERS_MAX } from '../../identity/group-members.ts';
@@ -24,8 +24,8 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
     const { uuid } = c.namespace;
     const entities = textsIn(values['memberEntityIds']);
     const groups = textsIn(values['memberGroupIds']);
-    const outerEntities = new Set(splitMembers(c, 'entity', entities).outer);
-    const outerGroups = new Set(splitMembers(c, 'group', groups).outer);
+    const outerEntities = new Set(atOnce(splitMembers(c, 'entity', entities)).outer);
+    const outerGroups = new Set(atOnce(splitMembers(c, 'group', groups)).outer);
     // Offboarding could not take a person out of a group that was deleted at the time.
     const memberEntityIds = entities.filter((id) => {
       const entity = readEntity(storage, uuid, id);

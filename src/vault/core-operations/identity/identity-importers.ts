@@ -2,7 +2,7 @@
  * Stores the entities and groups of another vault with their ids, because tokens, policies and applications know them.
  * A newer snapshot may give a name or an alias to somebody else, so an item takes it from its previous holder.
  */
-import { invalidRequest } from '../../../lib/index.ts';
+import { atOnce, invalidRequest } from '../../../lib/index.ts';
 import { dropAliasIndex, dropEntity } from '../../identity/drop-entity.ts';
 import { dropGroup, dropGroupAliasIndex } from '../../identity/drop-group.ts';
 import {
@@ -139,7 +139,7 @@ const member: Importer<object> = {
   put(c, name) {
     const [groupId = '', entityId = ''] = name.split('/');
     const [to, who] = [groupAt(c, groupId), entityAt(c, entityId)];
-    if (to?.type === 'internal' && splitMembers(c, 'entity', [entityId]).outer.length > 0)
+    if (to?.type === 'internal' && atOnce(splitMembers(c, 'entity', [entityId])).outer.length > 0)
       return setOuterMember(c, to, 'outerEntities', entityId, true);
     if (to === undefined || who === undefined)
       throw invalidRequest(
@@ -164,7 +164,7 @@ const memberGroup: Importer<object> = {
     const parent = groupAt(c, parentId);
     if (parent === undefined)
       throw invalidRequest('the group was not imported into this namespace');
-    if (splitMembers(c, 'group', [id]).outer.length > 0)
+    if (atOnce(splitMembers(c, 'group', [id])).outer.length > 0)
       setOuterMember(c, parent, 'outerGroups', id, true);
     else setMemberGroups(c, parent, [...parent.memberGroups, id]);
   },

@@ -1,6 +1,6 @@
 /** Decides which members of a group belong to its own namespace, and which to one above. */
 import type { Uuid } from '../../../barrier/index.ts';
-import { fromHex } from '../../../lib/index.ts';
+import { fromHex, type Steps } from '../../../lib/index.ts';
 import { readEntity } from '../../identity/entities.ts';
 import { readGroup } from '../../identity/groups.ts';
 import { read as readNamespace } from '../../namespaces/stored-namespaces.ts';
@@ -15,12 +15,12 @@ type Scope = Pick<ReadContext, 'storage' | 'namespace'>;
  * gets the same error as an unknown one.
  * @param previous the group's outer members. They stay valid, so that a tenant doesn't learn who was deleted above.
  */
-export function splitMembers(
+export function* splitMembers(
   scope: Scope,
   kind: 'entity' | 'group',
   ids: readonly string[],
   previous: readonly string[] = [],
-): Readonly<Record<'own' | 'outer', readonly string[]>> {
+): Steps<Readonly<Record<'own' | 'outer', readonly string[]>>> {
   const { storage, namespace } = scope;
   const above = namespacesAbove(scope);
   if (above.length === 0) return { own: ids, outer: [] };
@@ -29,6 +29,7 @@ export function splitMembers(
   const own: string[] = [];
   const outer: string[] = [];
   for (const id of new Set(ids)) {
+    yield;
     const isIn = (uuid: Uuid) => read(storage, uuid, id) !== undefined;
     const isOuter = listed.has(id) || (!isIn(namespace.uuid) && above.some(isIn));
     (isOuter ? outer : own).push(id);
