@@ -12,11 +12,6 @@ import { heavyRequests } from '../harness/heavy-requests.ts';
 import { Refusal, tenantSender } from '../harness/tenant-sender.ts';
 
 const TURN_MS_MAX = 50;
-/** These have a single step that cannot pause: decoding a record of 1.5 MB, or applying thousands of writes. */
-const SLOW_STEP_MS_MAX: Partial<Record<keyof typeof heavyRequests, number>> = {
-  'the first request with 16,000 short paths': 100,
-  'a group of 1,500 members': 150,
-};
 /**
  * Processor time doesn't count waiting, but cold code, a full garbage collection and a busy neighbouring core add to it.
  * They never take anything away, so the best round counts.
@@ -60,11 +55,10 @@ test.for(Object.keys(heavyRequests) as (keyof typeof heavyRequests)[])(
     const namespace = `tenant-${tenantCount++}`;
     await sender('')(`POST sys/namespaces/${namespace}`, {});
     const send = await heavyRequests[name](sender(namespace));
-    const limitMs = SLOW_STEP_MS_MAX[name] ?? TURN_MS_MAX;
     const rounds: number[] = [];
-    while (rounds.length < ROUNDS_MAX && Math.min(...rounds) > limitMs)
+    while (rounds.length < ROUNDS_MAX && Math.min(...rounds) > TURN_MS_MAX)
       rounds.push(await longestTurnMs(send));
     await annotate(`Longest turns: ${rounds.map(Math.round).join(', ')} ms`);
-    expect(Math.min(...rounds)).toBeLessThanOrEqual(limitMs);
+    expect(Math.min(...rounds)).toBeLessThanOrEqual(TURN_MS_MAX);
   },
 );

@@ -23,6 +23,8 @@ export function policyOf(count: number, rule: (path: string) => string): { polic
 
 export const reading = (path: string) => `path "${path}" { capabilities = ["read", "list"] }`;
 const largePolicy = () => policyOf(15_000, reading);
+const wildcards = () =>
+  policyOf(15_000, (path) => `path "${path}/+/a/*" { capabilities = ["read"] }`);
 
 const writing =
   (policy: () => object): Prepare =>
@@ -31,19 +33,40 @@ const writing =
     return () => send(`PUT sys/policies/acl/${name}`, policy());
   };
 
-/** Each round has its own policy, which the node has not prepared yet. */
-const firstRequestWith =
-  (policy: () => object): Prepare =>
+interface Token {
+  readonly client_token: string;
+  readonly accessor: string;
+}
+
+/** Each round has a token with its own policy, which the node has not prepared yet. */
+const withNewToken =
+  (policy: () => object, use: (send: Send, token: Token) => Promise<unknown>): Prepare =>
   async (send) =>
   async () => {
     const name = unique();
     await send(`PUT sys/policies/acl/${name}`, policy());
     const { auth } = await send('POST auth/token/create', { policies: [name] });
-    await send(
-      'POST sys/capabilities-self',
-      { paths: ['a'] },
-      { 'x-vault-token': auth.client_token },
+    await use(send, auth);
+  };
+
+const firstRequestWith = (policy: () => object) =>
+  withNewToken(policy, (send, token) =>
+    send('POST sys/capabilities-self', { paths: ['a'] }, { 'x-vault-token': token.client_token }),
+  );
+
+/** Each round has new members, because the records of members still name a deleted group, and so would grow. */
+const groupOf =
+  (count: number, kind: 'entity' | 'group'): Prepare =>
+  async (send) =>
+  async () => {
+    const ids: string[] = [];
+    await inBatches(range(count), async () =>
+      ids.push((await send(`POST identity/${kind}`, {})).data.id),
     );
+    const name = unique();
+    await send(`POST identity/group/name/${name}`, { [`member_${kind}_ids`]: ids });
+    await send(`GET identity/group/name/${name}`);
+    await send(`DELETE identity/group/name/${name}`);
   };
 
 const batchOf =
@@ -79,8 +102,18 @@ export const heavyRequests = {
         .map((at) => `path "${at}"{policy="deny"}`)
         .join('') + `#${unique()}`,
   })),
-  'the first request with 15,000 wildcards': firstRequestWith(() =>
-    policyOf(15_000, (path) => `path "${path}/+/a/*" { capabilities = ["read"] }`),
+  'the first request with 15,000 wildcards': firstRequestWith(wildcards),
+  "the lookup of somebody else's token with such a policy": withNewToken(wildcards, (send, token) =>
+    send('POST auth/token/lookup', { token: token.client_token }),
+  ),
+  'the renewal of such a token': withNewToken(wildcards, (send, token) =>
+    send('POST auth/token/renew', { token: token.client_token }),
+  ),
+  'the revocation of such a token': withNewToken(wildcards, (send, { accessor }) =>
+    send('POST auth/token/revoke-accessor', { accessor }),
+  ),
+  'a list of accessors with such a token': withNewToken(wildcards, (send) =>
+    send('LIST auth/token/accessors'),
   ),
   'a policy of 8,000 paths in JSON': writing(() => ({
     policy: JSON.stringify({
@@ -162,18 +195,8 @@ export const heavyRequests = {
   'a secret with 96,000 numbers': secretOf(() =>
     fields(6, () => range(16_000).map(() => Math.round(Math.random() * 1e6) / 10)),
   ),
-  'a group of 1,500 members': async (send) => {
-    const ids: string[] = [];
-    await inBatches(range(1_500), async () =>
-      ids.push((await send('POST identity/entity', {})).data.id),
-    );
-    return async () => {
-      const name = unique();
-      await send(`POST identity/group/name/${name}`, { member_entity_ids: ids });
-      await send(`GET identity/group/name/${name}`);
-      await send(`DELETE identity/group/name/${name}`);
-    };
-  },
+  'a group of 1,500 members': groupOf(1_500, 'entity'),
+  'a group of 2,000 groups': groupOf(2_000, 'group'),
   'a CRL of 600 certificates': async (send) => {
     const pki = await mount(send, 'pki');
     await send(`POST ${pki}/root/generate/internal`, {
