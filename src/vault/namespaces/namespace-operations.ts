@@ -61,6 +61,7 @@ const NOTHING_MADE = [
   'namespace.exists',
   'namespace.not-found',
   'namespace.too-many',
+  'namespace.over-limit',
   'namespace.moving',
   'store.conflict',
 ] as const;

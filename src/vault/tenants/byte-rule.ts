@@ -9,6 +9,8 @@ export interface ByteRule {
   readonly reserves: number;
   /** It may change another server before it stores the result, so it is refused only before it starts. */
   readonly isCheckedFirst: boolean;
+  /** It can take back what it has done, so its transactions are checked as well. */
+  readonly isCheckedAgain?: true;
 }
 
 /** For new data, such as a secret or a role. */
@@ -21,6 +23,7 @@ export function byteRuleOf(operation: Operation): ByteRule {
   if (isRemoval(operation))
     return engine === undefined || capability === 'delete' ? isFree : { ...isFree, reserves: 10 };
   const isCheckedFirst = run.kind === 'procedure' && !limitsGrowth;
+  if (name === 'namespace.create') return { reserves: 0, isCheckedFirst, isCheckedAgain: true };
   // A response is wrapped after its request has run, and would be lost.
   if (addsData && name !== 'wrapping.wrap') return { reserves: 0, isCheckedFirst };
   if (capability === 'read' || capability === 'list') return isFree;

@@ -20,8 +20,12 @@ export interface Amounts {
   leases: number;
 }
 
-/** The store's size groups of a tenant: one for each of its namespaces, including the deleted ones that wait. */
-export type TenantGroups = readonly string[];
+export interface TenantGroups {
+  /** The store's size groups: one for each namespace, including the deleted ones that wait. */
+  readonly groups: readonly string[];
+  /** The size of the records that describe the namespaces below the tenant. They are in no group. */
+  readonly recordBytes: number;
+}
 
 interface SizeDeps {
   readonly backend: { readonly store: Store };
@@ -64,9 +68,10 @@ export class TenantSizes implements Disposable {
     return finding;
   }
 
-  amountsOf(groups: TenantGroups): Amounts {
+  amountsOf({ groups, recordBytes }: TenantGroups): Amounts {
     const { sizes } = this.#deps.backend.store;
     const sum = noAmounts();
+    sum.bytes = recordBytes;
     for (const group of groups) {
       const size = sizes.of(group);
       if (size === undefined) continue;
@@ -85,23 +90,31 @@ export class TenantSizes implements Disposable {
   async #find(tenant: NamespaceRef): Promise<TenantGroups> {
     using view = this.#deps.storage.view();
     const found: Uuid[] = [tenant.uuid];
-    for await (const { value } of view.walkPast(records, [tenant.path]))
-      if (value !== undefined) found.push(fromHex(decodeRecord<NamespaceRecord>(value).uuid));
+    let recordBytes = 0;
+    for await (const { value } of view.walkPast(records, [tenant.path])) {
+      if (value === undefined) continue;
+      found.push(fromHex(decodeRecord<NamespaceRecord>(value).uuid));
+      recordBytes += value.length;
+    }
     // The loop also visits what it appends, because a deleted namespace can contain earlier deletions.
     for (const uuid of found) {
       if (!this.#deps.records.barrier().hasNamespace(uuid)) continue;
       for await (const id of deletedIds(view, uuid, 'namespace')) found.push(fromHex(id));
     }
-    return [...new Set(found.map(latin1Text))];
+    return { groups: [...new Set(found.map(latin1Text))], recordBytes };
   }
 
   /** A namespace that is purged needs no update, because its size becomes zero. */
   readonly #onApplied: AppliedListener = (keys, _revision, ranges) => {
     if (ranges.some(({ start }) => !isOfTenant(start))) this.#groups.clear();
     for (const key of keys)
-      if (kindOfKey(key) === systemKind.namespace && isInMount(key, SYSTEM_MOUNT))
-        this.#groups.delete(latin1Text(firstFolderOf(key) ?? key));
+      if (isNamespaceRecord(key)) this.#groups.delete(latin1Text(firstFolderOf(key) ?? key));
   };
+}
+
+/** Whether a store key is that of a namespace's own record, with its metadata. The root namespace has all of these. */
+export function isNamespaceRecord(key: Uint8Array): boolean {
+  return kindOfKey(key) === systemKind.namespace && isInMount(key, SYSTEM_MOUNT);
 }
 
 export function noAmounts(): Amounts {

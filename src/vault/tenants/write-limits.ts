@@ -18,7 +18,12 @@ import type { RecordCache } from '../storage/record-cache.ts';
 import { byteRuleOf, NEW_DATA, reserveBytes } from './byte-rule.ts';
 import { isRemoval } from './is-removal.ts';
 import type { LimitEvents } from './limit-events.ts';
-import type { Amounts, TenantGroups, TenantSizes } from './tenant-sizes.ts';
+import {
+  type Amounts,
+  isNamespaceRecord,
+  type TenantGroups,
+  type TenantSizes,
+} from './tenant-sizes.ts';
 
 /** A mark makes existing records grow by at most this much, which is enough for a counter, or to disable something. */
 const MARK_BYTES_MAX = 256;
@@ -81,7 +86,9 @@ export class WriteLimits {
   ): Reserve | Promise<Reserve> | undefined {
     const { profile } = namespace;
     if (profile === undefined) return undefined;
-    const { reserves, isCheckedFirst } = operation ? byteRuleOf(operation) : NEW_DATA;
+    const { reserves, isCheckedFirst, isCheckedAgain } = operation
+      ? byteRuleOf(operation)
+      : NEW_DATA;
     // Removals add nothing that is counted.
     if (reserves === Infinity && operation && isRemoval(operation)) return undefined;
     const tenant = tenantOf(namespace);
@@ -91,6 +98,7 @@ export class WriteLimits {
       const { bytes } = this.#usedBy(budget);
       if (bytes >= this.#bytesMax(budget, reserves, bytes))
         throw this.#refused(profile, 'maxBytes');
+      if (isCheckedAgain) return (transaction) => this.#reserve(transaction, budget);
       // Its lease is stored before anything happens elsewhere, so counts are still checked.
       return (transaction) => this.#reserve(transaction, { ...budget, reserves: Infinity });
     };
@@ -197,11 +205,12 @@ function fullestShare(profile: TenantProfile, used: Amounts, added: Amounts): nu
 
 type Growth = Amounts & { records: number };
 
-/** What writes add to tenants' namespaces. @param view has the records that they replace; without it, none do. */
+/** What writes add to a tenant. @param view has the records that they replace; without it, none do. */
 function growthOf(writes: readonly Write[], view?: View): Growth {
   const added = { bytes: 0, mounts: 0, tokens: 0, leases: 0, records: 0 };
   for (const write of writes) {
-    if ((write.kind !== 'put' && write.kind !== 'delete') || !isOfTenant(write.key)) continue;
+    if (write.kind !== 'put' && write.kind !== 'delete') continue;
+    if (!isOfTenant(write.key) && !isNamespaceRecord(write.key)) continue;
     const stored = view?.get(write.key)?.value;
     const value = write.kind === 'put' ? write.value : undefined;
     const records = Number(value !== undefined) - Number(stored !== undefined);

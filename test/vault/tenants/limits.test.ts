@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { deferred, type Payload } from '../../../src/lib/index.ts';
 import { approle, userpass } from '../../../src/plugins/auth/index.ts';
 import { kv1Engine, pkiEngine, transitEngine } from '../../../src/plugins/engines/index.ts';
@@ -14,7 +14,8 @@ import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 
 const OVER = 'namespace.over-limit';
 const HOUR_MS = 3_600_000;
-const ALL = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
+const ALL =
+  'path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"] }';
 
 let v: VaultFixture;
 let folder: string;
@@ -123,6 +124,25 @@ describe('stored bytes', () => {
     expect(await t.codeOf('kv.put', secret('b', 60_000))).toBe(OVER);
     await t.call('deleted.purge', { items: ['child'] });
     await expect.poll(() => t.codeOf('kv.put', secret('b', 60_000))).toBe('ok');
+  });
+
+  it('include the metadata of child namespaces, which the root namespace stores', async () => {
+    const t = await tenantWith({ maxBytes: 130_000 });
+    // These 34 kB are stored twice, because they are also in the history.
+    const entries = Array.from({ length: 64 }, (_, at) => [`key${at}`, 'x'.repeat(512)]);
+    const customMetadata = Object.fromEntries(entries);
+    await t.call('namespace.create', { path: 'a' });
+    await t.call('namespace.create', { path: 'a/b', customMetadata });
+    expect((await t.usage())?.bytes).toBeGreaterThan(68_000);
+    expect(await t.codeOf('namespace.patch', { path: 'a', customMetadata })).toBe(OVER);
+    const destroyKey = vi.spyOn(v.backend.namespaceKeys, 'destroy');
+    expect(await t.codeOf('namespace.create', { path: 'c', customMetadata })).toBe(OVER);
+    expect(destroyKey).toHaveBeenCalledOnce();
+    await t.call('namespace.patch', { path: 'a/b', removeAll: true });
+    expect(await t.codeOf('namespace.patch', { path: 'a', customMetadata })).toBe('ok');
+    await v.call('tenant.putProfile', { name: t.name, maxBytes: 1 });
+    expect(await t.codeOf('namespace.lock', { path: 'a/b' })).toBe('ok');
+    expect(await t.codeOf('namespace.delete', { path: 'a/b' })).toBe('ok');
   });
 
   it('are not exceeded by writes that run at the same time', async () => {
