@@ -85,7 +85,11 @@ export class WriteLimits {
     namespace: NamespaceRef,
   ): Reserve | Promise<Reserve> | undefined {
     const { profile } = namespace;
-    if (profile === undefined) return undefined;
+    if (profile === undefined) {
+      // Without a profile, a tenant can grow past the reserve that it had.
+      if (this.#excess.size > 0) this.#excess.delete(tenantOf(namespace));
+      return undefined;
+    }
     const { reserves, isCheckedFirst, isCheckedAgain } = operation
       ? byteRuleOf(operation)
       : NEW_DATA;
@@ -157,11 +161,11 @@ export class WriteLimits {
   ): number {
     if (maxBytes === 0) return Infinity;
     const least = Math.min(usedBytes, this.#excess.get(tenant) ?? Infinity);
-    if (least > maxBytes) this.#excess.set(tenant, least);
-    else if (usedBytes > maxBytes) this.#excess.set(tenant, usedBytes);
+    const start = least > maxBytes ? least : Math.max(usedBytes, maxBytes);
+    // An incomplete count is too low, so a reserve that began there would be used up by the rest of the count.
+    if (start > maxBytes && this.#deps.sizes.isComplete) this.#excess.set(tenant, start);
     else this.#excess.delete(tenant);
-    if (reserves === 0) return maxBytes;
-    return (this.#excess.get(tenant) ?? maxBytes) + reserves * reserveBytes(maxBytes);
+    return reserves === 0 ? maxBytes : start + reserves * reserveBytes(maxBytes);
   }
 
   #refused(profile: TenantProfile, limit: keyof typeof REFUSED): Error {

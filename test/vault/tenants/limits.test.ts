@@ -178,6 +178,27 @@ describe('stored bytes', () => {
     expect(await t.codeOf('kv.put', secret('e', 10))).toBe(OVER);
   });
 
+  it('leave that reserve after a start, when the first writes have seen only a part of the records', async () => {
+    const t = await tenantWith({});
+    for (const path of ['a', 'b', 'c', 'd']) await t.call('kv.put', secret(path, 400_000));
+    await v.call('tenant.putProfile', { name: t.name, maxBytes: 1 });
+    {
+      using _counting = vi.spyOn(v.store.sizes, 'isComplete', 'get').mockReturnValue(false);
+      using _part = vi.spyOn(v.store.sizes, 'of').mockReturnValue({ bytes: 1_000, records: [] });
+      await t.call('wrapping.wrap', wrapped);
+    }
+    expect(await t.codeOf('wrapping.wrap', wrapped)).toBe('ok');
+  });
+
+  it('leave that reserve to a tenant that has grown while it had no profile', async () => {
+    const t = await tenantWith({ maxBytes: 1 });
+    await t.call('wrapping.wrap', wrapped);
+    await v.call('tenant.deleteAssignment', { name: t.name });
+    for (const path of ['a', 'b', 'c', 'd']) await t.call('kv.put', secret(path, 400_000));
+    await v.call('tenant.putAssignment', { name: t.name, profile: t.name });
+    expect(await t.codeOf('wrapping.wrap', wrapped)).toBe('ok');
+  });
+
   it('are counted without a conflict between the writes of one tenant', async () => {
     const t = await tenantWith({ maxBytes: 10_000_000 });
     const before = v.proposals.length;
