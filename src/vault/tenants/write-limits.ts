@@ -18,7 +18,12 @@ import type { RecordCache } from '../storage/record-cache.ts';
 import { byteRuleOf, NEW_DATA, reserveBytes } from './byte-rule.ts';
 import { isRemoval } from './is-removal.ts';
 import type { LimitEvents } from './limit-events.ts';
-import type { Amounts, TenantGroups, TenantSizes } from './tenant-sizes.ts';
+import {
+  type Amounts,
+  isNamespaceRecord,
+  type TenantGroups,
+  type TenantSizes,
+} from './tenant-sizes.ts';
 
 /** A mark makes existing records grow by at most this much, which is enough for a counter, or to disable something. */
 const MARK_BYTES_MAX = 256;
@@ -80,8 +85,14 @@ export class WriteLimits {
     namespace: NamespaceRef,
   ): Reserve | Promise<Reserve> | undefined {
     const { profile } = namespace;
-    if (profile === undefined) return undefined;
-    const { reserves, isCheckedFirst } = operation ? byteRuleOf(operation) : NEW_DATA;
+    if (profile === undefined) {
+      // Without a profile, a tenant can grow past the reserve that it had.
+      if (this.#excess.size > 0) this.#excess.delete(tenantOf(namespace));
+      return undefined;
+    }
+    const { reserves, isCheckedFirst, isCheckedAgain } = operation
+      ? byteRuleOf(operation)
+      : NEW_DATA;
     // Removals add nothing that is counted.
     if (reserves === Infinity && operation && isRemoval(operation)) return undefined;
     const tenant = tenantOf(namespace);
@@ -91,6 +102,7 @@ export class WriteLimits {
       const { bytes } = this.#usedBy(budget);
       if (bytes >= this.#bytesMax(budget, reserves, bytes))
         throw this.#refused(profile, 'maxBytes');
+      if (isCheckedAgain) return (transaction) => this.#reserve(transaction, budget);
       // Its lease is stored before anything happens elsewhere, so counts are still checked.
       return (transaction) => this.#reserve(transaction, { ...budget, reserves: Infinity });
     };
@@ -149,11 +161,11 @@ export class WriteLimits {
   ): number {
     if (maxBytes === 0) return Infinity;
     const least = Math.min(usedBytes, this.#excess.get(tenant) ?? Infinity);
-    if (least > maxBytes) this.#excess.set(tenant, least);
-    else if (usedBytes > maxBytes) this.#excess.set(tenant, usedBytes);
+    const start = least > maxBytes ? least : Math.max(usedBytes, maxBytes);
+    // An incomplete count is too low, so a reserve that began there would be used up by the rest of the count.
+    if (start > maxBytes && this.#deps.sizes.isComplete) this.#excess.set(tenant, start);
     else this.#excess.delete(tenant);
-    if (reserves === 0) return maxBytes;
-    return (this.#excess.get(tenant) ?? maxBytes) + reserves * reserveBytes(maxBytes);
+    return reserves === 0 ? maxBytes : start + reserves * reserveBytes(maxBytes);
   }
 
   #refused(profile: TenantProfile, limit: keyof typeof REFUSED): Error {
@@ -197,11 +209,12 @@ function fullestShare(profile: TenantProfile, used: Amounts, added: Amounts): nu
 
 type Growth = Amounts & { records: number };
 
-/** What writes add to tenants' namespaces. @param view has the records that they replace; without it, none do. */
+/** What writes add to a tenant. @param view has the records that they replace; without it, none do. */
 function growthOf(writes: readonly Write[], view?: View): Growth {
   const added = { bytes: 0, mounts: 0, tokens: 0, leases: 0, records: 0 };
   for (const write of writes) {
-    if ((write.kind !== 'put' && write.kind !== 'delete') || !isOfTenant(write.key)) continue;
+    if (write.kind !== 'put' && write.kind !== 'delete') continue;
+    if (!isOfTenant(write.key) && !isNamespaceRecord(write.key)) continue;
     const stored = view?.get(write.key)?.value;
     const value = write.kind === 'put' ? write.value : undefined;
     const records = Number(value !== undefined) - Number(stored !== undefined);

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { deferred, type Payload } from '../../../src/lib/index.ts';
 import { approle, userpass } from '../../../src/plugins/auth/index.ts';
 import { kv1Engine, pkiEngine, transitEngine } from '../../../src/plugins/engines/index.ts';
@@ -14,7 +14,8 @@ import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 
 const OVER = 'namespace.over-limit';
 const HOUR_MS = 3_600_000;
-const ALL = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
+const ALL =
+  'path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"] }';
 
 let v: VaultFixture;
 let folder: string;
@@ -125,6 +126,25 @@ describe('stored bytes', () => {
     await expect.poll(() => t.codeOf('kv.put', secret('b', 60_000))).toBe('ok');
   });
 
+  it('include the metadata of child namespaces, which the root namespace stores', async () => {
+    const t = await tenantWith({ maxBytes: 130_000 });
+    // These 34 kB are stored twice, because they are also in the history.
+    const entries = Array.from({ length: 64 }, (_, at) => [`key${at}`, 'x'.repeat(512)]);
+    const customMetadata = Object.fromEntries(entries);
+    await t.call('namespace.create', { path: 'a' });
+    await t.call('namespace.create', { path: 'a/b', customMetadata });
+    expect((await t.usage())?.bytes).toBeGreaterThan(68_000);
+    expect(await t.codeOf('namespace.patch', { path: 'a', customMetadata })).toBe(OVER);
+    const destroyKey = vi.spyOn(v.backend.namespaceKeys, 'destroy');
+    expect(await t.codeOf('namespace.create', { path: 'c', customMetadata })).toBe(OVER);
+    expect(destroyKey).toHaveBeenCalledOnce();
+    await t.call('namespace.patch', { path: 'a/b', removeAll: true });
+    expect(await t.codeOf('namespace.patch', { path: 'a', customMetadata })).toBe('ok');
+    await v.call('tenant.putProfile', { name: t.name, maxBytes: 1 });
+    expect(await t.codeOf('namespace.lock', { path: 'a/b' })).toBe('ok');
+    expect(await t.codeOf('namespace.delete', { path: 'a/b' })).toBe('ok');
+  });
+
   it('are not exceeded by writes that run at the same time', async () => {
     const t = await tenantWith({ maxBytes: 100_000 });
     // The first commit waits, so the others are checked while it is not applied yet.
@@ -156,6 +176,27 @@ describe('stored bytes', () => {
     expect(await t.codeOf('policy.put', { name: 'narrow', policy: ALL })).toBe('ok');
     expect(await t.codeOf('wrapping.wrap', wrapped)).toBe('ok');
     expect(await t.codeOf('kv.put', secret('e', 10))).toBe(OVER);
+  });
+
+  it('leave that reserve after a start, when the first writes have seen only a part of the records', async () => {
+    const t = await tenantWith({});
+    for (const path of ['a', 'b', 'c', 'd']) await t.call('kv.put', secret(path, 400_000));
+    await v.call('tenant.putProfile', { name: t.name, maxBytes: 1 });
+    {
+      using _counting = vi.spyOn(v.store.sizes, 'isComplete', 'get').mockReturnValue(false);
+      using _part = vi.spyOn(v.store.sizes, 'of').mockReturnValue({ bytes: 1_000, records: [] });
+      await t.call('wrapping.wrap', wrapped);
+    }
+    expect(await t.codeOf('wrapping.wrap', wrapped)).toBe('ok');
+  });
+
+  it('leave that reserve to a tenant that has grown while it had no profile', async () => {
+    const t = await tenantWith({ maxBytes: 1 });
+    await t.call('wrapping.wrap', wrapped);
+    await v.call('tenant.deleteAssignment', { name: t.name });
+    for (const path of ['a', 'b', 'c', 'd']) await t.call('kv.put', secret(path, 400_000));
+    await v.call('tenant.putAssignment', { name: t.name, profile: t.name });
+    expect(await t.codeOf('wrapping.wrap', wrapped)).toBe('ok');
   });
 
   it('are counted without a conflict between the writes of one tenant', async () => {
