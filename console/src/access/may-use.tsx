@@ -12,7 +12,7 @@ import type { Mount } from '../secret/location.ts';
 import { AccessFields } from './access-fields.tsx';
 import { HeldPolicies } from './held-policies.tsx';
 import { type Holder, setHeld } from './holders.ts';
-import { letNewApprovers, replacePolicy, unchangedText } from './own-policy.ts';
+import { letNewApprovers, replacePolicy, unchangedVersion } from './own-policy.ts';
 import { type HeldPolicy, ownPolicyName, policyText, type Reached, reachOf } from './policies.ts';
 import { AccessPreview } from './policy-preview.tsx';
 import { grantableEngines } from './suggest.ts';
@@ -145,9 +145,9 @@ function ChangeAccess(props: {
   const settled = useDebounced(text, PAUSE_MS);
   const save = async () => {
     if (text.trim() === '') {
-      await unchangedText(own.name, before, '');
+      const cas = await unchangedVersion(own.name, before);
       await setHeld(own.holder, own.name, false);
-      await call('policy.delete', { name: own.name });
+      await call('policy.delete', { name: own.name, cas });
       return;
     }
     await replacePolicy(own.name, before, text);

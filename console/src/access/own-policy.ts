@@ -35,10 +35,10 @@ export async function replacePolicy(name: string, before: string, policy: string
   }
 }
 
-/** Returns a policy's text if it is one of those expected. @throws CallError */
-export async function unchangedText(name: string, ...expected: readonly string[]): Promise<string> {
-  const now = (await policyText(name)) ?? '';
-  if (expected.includes(now)) return now;
+/** Returns the version of a policy that has the expected text or none; 0 if it doesn't exist. @throws CallError */
+export async function unchangedVersion(name: string, expected: string): Promise<number> {
+  const { policy = '', version = 0 } = (await storedPolicy(name)) ?? {};
+  if (policy === expected || policy === '') return version;
   throw changedMeanwhile(name);
 }
 

@@ -41,20 +41,20 @@ interface Proposal {
 /** The text of a policy with its tests and its history. Without a name, a new policy. */
 export function PolicyPage({ path: name }: PageProps) {
   const [loaded, again] = useResponse(() => load(name), []);
-  const remove = () => call('policy.delete', { name }).then(again);
+  const details = loaded.kind === 'failed' ? undefined : loaded.value;
+  const remove = () =>
+    call('policy.delete', { name, cas: details?.versions.at(-1)?.version }).then(again);
   return (
     <>
       <PageHead title={name || 'New policy'}>
-        {loaded.kind !== 'failed' && loaded.value?.mayDelete && (
+        {details?.mayDelete && (
           <ConfirmButton verb="Delete" what="the policy" onConfirm={remove}>
             Everybody who has it loses its permissions immediately. You can restore it here.
           </ConfirmButton>
         )}
       </PageHead>
       {loaded.kind === 'failed' && <Problem error={loaded.error} />}
-      {loaded.kind !== 'failed' && loaded.value !== undefined && (
-        <Editing name={name} {...loaded.value} onChange={again} />
-      )}
+      {details !== undefined && <Editing name={name} {...details} onChange={again} />}
     </>
   );
 }

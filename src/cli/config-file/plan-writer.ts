@@ -52,7 +52,7 @@ export class PlanWriter {
   async prepare(): Promise<void> {
     await eachAtOnce(this.#open.values(), READS_AT_ONCE, async (change) => {
       this.#credentials.set(change, await this.#readCredentials(change));
-      if (change.current && change.action !== 'delete')
+      if (change.current)
         this.#versions.set(change, (await this.#plan.live.history(change.current)).version);
     });
   }
@@ -112,11 +112,17 @@ export class PlanWriter {
     return other?.file !== undefined && other !== change && !this.#partial.has(other);
   }
 
-  /** The version was read after the plan's values, and deletes have no check-and-set. */
-  async #requireUnchanged({ current, action }: Change): Promise<void> {
+  /** The version was read after the plan's values, so `cas` alone would miss a change in between. */
+  async #requireUnchanged(change: Change): Promise<void> {
+    const { current, action } = change;
     if (current === undefined) return;
     const now = await this.#plan.live.read(current);
-    if (isDeepStrictEqual(now, current.stored) || (action === 'delete' && !now)) return;
+    if (isDeepStrictEqual(now, current.stored)) return;
+    // An earlier deletion may have taken it along, as an entity does its aliases.
+    if (action === 'delete' && !now) {
+      this.#versions.set(change, 0);
+      return;
+    }
     throw new StrongroomError(
       'config.check-and-set-mismatch',
       'It has changed since the plan was made',
@@ -125,7 +131,10 @@ export class PlanWriter {
 
   async #delete(change: Change): Promise<Outcome> {
     const { kind, key, current } = change;
-    if (kind.delete && current) await this.#send(change, kind.delete, current.target);
+    // A history is found by its path alone, so that of a plug-in with a version is unknown.
+    const isKnown = !kind.declared.alsoNamedBy?.some((field) => current?.target[field]);
+    const cas = isKnown ? this.#versions.get(change) : undefined;
+    if (kind.delete && current) await this.#send(change, kind.delete, { ...current.target, cas });
     this.#open.delete(key);
     return { result: 'done' };
   }

@@ -8,6 +8,7 @@ import {
   quotedNames,
   revision,
   type StorageView,
+  steeringFields,
 } from '../../vault/index.ts';
 import { checkName } from '../../vault/storage/index.ts';
 import {
@@ -151,7 +152,7 @@ export function catalogueOperations(external: ExternalPlugins): readonly Operati
       name: 'catalog.deregister',
       summary: 'Removes an external plug-in; its mounts keep their data, and stop working',
       capability: 'delete',
-      request: id,
+      request: { ...id, ...steeringFields },
       response: { revision },
       run: {
         kind: 'write',

@@ -14,6 +14,7 @@ import {
 } from '../plugin/operations/contexts.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
+import { steeringFields } from '../plugin/settings/setting-fields.ts';
 import { type DeletedItem, itemArea, itemPath } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
@@ -342,7 +343,7 @@ function config(deps: DeletedDeps): readonly Operation[] {
       capability: 'delete',
       needsSudo: () => true,
       rootNamespaceOnly: true,
-      request: {},
+      request: steeringFields,
       response: { revision },
       run: {
         kind: 'write',

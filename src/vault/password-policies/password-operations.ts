@@ -4,6 +4,7 @@ import { message } from '../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../plugin/operations/define-operation.ts';
 import { eachAlone, type ReadIn } from '../plugin/records/record-store.ts';
 import { NamedRecords } from '../plugin/settings/named-records.ts';
+import { withSteeringFields } from '../plugin/settings/setting-fields.ts';
 import { systemArea, systemKind } from '../records/record-areas.ts';
 import { generatePassword, type PasswordPolicy, parsePasswordPolicy } from './password-policy.ts';
 
@@ -60,7 +61,8 @@ export function passwordOperations(): readonly Operation[] {
       summary: 'Generates a password that meets a policy',
       pathTemplate: `${passwordPolicies.path}/generate`,
       capability: 'read',
-      request: named,
+      // The protocol has one message for this and the deletion.
+      request: withSteeringFields(named),
       response: {
         revision,
         password: { type: 'string', sensitive: true, about: "The password, which isn't stored" },

@@ -131,7 +131,12 @@ export function currentVersion(versions: readonly PolicyVersion[]): number {
 }
 
 /** Checks that a write is based on the current version. @throws StrongroomError */
-export function checkAndSet(current: number, cas: number | undefined, isRequired: boolean): void {
+export function checkAndSet(
+  current: number,
+  cas: number | undefined,
+  isRequired: boolean,
+  verb: 'write' | 'delete' = 'write',
+): void {
   if (cas === undefined && isRequired)
     throw new StrongroomError(
       'policy.check-and-set-required',
@@ -142,7 +147,7 @@ export function checkAndSet(current: number, cas: number | undefined, isRequired
   const expected = cas === 0 ? 'a new policy' : `version ${cas}`;
   throw new StrongroomError(
     'policy.check-and-set-mismatch',
-    `Cannot write the policy: check-and-set expected ${expected}, but ${found}`,
+    `Cannot ${verb} the policy: check-and-set expected ${expected}, but ${found}`,
   );
 }
 

@@ -19,7 +19,14 @@ import type { PolicyRecord } from '../records/policy-record.ts';
 import { systemArea, systemKind } from '../records/record-areas.ts';
 import { unstoredPolicy } from './default-policy.ts';
 import { name, policy, readOfPolicy } from './policy-fields.ts';
-import { addVersion, historyKind, storedVersions, versionsOf } from './policy-history.ts';
+import {
+  addVersion,
+  checkAndSet,
+  currentVersion,
+  historyKind,
+  storedVersions,
+  versionsOf,
+} from './policy-history.ts';
 import { policyScope } from './policy-scope.ts';
 import { forgetUses } from './stored-uses.ts';
 import { testOperation } from './test-operation.ts';
@@ -170,6 +177,8 @@ function policyOperations(all: () => readonly Operation[], nameOf: NameOf): read
         own === ROOT_POLICY_NAME || own === DEFAULT_POLICY_NAME
           ? isProtected('deleted')
           : undefined,
+      checkVersion: (c, own, record, cas) =>
+        checkAndSet(currentVersion(versionsOf(c, own, record)), cas, false, 'delete'),
       droppedDamaged(c, own) {
         forgetUses(c.storage, c.namespace.uuid, own);
         addVersion(c, own, storedVersions(c, own), {

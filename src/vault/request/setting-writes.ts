@@ -183,12 +183,13 @@ export class SettingWrite {
     const cas = Number(this.#request.payload['cas']);
     if (cas === current) return;
     if (cas === 0 && setting && values && isUnwritten(setting, values, stored)) return;
+    const verb = this.#request.operation.capability === 'delete' ? 'delete' : 'write';
     const expected = cas === 0 ? 'a new setting' : `version ${cas}`;
     const shown = current < UNCOUNTED_MIN ? current : 'the `version` at sys/config/history/PATH';
     const found = current === 0 ? 'it does not exist' : `its current version is ${shown}`;
     throw new StrongroomError(
       'config.check-and-set-mismatch',
-      `Cannot write the setting: check-and-set expected ${expected}, but ${found}`,
+      `Cannot ${verb} the setting: check-and-set expected ${expected}, but ${found}`,
     );
   }
 }

@@ -160,6 +160,19 @@ describe('the page offers what policies allow', () => {
   });
 });
 
+it('a page deletes its setting only as it has shown it', async () => {
+  const role = { mount: 'approle', role: 'shown' };
+  await http.vault.call('approle.putRole', role);
+  const { delete: outdated } = await open('auth/approle/role/shown');
+  await http.vault.call('approle.putRole', { ...role, tokenTtlMs: 1000 });
+  expect(await post(outdated.operation, outdated.message)).toMatchObject({
+    code: 'config.check-and-set-mismatch',
+  });
+  const { delete: current } = await open('auth/approle/role/shown');
+  await post(current.operation, current.message);
+  expect(await open('auth/approle/role/shown')).toMatchObject({ state: 'absent' });
+});
+
 it.each<object>([
   { ttlMs: 'long' },
   { allowedDomains: 7 },

@@ -169,6 +169,19 @@ it('a change after the plan is not overwritten, and stops the pruning', async ()
   }
 });
 
+it('a setting that changes just before its deletion is not pruned', async () => {
+  await apply();
+  const extra = { ...web, role: 'extra' };
+  await v.call('approle.putRole', extra);
+  const { status, out } = await config(v, 'apply --yes --prune', FILE, {
+    before: (name) =>
+      name === 'approle.deleteRole' && v.call('approle.putRole', { ...extra, tokenTtlMs: 1000 }),
+  });
+  expect(status).toBe(2);
+  expect(out).toMatch(/failed: auth\/approle\/role\/extra.*check-and-set/);
+  expect(await v.codeOf('approle.getRole', extra)).toBe('ok');
+});
+
 it('an apply that is interrupted after each write continues where it stopped', async () => {
   const statuses: number[] = [];
   while (statuses.at(-1) !== 0 && statuses.length < 20) {

@@ -96,6 +96,12 @@ kmip/config: {}`;
   expect(undone).toMatchObject({ status: 0, out: expect.stringMatching(/Applied \d{3} of/) });
   await source.call('config.putProtection', { enabled: false });
   expect((await config(source, 'export')).out).toBe(file);
+
+  const pruned = await config(source, 'apply --yes --prune', '{}');
+  // A destination stays until a background job has removed its copies.
+  const stopped = pruned.out.match(/^(?:failed|skipped|waiting): (?!sys\/sync\/destinations).*/gm);
+  expect(stopped).toBeNull();
+  expect(pruned.out).toMatch(/Applied \d{2,} of/);
 });
 
 it('new mounts have nothing to export but their types', async () => {

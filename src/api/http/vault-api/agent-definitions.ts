@@ -28,7 +28,7 @@ export function agentDefinitionRoutes(
       return { data: format(put.name, made), warnings };
     }),
     route('delete', PATH, async (c) => {
-      await c.invoke('registry.deleteAgent', agentOf(c));
+      await c.invoke('registry.deleteAgent', { ...agentOf(c), cas: c.fields.count('cas') });
       return undefined;
     }),
   ];

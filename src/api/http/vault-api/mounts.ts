@@ -124,7 +124,7 @@ function routesOf(kind: MountKind, reported: ReportedVersion): readonly Route[] 
       const path = c.path['path'] ?? '';
       if (`${path}/` in own) throw invalidRequest(`cannot unmount "${path}/"`);
       try {
-        await c.invoke(kind.disable, { path });
+        await c.invoke(kind.disable, { path, cas: c.fields.count('cas') });
       } catch (error) {
         // Disabling a missing mount succeeds, because cleanup scripts rely on that.
         if (!hasCode(error, 'mount.not-found')) throw error;

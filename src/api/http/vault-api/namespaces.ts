@@ -39,7 +39,7 @@ export const namespaceRoutes = (format: ResponseFormatter): readonly Route[] => 
   }),
   route('delete', ONE, async (c) => {
     try {
-      await c.invoke('namespace.delete', { path: pathOf(c) });
+      await c.invoke('namespace.delete', { path: pathOf(c), cas: c.fields.count('cas') });
       // Clients of OpenBao read the state of the deletion, and fail without a body.
       return { data: { status: 'in-progress' } };
     } catch (error) {

@@ -166,7 +166,7 @@ function policyRoutes(base: string, shaped: (policy: JsonObject) => JsonObject):
       return onlyWarnings('policy.put', relevant);
     }),
     aliasRoute('policy.delete', 'delete', `${base}/{name}`, async (c) => {
-      await c.invoke('policy.delete', { name: c.path['name'] });
+      await c.invoke('policy.delete', { name: c.path['name'], cas: c.fields.count('cas') });
       return undefined;
     }),
   ];

@@ -9,6 +9,7 @@ import {
   type Operation,
   type ReadsMount,
   revision,
+  steeringFields,
 } from '../../../vault/index.ts';
 import { recordNames, roleField } from '../common-fields.ts';
 import { keyTypeOf, signingCa, TTL_MS_MAX } from './certificates.ts';
@@ -168,6 +169,7 @@ export function roleOperations(): readonly Operation[] {
       name: 'kmip.deleteRole',
       summary: 'Deletes a role, and revokes its credentials',
       capability: 'delete',
+      request: { ...inRole, ...steeringFields },
       run: {
         kind: 'write',
         handle(c, { scope, role }) {

@@ -8,6 +8,7 @@ import {
   pageOf,
   type ReadContext,
   revision,
+  steeringFields,
 } from '../../../vault/index.ts';
 import {
   flag,
@@ -92,7 +93,7 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
       name: 'kmip.deleteScope',
       summary: 'Deletes a scope with its roles, credentials and objects; keys need `force`',
       capability: 'delete',
-      request: { ...inScope, force: flag('Also destroy its objects') },
+      request: { ...inScope, force: flag('Also destroy its objects'), ...steeringFields },
       run: {
         kind: 'write',
         async handle(c, { scope, force }) {

@@ -40,4 +40,5 @@ export const keys = new NamedRecords<StoredKey>({
   names: recordNames,
   store: eachAlone(({ mount: at }) => at.area(KEY)),
   readableFields: { ...described, ...form },
+  setting: false,
 });

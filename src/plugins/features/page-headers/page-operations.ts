@@ -6,6 +6,7 @@ import {
   type Operation,
   type Plugin,
   revision,
+  steeringFields,
 } from '../../../vault/index.ts';
 import { pageHeaders } from './page-headers.ts';
 
@@ -106,7 +107,7 @@ function pageOperations(): readonly Operation[] {
       summary: 'Removes a header from web pages outside the API',
       pathTemplate: `${PATH}/{name}`,
       capability: 'delete',
-      request: { name },
+      request: { name, ...steeringFields },
       response: change,
       run: {
         kind: 'write',

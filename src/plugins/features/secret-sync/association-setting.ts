@@ -12,6 +12,7 @@ import {
   pluginError,
   type ReadContext,
   revision,
+  steeringFields,
   withoutApproval,
 } from '../../../vault/index.ts';
 import { removalFields, setupFields, wholePath } from './association-operations.ts';
@@ -71,7 +72,7 @@ export const associationSetting: readonly Operation[] = [
     summary: 'Stops syncing a secret, like `sync.removeAssociation`',
     pathTemplate,
     capability: 'delete',
-    request: { ...named, ...removalFields },
+    request: { ...named, ...removalFields, ...steeringFields },
     response: { revision },
     run: { kind: 'procedure', handle: (c, request) => send(c, 'sync.removeAssociation', request) },
   }),

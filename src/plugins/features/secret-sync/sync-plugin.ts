@@ -12,6 +12,7 @@ import {
   revision,
   settingItem,
   setUpAfter,
+  steeringFields,
   type VaultCore,
   type WriteContext,
   weakeningFields,
@@ -242,6 +243,7 @@ function deleteOperation(copier: Syncer): Operation {
         about: 'Leave the synced secrets at the destination, and stop managing them',
       },
       forceDelete: { type: 'bool', about: 'The same as keep_copies, unless purge is set' },
+      ...steeringFields,
     },
     response: { revision },
     run: {

@@ -7,6 +7,7 @@ import {
   type MessageSpec,
   type Operation,
   revision,
+  steeringFields,
 } from '../../../vault/index.ts';
 import { Setting } from '../../../vault/records/index.ts';
 import type { RecordCache } from '../../../vault/storage/index.ts';
@@ -66,7 +67,7 @@ export function settingOperations(changed: () => void): readonly Operation[] {
       name: 'sync.resetConfig',
       summary: 'Restores the default settings of secret sync',
       capability: 'delete',
-      request: {},
+      request: steeringFields,
       response: { revision },
       run: {
         kind: 'write',

@@ -32,7 +32,11 @@ const displayName = {
 const entityId = { type: 'string', max: 64, about: 'The entity of the AI agent' } as const;
 
 export const named = message('AgentRequest', { id, displayName, entityId });
-export const namedForDeletion = message('AgentDeleteRequest', { id, displayName });
+export const namedForDeletion = message('AgentDeleteRequest', {
+  id,
+  displayName,
+  ...steeringFields,
+});
 
 const settings = {
   entityId,

@@ -3,6 +3,7 @@ import { revision } from '../../plugin/messages/common-fields.ts';
 import { message } from '../../plugin/messages/message.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import type { MessageSpec } from '../../plugin/operations/operation.ts';
+import { steeringFields } from '../../plugin/settings/setting-fields.ts';
 import { auditedHeaders } from './header-record.ts';
 
 const PATH = 'sys/config/auditing/request-headers';
@@ -80,7 +81,7 @@ export function headerOperations(): readonly Operation[] {
       summary: 'Removes a request header from audit records',
       pathTemplate: `${PATH}/{name}`,
       capability: 'delete',
-      request: { name },
+      request: { name, ...steeringFields },
       response: change,
       run: {
         kind: 'write',

@@ -33,7 +33,7 @@ const form = {
 } as const;
 
 export const change = message('MfaChangeResponse', { revision });
-export const byId = message('MfaMethodRequest', { id });
+export const byId = message('MfaMethodRequest', { id, ...steeringFields });
 export const putMethodRequest = {
   ...steeringFields,
   id: { ...id, httpName: [] },

@@ -72,11 +72,11 @@ const settings = {
 } as const satisfies MessageSpec;
 
 export const change = message('IdentityChangeResponse', { revision });
-export const named = message('IdentityRequest', { id, name });
+export const named = message('IdentityRequest', { id, name, ...steeringFields });
 /** The policy paths for access by id and by name. */
 export const namedBy = (path: string) =>
   ({ id: `${path}/id/{id}`, name: `${path}/name/{name}` }) as const;
-export const byId = message('IdentityIdRequest', { id });
+export const byId = message('IdentityIdRequest', { id, ...steeringFields });
 export const idsRequest = {
   ids: { ...ids('Ids; at most 256'), httpName: 'entity_ids' },
 } as const satisfies MessageSpec;

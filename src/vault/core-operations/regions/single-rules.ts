@@ -8,6 +8,7 @@ import { revision } from '../../plugin/messages/common-fields.ts';
 import { defineOperation, type Operation } from '../../plugin/operations/define-operation.ts';
 import { text } from '../../plugin/operations/path-template.ts';
 import { insideOf } from '../../plugin/settings/changed-fields.ts';
+import { steeringFields } from '../../plugin/settings/setting-fields.ts';
 import { consistencySetting } from '../../records/consistency-record.ts';
 import { pathSegments } from '../../storage/paths.ts';
 import {
@@ -133,7 +134,7 @@ function deleteRule(deps: ConsistencyDeps, scope: Scope): Operation {
     summary: `Removes the ${what.toLowerCase()}'s own rule, and no other`,
     pathTemplate,
     capability: 'delete',
-    request: scope.request,
+    request: { ...scope.request, ...steeringFields },
     response: { revision },
     run: {
       kind: 'write',

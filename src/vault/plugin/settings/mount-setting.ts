@@ -188,12 +188,12 @@ export class MountSetting<Stored extends object> extends NamedRecords<Stored> {
    * @param dropped deletes what belongs to it, or throws to refuse the deletion.
    */
   remove(summary: string, dropped?: (c: WriteContext) => unknown): Operation {
-    const { request, store, onlyName } = this.#options;
+    const { store, onlyName } = this.#options;
     return defineOperation({
       ...this.face('delete'),
       summary,
       capability: 'delete',
-      request,
+      request: this.requestOf('delete'),
       response: { revision },
       run: {
         kind: 'write',

@@ -13,7 +13,7 @@ import {
   revision,
   warnings,
 } from '../messages/common-fields.ts';
-import type { MessageOf } from '../messages/message.ts';
+import { type MessageOf, nameOfMessage } from '../messages/message.ts';
 import type { ReadContext, WriteContext } from '../operations/contexts.ts';
 import {
   defineOperation,
@@ -37,6 +37,7 @@ import {
   type PutOptions,
   type PutOutsideOptions,
 } from './record-options.ts';
+import { withSteeringFields } from './setting-fields.ts';
 
 const defaultNames: NameForm = { isName, check: (input) => checkName(input, 'name') };
 
@@ -201,13 +202,13 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
   }
 
   get({ get: summary, describe = asStored }: OtherOptions<Stored>): Operation {
-    const { request, readableFields: fields } = this.#options;
+    const { readableFields: fields } = this.#options;
     return defineOperation({
       ...this.face('get'),
       http: this.#options.http,
       summary: summary ?? `Reads ${article(this.#noun)}`,
       capability: 'read',
-      request,
+      request: this.requestOf('get'),
       response: 'revision' in fields ? fields : { revision, ...fields },
       run: {
         kind: 'read',
@@ -225,8 +226,9 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     droppedDamaged,
     deleteWarnings: missedBy,
     deleteRefusal = () => undefined,
+    checkVersion,
   }: OtherOptions<Stored>): Operation {
-    const { path, request, answers } = this.#options;
+    const { path, answers } = this.#options;
     const isLoginRole = path.startsWith('auth/{mount}/') && this.#noun === 'role';
     const more = isLoginRole ? '; its tokens can no longer be renewed' : ', if it exists';
     const response: MessageSpec =
@@ -235,7 +237,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
       ...this.face('delete'),
       summary: summary ?? `Deletes ${article(this.#noun)}${more}`,
       capability: 'delete',
-      request,
+      request: this.requestOf('delete'),
       response,
       run: {
         kind: 'write',
@@ -244,6 +246,9 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
           const refused = deleteRefusal(name) ?? this.#refusalToDelete(name);
           if (refused === undefined) await this.dropDamaged(c, payload);
           const record = this.read(this.#in(c), name);
+          const { cas } = payload;
+          if (refused === undefined && typeof cas === 'number')
+            checkVersion?.(c, name, record, cas);
           if (record === undefined) return {};
           if (refused !== undefined) throw refused;
           const missed = await missedBy?.(c, name, record);
@@ -404,6 +409,13 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     const others = alsoAt === undefined ? [] : [step === 'list' ? folderOf(alsoAt) : alsoAt];
     const sudo = this.#options.needsSudo && { needsSudo: () => true };
     return { name, pathTemplate: path, alsoAt: others, rootNamespaceOnly, ...sudo, ...owner };
+  }
+
+  /** The deletion of a setting takes `cas`. So does its read if the protocol has one named message for both. */
+  protected requestOf(step: 'get' | 'delete'): MessageSpec {
+    const { request, setting } = this.#options;
+    const hasCas = setting !== false && (step === 'delete' || nameOfMessage(request) !== undefined);
+    return hasCas ? withSteeringFields(request) : request;
   }
 
   /** The number of the kind of its records, which is the same in every mount and namespace. */

@@ -151,6 +151,13 @@ export interface OtherOptions<Stored extends object> {
   readonly describe?: (record: Stored, c: ReadContext, name: string) => object | Promise<object>;
   /** The reason why a record can't be deleted, if there is one. */
   readonly deleteRefusal?: (name: string) => StrongroomError | undefined;
+  /** For records with a history of their own: compares it with a deletion's `cas`. @throws StrongroomError */
+  readonly checkVersion?: (
+    c: WriteContext,
+    name: string,
+    record: Stored | undefined,
+    cas: number,
+  ) => void;
   /** Deletes what belongs to a record. @throws StrongroomError to refuse the deletion */
   readonly dropped?: (c: WriteContext, name: string, record: Stored) => unknown;
   /** Like `dropped`, for a record that can't be decrypted. With `dropped` alone, only an operator can delete that. */

@@ -5,7 +5,7 @@ import type { MessageSpec } from '../operations/operation.ts';
 import { text } from '../operations/path-template.ts';
 import { type Setting } from './setting.ts';
 
-/** The fields that steer the write of any setting. */
+/** The fields that steer the write or deletion of any setting. */
 export const steeringFields = {
   cas: {
     type: 'uint32',
@@ -20,6 +20,10 @@ export const steeringFields = {
 const extended = new WeakMap<MessageSpec, MessageSpec>();
 
 /** Adds the steering fields that a request lacks. */
+export function withSteeringFields<Spec extends MessageSpec>(
+  request: Spec,
+  setting?: Setting,
+): Spec;
 export function withSteeringFields(request: MessageSpec, setting: Setting = {}): MessageSpec {
   const { reuseCredentials, resetFields } = weakeningFields;
   const fields = {

@@ -1,6 +1,8 @@
 /** What must hold for every kind of setting (docs/design/settings.md). A new kind only needs a sample. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Payload, SeededRandom } from '../../../../src/lib/index.ts';
+import { allOperations } from '../../../../src/server/plugins.ts';
 import { type Operation, requestOf, type SettingKind } from '../../../../src/vault/index.ts';
 import { absent, checkMessage } from '../../../../src/vault/plugin/messages/message.ts';
 import { defaultsOf } from '../../../../src/vault/plugin/settings/setting-kinds.ts';
@@ -86,6 +88,14 @@ it('every kind of setting has a sample', () => {
   expect(Object.keys(samplesOf('sample', servers)).sort()).toEqual(
     allKinds.map(({ put }) => put.name).sort(),
   );
+});
+
+it('no other deletion takes a cas, which nothing would check', () => {
+  const checked = allKinds.map((kind) => kind.delete?.name);
+  const taking = [...allOperations().values()].filter(
+    ({ capability, request }) => capability === 'delete' && 'cas' in request,
+  );
+  expect(taking.map(({ name }) => name).filter((name) => !checked.includes(name))).toEqual([]);
 });
 
 it('a setting that was never written is absent or has its declared defaults', async () => {
@@ -218,6 +228,17 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
   // With real servers, static roles depend on the directory, so it cannot be deleted.
   if (remove === undefined || (triesAll && name === 'directory.configure')) return;
 
+  it('is not deleted at another version than that in cas', async () => {
+    const { cas: version } = await setting.state();
+    const deleteAt = async (cas: number) =>
+      (await setting.send(remove, { ...setting.target, cas })).refusal;
+    for (const cas of STILL_NEW.includes(name) ? [version + 1] : [version + 1, 0])
+      expect(await deleteAt(cas)).toMatch(MISMATCH);
+    const { text } = await http.ask(`DELETE /v1/${setting.path}?cas=${version + 1}`);
+    expect(text).toMatch(/Cannot delete .*check-and-set/);
+    expect((await setting.state()).cas).toBe(version);
+  });
+
   it.each(onlyIf(/\.put(?:Role|Group|GroupByName)$/.test(name)))(
     'has the same values after an undelete',
     async () => {
@@ -230,7 +251,8 @@ describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, 
 
   it('is deleted alone, and a rollback brings it back unless it had a secret or that would do harm', async () => {
     const neighbours = await valuesBeside(setting);
-    const { refusal, before, after } = await setting.send(remove, setting.target);
+    const { cas } = await setting.state();
+    const { refusal, before, after } = await setting.send(remove, { ...setting.target, cas });
     expect(refusal).toBeUndefined();
     try {
       // As in Vault, some reads show defaults for a setting that doesn't exist.

@@ -90,7 +90,10 @@ export async function settingPage(visit: Visit, location: Location): Promise<Set
     approvedRead: read.needsApproval ? requestFor(kind.get, naming) : undefined,
     delete:
       kind.delete && mayDelete && !isAbsent
-        ? { ...requestFor(kind.delete, naming), about: deletionText(kind.delete) }
+        ? {
+            ...requestFor(kind.delete, { ...naming, cas: read.version }),
+            about: deletionText(kind.delete),
+          }
         : undefined,
     undelete: isAbsent ? await undeleteAt(visit, link.address) : undefined,
   };

@@ -11,6 +11,7 @@ import {
   pathSegments,
   type ReadContext,
   revision,
+  steeringFields,
   type WriteContext,
 } from '../../../../vault/index.ts';
 import { warningsField } from '../../common-fields.ts';
@@ -239,7 +240,7 @@ const deletePermissions = defineOperation({
   summary: 'Withdraws all permissions to link to a secret',
   capability: 'delete',
   alsoNeeds: atLinks('delete'),
-  request: { ...pathRequest, path: { ...pathRequest.path, since: '0.4.0' } },
+  request: { ...pathRequest, path: { ...pathRequest.path, since: '0.4.0' }, ...steeringFields },
   response: { revision, warnings: warningsField },
   run: { kind: 'write', handle: (c, { path }) => ({ warnings: replacePermissions(c, path, []) }) },
 });

@@ -17,6 +17,7 @@ import {
   revision,
   type StorageView,
   setUpAfter,
+  steeringFields,
   type WriteContext,
 } from '../../../../vault/index.ts';
 import {
@@ -229,6 +230,7 @@ const deleteRotation = ({ order }: RotationDeps): Operation =>
         about:
           'Remove it even while two values may work, one of which then stays valid. A value that nobody has read yet is stored as the previous version',
       },
+      ...steeringFields,
     },
     response: { revision, warnings: warningsField },
     run: {

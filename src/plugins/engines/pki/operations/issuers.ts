@@ -11,6 +11,7 @@ import {
   pageFields,
   pageOf,
   revision,
+  steeringFields,
   type WriteContext,
 } from '../../../../vault/index.ts';
 import { scheduleCrl } from '../crl/schedule-crl.ts';
@@ -256,7 +257,7 @@ export const deleteIssuer: Operation = defineOperation({
   name: 'pki.deleteIssuer',
   summary: 'Deletes an issuer, but not its key; its certificates can no longer be revoked',
   capability: 'delete',
-  request: { mount, issuerRef },
+  request: { mount, issuerRef, ...steeringFields },
   response: { revision, warnings },
   run: {
     kind: 'write',

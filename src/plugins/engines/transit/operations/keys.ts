@@ -25,6 +25,7 @@ export const keys = new NamedRecords<KeyRecord>({
   request: keyFields,
   store: { ...eachAlone<KeyRecord, 'mount'>(({ mount }) => mount.area(KEY)), put: writeKey },
   readableFields: keyResponse,
+  setting: false,
 });
 
 export function keyOperations(managed: ManagedKeys, prepare: PrepareUse): readonly Operation[] {
