@@ -19,7 +19,7 @@ import { type KeyRecord as PkiKey, kinds as pkiKinds } from './pki/records.ts';
 import { otherNamesOf } from './pki/references.ts';
 import { brokers, CURRENT, roots as rabbitmqRoots } from './rabbitmq/records.ts';
 import { kinds as kubernetesKinds } from './service-accounts/records.ts';
-import { type Issuer, otherNamesOfIssuer, requireIssuer } from './ssh/issuers.ts';
+import { issuers, otherNamesOfIssuer, requireIssuer } from './ssh/issuers.ts';
 import { privateKeyText } from './ssh/openssh/private-key.ts';
 import { kinds as sshKinds } from './ssh/records.ts';
 import { KEY as TOTP_KEY, type StoredKey as TotpKey } from './totp/records.ts';
@@ -83,7 +83,7 @@ export const exportedEngines: Readonly<Record<string, Exported>> = {
     isCopyable: true,
     otherNames: otherNamesOfIssuer,
     managedKeyOf: (kind, value) =>
-      kind === sshKinds.issuer ? decodeRecord<Issuer>(value).managedKey : undefined,
+      kind === sshKinds.issuer ? issuers.decode(value).managedKey : undefined,
     protectedItems: {
       'issuer/{name}'(c, id) {
         const { privateKey } = requireIssuer(c, id);

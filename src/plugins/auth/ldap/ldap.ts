@@ -4,7 +4,6 @@ import {
   changedFields,
   changeOf,
   decodePair,
-  decodeRecord,
   defineOperation,
   describedAs,
   grantRule,
@@ -129,7 +128,7 @@ function configInRestore(rules: DirectoryRules): InRestore {
         return isChanged ? latestRule(label).compare(pair) : undefined;
       },
       password: {
-        material: (_, value) => [decodeRecord<LdapConfig>(value).bindpass].filter(Boolean),
+        material: (_, value) => [ldapConfig.decode(value).bindpass].filter(Boolean),
         describe: () => describedAs(label, []),
         repair: (mount) => `strongroom write ${mount}/config bindpass=-`,
         async works({ mount, signal, transact }) {

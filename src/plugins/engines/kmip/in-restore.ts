@@ -3,7 +3,6 @@
 import {
   copyChange,
   decodePair,
-  decodeRecord,
   describeChange,
   firstName,
   grantRule,
@@ -21,8 +20,8 @@ import {
   credentials,
   endings,
   kinds,
+  objects,
   type Role,
-  type StoredObject,
   scopes,
 } from './records.ts';
 
@@ -34,7 +33,7 @@ const caRule = namedKeyRule<Ca>(CA, materialOf);
 
 export const configInRestore: InRestore = {
   key: {
-    material: (_, value) => [materialOf(decodeRecord<{ readonly ca: Ca }>(value).ca) ?? []].flat(),
+    material: (_, value) => [materialOf(configs.decode(value).ca) ?? []].flat(),
     describe: () => DEFAULT_CA,
     compare(pair) {
       const source = configs.read(pair.source, CONFIG)?.ca;
@@ -140,7 +139,7 @@ function credentialLabel({ path }: RecordPair): Label {
 
 export const objectInRestore: InRestore = {
   key: {
-    material: (_, value) => [decodeRecord<StoredObject>(value).content ?? []].flat(),
+    material: (_, value) => [objects.decode(value).content ?? []].flat(),
     describe: (_, path) => ({
       noun: 'KMIP object',
       name: path.join('/'),

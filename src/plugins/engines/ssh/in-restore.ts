@@ -1,12 +1,10 @@
 import {
   decodePair,
-  decodeRecord,
   describeChange,
   describedAs,
   firstName,
   type InRestore,
   type Label,
-  recordIn,
 } from '../../../vault/index.ts';
 import { defaultKeyItem } from '../default-key-item.ts';
 import {
@@ -14,6 +12,7 @@ import {
   type Issuer,
   issuerIdOf,
   issuerList,
+  issuers,
   replaceIssuer,
   setDefault,
 } from './issuers.ts';
@@ -24,10 +23,10 @@ const LABEL: Label = ['SSH issuer', 'issuer/{name}'];
 export const issuerInRestore: InRestore = {
   key: {
     material(_, value) {
-      const { privateKey, managedKey } = decodeRecord<Issuer>(value);
+      const { privateKey, managedKey } = issuers.decode(value);
       return [privateKey ?? managedKey ?? []].flat();
     },
-    describe: (_, [id = ''], value) => describedAs(LABEL, [decodeRecord<Issuer>(value).name || id]),
+    describe: (_, [id = ''], value) => describedAs(LABEL, [issuers.decode(value).name || id]),
     needs: () => [{ kind: kinds.config, path: ['issuers'] }],
     remove: (c, [id = '']) => deleteIssuer(c, id),
     compare(pair) {
@@ -37,8 +36,7 @@ export const issuerInRestore: InRestore = {
       const wanted = pair.newName ?? source.name;
       const name = firstName(wanted, (one) => (issuerIdOf(pair.target, one) ?? id) === id);
       const present = issuerIdOf(pair.target, 'default');
-      const presentAtMs =
-        present && recordIn<Issuer>(pair.target, pair.kind, [present])?.createdAtMs;
+      const presentAtMs = present && issuers.read(pair.target, present)?.createdAtMs;
       const isDefault =
         issuerList(pair.source).defaultId === id &&
         (!presentAtMs || presentAtMs < source.createdAtMs);

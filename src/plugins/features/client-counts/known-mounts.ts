@@ -1,7 +1,6 @@
 import type { Uuid } from '../../../barrier/index.ts';
 import { TOKEN_MOUNT } from '../../../vault/identity/index.ts';
-import { decodeRecord, systemKind } from '../../../vault/index.ts';
-import { accessorOf, type MountRecord, systemArea } from '../../../vault/records/index.ts';
+import { accessorOf, storedMounts } from '../../../vault/records/index.ts';
 import type { StorageView } from '../../../vault/storage/index.ts';
 import { BY_HAND } from '../../../vault/tokens/index.ts';
 
@@ -18,8 +17,7 @@ export async function mountsById(
 ): Promise<ReadonlyMap<string, KnownMount>> {
   const { path: own, accessor } = TOKEN_MOUNT;
   const found = new Map([[BY_HAND, { path: own, accessor }]]);
-  for await (const { path, value } of storage.walk(systemArea(namespace, systemKind.mount), [])) {
-    const record = decodeRecord<MountRecord>(value);
+  for await (const [record, path] of storedMounts.walk(storage, namespace)) {
     const at = path.join('/');
     found.set(record.uuid, { path: at, accessor: accessorOf(at, record) });
   }

@@ -31,7 +31,7 @@ import {
   scheduleErasure,
 } from '../../../vault/namespaces/index.ts';
 import { renewDefaultPoliciesAgain } from '../../../vault/policy-store/index.ts';
-import { systemArea, withDefaultProfile } from '../../../vault/records/index.ts';
+import { storedMounts, systemArea, withDefaultProfile } from '../../../vault/records/index.ts';
 import type { ExportDeps } from './export-deps.ts';
 import { innermost } from './export-scope.ts';
 import { meetNeeds } from './move-needs.ts';
@@ -327,8 +327,7 @@ async function activate(
   await requireFree(storage, arrival, staged);
   const { mount, into, namespaces } = staged;
   if (mount !== undefined && into !== undefined) {
-    const mounts = systemArea(fromHex(into.namespace), systemKind.mount);
-    storage.put(mounts, into.path.split('/'), encodeRecord(mount));
+    storedMounts.write(storage, fromHex(into.namespace), into.path.split('/'), mount);
     due.arrives(storage, fromHex(into.namespace));
   } else renewDefaultPoliciesAgain(storage);
   for (const { below, record } of namespaces) {

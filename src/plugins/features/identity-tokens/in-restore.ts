@@ -1,7 +1,6 @@
 import {
   type Change,
   decodePair,
-  decodeRecord,
   describeChange,
   describedAs,
   type InRestore,
@@ -9,7 +8,7 @@ import {
   namespaceOf,
   recordIn,
 } from '../../../vault/index.ts';
-import { putKey } from './issuer-records.ts';
+import { putKey, signingKeys } from './issuer-records.ts';
 import { publicKeysOf, retired, type SigningKey, signsFor } from './signing-key.ts';
 
 const LABEL: Label = ['key for identity tokens', 'identity/oidc/key/{name}'];
@@ -18,7 +17,7 @@ const LABEL: Label = ['key for identity tokens', 'identity/oidc/key/{name}'];
 export const signingKeyInRestore: InRestore = {
   key: {
     dropsOldMaterial: true,
-    material: (_, value) => [JSON.stringify(decodeRecord<SigningKey>(value).current.secret)],
+    material: (_, value) => [JSON.stringify(signingKeys.decode(value).current.secret)],
     describe: (_, path) => describedAs(LABEL, path),
     compare(pair) {
       const { nowMs, newName } = pair;

@@ -6,7 +6,6 @@ import {
   type CarryContext,
   type Change,
   decodePair,
-  decodeRecord,
   firstName,
   type KeyRule,
   type RecordPair,
@@ -69,7 +68,7 @@ export function changedObject(pair: RecordPair): Change | undefined {
 export const removeObject: NonNullable<KeyRule['remove']> = async (c, path, value) => {
   const later = objects.read(c.source, ...path);
   const isDestroyed = later !== undefined && later.content === undefined;
-  const stored = isDestroyed ? later : { ...decodeRecord<StoredObject>(value), content: undefined };
+  const stored = isDestroyed ? later : { ...objects.decode(value), content: undefined };
   await save(c, { path, nowMs: c.nowMs }, ManagedObject.open(stored, c.nowMs));
   if (!isDestroyed) objects.delete(c, ...path);
 };

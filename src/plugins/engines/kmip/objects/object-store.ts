@@ -4,7 +4,6 @@ import { createHash } from 'node:crypto';
 import { hex } from '../../../../lib/index.ts';
 import {
   DAMAGED,
-  decodeRecord,
   MountRecords,
   type ReadContext,
   unlessProvedDamaged,
@@ -158,7 +157,7 @@ async function requireFreeNames(
   const names = object.all('Name').filter((name) => !DEFAULT_NAME.test(textOf(name)));
   for (const key of names.map(indexKey).filter((one) => !keysBefore.has(one)))
     for await (const { value } of c.storage.walk(c.mount.area(kinds.index), [scope, key]))
-      if (decodeRecord<IndexEntry>(value).type === object.get('Object Type'))
+      if (index.decode(value).type === object.get('Object Type'))
         refuse('InvalidField', 'Another object has this Name, and the scope has unique_names');
 }
 

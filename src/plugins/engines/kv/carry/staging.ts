@@ -1,7 +1,6 @@
 import { StrongroomError } from '../../../../lib/index.ts';
 import {
-  decodeRecord,
-  encodeRecord,
+  MountRecords,
   type MountRef,
   pathSegments,
   type RecordKind,
@@ -24,6 +23,8 @@ interface Loose {
   readonly places: readonly number[];
 }
 
+const looseData = new MountRecords<Loose>(kinds.loose);
+
 /** How long data that was copied in advance waits for the request's next transaction before it is deleted. */
 const STAGED_MS = 3_600_000;
 /** The most versions whose data is deleted together with their secret. More are deleted in the background. */
@@ -39,19 +40,16 @@ export function noteStaged(
   nowMs: number,
 ): void {
   const segments = pathSegments(path, 'path');
-  const before = looseAt(storage, mount, segments)?.places ?? [];
+  const before = looseData.read({ storage, mount }, ...segments)?.places ?? [];
   const places = [...new Set([...before, ...loose.places])];
-  storage.put(mount.area(kinds.loose), segments, encodeRecord({ ...loose, places }), {
-    expiresAtMs: nowMs + STAGED_MS,
-  });
+  looseData.write({ storage, mount }, segments, { ...loose, places }, nowMs + STAGED_MS);
 }
 
 /** Ends the staging of copied data once it belongs to a secret. Staged data that the secret doesn't use is deleted. */
 export function settleStaged(storage: StorageTransaction, { mount, path }: SecretLocation): void {
   const segments = pathSegments(path, 'path');
-  const loose = looseAt(storage, mount, segments);
-  if (loose !== undefined)
-    storage.put(mount.area(kinds.loose), segments, encodeRecord(loose), { expiresAtMs: DUE });
+  const loose = looseData.read({ storage, mount }, ...segments);
+  if (loose !== undefined) looseData.write({ storage, mount }, segments, loose, DUE);
 }
 
 /** Rejects a move or copy while another request stages data at its target. @throws StrongroomError `store.conflict` */
@@ -60,7 +58,7 @@ export function requireOwnStage(
   { mount, path }: SecretLocation,
   id: string,
 ): void {
-  if (looseAt(storage, mount, pathSegments(path, 'path'))?.id === id) return;
+  if (looseData.read({ storage, mount }, ...pathSegments(path, 'path'))?.id === id) return;
   throw new StrongroomError(
     'store.conflict',
     'Cannot write to the target: another request is moving or copying a secret to the same path, retry',
@@ -78,18 +76,9 @@ export function leaveForLater(
     storage.delete(mount.area(kinds.data), [...segments, `v${place}`]);
   const left = versions.slice(DROPPED_AT_ONCE).map(({ place }) => place);
   if (left.length === 0) return;
-  const before = looseAt(storage, mount, segments)?.places ?? [];
-  const record = encodeRecord({ id: '', places: [...new Set([...before, ...left])] });
-  storage.put(mount.area(kinds.loose), segments, record, { expiresAtMs: DUE });
-}
-
-function looseAt(
-  storage: StorageTransaction,
-  mount: MountRef,
-  path: readonly string[],
-): Loose | undefined {
-  const bytes = storage.get(mount.area(kinds.loose), path);
-  return bytes === undefined ? undefined : decodeRecord<Loose>(bytes);
+  const before = looseData.read({ storage, mount }, ...segments)?.places ?? [];
+  const places = [...new Set([...before, ...left])];
+  looseData.write({ storage, mount }, segments, { id: '', places }, DUE);
 }
 
 /** Deletes leftover data, except for what belongs to a newer secret at the same path. */
@@ -98,7 +87,7 @@ export const looseKind: RecordKind = {
   inRestore: 'data',
   async ended({ mount, transact }, path) {
     await transact((storage) => {
-      const loose = looseAt(storage, mount, path);
+      const loose = looseData.read({ storage, mount }, ...path);
       if (loose === undefined) return;
       const { id, places } = loose;
       const record = storage.read(mount.area(kinds.metadata), path, decodeSecret);
@@ -107,11 +96,8 @@ export const looseKind: RecordKind = {
         if (!used.has(place)) storage.delete(mount.area(kinds.data), [...path, `v${place}`]);
       }
       const rest = places.slice(DROPPED_AT_ONCE);
-      if (rest.length === 0) storage.delete(mount.area(kinds.loose), path);
-      else {
-        const record = encodeRecord({ id, places: rest });
-        storage.put(mount.area(kinds.loose), path, record, { expiresAtMs: DUE });
-      }
+      if (rest.length === 0) looseData.delete({ storage, mount }, ...path);
+      else looseData.write({ storage, mount }, path, { id, places: rest }, DUE);
     });
   },
 };

@@ -57,16 +57,10 @@ export function acmeParts({
         number: kinds.acmeAccountKey,
         afterLeak: 'index',
         inRestore: {
-          revocation: spendableRule(
-            ['key of an ACME account', 'config/acme'],
-            ({ storage, mount }, _, value) => {
-              const { accountId } = decodeRecord<AccountKeyRecord>(value);
-              const account = storage.get(mount.area(kinds.acmeAccount), [accountId]);
-              return (
-                account !== undefined && decodeRecord<AccountRecord>(account).status === 'valid'
-              );
-            },
-          ),
+          revocation: spendableRule(['key of an ACME account', 'config/acme'], (c, _, value) => {
+            const { accountId } = decodeRecord<AccountKeyRecord>(value);
+            return readRecord(c, 'acmeAccount', [accountId])?.status === 'valid';
+          }),
         },
       },
       acmeOrder: {

@@ -14,8 +14,7 @@ import {
 } from '../../../../formats/key-pairs/index.ts';
 import type { Random } from '../../../../lib/index.ts';
 import {
-  decodeRecord,
-  encodeRecord,
+  MountRecords,
   requesterOf,
   type StorageTransaction,
   type WriteContext,
@@ -32,18 +31,16 @@ interface WrappingKeyRecord {
   readonly key: string;
 }
 
+const records = new MountRecords<WrappingKeyRecord>(SETTING);
+
 /** The mount's key pair for importing keys. It is created when it is first requested. */
 export async function wrappingKey(
   c: InMount<StorageTransaction> & Pick<WriteContext, 'namespace' | 'signal'>,
 ): Promise<PrivateKey> {
-  const { storage, mount } = c;
-  const area = mount.area(SETTING);
-  const stored = storage.get(area, [NAME]);
-  if (stored !== undefined)
-    return softwareKey(Buffer.from(decodeRecord<WrappingKeyRecord>(stored).key, 'base64'));
+  const stored = records.read(c, NAME);
+  if (stored !== undefined) return softwareKey(Buffer.from(stored.key, 'base64'));
   const pkcs8 = await newKeyPair('rsa-4096', requesterOf(c));
-  const record: WrappingKeyRecord = { key: Buffer.from(pkcs8).toString('base64') };
-  storage.put(area, [NAME], encodeRecord(record));
+  records.write(c, [NAME], { key: Buffer.from(pkcs8).toString('base64') });
   return softwareKey(pkcs8);
 }
 
