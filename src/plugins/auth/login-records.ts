@@ -3,8 +3,10 @@ import {
   type Label,
   mappingRule,
   NamedRecords,
+  type ReadsMount,
   type RecordKind,
   storeOf,
+  wrongCredentials,
 } from '../../vault/index.ts';
 import { mountField, nameField, roleNames } from './names.ts';
 import { policiesOf } from './token-settings.ts';
@@ -26,6 +28,17 @@ export function loginRoles<Role extends object>(
     store: storeOf(kind),
     ...options,
   });
+}
+
+/** The role of a login or renewal. @throws StrongroomError `auth.wrong-credentials` */
+export function roleOf<Role extends object>(
+  roles: NamedRecords<Role>,
+  c: ReadsMount,
+  name: string,
+): Role {
+  const role = roles.read(c, name);
+  if (role === undefined) throw wrongCredentials('There is no such role');
+  return role;
 }
 
 /** A kind of record that decides who can log in. */

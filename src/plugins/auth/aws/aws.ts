@@ -7,7 +7,7 @@ import {
   type ProofContext,
   wrongCredentials,
 } from '../../../vault/index.ts';
-import { configKind, grantKind } from '../login-records.ts';
+import { configKind, grantKind, roleOf } from '../login-records.ts';
 import { mountField, nameField } from '../names.ts';
 import { grantOf } from '../token-settings.ts';
 import { accountRoleOperations, accountRoles } from './account-roles.ts';
@@ -103,7 +103,7 @@ function login(): Operation {
       findRole: (c, name) => roles.read(c, name),
       async prove(c, input) {
         // Fails early for an unknown role, which saves a request to AWS.
-        if (input.role !== '') roleOf(c, input.role);
+        if (input.role !== '') roleOf(roles, c, input.role);
         const config = clientConfig.current(c);
         const request = callerRequest(config, input, c.nowMs);
         const caller = await callerOf(request, {
@@ -112,7 +112,7 @@ function login(): Operation {
           retries: retriesOf(config),
         });
         const name = (input.role || caller.name).toLowerCase();
-        const role = roleOf(c, name);
+        const role = roleOf(roles, c, name);
         const fullArn = await requireBound(c, config, role, caller);
         const alias = aliasOf(identityConfig.current(c), caller, role.roleId);
         const subject: Subject = { role: name, caller, fullArn };
@@ -130,19 +130,12 @@ function login(): Operation {
         const { role, caller, fullArn } = JSON.parse(token.subject) as Subject;
         // The caller's path is unknown if the token was imported, or if its login didn't need it.
         if (fullArn === undefined)
-          await requireBound(c, clientConfig.current(c), roleOf(c, role), caller);
-        else if (!isBound(boundOf(roleOf(c, role)), caller, fullArn)) throw notBound();
-        return grantOf(roleOf(c, role));
+          await requireBound(c, clientConfig.current(c), roleOf(roles, c, role), caller);
+        else if (!isBound(boundOf(roleOf(roles, c, role)), caller, fullArn)) throw notBound();
+        return grantOf(roleOf(roles, c, role));
       },
     },
   });
-}
-
-/** @throws StrongroomError `auth.wrong-credentials` */
-function roleOf(c: ProofContext, name: string): AwsRole {
-  const role = roles.read(c, name);
-  if (role === undefined) throw wrongCredentials('There is no such role');
-  return role;
 }
 
 /**

@@ -6,7 +6,7 @@ import {
   type ProofContext,
   wrongCredentials,
 } from '../../../vault/index.ts';
-import { configKind, grantKind } from '../login-records.ts';
+import { configKind, grantKind, roleOf } from '../login-records.ts';
 import { mountField, nameField } from '../names.ts';
 import { grantOf } from '../token-settings.ts';
 import type { Caller } from './caller.ts';
@@ -82,7 +82,7 @@ function login(): Operation {
       async prove(c, request) {
         const name = request.role.toLowerCase();
         const config = configFor(c);
-        const role = roleOf(c, name);
+        const role = roleOf(roles, c, name);
         // Imported on demand, so a node starts without the library for signed tokens.
         const { callerOf } = await import('./caller.ts');
         const subject = {
@@ -101,17 +101,10 @@ function login(): Operation {
       },
       async renew(c, token) {
         const subject = JSON.parse(token.subject) as Subject;
-        return { ...grantOf(roleOf(c, subject.role)), ...(await identityOf(c, subject)) };
+        return { ...grantOf(roleOf(roles, c, subject.role)), ...(await identityOf(c, subject)) };
       },
     },
   });
-}
-
-/** @throws StrongroomError `auth.wrong-credentials` */
-function roleOf(c: ProofContext, name: string) {
-  const role = roles.read(c, name);
-  if (role === undefined) throw wrongCredentials('There is no such role');
-  return role;
 }
 
 function configFor(c: ProofContext): AzureConfig {
@@ -122,7 +115,7 @@ function configFor(c: ProofContext): AzureConfig {
 
 /** The caller's identity in the vault. @throws StrongroomError `auth.wrong-credentials` if the role doesn't accept them. */
 async function identityOf(c: ProofContext, { role: name, caller }: Subject) {
-  const role = roleOf(c, name);
+  const role = roleOf(roles, c, name);
   const { admit } = await import('./admission.ts');
   const { azureClient } = await import('./azure-client.ts');
   const { scaleSet } = await admit(role, caller, azureClient(configFor(c), c));

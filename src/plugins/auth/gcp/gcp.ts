@@ -7,7 +7,7 @@ import {
   wrongCredentials,
 } from '../../../vault/index.ts';
 import { KeyRing } from '../jwt/keys.ts';
-import { configKind, grantKind } from '../login-records.ts';
+import { configKind, grantKind, roleOf } from '../login-records.ts';
 import { mountField, nameField } from '../names.ts';
 import { grantOf } from '../token-settings.ts';
 import type { Admitted } from './admission.ts';
@@ -75,7 +75,7 @@ function login(): Operation {
       findRole: (c, name) => roles.read(c, name),
       async prove(c, request) {
         const name = request.role.toLowerCase();
-        const role = roleOf(c, name);
+        const role = roleOf(roles, c, name);
         const config = gcpConfig.current(c);
         // Imported on demand, so a node starts without the library for signed tokens.
         const { callerOf } = await import('./caller.ts');
@@ -95,22 +95,15 @@ function login(): Operation {
       },
       async renew(c, token) {
         const subject = JSON.parse(token.subject) as Subject;
-        return { ...grantOf(roleOf(c, subject.role)), ...(await identityOf(c, subject)) };
+        return { ...grantOf(roleOf(roles, c, subject.role)), ...(await identityOf(c, subject)) };
       },
     },
   });
 }
 
-/** @throws StrongroomError `auth.wrong-credentials` */
-function roleOf(c: ProofContext, name: string): GcpRole {
-  const role = roles.read(c, name);
-  if (role === undefined) throw wrongCredentials('There is no such role');
-  return role;
-}
-
 /** The caller's identity in the vault. @throws StrongroomError `auth.wrong-credentials` if the role doesn't accept them. */
 async function identityOf(c: ProofContext, { role: name, caller }: Subject) {
-  const role = roleOf(c, name);
+  const role = roleOf(roles, c, name);
   const config = gcpConfig.current(c);
   const { admit } = await import('./admission.ts');
   const { googleClient } = await import('./google-client.ts');

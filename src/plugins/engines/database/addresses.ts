@@ -1,5 +1,6 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { IGNORED_PARAMETERS } from '../../../vault/index.ts';
+import type { Login } from '../../account-rotation/index.ts';
 
 /** Replaces the password in an address that is stored or shown. */
 export const MASK = '*****';
@@ -19,6 +20,15 @@ export function decodeUrlPart(text: string): string {
   } catch {
     throw invalidRequest('connection_url contains an unescaped "%": write it as %25');
   }
+}
+
+/** Reads "USER:PASSWORD" of an address, without the parts that are placeholders. */
+export function loginOf(text: string): Partial<Login> {
+  const [, username = '', password = ''] = /^([^:]*)(?::(.*))?$/s.exec(text) ?? [];
+  return {
+    ...(isLiteral(username, 'username') ? { username: decodeUrlPart(username) } : {}),
+    ...(isLiteral(password, 'password') ? { password: decodeUrlPart(password) } : {}),
+  };
 }
 
 /**

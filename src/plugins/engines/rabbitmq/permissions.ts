@@ -1,4 +1,4 @@
-import { invalidRequest } from '../../../lib/index.ts';
+import { invalidRequest, isPayload } from '../../../lib/index.ts';
 
 /** A login's permissions in a vhost, as regular expressions for names of resources; "" matches none. */
 export interface Permissions {
@@ -7,8 +7,6 @@ export interface Permissions {
   readonly read: string;
 }
 export type TopicPermissions = Omit<Permissions, 'configure'>;
-
-type Tree = Readonly<Record<string, unknown>>;
 
 const VHOSTS_MAX = 256;
 const EXAMPLES = {
@@ -43,7 +41,7 @@ function treeIn(field: Field, text: string): unknown {
 }
 
 function mapped<T>(field: Field, value: unknown, each: (item: unknown) => T): Record<string, T> {
-  if (!isTree(value)) throw wrong(field);
+  if (!isPayload(value)) throw wrong(field);
   const entries = Object.entries(value);
   if (entries.length > VHOSTS_MAX)
     throw invalidRequest(`${field} has more than ${VHOSTS_MAX} entries`);
@@ -57,15 +55,11 @@ function rightsIn<const Name extends string>(
   value: unknown,
   names: readonly Name[],
 ): Readonly<Record<Name, string>> {
-  if (!isTree(value)) throw wrong(field);
+  if (!isPayload(value)) throw wrong(field);
   const isKnown = ([name, one]: readonly [string, unknown]) =>
     (names as readonly string[]).includes(name) && typeof one === 'string';
   if (!Object.entries(value).every(isKnown)) throw wrong(field);
   return Object.fromEntries(names.map((name) => [name, value[name] ?? ''])) as Record<Name, string>;
-}
-
-function isTree(value: unknown): value is Tree {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function wrong(field: Field) {

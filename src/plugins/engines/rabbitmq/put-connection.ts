@@ -19,7 +19,7 @@ import {
   wakeOf,
   workingLogin,
 } from '../../account-rotation/index.ts';
-import { planFieldsOf } from '../own-key.ts';
+import { ownKeyFields, planFieldsOf } from '../own-key.ts';
 import type { Brokers } from './brokers.ts';
 import { userNames } from './names-and-passwords.ts';
 import {
@@ -48,16 +48,11 @@ const connectionFields = {
   username: { type: 'string', max: 255, about: 'The account of the vault, an administrator' },
   passwordPolicy: { type: 'string', max: 128, about: 'A password policy of this namespace' },
   usernameTemplate: { type: 'string', max: 4096, about: 'Template for names; "": the default' },
+  ...ownKeyFields,
   rotationPeriodMs: {
     type: 'uint64',
     about: 'How often the root password is rotated; 0: on request',
   },
-  rotationSchedule: { type: 'string', max: 256, about: 'A schedule instead, in cron format' },
-  rotationWindowMs: {
-    type: 'uint64',
-    about: 'How late a scheduled rotation may start; 0: unlimited',
-  },
-  disableAutomatedRotation: { type: 'bool', about: 'Rotate it only on request' },
 } as const satisfies MessageSpec;
 
 const request = {

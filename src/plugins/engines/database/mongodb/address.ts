@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
-import { decodeUrlPart, isLiteral, MASK } from '../addresses.ts';
+import { decodeUrlPart, loginOf, MASK } from '../addresses.ts';
 import type { Details } from '../connection-fields.ts';
 
 export interface MongoHost {
@@ -119,14 +119,6 @@ export function optionsIn(query: string): Readonly<Record<string, string>> {
       );
   }
   return options;
-}
-
-function loginOf(text: string): Partial<Login> {
-  const [, username = '', password = ''] = /^([^:]*)(?::(.*))?$/s.exec(text) ?? [];
-  return {
-    ...(isLiteral(username, 'username') ? { username: decodeUrlPart(username) } : {}),
-    ...(isLiteral(password, 'password') ? { password: decodeUrlPart(password) } : {}),
-  };
 }
 
 function refuse(): never {

@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
-import { decodeUrlPart, isLiteral, MASK } from '../addresses.ts';
+import { loginOf, MASK } from '../addresses.ts';
 import type { Details } from '../connection-fields.ts';
 
 /** One server of Redis or Valkey. Its accounts are not replicated to other servers of a cluster. */
@@ -58,14 +58,6 @@ function nodeOf(text: string, defaultPort: number): RedisNode {
       'host must look like "a.example", or several: "a.example:6379,b.example:6379"',
     );
   return { host: host.replace(/^\[|\]$/g, ''), port: number };
-}
-
-function loginOf(text: string): Partial<Login> {
-  const [, username = '', password = ''] = /^([^:]*)(?::(.*))?$/s.exec(text) ?? [];
-  return {
-    ...(isLiteral(username, 'username') ? { username: decodeUrlPart(username) } : {}),
-    ...(isLiteral(password, 'password') ? { password: decodeUrlPart(password) } : {}),
-  };
 }
 
 function refuse(why: string): never {

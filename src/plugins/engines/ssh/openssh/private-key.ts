@@ -7,7 +7,7 @@ import {
 } from 'node:crypto';
 import { keyPairTypeOf, keyPairTypes } from '../../../../formats/key-pairs/index.ts';
 import { invalidRequest, StrongroomError } from '../../../../lib/index.ts';
-import { publicKeyOf } from './public-key.ts';
+import { base64url, publicKeyOf } from './public-key.ts';
 import { SshReader, string, uint32 } from './wire-format.ts';
 
 const MAGIC = 'openssh-key-v1\0';
@@ -61,7 +61,7 @@ function openSshKey(file: Uint8Array): JsonWebKey {
 function ed25519Key(reader: SshReader): JsonWebKey {
   const x = reader.string();
   const d = reader.string().subarray(0, 32);
-  return { kty: 'OKP', crv: 'Ed25519', x: url(x), d: url(d) };
+  return { kty: 'OKP', crv: 'Ed25519', x: base64url(x), d: base64url(d) };
 }
 
 function ecdsaKey(reader: SshReader): JsonWebKey {
@@ -75,9 +75,9 @@ function ecdsaKey(reader: SshReader): JsonWebKey {
   return {
     kty: 'EC',
     crv,
-    x: url(point.subarray(1, 1 + length)),
-    y: url(point.subarray(1 + length)),
-    d: url(Buffer.from(d, 'hex')),
+    x: base64url(point.subarray(1, 1 + length)),
+    y: base64url(point.subarray(1 + length)),
+    d: base64url(Buffer.from(d, 'hex')),
   };
 }
 
@@ -98,7 +98,7 @@ function rsaKey(reader: SshReader): JsonWebKey {
         const digits = value.toString(16);
         return [
           name,
-          url(Buffer.from(digits.padStart(digits.length + (digits.length % 2), '0'), 'hex')),
+          base64url(Buffer.from(digits.padStart(digits.length + (digits.length % 2), '0'), 'hex')),
         ];
       }),
     ),
@@ -107,10 +107,6 @@ function rsaKey(reader: SshReader): JsonWebKey {
 
 function number(bytes: Uint8Array): bigint {
   return BigInt(`0x0${Buffer.from(bytes).toString('hex')}`);
-}
-
-function url(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString('base64url');
 }
 
 function invalid(why: string): StrongroomError {

@@ -73,7 +73,9 @@ function readRsa(reader: SshReader): Read | undefined {
   const n = reader.string();
   const bits = BigInt(`0x0${Buffer.from(n).toString('hex')}`).toString(2).length;
   const isFit =
-    bits >= BITS_MIN && bits <= BITS_MAX && isSound({ kty: 'RSA', e: url(e), n: url(n) });
+    bits >= BITS_MIN &&
+    bits <= BITS_MAX &&
+    isSound({ kty: 'RSA', e: base64url(e), n: base64url(n) });
   return isFit ? { algorithm: 'rsa', bits } : undefined;
 }
 
@@ -81,8 +83,8 @@ function readEcdsa(reader: SshReader, { name, bits, crv }: Curve): Read | undefi
   if (reader.text() !== name) return undefined;
   const point = reader.string();
   const length = Math.ceil(bits / 8);
-  const x = url(point.subarray(1, 1 + length));
-  const y = url(point.subarray(1 + length));
+  const x = base64url(point.subarray(1, 1 + length));
+  const y = base64url(point.subarray(1 + length));
   const isWhole = point[0] === 4 && point.length === 1 + 2 * length;
   return isWhole && isSound({ kty: 'EC', crv, x, y }) ? { algorithm: 'ecdsa', bits } : undefined;
 }
@@ -96,7 +98,7 @@ function isSound(key: JsonWebKey): boolean {
   return createPublicKey({ key, format: 'jwk' }).type === 'public';
 }
 
-function url(bytes: Uint8Array): string {
+export function base64url(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('base64url');
 }
 
