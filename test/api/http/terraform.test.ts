@@ -295,6 +295,15 @@ it.each([
     'role/web',
     { bound_iam_principal_arn: 'arn:aws:iam::123456789012:*', resolve_aws_unique_ids: false },
   ],
+  ['oidc', 'role/web', { role_type: 'jwt', user_claim: 'sub', bound_audiences: 'web' }],
+  [
+    'kubernetes',
+    'role/web',
+    { bound_service_account_names: 'web', bound_service_account_namespaces: 'shop' },
+  ],
+  ['gcp', 'role/web', { type: 'iam', bound_service_accounts: 'web@shop.example' }],
+  ['azure', 'role/web', { bound_service_principal_ids: '11111111-1111-1111-1111-111111111111' }],
+  ['scep', 'role/web', { auth_type: 'static-challenge', challenge: 'a long challenge' }],
   ['ldap', 'config', { url: 'ldap://127.0.0.1:1', userdn: 'dc=example' }],
   [
     'github',
