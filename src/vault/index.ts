@@ -89,7 +89,7 @@ export { Exceptions } from './going-back/exceptions.ts';
 export { GoingBack } from './going-back/going-back.ts';
 export { type KeptToken, keepToken } from './going-back/keep-token.ts';
 export type { MountCompareOptions } from './going-back/mount-comparison.ts';
-export { reportRemainder } from './going-back/remainder.ts';
+export { reopenedAccess, reportRemainder } from './going-back/remainder.ts';
 export { RestoreReport, type Sight } from './going-back/restore-report.ts';
 export { savedView } from './going-back/saved-keys.ts';
 export type { StateMount } from './going-back/state-mounts.ts';

@@ -82,6 +82,40 @@ test('a deleted user stays deleted if too old a snapshot is restored before the 
   expect(await doctor()).toEqual([]);
 });
 
+test('a later carry-forward succeeds, and names the undone grants that may have restricted access', async () => {
+  await using cluster = await TestCluster.start({ voters: 1 });
+  const { client, ok, save, states, doctor } = await restoringOperator(cluster);
+  const rules = {
+    writer: 'path "kv/*" { capabilities = ["read", "update"] }',
+    guard: 'path "kv/prod/*" { capabilities = ["read"] }',
+    blocked: 'path "kv/root/*" { capabilities = ["deny"] }',
+  };
+  for (const [name, policy] of Object.entries(rules))
+    await client.call('policy.put', { name, policy });
+  await ok('auth enable userpass');
+  const put = (user: string, fields: string) => ok(`write auth/userpass/users/${user} ${fields}`);
+  for (const user of ['ana', 'bo', 'cy'])
+    await put(user, 'password=a-long-password token_policies=writer');
+  const restore = await save();
+  await put('ana', 'token_policies=writer,guard,blocked');
+  await put('bo', 'token_policies=writer,guard');
+  await put('cy', 'token_policies=writer,blocked');
+  await ok(`${restore} --yes`);
+  await put('bo', 'password=another-long-password');
+
+  const [id = ''] = await states();
+  const reopened = async () => {
+    const output = await ok(`operator snapshot carry-forward ${id}`);
+    return /^Access that may reopen.*?\n\n/ms.exec(output)?.[0].match(/(?<=user )\w+/g);
+  };
+  expect(await reopened()).toEqual(['ana', 'bo']);
+  expect(await doctor()).toEqual([]);
+  await put('ana', 'token_policies=writer,guard,blocked');
+  expect(await reopened()).toEqual(['bo']);
+  // A client of 0.3.0 fails on every group that is not carried.
+  expect((await client.call('cluster.carryForward', { id })).groups).toEqual([]);
+});
+
 test('a deleted namespace waits after a restore with the flag, serves after one without, and leaves nothing to repair', async () => {
   await using cluster = await TestCluster.start({ voters: 1 });
   const { client, ok, save, doctor } = await restoringOperator(cluster);

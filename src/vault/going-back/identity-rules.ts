@@ -100,17 +100,18 @@ function isRestricted(
   );
 }
 
-/** Whether the members of a group need a second factor, or get a policy for which `restricts` is true. */
+/** Whether the members of a group need a second factor, or `restricts` is true for it or a group above it. */
 export function isRestricting(
   c: MountState,
   group: string,
-  restricts = (policy: string) => isDenying(c, policy),
+  restricts = (policies: readonly string[], _id: string) =>
+    policies.some((policy) => isDenying(c, policy)),
 ): boolean {
   const rules = readRules(c.storage, namespaceOf(c));
   const above = new Set([group]);
   for (const id of above) {
     const { policies = [], parents = [] } = readGroup(c.storage, namespaceOf(c), id) ?? {};
-    if (policies.some(restricts)) return true;
+    if (restricts(policies, id)) return true;
     if (rules.some(({ groupIds }) => groupIds.includes(id))) return true;
     for (const parent of parents) above.add(parent);
   }

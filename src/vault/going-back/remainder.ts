@@ -4,14 +4,14 @@
  */
 import { SEALED_SPACE, sealedRange } from '../../barrier/index.ts';
 import { equalBytes, hex, invariant, rethrowUnless } from '../../lib/index.ts';
-import type { Item, MountState } from '../plugin/records/in-restore.ts';
-import { describeChange, namespaceOf } from '../plugin/records/restore-rules.ts';
+import type { Item } from '../plugin/records/in-restore.ts';
+import { describeChange } from '../plugin/records/restore-rules.ts';
 import { type SealedDifference, sealedDifferences } from '../storage/sealed-differences.ts';
 import type { SoundView } from '../storage/storage-view.ts';
 import { itemAt } from './declared-kinds.ts';
-import { type CompareOptions, pathIn } from './difference.ts';
+import { type CompareOptions, type Difference, pathIn, revocation } from './difference.ts';
 import type { GoingBack } from './going-back.ts';
-import { LostRestrictions } from './lost-restrictions.ts';
+import { type LosesRestriction, lostRestrictions } from './lost-restrictions.ts';
 import { MountComparison } from './mount-comparison.ts';
 import type { RestoreReport } from './restore-report.ts';
 import { type StateMount, stateMounts } from './state-mounts.ts';
@@ -32,7 +32,12 @@ type States<Each> = Readonly<Record<'source' | 'target', Each>>;
 
 interface Accounting {
   readonly goingBack: GoingBack;
-  readonly restrictionsIn: (state: MountState) => Promise<LostRestrictions>;
+  readonly views: States<SoundView>;
+  readonly options: CompareOptions;
+  /** The state that is served. The caller's policies are for its paths. */
+  readonly present: 'source' | 'target';
+  /** Absent if nothing is carried, because all restrictions then go back. */
+  readonly losesRestriction: LosesRestriction | undefined;
 }
 
 interface Accounted {
@@ -48,36 +53,16 @@ export async function reportRemainder(
   views: States<SoundView>,
   options: CompareOptions,
 ): Promise<void> {
-  const { source, target } = views;
-  invariant(
-    source.sealed !== undefined && target.sealed !== undefined,
-    'both are whole states',
-    {},
-  );
-  const sources = await mountsByPrefix(source);
-  const targets = await mountsByPrefix(target);
+  const { sources, targets, shared } = await mountsOfBoth(views);
+  const carriesForward = options.deletesNamespaces === true;
+  const losesRestriction = carriesForward ? await lostRestrictions(views, shared) : undefined;
+  const accounting = { goingBack, views, options, losesRestriction, present: 'source' } as const;
   const counts = new Map<string, number>();
   let total = 0;
-  // The store's keys begin with their namespace, so each is opened once.
-  let opened: { readonly id: string; readonly lost: LostRestrictions } | undefined;
-  const restrictionsIn = async (state: MountState) => {
-    const id = hex(namespaceOf(state));
-    if (opened?.id !== id) opened = { id, lost: await LostRestrictions.open(state, target) };
-    return opened.lost;
-  };
-  for await (const sealed of sealedDifferences(source.sealed.view, target.sealed.view, SEALED)) {
+  for await (const sealed of differingIn(views, SEALED)) {
     const prefix = hex(sealed.key.subarray(0, KIND_AT));
     const mounts = { source: sources.get(prefix), target: targets.get(prefix) };
-    const one = await account({ goingBack, restrictionsIn }, views, mounts, sealed, options).catch(
-      (error): Accounted => {
-        rethrowUnless(error, [
-          'barrier.tampered',
-          'barrier.no-namespace-key',
-          'seal.wrap-unavailable',
-        ]);
-        return { row: 'other', event: eventOf(sealed) };
-      },
-    );
+    const one = await account(accounting, mounts, sealed);
     if (one === undefined) continue;
     total++;
     counts.set(one.row + one.event, (counts.get(one.row + one.event) ?? 0) + 1);
@@ -95,13 +80,53 @@ export async function reportRemainder(
   invariant(shown === total, 'the report counts each differing record once', { shown, total });
 }
 
-/** Returns undefined if only the encryption differs, or if the record is counted under its key in the source. */
-async function account(
-  { goingBack, restrictionsIn }: Accounting,
+/** After carrying into the serving state: the source's grants that it still lacks, and that may also restrict. */
+export async function* reopenedAccess(
+  goingBack: GoingBack,
   views: States<SoundView>,
+  options: CompareOptions,
+): AsyncGenerator<Difference> {
+  const { targets, shared } = await mountsOfBoth(views);
+  const losesRestriction = await lostRestrictions(views, shared);
+  const accounting = { goingBack, views, options, losesRestriction, present: 'target' } as const;
+  const granting = shared.filter(({ mount, record }) => !record || mount.path.startsWith('auth/'));
+  for (const [at, source] of granting.entries()) {
+    const range = rangeOf(source);
+    const mounts = { source, target: targets.get(hex(range.start)) };
+    for await (const sealed of differingIn(views, range)) {
+      const { finding } = (await account(accounting, mounts, sealed)) ?? {};
+      if (finding?.meaning !== 'reopened') continue;
+      yield { ...revocation(finding.namespace, finding.path, finding.what), mount: finding.mount };
+    }
+    options.onMount?.(at + 1, granting.length);
+  }
+}
+
+function differingIn({ source, target }: States<SoundView>, range: ReturnType<typeof rangeOf>) {
+  invariant(
+    source.sealed !== undefined && target.sealed !== undefined,
+    'both are whole states',
+    {},
+  );
+  return sealedDifferences(source.sealed.view, target.sealed.view, range);
+}
+
+/** Returns undefined if only the encryption differs, or if the record is counted under its key in the source. */
+function account(
+  accounting: Accounting,
   mounts: States<StateMount | undefined>,
   sealed: SealedDifference,
-  options: CompareOptions,
+): Promise<Accounted | undefined> {
+  return accountReadable(accounting, mounts, sealed).catch((error): Accounted => {
+    rethrowUnless(error, ['barrier.tampered', 'barrier.no-namespace-key', 'seal.wrap-unavailable']);
+    return { row: 'other', event: eventOf(sealed) };
+  });
+}
+
+async function accountReadable(
+  { goingBack, views, options, present, losesRestriction }: Accounting,
+  mounts: States<StateMount | undefined>,
+  sealed: SealedDifference,
 ): Promise<Accounted | undefined> {
   const { mount } = mounts.target ?? mounts.source ?? {};
   const kind =
@@ -134,19 +159,15 @@ async function account(
   const name = item?.nameOf ? item.nameOf(path, value) : path;
   if (item === undefined || name === undefined) return { row: 'other', event };
   const { what, policyPath } = describeChange(item.label, name, event);
-  // The caller's policies are for the present paths.
-  const at = { namespace: mounts.source.namespace.path, mount: source.mount.path };
+  const served = present === 'source' ? mounts.source : mounts.target;
+  const at = { namespace: served.namespace.path, mount: served.mount.path };
   const row = rowOf(item);
-  const carriesForward = options.deletesNamespaces === true;
-  const mayReopen =
-    carriesForward &&
-    row === 'setting' &&
-    (await restrictionsIn(source)).isIn(source.mount, kind, values);
+  const mayReopen = row === 'setting' && (await losesRestriction?.(source, kind, values));
   const meaning = mayReopen ? 'reopened' : (item.sort ?? 'setting');
   return {
     row,
     event,
-    finding: { ...at, meaning, what, event, path: pathIn(source.mount, policyPath) },
+    finding: { ...at, meaning, what, event, path: pathIn(served.mount, policyPath) },
   };
 }
 
@@ -159,9 +180,19 @@ function eventOf({ source, target }: States<Uint8Array | undefined>): Event {
   return target === undefined ? 'created' : 'changed';
 }
 
+async function mountsOfBoth({ source, target }: States<SoundView>) {
+  const sources = await mountsByPrefix(source);
+  const targets = await mountsByPrefix(target);
+  const shared = [...sources].flatMap(([prefix, mount]) => (targets.has(prefix) ? [mount] : []));
+  return { sources, targets, shared };
+}
+
 async function mountsByPrefix(view: SoundView): Promise<ReadonlyMap<string, StateMount>> {
   const found = new Map<string, StateMount>();
-  for await (const one of stateMounts(view))
-    found.set(hex(sealedRange(one.namespace.uuid, one.mount.uuid).start), one);
+  for await (const one of stateMounts(view)) found.set(hex(rangeOf(one).start), one);
   return found;
+}
+
+function rangeOf({ namespace, mount }: StateMount) {
+  return sealedRange(namespace.uuid, mount.uuid);
 }

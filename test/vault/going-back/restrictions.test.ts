@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { type Rewindable, rewindableVault } from './two-states.ts';
 
 const rule = (path: string, capabilities: string, more = '') =>
@@ -167,4 +167,68 @@ test('changed and removed metadata of aliases and groups stays so, and added met
   expect((await v.ask(`GET ${alias}`)).custom_metadata).toEqual({ stage: 'test' });
   expect((await v.ask(`GET ${TEAM}`)).metadata).toEqual({ stage: 'test' });
   expect((await v.send('GET auth/token/lookup-self', undefined, headers)).status).toBe(200);
+});
+
+test('a new alias of an entity that a policy may restrict is named', async () => {
+  await using v = await staffedVault('auth/ldap');
+  const { accessor } = await v.ask('GET sys/auth/ldap');
+  for (const policy of ['other', 'guard']) {
+    await v.write(v.entity, { name: 'ana', policies: [policy] });
+    await v.save();
+    const alias = { name: 'ana', mount_accessor: accessor, canonical_id: v.id };
+    await v.write('identity/entity-alias', alias);
+    expect(await restoreAndCarry(v)).toEqual(policy === 'other' ? [] : ['entity ana, changed']);
+  }
+});
+
+describe.each(['blocked', 'guard', 'other'])("a tenant's group with the policy %s", (policy) => {
+  const named = (...names: string[]) => (policy === 'other' ? [] : names);
+
+  /** The root has the group "team". Each tenant has the root's policies. */
+  async function tenants() {
+    const v = await staffedVault();
+    await v.write('sys/namespaces/shop');
+    await v.write('shop/sys/namespaces/eu');
+    for (const tenant of ['shop', 'shop/eu'])
+      for (const [name, text] of Object.entries(POLICIES))
+        await v.write(`${tenant}/sys/policies/acl/${name}`, { policy: text });
+    await v.write(v.entity, { name: 'ana' });
+    const team: string = (await v.write(TEAM)).id;
+    const restrict = (tenant: string, members: object) =>
+      v.write(`${tenant}/identity/group/name/guests`, { policies: [policy], ...members });
+    return { ...v, team, restrict };
+  }
+
+  test("names the new member of a parent's group that it contains", async () => {
+    await using v = await tenants();
+    const { id } = await v.write('identity/group/name/all', { member_group_ids: [v.team] });
+    await v.restrict('shop', { member_group_ids: [id] });
+    await v.save();
+    await v.write(TEAM, { member_entity_ids: [v.id] });
+    expect(await restoreAndCarry(v)).toEqual(named('entity ana, changed'));
+    // A tenant must not decide who stays in a group of its parent.
+    expect((await v.ask(`GET ${v.entity}`)).group_ids).toEqual([]);
+  });
+
+  test('names a membership that reaches it through a namespace in between', async () => {
+    await using v = await tenants();
+    const { id } = await v.write(`shop/${TEAM}`, { member_group_ids: [v.team] });
+    await v.restrict('shop/eu', { member_group_ids: [id] });
+    await v.save();
+    await v.write(TEAM, { member_entity_ids: [v.id] });
+    await v.write(`shop/${TEAM}`, { member_entity_ids: [v.id] });
+    expect(await restoreAndCarry(v)).toEqual(
+      named('entity ana, changed', 'group team, changed (in namespace shop)'),
+    );
+  });
+
+  test('names a new entity that it contains', async () => {
+    await using v = await tenants();
+    await v.restrict('shop', {});
+    await v.save();
+    const { id } = await v.write('identity/entity', { name: 'bo' });
+    await v.restrict('shop', { member_entity_ids: [id] });
+    const entities = (await restoreAndCarry(v)).filter((what) => what.startsWith('entity'));
+    expect(entities).toEqual(named('entity bo, created'));
+  });
 });

@@ -174,7 +174,11 @@ async function carryForward(cli: Cli, id: string): Promise<void> {
     document: response,
     table: () => renderGroups(groups) || 'Nothing to carry forward\n',
   });
-  if (groups.some(({ isCarried, meaning }) => !isCarried && meaning !== 'excepted'))
+  if (
+    groups.some(
+      ({ isCarried, meaning }) => !isCarried && !['excepted', 'reopened'].includes(meaning),
+    )
+  )
     throw new StrongroomError(
       'cluster.change-refused',
       "Cannot carry everything forward: repeat the remaining changes by hand. The leader's log may say why",

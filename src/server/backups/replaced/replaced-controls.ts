@@ -34,7 +34,7 @@ interface Listing {
 
 interface Carrying {
   walk: LossWalk;
-  scope: 'carriable' | 'revocations';
+  scope: 'carriable' | 'revocations' | 'reopened';
   readonly exceptions: Exceptions;
   readonly isResumed: boolean;
   readonly failed: Set<string>;
@@ -133,8 +133,9 @@ async function list(
 }
 
 /**
- * Carries the losses, and then looks for revocations whose records were written again. The position is stored with the
- * state, and not taken from the caller, who could otherwise skip keys and have them count as carried.
+ * Carries the losses, and then looks for revocations whose records were written again, and for access that may reopen.
+ * The position is stored with the state, and not taken from the caller, who could otherwise skip keys and have them
+ * count as carried. The last search writes nothing, so it begins again after an interruption.
  */
 async function carryForward(
   deps: Step<Carrying>,
@@ -149,7 +150,9 @@ async function carryForward(
   const open = (scope: Carrying['scope'], done: number) => ({
     scope,
     walk: new LossWalk(done, (span) =>
-      replaced.losses(state, { goingBack, nowMs, ...span }, scope),
+      scope === 'reopened'
+        ? replaced.reopened(state, { goingBack, nowMs, ...span })
+        : replaced.losses(state, { goingBack, nowMs, ...span }, scope),
     ),
   });
   const stored = state.carried?.task === task ? state.carried : undefined;
@@ -165,13 +168,14 @@ async function carryForward(
     for (;;) {
       await carryStep(deps, context, work, report);
       const { scope, walk, remaining } = work;
-      if (walk.isFinished && scope === 'revocations')
-        return await finish(deps, id, work, { report, signal });
       if (walk.isFinished) {
-        Object.assign(work, open('revocations', 0));
+        // A client of 0.3.0 takes no steps, and would report a group of warnings as a failure.
+        if (scope === 'reopened' || (scope === 'revocations' && !inSteps))
+          return await finish(deps, id, work, { report, signal });
+        Object.assign(work, open(scope === 'carriable' ? 'revocations' : 'reopened', 0));
         continue;
       }
-      if (remaining.groups().length === 0)
+      if (scope !== 'reopened' && remaining.groups().length === 0)
         await commit(
           deps,
           changing(deps, id, { carried: { task, scope, done: walk.done } }),
@@ -201,6 +205,10 @@ async function carryStep(
   };
   const idOf = ({ namespace, path }: Difference) => `${namespace} ${path}`;
   for await (const loss of walk.step(clock)) {
+    if (scope === 'reopened') {
+      remaining.add({ ...loss, meaning: 'reopened' });
+      continue;
+    }
     const isExcepted = await exceptions.covers(loss, into);
     if (scope === 'revocations') {
       // These count as done once they are reported, because the later write may well be the operator's repair.

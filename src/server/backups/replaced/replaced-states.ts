@@ -31,6 +31,7 @@ import {
   type GoingBack,
   KEYRING_RECORD,
   openStorageView,
+  reopenedAccess,
   type SoundView,
   unlessDamaged,
 } from '../../../vault/index.ts';
@@ -74,6 +75,7 @@ export interface ReplacedState {
 }
 
 export type MountSpan = Pick<Parameters<GoingBack['differences']>[2], 'firstMount' | 'onMount'>;
+type Comparing = MountSpan & { readonly goingBack: GoingBack; readonly nowMs: number };
 
 /** A state to compare with, and to carry from. */
 export interface SourceState extends Disposable {
@@ -187,11 +189,7 @@ export class ReplacedStates {
    */
   async *losses(
     state: ReplacedState,
-    {
-      goingBack,
-      nowMs,
-      ...span
-    }: MountSpan & { readonly goingBack: GoingBack; readonly nowMs: number },
+    { goingBack, nowMs, ...span }: Comparing,
     scope: 'all' | 'carriable' | 'revocations' = 'all',
   ): AsyncGenerator<Difference> {
     if (state.losses === 'none') return;
@@ -224,6 +222,21 @@ export class ReplacedStates {
       if (state.losses === 'revocations' && one.meaning !== 'revocation') continue;
       if (one.meaning === 'unreadable' ? one.awaitsHsm === true : isLost) yield one;
     }
+  }
+
+  /** The state's grants that the cluster lacks, and that may also restrict. They are never carried, so they are no losses. */
+  async *reopened(
+    state: ReplacedState,
+    { goingBack, ...comparing }: Comparing,
+  ): AsyncGenerator<Difference> {
+    using source = await this.open(state);
+    using target = this.present();
+    const options = {
+      ...comparing,
+      allowedFormat: FEATURES.replacedStates.format,
+      sourceKnows: (revision: number) => revision <= state.restoredRevision,
+    };
+    yield* reopenedAccess(goingBack, { source: source.view, target: target.view }, options);
   }
 
   #sealWrapOf(state: ReplacedState): Uint8Array | undefined {
