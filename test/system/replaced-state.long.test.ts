@@ -170,7 +170,7 @@ test('further restores push out only states of which nothing is missing, and a p
 });
 
 test.runIf(softHsmInstalled)(
-  'a seal-wrapped key of a replaced state outlasts the HSM that protected it',
+  'seal-wrapped keys of a replaced state and secrets of a snapshot outlast the HSM that protected them',
   async () => {
     using hsm = new SoftHsm();
     const slotOf = async (name: string) => {
@@ -188,6 +188,8 @@ test.runIf(softHsmInstalled)(
       await cluster.untilSettled();
     };
     await ok('secrets enable transit --seal-wrap');
+    await client.call('namespace.mount', { path: 'bank', type: 'kv', sealWrap: true });
+    await ok('kv put bank/db password=right');
     const restore = await save();
     for (let count = 0; count < 3; count++) await client.call('seal.rotateKeyring', {});
     const decrypts = await encrypt('cards');
@@ -205,6 +207,12 @@ test.runIf(softHsmInstalled)(
     await restartWith([next]);
     await ok(advised(output, 'operator snapshot carry-forward'));
     expect([await decrypts(), await decryptsLater()]).toEqual([true, true]);
+
+    for (const command of ['restore secret', 'kv restore']) {
+      await ok('kv put bank/db password=wrong');
+      await ok(`${command} bank/db --from ${restore.split(' ').at(-1)} --yes`);
+      expect(await ok('kv get bank/db --field password')).toContain('right');
+    }
   },
 );
 

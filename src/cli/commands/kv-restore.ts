@@ -12,6 +12,7 @@ import { timeText } from '../output/times.ts';
 import { resolveTarget } from '../requests/target.ts';
 import { mountFlag } from './kv-path.ts';
 import { SOURCE, snapshotAt, snapshotTools } from './operator/snapshot.ts';
+import { openingFlags } from './restore.ts';
 
 export const kvRestoreCommand: CommandTable = {
   'kv restore': {
@@ -26,8 +27,7 @@ export const kvRestoreCommand: CommandTable = {
       '--yes': "don't ask for confirmation",
       '--show-values': 'show the values, if you may read them',
       '--revive-destroyed': 'include what has been destroyed since then',
-      '--foreign': 'accept a snapshot of another cluster that the leader can decrypt',
-      '--shares-from <@file...>': 'key shares from the time of the backup, one per file',
+      ...openingFlags,
     },
     run: restore,
   },

@@ -6,6 +6,11 @@ import { renderTable } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
 import { SOURCE, snapshotAt } from './operator/snapshot.ts';
 
+/** The flags that let the leader decrypt a backup. */
+export const openingFlags = {
+  '--foreign': 'accept a snapshot of another cluster that the leader can decrypt',
+  '--shares-from <@file...>': 'key shares from the time of the backup, one per file',
+};
 const destroyed = { '--revive-destroyed': 'include KV versions that were destroyed since then' };
 const revoked = {
   '--revive-revoked': 'with --as: include what the original has revoked since then',
@@ -76,8 +81,7 @@ function command(kind: string, what: string, name: string, flags = {}): CommandT
         }),
         '--yes': 'restore it; without this, only show what would change',
         ...flags,
-        '--foreign': 'accept a snapshot of another cluster that the leader can decrypt',
-        '--shares-from <@file...>': 'key shares from the time of the backup, one per file',
+        ...openingFlags,
       },
       async run(cli: Cli, from: string) {
         const { restoreItem } = await import('../backups/restore-item.ts');

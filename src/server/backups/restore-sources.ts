@@ -17,7 +17,7 @@ import { readBackup } from './incremental/read-backup.ts';
 import type { ReplacedStates } from './replaced/replaced-states.ts';
 import type { ForeignSeals } from './snapshots/foreign-seal.ts';
 import { unarchived } from './snapshots/snapshot-archive.ts';
-import { stageSnapshot } from './snapshots/staged-state.ts';
+import { readerOf, stageSnapshot } from './snapshots/staged-state.ts';
 import { openBackupStorage, storageConfigOf } from './storage/open-backup-storage.ts';
 import { backupsAmong } from './stored-backups.ts';
 
@@ -133,7 +133,8 @@ async function openFile(
       view.get(systemKey(ALLOWED_FORMAT_RECORD)),
       records.get(ALLOWED_FORMAT_RECORD),
     );
-    const opened = await foreignSeals.open(store, header.clusterId, opening.shares);
+    const snapshot = { clusterId: header.clusterId, header, read: readerOf(store) };
+    const opened = await foreignSeals.open(snapshot, opening);
     keys = opened;
     const earlierReleases = new EarlierReleases(store);
     return {

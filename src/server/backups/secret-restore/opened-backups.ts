@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import type { Barrier, SealWrapKey } from '../../../barrier/index.ts';
+import type { Barrier } from '../../../barrier/index.ts';
 import { type Clock, hex, StrongroomError, type Timer, utf8Bytes } from '../../../lib/index.ts';
-import { LAYOUT_RECORD, SEAL_WRAP_RECORD, type Seal } from '../../../seal/index.ts';
+import { LAYOUT_RECORD } from '../../../seal/index.ts';
 import { KEYRING_RECORD, type RestoreSecretsRequest } from '../../../vault/index.ts';
-import type { ForeignSeals } from '../snapshots/foreign-seal.ts';
+import type { ForeignSeals, SnapshotKeys } from '../snapshots/foreign-seal.ts';
 import { parseHeader } from '../snapshots/snapshot-header.ts';
 import { HEADER_ENTRY } from './search-snapshot.ts';
 
@@ -14,15 +14,13 @@ const OPEN_MAX = 8;
 type Sealed = Pick<RestoreSecretsRequest, 'clusterId' | 'foreign' | 'seal' | 'shares'>;
 
 interface OpenedBackup {
-  readonly barrier: Barrier;
-  readonly sealWrap: Disposable;
+  readonly keys: SnapshotKeys;
   timer: Timer;
 }
 
 export interface OpenedBackupsOptions {
   readonly clusterId: string;
   readonly seals: ForeignSeals;
-  readonly seal: Pick<Seal, 'openSnapshotSealWrap'>;
   readonly clock: Clock;
 }
 
@@ -47,22 +45,14 @@ export class OpenedBackups implements Disposable {
     if (found !== undefined) {
       found.timer.cancel();
       found.timer = this.#closeLater(name);
-      return found.barrier;
+      return found.keys.barrier;
     }
-    const record = sealed.seal.find((slot) => slot.name === SEAL_WRAP_RECORD)?.value;
-    const sealWrap = await this.#options.seal.openSnapshotSealWrap(record);
-    let barrier: Barrier;
-    try {
-      barrier = await this.#openOne(sealed, (epoch) => sealWrap.keyFor(epoch));
-    } catch (error) {
-      sealWrap[Symbol.dispose]();
-      throw error;
-    }
+    const keys = await this.#openOne(sealed);
     const [oldest] = this.#open.keys();
     if (this.#open.size >= OPEN_MAX && oldest !== undefined) this.#close(oldest);
     this.#close(name);
-    this.#open.set(name, { barrier, sealWrap, timer: this.#closeLater(name) });
-    return barrier;
+    this.#open.set(name, { keys, timer: this.#closeLater(name) });
+    return keys.barrier;
   }
 
   /** Closes all snapshots' keyrings, because a sealed node must have no keys. */
@@ -70,10 +60,7 @@ export class OpenedBackups implements Disposable {
     for (const name of this.#open.keys()) this.#close(name);
   }
 
-  async #openOne(
-    { clusterId, foreign, seal, shares }: Sealed,
-    sealWrapKey: SealWrapKey,
-  ): Promise<Barrier> {
+  async #openOne({ clusterId, foreign, seal, shares }: Sealed): Promise<SnapshotKeys> {
     const { seals, clusterId: own } = this.#options;
     const values = new Map(seal.map(({ name, value }) => [name, value]));
     if (!values.has(KEYRING_RECORD) || !values.has(LAYOUT_RECORD)) throw invalid('it has no seal');
@@ -83,7 +70,7 @@ export class OpenedBackups implements Disposable {
     const header = values.get(HEADER_ENTRY);
     const read = (name: string) => values.get(name);
     const snapshot = { clusterId, header: header && parseHeader(header), read };
-    return (await seals.openBarrier(snapshot, { shares, foreign }, sealWrapKey)).barrier;
+    return await seals.open(snapshot, { shares, foreign });
   }
 
   #closeLater(name: string): Timer {
@@ -93,8 +80,7 @@ export class OpenedBackups implements Disposable {
   #close(name: string): void {
     const stored = this.#open.get(name);
     stored?.timer.cancel();
-    stored?.barrier[Symbol.dispose]();
-    stored?.sealWrap[Symbol.dispose]();
+    stored?.keys[Symbol.dispose]();
     this.#open.delete(name);
   }
 }

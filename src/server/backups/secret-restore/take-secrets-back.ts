@@ -1,13 +1,13 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import type { messages, ResponseOf } from '../../../lib/wire/index.ts';
 import type { RestoreSecretsRequest } from '../../../vault/index.ts';
+import { batchesBySize } from '../restore/restore-batches.ts';
 import { heldBack } from './held-back.ts';
 import type { FoundRecord, KeyRange, SearchedSnapshot } from './search-snapshot.ts';
 
 /** Limit for the secrets of one restore. Their histories are small, and this many fit into memory. */
 const SECRETS_MAX = 100_000;
-/** The size of one request, without the keyring. A larger secret is sent alone. */
-const BATCH_BYTES = 512 * 1024;
+/** The most secrets in one request. */
 const BATCH_RECORDS = 500;
 
 type RequestedSecrets = Omit<
@@ -51,7 +51,8 @@ export async function* takeSecretsBack(
     response = await step(response.next);
   }
   const picked: Picked[] = [];
-  for await (const histories of batchesOf(snapshot.find(response.wanted[0]), sizeOf)) {
+  const found = snapshot.find(response.wanted[0]);
+  for await (const histories of batchesBySize(found, sizeOf, BATCH_RECORDS)) {
     const { secrets, wanted } = await step('history', histories);
     const gone: messages.ClusterRestoredSecret[] = [];
     for (const [at, history] of histories.entries()) {
@@ -64,7 +65,11 @@ export async function* takeSecretsBack(
     if (picked.length > SECRETS_MAX) throw tooMany();
   }
   picked.sort((a, b) => Buffer.compare(a.data.start, b.data.start));
-  const batches = batchesOf(withData(snapshot, picked), (records) => sizeOf(...records));
+  const batches = batchesBySize(
+    withData(snapshot, picked),
+    (records) => sizeOf(...records),
+    BATCH_RECORDS,
+  );
   for await (const batch of heldBack(batches, () => snapshot.finish())) {
     yield (await step('data', batch.flat())).secrets;
   }
@@ -76,25 +81,6 @@ async function* withData(snapshot: SearchedSnapshot, picked: readonly Picked[]) 
     for await (const record of snapshot.find(data)) records.push(record);
     yield records;
   }
-}
-
-async function* batchesOf<T>(
-  items: AsyncIterable<T>,
-  bytesOf: (item: T) => number,
-): AsyncGenerator<readonly T[]> {
-  let batch: T[] = [];
-  let bytes = 0;
-  for await (const item of items) {
-    const more = bytesOf(item);
-    if (batch.length > 0 && (bytes + more > BATCH_BYTES || batch.length >= BATCH_RECORDS)) {
-      yield batch;
-      batch = [];
-      bytes = 0;
-    }
-    batch.push(item);
-    bytes += more;
-  }
-  if (batch.length > 0) yield batch;
 }
 
 function sizeOf(...records: readonly FoundRecord[]): number {

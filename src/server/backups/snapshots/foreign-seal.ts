@@ -18,7 +18,7 @@ import { Resealer } from '../restore/resealer.ts';
 import type { SnapshotHeader } from './snapshot-header.ts';
 import { checkSnapshotMac, NOT_AUTHENTICATED } from './snapshot-mac.ts';
 import { checkOrigin, refuseOlderKeyring } from './snapshot-origin.ts';
-import { type OpenedState, openedState, readerOf } from './staged-state.ts';
+import { readerOf } from './staged-state.ts';
 
 /** How the caller lets a snapshot be opened. */
 interface Opening {
@@ -31,6 +31,10 @@ interface SealedSnapshot {
   /** Absent if a client of an earlier release sends single records. */
   readonly header: SnapshotHeader | undefined;
   readonly read: (name: string) => Uint8Array | undefined;
+}
+
+export interface SnapshotKeys extends Disposable {
+  readonly barrier: Barrier;
 }
 
 /** The seal's notes about tokens, above all rejected PINs. By record name. */
@@ -82,7 +86,7 @@ export class ForeignSeals {
     opening: Opening,
   ): Promise<readonly string[]> {
     const { clusterId } = header;
-    const opened = await this.openBarrier({ clusterId, header, read: readerOf(staged) }, opening);
+    const opened = await this.#openBarrier({ clusterId, header, read: readerOf(staged) }, opening);
     using restored = opened.barrier;
     const warnings = [...opened.warnings];
     if (header.authentication === undefined) {
@@ -98,7 +102,7 @@ export class ForeignSeals {
    * Checks a snapshot's MAC and origin, and returns its barrier, which the caller disposes.
    * @throws StrongroomError as `authenticate`
    */
-  async openBarrier(
+  async #openBarrier(
     { clusterId, header, read }: SealedSnapshot,
     { shares, foreign }: Opening,
     sealWrapKey?: SealWrapKey,
@@ -157,25 +161,24 @@ export class ForeignSeals {
     return new Map([...taken, ...(await this.#sealWrapOf(read))]);
   }
 
-  /** Decrypts a staged snapshot with its own keyring. @throws StrongroomError `seal.foreign-closed` */
-  async open(store: Store, clusterId: string, shares: readonly string[]): Promise<OpenedState> {
-    const { identity, records } = this.#parts;
-    const read = readerOf(store);
-    const blob = read(KEYRING_RECORD);
-    const layout = read(LAYOUT_RECORD);
-    if (blob === undefined || layout === undefined) throw closed(clusterId, 'it has no keyring');
-    const isOfPresentRoot =
-      clusterId === identity.clusterId && decodeLayout(layout).rootId === this.#keyring.root?.id;
-    const root = isOfPresentRoot ? undefined : await this.rootOf(clusterId, read, shares);
-    using _key = root?.key;
-    const saved = read(SEAL_WRAP_RECORD);
+  /**
+   * Opens a snapshot from which single items are restored, including its seal-wrapped mounts.
+   * @throws StrongroomError as `authenticate`
+   */
+  async open(snapshot: SealedSnapshot, opening: Opening): Promise<SnapshotKeys> {
+    const saved = snapshot.read(SEAL_WRAP_RECORD);
     const wrap = await this.#seal.openSnapshotSealWrap(
-      saved && restoredSealWrap(records.get(SEAL_WRAP_RECORD)?.value, saved),
+      saved && restoredSealWrap(this.#parts.records.get(SEAL_WRAP_RECORD)?.value, saved),
     );
     try {
-      const keyring = { ...(root && { root }), clusterId, blob };
-      const keyFor = (epoch: number) => wrap.keyFor(epoch);
-      return openedState(store, this.#keyring.openSnapshotBarrier(keyring, keyFor, read), wrap);
+      const { barrier } = await this.#openBarrier(snapshot, opening, (epoch) => wrap.keyFor(epoch));
+      return {
+        barrier,
+        [Symbol.dispose]() {
+          barrier[Symbol.dispose]();
+          wrap[Symbol.dispose]();
+        },
+      };
     } catch (error) {
       wrap[Symbol.dispose]();
       throw error;

@@ -17,13 +17,13 @@ export function openBackups(
   deps: {
     readonly keyring: KeyringKeeper;
     readonly foreignSeals: ForeignSeals;
-    readonly seal: Pick<Seal, 'openSnapshotSealWrap' | 'trySnapshot'>;
+    readonly seal: Pick<Seal, 'trySnapshot'>;
   },
   closers: Closers,
 ): BackupControls {
   const { keyring, foreignSeals: seals, seal } = deps;
   const { clusterId } = identity;
-  const opened = new OpenedBackups({ clusterId, seals, seal, clock });
+  const opened = new OpenedBackups({ clusterId, seals, clock });
   closers.own('opened backups', opened);
   keyring.onBarrier((barrier) => {
     if (barrier === undefined) opened[Symbol.dispose]();
