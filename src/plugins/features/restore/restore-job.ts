@@ -171,6 +171,10 @@ export function joined(...parts: readonly string[]): string {
   return parts.filter((part) => part !== '').join('/');
 }
 
+export function lastSegment(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1);
+}
+
 /** A path from the root namespace. */
 export function pathIn({ namespace, mount }: MountIn, below = ''): string {
   return joined(namespace.path, mount.path, below);

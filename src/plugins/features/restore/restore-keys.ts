@@ -12,6 +12,7 @@ import { pagesOf } from './backup-records.ts';
 import { type SourceMount, selectedInMount, transactIn } from './originals.ts';
 import {
   joined,
+  lastSegment,
   type MountIn,
   notInBackup,
   type Outcome,
@@ -236,8 +237,4 @@ async function laterRestriction(
       if (path === keyPath) return what;
   }
   return undefined;
-}
-
-function lastSegment(name: string): string {
-  return name.slice(name.lastIndexOf('/') + 1);
 }

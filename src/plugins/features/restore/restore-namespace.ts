@@ -30,6 +30,7 @@ import { namespaceInBackup, type SourceMount, withOriginal } from './originals.t
 import {
   isAuth,
   joined,
+  lastSegment,
   type Outcome,
   pathIn,
   type RestoreJob,
@@ -74,7 +75,7 @@ async function* inPlace(job: RestoreJob, source: NamespaceRef): Steps {
     parent.isAbsent ||
     (await job.transact((storage) => waitingItem(storage, parent.uuid, 'namespace', id)));
   if (!waits) return yield* create(job, source, source.path);
-  yield* undelete(job, parent, { id, path: nameOf(source.path) });
+  yield* undelete(job, parent, { id, path: lastSegment(source.path) });
   yield* merge(job, source, source);
 }
 
@@ -229,13 +230,9 @@ function ownRecords(job: RestoreJob, source: NamespaceRef): SourceMount {
 }
 
 function requireRightToCreate(job: RestoreJob, path: string): void {
-  job.guardIn(parentOf(job, path)).requireRequest('namespace.create', { path: nameOf(path) });
+  job.guardIn(parentOf(job, path)).requireRequest('namespace.create', { path: lastSegment(path) });
 }
 
 function parentOf(job: RestoreJob, path: string): NamespaceRef {
   return job.context.inNamespace(path.split('/').slice(0, -1).join('/')).namespace;
-}
-
-function nameOf(path: string): string {
-  return path.slice(path.lastIndexOf('/') + 1);
 }

@@ -1,12 +1,14 @@
-import { SEALED_SPACE, sealedRange } from '../../../barrier/index.ts';
+import {
+  isInMount,
+  kindOfKey,
+  ownerOfKey,
+  SEALED_SPACE,
+  sealedRange,
+} from '../../../barrier/index.ts';
 import { concatBytes } from '../../../lib/index.ts';
 import type { Store } from '../../../store/index.ts';
 import { SYSTEM_MOUNT, systemKind } from '../../../vault/index.ts';
 
-/** The position of the namespace's uuid in a key of the barrier. */
-const NAMESPACE = [1, 17] as const;
-const MOUNT = [17, 33] as const;
-const KIND_AT = 33;
 const PAGE = 500;
 
 export interface StoreRange {
@@ -16,11 +18,7 @@ export interface StoreRange {
 
 /** Whether a token's record is stored under `key`. */
 export function isTokenKey(key: Uint8Array): boolean {
-  return (
-    key[0] === SEALED_SPACE &&
-    key[KIND_AT] === systemKind.token &&
-    Buffer.compare(key.subarray(...MOUNT), SYSTEM_MOUNT) === 0
-  );
+  return kindOfKey(key) === systemKind.token && isInMount(key, SYSTEM_MOUNT);
 }
 
 /** The range of each namespace's tokens, sorted. */
@@ -33,7 +31,7 @@ export async function tokenRanges(store: Store): Promise<readonly StoreRange[]> 
     const page = await view.range({ start, end, limit: 1, keysOnly: true });
     const key = page[0]?.key;
     if (key === undefined) return ranges;
-    const namespace = key.slice(...NAMESPACE);
+    const { namespace } = ownerOfKey(key);
     ranges.push(sealedRange(namespace, SYSTEM_MOUNT, systemKind.token));
     start = sealedRange(namespace).end;
   }
