@@ -82,8 +82,6 @@ export {
   type CarryTarget,
   type CompareOptions,
   type Difference,
-  type Holding,
-  MEANINGS_WORST_FIRST,
 } from './going-back/difference.ts';
 export { Exceptions } from './going-back/exceptions.ts';
 export { GoingBack } from './going-back/going-back.ts';
@@ -92,7 +90,7 @@ export type { MountCompareOptions } from './going-back/mount-comparison.ts';
 export { reopenedAccess, reportRemainder } from './going-back/remainder.ts';
 export { RestoreReport, type Sight } from './going-back/restore-report.ts';
 export { savedView } from './going-back/saved-keys.ts';
-export type { StateMount } from './going-back/state-mounts.ts';
+export { type StateMount, stateMounts } from './going-back/state-mounts.ts';
 export type { SpendableRange, Survival } from './going-back/survival.ts';
 export { retainDeletedItems } from './going-back/waiting-time.ts';
 export { activePerson } from './identity/active-person.ts';

@@ -6,10 +6,11 @@ import {
   withTimeout,
 } from '../lib/index.ts';
 import { type Transact, transactAlone } from './background-jobs/transact.ts';
-import type { Holding } from './going-back/difference.ts';
+import type { StoredPassword } from './going-back/difference.ts';
 import type { GoingBack } from './going-back/going-back.ts';
 import { mayTakeBack } from './going-back/keep-token.ts';
 import type { RestoreReport, Sight } from './going-back/restore-report.ts';
+import { stateMounts } from './going-back/state-mounts.ts';
 import { retainDeletedItems } from './going-back/waiting-time.ts';
 import { addDeletedItem, type DeletionKeeper, itemArea } from './records/deleted-item.ts';
 import { ROOT_NAMESPACE } from './records/record-areas.ts';
@@ -125,11 +126,11 @@ export class Restores {
   }
 
   /** The passwords of one check, and one more if there is one. */
-  async #passwords(skip: number, report: RestoreReport): Promise<readonly Holding[]> {
+  async #passwords(skip: number, report: RestoreReport): Promise<readonly StoredPassword[]> {
     using view = this.#deps.storage.view();
-    const found: Holding[] = [];
+    const found: StoredPassword[] = [];
     let seen = 0;
-    for await (const mounted of this.#goingBack.mounts(view)) {
+    for await (const mounted of stateMounts(view)) {
       if (mounted.isDeleted) continue;
       try {
         for await (const one of this.#goingBack.passwords(view, mounted))
@@ -146,12 +147,12 @@ export class Restores {
   }
 
   async #works(
-    password: Holding,
+    password: StoredPassword,
     report: RestoreReport,
     cancelled: Cancellation,
   ): Promise<boolean> {
     const { namespaces, egress, clock, log, recordDelivery } = this.#deps;
-    const { namespace, mount, path, noun, name, works } = password;
+    const { namespace, mount, path, what, works } = password;
     const place = { namespace, mount: mount.path, path };
     let why = 'its server offers no way to try it';
     using signal = withTimeout(cancelled, LOGIN_MS);
@@ -168,15 +169,15 @@ export class Restores {
       const isAccepted = await works?.({ ...context, transact: this.transact(signal) });
       if (isAccepted === false) {
         const flag = namespace === '' ? '' : `--namespace ${namespace} `;
-        const repair = password.repair?.replaceAll('strongroom ', `strongroom ${flag}`);
-        report.add({ ...place, meaning: 'password', what: `${noun} ${name}`, repair });
+        const repair = password.repair.replaceAll('strongroom ', `strongroom ${flag}`);
+        report.add({ ...place, meaning: 'password', what, repair });
       }
       if (isAccepted !== undefined) return isAccepted;
     } catch (error) {
       // The errors of drivers may contain credentials.
       why = error instanceof StrongroomError ? error.message : 'its server did not respond';
     }
-    report.add({ ...place, meaning: 'untried', what: `${noun} ${name}: ${why}` });
+    report.add({ ...place, meaning: 'untried', what: `${what}: ${why}` });
     return false;
   }
 }

@@ -1,15 +1,13 @@
 import type { Uuid } from '../../barrier/index.ts';
 import type { DutyContext } from '../plugin/hooks/duty-context.ts';
 import type { RecordsDeliveries } from '../plugin/hooks/outlet.ts';
-import type { Described, Meaning } from '../plugin/records/in-restore.ts';
+import type { Meaning } from '../plugin/records/in-restore.ts';
 import type { MountRef } from '../records/mount-record.ts';
-
-/** `unreadable`: records that could not be compared, so anything may be in them. */
-export const MEANINGS_WORST_FIRST = ['revocation', 'key', 'unreadable', 'mirror'] as const;
 
 /** Something that the source state has, and the target state lacks. */
 export interface Difference {
-  readonly meaning: (typeof MEANINGS_WORST_FIRST)[number];
+  /** `unreadable`: records that could not be compared, so anything may be in them. */
+  readonly meaning: Meaning | 'unreadable';
   readonly namespace: string;
   /** The mount's path; "" for the vault's own records. */
   readonly mount: string;
@@ -67,17 +65,11 @@ export interface CompareOptions {
     | undefined;
 }
 
-/** A record with key material, or with a password of an outside server. */
-export interface Holding extends Pick<Described, 'noun' | 'name'> {
-  readonly meaning: 'key' | 'password';
-  readonly namespace: string;
+/** A password of an outside server. */
+export interface StoredPassword extends Pick<Difference, 'namespace' | 'path' | 'what'> {
   readonly mount: MountRef;
-  readonly isDeleted: boolean;
-  /** Its path in the namespace's policies. */
-  readonly path: string;
-  readonly fingerprints: readonly string[];
-  /** For a password: the command that repairs it, if its server refuses it. */
-  readonly repair?: string | undefined;
+  /** The command that repairs it, if its server refuses it. */
+  readonly repair: string;
   /** See `PasswordRule.works`. */
   readonly works?: ((c: DutyContext & RecordsDeliveries) => Promise<boolean>) | undefined;
 }

@@ -14,7 +14,7 @@ import { mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { SoundView } from '../storage/storage-view.ts';
 import { type DeclaredKind, withSettings } from './declared-kinds.ts';
-import { type CompareOptions, type Difference, type Holding, pathIn } from './difference.ts';
+import { type CompareOptions, type Difference, pathIn, type StoredPassword } from './difference.ts';
 import { MissingMounts } from './missing-mounts.ts';
 import { type MountCompareOptions, MountComparison } from './mount-comparison.ts';
 import { ownKinds } from './own-kinds.ts';
@@ -73,10 +73,6 @@ export class GoingBack {
       if (key !== undefined && kind.number !== mountedKind.deletedKey) rules.set(kind.number, key);
     }
     return rules;
-  }
-
-  mounts(view: SoundView): AsyncIterable<StateMount> {
-    return stateMounts(view);
   }
 
   /** Compares whole states. Mounts are matched by id. Memory grows with their number, and with one mount's keys. */
@@ -213,45 +209,29 @@ export class GoingBack {
     return new MountComparison(source, target, kinds, options).differences();
   }
 
-  /** All intact keys and passwords of outside servers. @throws StrongroomError `seal.wrap-unavailable` */
-  async *holdings(storage: SoundView): AsyncIterable<Holding> {
-    for await (const found of stateMounts(storage))
-      for (const kind of this.kindsOf(found.mount)) yield* holdingsOf(storage, found, kind);
-  }
-
-  /** The passwords among the holdings of one mount. */
-  async *passwords(storage: SoundView, found: StateMount): AsyncIterable<Holding> {
-    for (const kind of this.kindsOf(found.mount))
-      if (rulesOf(kind).key === undefined) yield* holdingsOf(storage, found, kind);
-  }
-}
-
-async function* holdingsOf(
-  storage: SoundView,
-  { namespace, mount, isDeleted }: StateMount,
-  kind: DeclaredKind,
-): AsyncIterable<Holding> {
-  const { key, mirror: { password } = {} } = rulesOf(kind);
-  const rule = key ?? password;
-  if (rule === undefined) return;
-  for await (const { path, value } of intactRecords(storage, mount.area(kind.number))) {
-    const fingerprints = fingerprintsOf(rule, path, value);
-    if (fingerprints.length === 0) continue;
-    if (password?.isKnownOutside?.({ storage, mount }, path) === false) continue;
-    const described = await rule.describe({ storage, mount }, path, value);
-    const works = password?.works;
-    yield {
-      meaning: key === undefined ? 'password' : 'key',
-      namespace: namespace.path,
-      mount,
-      isDeleted,
-      noun: described.noun,
-      name: described.name,
-      path: pathIn(mount, described.policyPath),
-      fingerprints,
-      repair: password?.repair(mount.path, described),
-      works: works && ((c) => works(c, path, value)),
-    };
+  /** A mount's intact passwords that outside servers know. @throws StrongroomError `seal.wrap-unavailable` */
+  async *passwords(
+    storage: SoundView,
+    { namespace, mount }: StateMount,
+  ): AsyncIterable<StoredPassword> {
+    for (const kind of this.kindsOf(mount)) {
+      const { key, mirror: { password } = {} } = rulesOf(kind);
+      if (key !== undefined || password === undefined) continue;
+      for await (const { path, value } of intactRecords(storage, mount.area(kind.number))) {
+        if (password.material(path, value).length === 0) continue;
+        if (password.isKnownOutside?.({ storage, mount }, path) === false) continue;
+        const described = await password.describe({ storage, mount }, path, value);
+        const { works } = password;
+        yield {
+          namespace: namespace.path,
+          mount,
+          what: `${described.noun} ${described.name}`,
+          path: pathIn(mount, described.policyPath),
+          repair: password.repair(mount.path, described),
+          works: works && ((c) => works(c, path, value)),
+        };
+      }
+    }
   }
 }
 

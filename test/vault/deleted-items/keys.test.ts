@@ -13,6 +13,7 @@ import {
   secretRegistration,
   uid,
 } from '../../plugins/engines/kmip/wire-client.ts';
+import { storedKeys } from '../going-back/stored-keys.ts';
 import { afterJobs, allow, DAY_MS, DENIED, pluginsOf, waitingPaths } from './deleted-fixture.ts';
 
 type Step = readonly [operation: string, fields?: object];
@@ -46,9 +47,7 @@ async function collected<T>(items: AsyncIterable<T>): Promise<T[]> {
 }
 
 async function materialOf(v: VaultFixture): Promise<string[]> {
-  using view = storageOf(v.backend).view();
-  const holdings = await collected(v.vault.goingBack.holdings(view));
-  return holdings.flatMap(({ fingerprints }) => fingerprints);
+  return (await storedKeys(v)).flatMap(({ fingerprints }) => fingerprints);
 }
 
 async function savedCount(v: VaultFixture): Promise<number> {

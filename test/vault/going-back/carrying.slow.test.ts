@@ -4,9 +4,10 @@ import { areaOfKey } from '../../../src/barrier/index.ts';
 import { hex } from '../../../src/lib/index.ts';
 import { allPlugins } from '../../../src/server/plugins.ts';
 import { identityKind } from '../../../src/vault/identity/identity-records.ts';
-import { GoingBack, mountedKind, systemKind } from '../../../src/vault/index.ts';
+import { GoingBack, mountedKind, stateMounts, systemKind } from '../../../src/vault/index.ts';
 import { fingerprintsOf } from '../../../src/vault/plugin/records/restore-rules.ts';
 import { storageOf } from '../../../src/vault/storage/storage-of.ts';
+import { storedKeys } from './stored-keys.ts';
 import { type Rewindable, rewindableVault } from './two-states.ts';
 
 const plaintext = btoa('card 4111');
@@ -132,9 +133,7 @@ const TRANSIT = ['encrypt', 'create', 'rotate', 'trim', 'delete'];
 
 /** Keys for identity tokens are left out, because only their public halves have to last. */
 async function materialOf(v: Rewindable): Promise<readonly string[]> {
-  const keys = (await v.holdings()).filter(
-    ({ meaning, path }) => meaning === 'key' && !path.startsWith('identity/'),
-  );
+  const keys = (await storedKeys(v.fixture)).filter(({ path }) => !path.startsWith('identity/'));
   return keys.flatMap(({ fingerprints }) => fingerprints);
 }
 
@@ -142,7 +141,7 @@ async function waitingMaterialOf({ fixture }: Rewindable): Promise<readonly stri
   const { goingBack } = fixture.vault;
   using view = storageOf(fixture.backend).view();
   const found: string[] = [];
-  for await (const { mount } of goingBack.mounts(view))
+  for await (const { mount } of stateMounts(view))
     for await (const { path, value } of view.walk(mount.area(mountedKind.deletedKey), [])) {
       const rule = goingBack.keyRulesOf(mount.type).get(Number(path[1]));
       if (rule !== undefined) found.push(...fingerprintsOf(rule, path.slice(2), value));
@@ -155,7 +154,7 @@ async function requireDeclared({ fixture, records }: Rewindable): Promise<void> 
   const storage = storageOf(fixture.backend);
   using view = storage.view();
   const declared = new Map<string, readonly number[]>();
-  for await (const { mount } of goingBack.mounts(view))
+  for await (const { mount } of stateMounts(view))
     declared.set(
       hex(mount.uuid),
       goingBack.kindsOf(mount).map(({ number }) => number),

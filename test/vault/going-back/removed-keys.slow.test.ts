@@ -6,6 +6,7 @@ import { GoingBack, systemKind } from '../../../src/vault/index.ts';
 import { ConfiguredHsm } from '../../harness/managed-keys.ts';
 import { softHsmInstalled } from '../../harness/softhsm.ts';
 import { keySamples } from './key-samples.ts';
+import { storedKeys } from './stored-keys.ts';
 import { type Rewindable, rewindableVault, rewindableWith } from './two-states.ts';
 
 const names = Object.keys(keySamples).filter((name) => softHsmInstalled || name !== 'managed');
@@ -13,7 +14,7 @@ const itemsOf = async (v: Rewindable) => (await v.fixture.call('deleted.list')).
 
 /** The material that requests can reach, each with its path. */
 async function usable(v: Rewindable): Promise<readonly string[]> {
-  const keys = (await v.holdings()).filter(({ isDeleted }) => !isDeleted);
+  const keys = (await storedKeys(v.fixture)).filter(({ isDeleted }) => !isDeleted);
   return keys
     .flatMap(({ path, fingerprints }) => fingerprints.map((one) => `${one} ${path}`))
     .sort();

@@ -6,12 +6,12 @@ import {
   type CompareOptions,
   type Difference,
   Exceptions,
-  type Holding,
   type HsmKeys,
   keepToken,
   RestoreReport,
   reportRemainder,
   type Sight,
+  stateMounts,
 } from '../../../src/vault/index.ts';
 import { storageOf } from '../../../src/vault/storage/storage-of.ts';
 import type { SoundView } from '../../../src/vault/storage/storage-view.ts';
@@ -62,10 +62,11 @@ export function twoStates(v: VaultFixture) {
     return lines.sort();
   }
 
-  async function holdings() {
+  async function passwords() {
     using view = storage.view();
-    const found: Holding[] = [];
-    for await (const holding of goingBack.holdings(view)) found.push(holding);
+    const found = [];
+    for await (const mount of stateMounts(view))
+      for await (const password of goingBack.passwords(view, mount)) found.push(password);
     return found;
   }
 
@@ -89,7 +90,6 @@ export function twoStates(v: VaultFixture) {
   return {
     transact,
     compare,
-    holdings,
     records,
     async save() {
       saved = await records();
@@ -157,7 +157,7 @@ export function twoStates(v: VaultFixture) {
     /** The paths of the stored passwords that their servers refuse. */
     async refused() {
       const paths: string[] = [];
-      for (const { works, mount, path } of await holdings()) {
+      for (const { works, mount, path } of await passwords()) {
         const c = {
           mount,
           namespace: mount.area(0).namespace,

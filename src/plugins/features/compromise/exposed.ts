@@ -10,6 +10,7 @@ import {
   type RecordKind,
   rulesOf,
   type StateMount,
+  stateMounts,
   systemKind,
   type TokenRecord,
   type VaultCore,
@@ -49,7 +50,7 @@ type Reader = (
 export async function mountsOf(core: VaultCore): Promise<readonly StateMount[]> {
   using storage = core.storage.view();
   const mounts: StateMount[] = [];
-  for await (const mount of new GoingBack(core.plugins()).mounts(storage)) mounts.push(mount);
+  for await (const mount of stateMounts(storage)) mounts.push(mount);
   return mounts;
 }
 

@@ -2,9 +2,9 @@ import { fromHex, hex } from '../../../lib/index.ts';
 import {
   decodeRecord,
   encodeRecord,
-  GoingBack,
   ROOT_NAMESPACE,
   type StorageTransaction,
+  stateMounts,
   systemKind,
   type VaultCore,
 } from '../../../vault/index.ts';
@@ -97,8 +97,7 @@ export async function eraseAbandoned(
 
 async function isNamespaceIdInUse(core: VaultCore, id: string): Promise<boolean> {
   using view = core.storage.view();
-  for await (const { namespace } of new GoingBack(core.plugins()).mounts(view))
-    if (hex(namespace.uuid) === id) return true;
+  for await (const { namespace } of stateMounts(view)) if (hex(namespace.uuid) === id) return true;
   return false;
 }
 
