@@ -18,4 +18,5 @@ export {
   missingForPlugin,
   PLUGIN_FILE,
 } from './environments/processes/test-plugin.ts';
+export { wrongPinFor } from './environments/processes/wrong-pin.ts';
 export { repeatableLift } from './faults/seal.ts';

@@ -134,7 +134,7 @@ export interface HsmControl {
   removeToken(): Promise<void>;
   returnToken(): Promise<void>;
   /** Sets a wrong PIN and ends the sessions, so the node has to use it. */
-  wrongPin(node: string): Promise<void>;
+  wrongPin(node: string, clusterId: string): Promise<void>;
   rightPin(node: string): Promise<void>;
 }
 

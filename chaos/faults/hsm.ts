@@ -89,9 +89,12 @@ export const hsmWrongPin = defineFault({
   evidence: slotsFail,
   async inject({ cluster, nodes, undo }) {
     const token = control(cluster, 'hsm');
+    const client = await cluster.client();
+    undo('close the client', () => client.close());
+    const { clusterId } = await client.call('seal.status', {});
     for (const node of nodes) {
       undo(`give ${node} the right PIN`, () => token.rightPin(node));
-      await token.wrongPin(node);
+      await token.wrongPin(node, clusterId);
     }
   },
 });

@@ -343,7 +343,7 @@ export class ClusterPinGuard implements PinGuard {
  * The tag of a PIN, and its mark. The mark is a byte, too, and reveals nothing without the node's secret. It begins
  * with a part of that secret's digest, because a node may get another secret.
  */
-function describePin(
+export function describePin(
   clusterId: string,
   serial: string,
   pin: SecretBytes,

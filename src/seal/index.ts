@@ -1,7 +1,7 @@
 export type { Agreed, Agreement } from './agreement.ts';
 export { type Holder, requireHolders, sealBoxes } from './boxes.ts';
 export { changedSlots } from './changed-slots.ts';
-export type { MarkSecrets } from './cluster-pin-guard.ts';
+export { describePin, type MarkSecrets } from './cluster-pin-guard.ts';
 export { type DescribedSlot, describeSeal } from './described-seal.ts';
 export type { Envelope } from './envelope.ts';
 export { openKms } from './kms/index.ts';

@@ -1,6 +1,7 @@
 import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { wrongPinFor } from '../../chaos/index.ts';
 import {
   openToken,
   pinFromFile,
@@ -360,7 +361,8 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
   it.skipIf(!spyInstalled)('presents a wrong PIN once in the whole cluster', async () => {
     await initialized([a()]);
     const watch = spied(tokenA, hsmA.directory);
-    const wrong = hsmA.pinFile('000000', 'wrong-pin');
+    const wrongPin = await wrongPinFor(hsmA.directory, clusterId, PIN);
+    const wrong = hsmA.pinFile(wrongPin, 'wrong-pin');
     const bad = () => ({ ...a(), token: watch.address, pin: pinFromFile(wrong) });
     // Three nodes with separate guards, all started by one bad roll-out.
     const nodes = [1, 2, 3].map((nodeId) => node([bad()], { nodeId }));
@@ -379,7 +381,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     expect(restarted.status().slots[0]).toMatchObject({ health: 'pin-rejected' });
     // The replicated record can't be used to guess PINs.
     const stored = [...records.contents.values()].map((bytes) => Buffer.from(bytes).toString());
-    expect(stored.join()).not.toContain('000000');
+    expect(stored.join()).not.toContain(wrongPin);
     expect(
       JSON.parse(Buffer.from(records.read('seal/pin/hsm-a') ?? utf8Bytes('')).toString()),
     ).toEqual({

@@ -41,8 +41,8 @@ export class HsmFaults implements HsmControl {
     await this.endSessions(this.#routes.nodes);
   }
 
-  async wrongPin(node: string): Promise<void> {
-    await this.#token.wrongPin(node);
+  async wrongPin(node: string, clusterId: string): Promise<void> {
+    await this.#token.wrongPin(node, clusterId);
     await this.endSessions([node]);
   }
 

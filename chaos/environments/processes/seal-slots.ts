@@ -5,6 +5,7 @@ import { findSoftHsm, initSoftHsmToken, type TokenAddress } from '../../../src/h
 import { nativeFault } from '../../../src/lib/index.ts';
 import type { NodeConfigInput } from '../../../src/server/config/index.ts';
 import type { ClusterShape } from '../../scenario/scenario.ts';
+import { wrongPinFor } from './wrong-pin.ts';
 
 type Slots = NodeConfigInput['seal']['slots'];
 
@@ -75,9 +76,8 @@ export class ClusterToken {
   }
 
   /** Gives the node a wrong PIN, until `rightPin`. The real PIN only exists in this process's memory. */
-  wrongPin(node: string): Promise<void> {
-    // The wrong PIN has an additional digit, so it cannot be the right one by chance.
-    return this.#writePin(node, `${this.#pin}0`);
+  async wrongPin(node: string, clusterId: string): Promise<void> {
+    await this.#writePin(node, await wrongPinFor(this.directory, clusterId, this.#pin));
   }
 
   rightPin(node: string): Promise<void> {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { wrongPinFor } from '../../../chaos/index.ts';
 import { PIN, type ProductionCluster } from '../../harness/production/production-cluster.ts';
 import type { Case } from './case.ts';
 import { CONFIG, hide, REPLICA, restart, VOTERS } from './chores.ts';
@@ -16,7 +17,10 @@ export const sealCases: readonly Case<ProductionCluster>[] = [
       const rollOut = (pin: string) => {
         for (const name of VOTERS) writeFileSync(join(c.etcOf(name), 'east.pin'), pin);
       };
-      rollOut('a-wrong-pin');
+      const { clusterId } = JSON.parse(
+        await c.type('strongroom operator members list --format json'),
+      );
+      rollOut(await wrongPinFor(join(c.folder, 'hsm-east'), clusterId, PIN));
       await mend('hsm', /Slot hsm is pin-rejected/, async (advice) => {
         advice.says(/write the right PIN into its PIN file/);
         rollOut(PIN);
