@@ -98,9 +98,7 @@ kmip/config: {}`;
   expect((await config(source, 'export')).out).toBe(file);
 
   const pruned = await config(source, 'apply --yes --prune', '{}');
-  // A destination stays until a background job has removed its copies.
-  const stopped = pruned.out.match(/^(?:failed|skipped|waiting): (?!sys\/sync\/destinations).*/gm);
-  expect(stopped).toBeNull();
+  expect(pruned.out.match(/^(?:failed|skipped|waiting): .*/gm)).toBeNull();
   expect(pruned.out).toMatch(/Applied \d{2,} of/);
 });
 
