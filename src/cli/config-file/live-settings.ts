@@ -13,6 +13,7 @@ import type { Cli } from '../cli.ts';
 import { trimSlashes } from '../input/secret-path.ts';
 import { eachAtOnce } from '../migration/index.ts';
 import {
+  CATALOGUE,
   type Entry,
   foldersOf,
   isMount,
@@ -135,7 +136,9 @@ export class LiveSettings {
   }
 
   history({ kind, target }: Target) {
-    return this.#cli.call('config.history', { path: kind.get.policyPath(target) });
+    const { version } = target;
+    const pluginVersion = kind === CATALOGUE && typeof version === 'string' ? version : '';
+    return this.#cli.call('config.history', { path: kind.get.policyPath(target), pluginVersion });
   }
 
   async readPlugins(): Promise<void> {

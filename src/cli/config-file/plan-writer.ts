@@ -131,9 +131,7 @@ export class PlanWriter {
 
   async #delete(change: Change): Promise<Outcome> {
     const { kind, key, current } = change;
-    // A history is found by its path alone, so that of a plug-in with a version is unknown.
-    const isKnown = !kind.declared.alsoNamedBy?.some((field) => current?.target[field]);
-    const cas = isKnown ? this.#versions.get(change) : undefined;
+    const cas = this.#versions.get(change);
     if (kind.delete && current) await this.#send(change, kind.delete, { ...current.target, cas });
     this.#open.delete(key);
     return { result: 'done' };

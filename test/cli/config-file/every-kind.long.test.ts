@@ -110,3 +110,23 @@ it('new mounts have nothing to export but their types', async () => {
   const rest = out.replace(/^(?:sys\/(?:mounts|auth)\/| {2}(?:type|description):).*/gm, '');
   expect([status, rest.trim()]).toEqual([0, '']);
 });
+
+it('a plug-in with a version is updated and pruned with its own cas', async () => {
+  await using servers = await startSampleServers();
+  await using v = await startVault(sampleVaultOptions(servers));
+  const plugin = { kind: 'secret', name: 'program', sha256: servers.pluginSha256 };
+  const versioned = { ...plugin, version: 'v1.0.0' };
+  await v.call('catalog.register', versioned);
+  await v.call('catalog.register', { ...versioned, args: ['first'] });
+  await v.call('catalog.register', plugin);
+  const file = (await config(v, 'export')).out.replace('first', 'second');
+  const updated = await config(v, 'apply --yes', file);
+  expect(updated).toMatchObject({ status: 0, out: expect.stringContaining('Applied 1 of 1') });
+
+  const raced = await config(v, 'apply --yes --prune', '{}', {
+    before: (operation, { version }) =>
+      operation === 'catalog.deregister' && version && v.call('catalog.register', versioned),
+  });
+  expect(raced.out).toMatch(/^failed: .* \(v1.0.0\): .* check-and-set/m);
+  expect((await config(v, 'apply --yes --prune', '{}')).out).toContain('Applied 1 of 1');
+});

@@ -115,7 +115,15 @@ function history(deps: HistoryDeps): Operation {
     pathTemplate: 'sys/config/history/{path}',
     capability: 'read',
     isReadAt: '{path}',
-    request: { path },
+    request: {
+      path,
+      pluginVersion: {
+        type: 'string',
+        max: 128,
+        since: '0.4.0',
+        about: 'For a registered plug-in: its version, if it has one',
+      },
+    },
     response: {
       revision,
       version: {
@@ -127,7 +135,7 @@ function history(deps: HistoryDeps): Operation {
     run: {
       kind: 'read',
       async handle(c, request) {
-        const found = await historyAt(deps, c, request.path);
+        const found = await historyAt(deps, c, request.path, request.pluginVersion);
         return { version: found.cas, versions: described(found) };
       },
     },
@@ -288,7 +296,7 @@ function noted(c: ReadContext, found: { note: DeletionNote; mount: MountRef; at:
   return [{ path: at, action, writtenAtMs, writtenBy: author.name, entityId: author.entityId }];
 }
 
-async function historyAt(deps: HistoryDeps, c: ReadContext, at: string) {
+async function historyAt(deps: HistoryDeps, c: ReadContext, at: string, version = '') {
   const named = settingAt(deps.kinds(), at, deps.mounts.mountOf(c.namespace, at));
   if (named === undefined) {
     // Others must not learn which mounts exist.
@@ -298,7 +306,8 @@ async function historyAt(deps: HistoryDeps, c: ReadContext, at: string) {
       'Cannot find the history: this is not the path of a setting',
     );
   }
-  const setting = await settingOf(deps.asReader(c, named), named.kind, named.target);
+  const target = named.kind.declared.alsoNamedBy ? { ...named.target, version } : named.target;
+  const setting = await settingOf(deps.asReader(c, named), named.kind, target);
   return await readHistory(deps, c, setting ?? named);
 }
 
