@@ -115,6 +115,14 @@ export const heavyRequests = {
   'a list of accessors with such a token': withNewToken(wildcards, (send) =>
     send('LIST auth/token/accessors'),
   ),
+  'why, after such a policy was given to the refused token': async (send) => async () => {
+    const name = unique();
+    const { auth } = await send('POST auth/token/create', { policies: [name] });
+    const asToken = { 'x-vault-token': auth.client_token };
+    const refusal = await send('GET sys/mounts', undefined, asToken).catch(String);
+    await send(`PUT sys/policies/acl/${name}`, wildcards());
+    await send(`GET sys/why/${/strongroom why ([\w-]+)/.exec(refusal)?.[1]}`);
+  },
   'a policy of 8,000 paths in JSON': writing(() => ({
     policy: JSON.stringify({
       path: fields(8_000, () => ({ capabilities: ['read', 'list'], comment: base64(45) })),

@@ -9,5 +9,5 @@ export { policies } from './policy-operations.ts';
 export { policyScope } from './policy-scope.ts';
 export { type ProposedPolicy, proposedPolicy } from './proposed-policy.ts';
 export { ReleaseDifferences } from './release-differences.ts';
-export { markedPolicy, needsParsing, rulesOf } from './stored-rules.ts';
+export { markedPolicy, needsParsing, rulesInSteps } from './stored-rules.ts';
 export { DAY_MS, usesOf, usesRecordedSince } from './stored-uses.ts';

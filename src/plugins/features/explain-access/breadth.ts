@@ -1,16 +1,18 @@
+import { inSlices, mapInSteps, type Steps } from '../../../lib/index.ts';
 import {
   defineOperation,
   type MessageOf,
   message,
   type Operation,
   type ReadContext,
+  requesterOf,
   revision,
 } from '../../../vault/index.ts';
 import { everyCapability, isBuiltIn } from '../../../vault/policy/index.ts';
 import {
   DAY_MS,
   needsParsing,
-  rulesOf,
+  rulesInSteps,
   usesOf,
   usesRecordedSince,
 } from '../../../vault/policy-store/index.ts';
@@ -98,11 +100,13 @@ export function breadth(deps: HolderDeps): Operation {
         const holders: HolderBreadth[] = [];
         let count = 0;
         const kinds = await kindsIn(deps, context);
-        const next = await scanHolders(context, kinds, after, (kind, found) => {
+        const next = await scanHolders(context, kinds, after, async (kind, found) => {
           if (who !== '' && found.name !== who && found.id !== who) return true;
           const ofOther = () => (brief ? [] : grantsOf(found));
           const grants =
-            kind === 'policy' ? usedRules(context, found.name, since, before) : ofOther();
+            kind === 'policy'
+              ? await inSlices(usedRules(context, found.name, since, before), requesterOf(context))
+              : ofOther();
           holders.push(describeHolder(kind, found, grants));
           count += grants.length + 1;
           return count < GRANTS_MAX;
@@ -146,12 +150,12 @@ function grantsOf({ acl }: RightsHolder): readonly GrantDescription[] {
 }
 
 /** Returns the rules of a policy as they are written, and when each was last used. */
-function usedRules(
+function* usedRules(
   { storage, namespace, earlierReleases }: ReadContext,
   policy: string,
   countedSince: number | undefined,
   before: number,
-): readonly GrantDescription[] {
+): Steps<readonly GrantDescription[]> {
   const record = storedPolicies.read(storage, namespace.uuid, [policy]);
   if (record === undefined) return [];
   // Uses are only recorded for stored rules.
@@ -159,7 +163,8 @@ function usedRules(
   const uses = new Map(Object.entries(usesOf(storage, namespace.uuid, policy)));
   const sinceByPolicy = new Map(Object.entries(record.since ?? {}));
   const isStandby = STANDBY.test(record.text);
-  return rulesOf(record, earlierReleases).map((rule) => {
+  const rules = yield* rulesInSteps(record, earlierReleases);
+  return yield* mapInSteps(rules, (rule) => {
     const { path } = rule;
     const capabilities = everyCapability(rule);
     const used = uses.get(path) ?? {};

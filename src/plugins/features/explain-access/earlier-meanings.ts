@@ -1,3 +1,4 @@
+import { inSlices } from '../../../lib/index.ts';
 import {
   CallerRights,
   defineOperation,
@@ -8,12 +9,17 @@ import {
   type Operation,
   type Plugin,
   type ReadContext,
+  requesterOf,
   revision,
   throwIfAborted,
 } from '../../../vault/index.ts';
 import { namespacesWithin } from '../../../vault/namespaces/index.ts';
 import { declaredRelease, type PolicyRule } from '../../../vault/policy/index.ts';
-import { policyScope, ReleaseDifferences, rulesOf } from '../../../vault/policy-store/index.ts';
+import {
+  policyScope,
+  ReleaseDifferences,
+  rulesInSteps,
+} from '../../../vault/policy-store/index.ts';
 import { storedPolicies } from '../../../vault/records/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
 
@@ -99,7 +105,7 @@ async function* policiesIn(search: Search): AsyncIterable<Found | undefined> {
   for await (const [record, segments] of storedPolicies.walk(storage, namespace.uuid)) {
     yield undefined;
     if (declaredRelease(record.text) !== undefined) continue;
-    const rules = rulesOf(record, earlierReleases);
+    const rules = await inSlices(rulesInSteps(record, earlierReleases), requesterOf(search));
     if (rules.every(({ release }) => release === undefined)) continue;
     const operations = plugins.flatMap((plugin) => plugin.operations);
     differences ??= new ReleaseDifferences(await policyScope(operations, storage, namespace));

@@ -17,6 +17,7 @@ import {
   needsApproval,
   readableFields,
 } from '../../../vault/policy/index.ts';
+import { whenRulesReady } from '../../../vault/policy-store/index.ts';
 import { SEGMENT_BYTES_MAX } from '../../../vault/storage/index.ts';
 import type { Authenticator } from '../../../vault/tokens/index.ts';
 import { type HolderDeps, rightsHolders, scanHolders, tokenHolders } from './holders.ts';
@@ -154,9 +155,11 @@ async function holdersOf(
   const { namespace } = context;
   const target = guests.namespaceOf(namespace, path);
   const isBelow = target.path !== namespace.path;
-  const next = await scanHolders(context, kinds, after, (kind, { acl, member, ...of }) => {
+  const next = await scanHolders(context, kinds, after, async (kind, { acl, member, ...of }) => {
     const access = accessOf(
-      isBelow && member ? guests.aclIn(acl, namespace, member(), target) : acl,
+      isBelow && member
+        ? await whenRulesReady(() => guests.aclIn(acl, namespace, member(), target))
+        : acl,
     );
     if (access !== undefined) holders.push({ kind, ...of, ...access });
     return true;

@@ -1,12 +1,14 @@
+import { inSlices } from '../../../lib/index.ts';
 import {
   defineOperation,
   type Plugin,
   pluginError,
   type ReadContext,
+  requesterOf,
 } from '../../../vault/index.ts';
 import { rootNamespace } from '../../../vault/namespaces/index.ts';
 import { emptyTemplates, isDefaultPolicy, smallestChange } from '../../../vault/policy/index.ts';
-import { rulesOf } from '../../../vault/policy-store/index.ts';
+import { rulesInSteps, whenRulesReady } from '../../../vault/policy-store/index.ts';
 import { type KnownIdentity, storedPolicies } from '../../../vault/records/index.ts';
 import type { Authenticator } from '../../../vault/tokens/index.ts';
 import { breadth } from './breadth.ts';
@@ -56,7 +58,7 @@ export function whyPlugin(deps: WhyDeps): Plugin {
   };
 }
 
-function responseOf(deps: WhyDeps, context: ReadContext, id: string) {
+async function responseOf(deps: WhyDeps, context: ReadContext, id: string) {
   const stored = deps.refusals.find(id, context.nowMs);
   const found = stored && refusalSeenFrom(context.namespace, stored);
   if (stored === undefined || found === undefined) {
@@ -69,20 +71,26 @@ function responseOf(deps: WhyDeps, context: ReadContext, id: string) {
   const grant = question?.grant;
   const bound = question?.bound;
   const policies = bound?.policies ?? who.policies;
-  const deciding = grant === undefined ? [] : policiesWith(context, found, grant.path, policies);
+  const deciding =
+    grant === undefined ? [] : await policiesWith(context, found, grant.path, policies);
   // No change of policies is suggested for a signed token, because nobody can change what it says.
   const isSigned = bound?.kind === 'authorization-details';
   const change = question === undefined || isSigned ? undefined : smallestChange(question);
   const silent =
     question === undefined
       ? []
-      : silentRules(context, found, identityBehind(deps, context, stored), question.path);
+      : await silentRules(
+          context,
+          found,
+          await whenRulesReady(() => identityBehind(deps, context, stored)),
+          question.path,
+        );
   const own = policies.filter((name) => !isDefaultPolicy(name));
   return {
     explanation: [
       explanationOf(found, deciding),
       ...silent,
-      ...byLinks(deps, context, stored),
+      ...(await whenRulesReady(() => byLinks(deps, context, stored))),
     ].join(' '),
     operation: found.operation,
     path: found.path,
@@ -103,23 +111,30 @@ function responseOf(deps: WhyDeps, context: ReadContext, id: string) {
     change: change?.text ?? '',
     changePolicies: change?.how === 'replace' ? deciding : own,
     replaces: change?.how === 'replace',
-    allowedByNow: isAllowedNow(deps, context, stored),
+    allowedByNow: await whenRulesReady(() => isAllowedNow(deps, context, stored)),
     remedy: remedyOf(found),
   };
 }
 
 /** Returns those of the named policies that have a rule for exactly this path now. */
-function policiesWith(
-  { storage, earlierReleases }: ReadContext,
-  { who }: StoredRefusal,
+async function policiesWith(
+  context: ReadContext,
+  found: StoredRefusal,
   path: string,
   policies: readonly string[],
-): readonly string[] {
-  return policies.filter((name) => {
-    const record = storedPolicies.read(storage, who.namespace.uuid, [name]);
-    const rules = record ? rulesOf(record, earlierReleases) : [];
-    return rules.some((rule) => rule.path === path);
-  });
+): Promise<readonly string[]> {
+  const names = [];
+  for (const name of policies) {
+    const rules = await currentRules(context, found, name);
+    if (rules.some((rule) => rule.path === path)) names.push(name);
+  }
+  return names;
+}
+
+async function currentRules(context: ReadContext, { who }: StoredRefusal, policy: string) {
+  const record = storedPolicies.read(context.storage, who.namespace.uuid, [policy]);
+  if (record === undefined) return [];
+  return await inSlices(rulesInSteps(record, context.earlierReleases), requesterOf(context));
 }
 
 /** Who the token's owner is for the policies that have decided; "ended" if the token is no longer valid. */
@@ -143,26 +158,24 @@ function identityBehind(
 }
 
 /** Describes the rules that would apply to the path if their templates had a value for this caller. */
-function silentRules(
-  { storage, earlierReleases }: ReadContext,
-  { who }: StoredRefusal,
+async function silentRules(
+  context: ReadContext,
+  found: StoredRefusal,
   identity: KnownIdentity | 'ended' | undefined,
   path: string,
-): readonly string[] {
+): Promise<readonly string[]> {
   if (identity === 'ended') return [];
-  return [...new Set([...who.policies, ...(identity?.policies ?? [])])].flatMap((name) => {
-    const record = storedPolicies.read(storage, who.namespace.uuid, [name]);
-    const rules = record ? rulesOf(record, earlierReleases) : [];
-    return rules.flatMap((rule) => {
+  const sentences = [];
+  for (const name of new Set([...found.who.policies, ...(identity?.policies ?? [])]))
+    for (const rule of await currentRules(context, found, name)) {
       const empty = emptyTemplates(rule, identity, path);
+      if (empty.length === 0) continue;
       const have = empty.length === 1 ? 'has' : 'have';
-      return empty.length === 0
-        ? []
-        : [
-            `The rule for "${rule.path}" in "${name}" has no effect: ${empty.join(' and ')} ${have} no value for this token.`,
-          ];
-    });
-  });
+      sentences.push(
+        `The rule for "${rule.path}" in "${name}" has no effect: ${empty.join(' and ')} ${have} no value for this token.`,
+      );
+    }
+  return sentences;
 }
 
 /** Says if a token that was refused a secret can get some of its values through links. */
