@@ -205,6 +205,23 @@ export const heavyRequests = {
   ),
   'a group of 1,500 members': groupOf(1_500, 'entity'),
   'a group of 2,000 groups': groupOf(2_000, 'group'),
+  'the undelete of a group of 2,000 members, who have joined others since': async (send) => {
+    const ids: string[] = [];
+    await inBatches(range(2_000), async () =>
+      ids.push((await send('POST identity/entity', {})).data.id),
+    );
+    const item = `identity/group/name/${unique()}`;
+    // One log entry cannot rewrite all members.
+    const ends = [1_000, 2_000];
+    for (const end of ends) await send(`POST ${item}`, { member_entity_ids: ids.slice(0, end) });
+    await send(`DELETE ${item}`);
+    for (const end of ends)
+      await send('POST identity/group', { member_entity_ids: ids.slice(end - 1_000, end) });
+    return async () => {
+      await send('POST sys/deleted/undelete', { item });
+      await send(`DELETE ${item}`);
+    };
+  },
   'a CRL of 600 certificates': async (send) => {
     const pki = await mount(send, 'pki');
     await send(`POST ${pki}/root/generate/internal`, {

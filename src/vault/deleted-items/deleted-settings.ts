@@ -86,7 +86,11 @@ export async function undeleteSetting(
     throw refused('its mount was deleted too. Undelete that first');
   const { hidden = {} } = record;
   const values = messageOfJson(put.request, record.values);
-  const adapted = declared.undelete?.adapt?.({ storage, namespace: c.namespace }, values, hidden);
+  const adapted = await declared.undelete?.adapt?.(
+    { storage, namespace: c.namespace },
+    values,
+    hidden,
+  );
   const ties =
     (await declared.undelete?.ended?.({ storage, namespace: c.namespace }, hidden)) ?? [];
   const payload = {

@@ -19,7 +19,11 @@ import { indexOuterMembers } from './outer-members.ts';
 /** Limit on groups changed in one transaction. */
 const AT_ONCE_MAX = 500;
 
-/** Deletes a group and its index records. Its members may still refer to it, which has no effect. */
+/**
+ * Deletes a group and its index records. Its members still refer to it, which grants nothing. Their records must keep the
+ * id, because an undelete cannot rewrite thousands of them in one log entry, and because a restore would take a missing
+ * id for a removal from the group.
+ */
 export async function dropGroup(
   storage: StorageTransaction,
   namespace: Uuid,

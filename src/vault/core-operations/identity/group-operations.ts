@@ -88,16 +88,16 @@ async function changeGroup(
     throw invalid('group type cannot be changed');
   if (base.type === 'external' && hasAny(request.memberEntityIds, request.memberGroupIds))
     throw invalid("members can't be set for external groups: they come from an auth method");
+  const requester = requesterOf(c);
   const changed: GroupRecord = {
     ...base,
-    id: reclaimedId(c) ?? base.id,
+    id: (await inSlices(reclaimedId(c), requester)) ?? base.id,
     ...settingsOf(request, before),
     name: name ?? base.name,
     changes: base.changes + 1,
     updatedAtMs: nowMs,
   };
   const { memberEntityIds, memberGroupIds } = request;
-  const requester = requesterOf(c);
   const members =
     memberEntityIds &&
     (await inSlices(

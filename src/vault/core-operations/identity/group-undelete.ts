@@ -1,4 +1,4 @@
-import { atOnce, type Payload } from '../../../lib/index.ts';
+import { inSlices, mapInSteps, type Payload, type Steps } from '../../../lib/index.ts';
 import { readEntity } from '../../identity/entities.ts';
 import { readRules } from '../../identity/factors/factor-records.ts';
 import { MEMBERS_MAX } from '../../identity/group-members.ts';
@@ -6,6 +6,7 @@ import { groupIdOfName, readGroup } from '../../identity/groups.ts';
 import { identityArea, identityKind } from '../../identity/identity-records.ts';
 import type { ReadContext, WriteContext } from '../../plugin/operations/contexts.ts';
 import { text } from '../../plugin/operations/path-template.ts';
+import { requesterOf } from '../../plugin/operations/requester.ts';
 import type { EndedTie, Setting } from '../../plugin/settings/setting.ts';
 import { storedPolicies } from '../../records/policy-record.ts';
 import { invalid } from './identity-settings.ts';
@@ -19,20 +20,21 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
     const { parents, alias } = group ?? {};
     return { id, parents, alias: alias?.name, mountAccessor: alias?.mount.accessor };
   },
-  adapt(c, values) {
+  async adapt(c, values) {
     const { storage } = c;
     const { uuid } = c.namespace;
     const entities = textsIn(values['memberEntityIds']);
     const groups = textsIn(values['memberGroupIds']);
-    const outerEntities = new Set(atOnce(splitMembers(c, 'entity', entities)).outer);
-    const outerGroups = new Set(atOnce(splitMembers(c, 'group', groups)).outer);
     // Offboarding could not take a person out of a group that was deleted at the time.
-    const memberEntityIds = entities.filter((id) => {
+    const memberEntityIds = await returningMembers(c, 'entity', entities, (id) => {
       const entity = readEntity(storage, uuid, id);
-      return outerEntities.has(id) || (entity?.id === id && !entity.disabled);
+      return entity?.id === id && !entity.disabled;
     });
-    const memberGroupIds = groups.filter(
-      (id) => outerGroups.has(id) || readGroup(storage, uuid, id) !== undefined,
+    const memberGroupIds = await returningMembers(
+      c,
+      'group',
+      groups,
+      (id) => readGroup(storage, uuid, id) !== undefined,
     );
     const leftOut =
       entities.length + groups.length - memberEntityIds.length - memberGroupIds.length;
@@ -66,6 +68,22 @@ export const groupUndelete: NonNullable<Setting['undelete']> = {
   },
 };
 
+/** The members that belong to a namespace above, or that pass the test. */
+async function returningMembers(
+  c: Pick<ReadContext, 'storage' | 'namespace'>,
+  kind: 'entity' | 'group',
+  ids: readonly string[],
+  mayReturn: (id: string) => boolean,
+): Promise<readonly string[]> {
+  const requester = requesterOf(c);
+  const outer = new Set((await inSlices(splitMembers(c, kind, ids), requester)).outer);
+  const returns = await inSlices(
+    mapInSteps(ids, (id) => outer.has(id) || mayReturn(id)),
+    requester,
+  );
+  return ids.filter((_, at) => returns[at]);
+}
+
 async function restrictionsNaming(
   { storage, namespace: { uuid } }: Pick<ReadContext, 'storage' | 'namespace'>,
   id: string,
@@ -95,16 +113,17 @@ function membershipOf(id: string): EndedTie {
  * The id with which a deleted group returns. Its former members' records still name that id, so they are indexed again.
  * The write then removes those who don't return.
  */
-export function reclaimedId({
+export function* reclaimedId({
   storage,
   namespace: { uuid },
   undeleted,
-}: WriteContext): string | undefined {
+}: WriteContext): Steps<string | undefined> {
   if (undeleted === undefined || !hasKnownMembers(undeleted)) return undefined;
   const id = text(undeleted['id']);
   if (readGroup(storage, uuid, id) !== undefined)
     throw invalid('the group exists under another name');
   for (const former of textsIn(undeleted['memberEntityIds'])) {
+    yield;
     const entity = readEntity(storage, uuid, former);
     if (entity?.groups.some(({ group }) => group === id))
       storage.put(identityArea(uuid, identityKind.member), [id, entity.id], new Uint8Array(0));

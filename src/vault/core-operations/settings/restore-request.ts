@@ -26,7 +26,7 @@ export async function restoreRequest(backup: ReadContext, c: ReadContext, named:
   const { setting = old, current, cas } = await presentState(c, named);
   // The values stay out of this, so a group gets a new id. Members who joined after the backup still hold the old one.
   const saved = current ? undefined : declared.undelete?.save(backup, old.target);
-  const adapted = declared.undelete?.adapt?.(c, wanted, saved ?? {});
+  const adapted = await declared.undelete?.adapt?.(c, wanted, saved ?? {});
   const values = { ...wanted, ...adapted?.values };
   if (current) fitTo(named, values, { wanted, current });
   const changed = differingFields(current ?? {}, values);

@@ -47,7 +47,7 @@ export interface Setting {
       c: Pick<ReadContext, 'storage' | 'namespace'>,
       values: Payload,
       saved: Payload,
-    ): { readonly values?: Payload; readonly warnings: readonly string[] };
+    ): Adapted | Promise<Adapted>;
     /** Returns what its deletion has ended in other settings. */
     ended?(
       c: Pick<ReadContext, 'storage' | 'namespace'>,
@@ -126,4 +126,9 @@ export interface EndedTie {
     send: (operation: string, request: Payload) => Promise<Payload>,
     written: Payload,
   ): Promise<unknown>;
+}
+
+interface Adapted {
+  readonly values?: Payload;
+  readonly warnings: readonly string[];
 }
