@@ -164,6 +164,7 @@ export {
   inSlices,
   mapInSteps,
   nextSlice,
+  noteRequestOf,
   type Steps,
   sliceCount,
   slicePacer,

@@ -1,5 +1,5 @@
-import { expect, it } from 'vitest';
-import { atOnce, inSlices, mapInSteps, type Steps } from '../../src/lib/index.ts';
+import { assert, expect, it } from 'vitest';
+import { atOnce, inSlices, mapInSteps, noteRequestOf, type Steps } from '../../src/lib/index.ts';
 
 /** Steps that each take longer than a slice. */
 function* slowSteps(count: number, onStep: () => void): Steps<void> {
@@ -62,6 +62,38 @@ it('tenants take turns, however much work one of them has', async () => {
     );
   await Promise.all(['a', 'a', 'a', 'b'].map(work));
   expect(order).toBe('aaabababaaaa');
+});
+
+/** Runs five slices of a tenant beside another's requests. @returns the time and the turns from the second to the last. */
+async function besideRequests(other: string, hasProfile: boolean) {
+  const marks: { atMs: number; turn: number }[] = [];
+  let turn = 0;
+  const countTurn = () => {
+    turn++;
+    counting = setImmediate(countTurn);
+  };
+  let counting = setImmediate(countTurn);
+  const steps = slowSteps(5, () => {
+    noteRequestOf(other, false);
+    noteRequestOf('resting', hasProfile);
+    marks.push({ atMs: performance.now(), turn });
+  });
+  await inSlices(steps, { tenant: 'resting' });
+  clearImmediate(counting);
+  const [, second = assert.fail(), , , last = assert.fail()] = marks;
+  return { ms: last.atMs - second.atMs, turns: last.turn - second.turn };
+}
+
+it.each(['neighbour', ''])(
+  'a tenant with a profile rests between slices while "%s" sends requests',
+  async (other) => {
+    // Each slice takes 3 ms, and each rest 6 ms, less the timer's imprecision.
+    expect((await besideRequests(other, true)).ms).toBeGreaterThan(3 * 7);
+  },
+);
+
+it('a tenant without a profile gets a slice in each turn, whoever sends requests', async () => {
+  expect((await besideRequests('neighbour', false)).turns).toBe(3);
 });
 
 it('cancelled work stops at its next pause', async () => {

@@ -20,13 +20,13 @@ export async function allSorted<Name extends string, Field extends ListIn<Name>>
   operation: Name & KnownName<Name>,
   request: RequestOf<Name>,
   field: Field,
-  nameOf: (item: ItemIn<Name, Field>) => string = String,
+  nameOf?: (item: ItemIn<Name, Field>) => string,
 ): Promise<readonly ItemIn<Name, Field>[]> {
   const { after, limit }: Payload = request;
   const isPage = after !== undefined || limit !== undefined;
   const wanted = isPage ? request : { ...request, anyOrder: true };
   const found = await allItems<Name, Field>(c, operation, wanted, field, nameOf);
-  return isPage ? found : found.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+  return isPage ? found : found.toSorted(nameOf && ((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1)));
 }
 
 /**

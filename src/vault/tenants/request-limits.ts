@@ -2,6 +2,8 @@ import {
   addressGroupOfPeer,
   type Cancellation,
   type Clock,
+  nextSlice,
+  noteRequestOf,
   StrongroomError,
 } from '../../lib/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
@@ -17,6 +19,8 @@ import { isRemoval } from './is-removal.ts';
 import type { LimitEvents } from './limit-events.ts';
 
 const SECOND_MS = 1_000;
+/** A burst is more than twice a tenant's rate within this time. */
+const BURST_MS = 10;
 
 interface LimitDeps {
   readonly records: RecordCache;
@@ -70,6 +74,20 @@ export class RequestLimits {
     return (
       namespace && this.#take(namespace, purposeOf(operation, request), request, isOpen(operation))
     );
+  }
+
+  /** Returns a promise to await if a request is part of a burst, so that other tenants' requests pass it. */
+  turnOf(operation: Operation, request: VaultRequest): Promise<void> | undefined {
+    const namespace = this.inUse && this.#senderOf(operation, request);
+    if (namespace === undefined) return undefined;
+    const { profile } = namespace;
+    const tenant = tenantOf(namespace);
+    noteRequestOf(tenant, profile !== undefined);
+    if (!profile?.maxRequestsPerSecond || request.isCounted === true) return undefined;
+    const rate = (2 * profile.maxRequestsPerSecond * BURST_MS) / SECOND_MS;
+    const burst = { name: profile.name, rate, intervalMs: BURST_MS, blockMs: 0 };
+    if (this.#limiter.take(burst, tenant).isAllowed) return undefined;
+    return nextSlice({ tenant, signal: request.signal });
   }
 
   /** Counts the start of a watch, which is audited like a request. @throws StrongroomError `request.rate-limited` */

@@ -295,6 +295,18 @@ describe('the rate of requests', () => {
     await first.return?.();
   });
 
+  it("lets another tenant's request pass a burst, which still succeeds", async () => {
+    const t = await tenantWith({ maxRequestsPerSecond: 200 });
+    const other = await tenantWith({});
+    const ended: string[] = [];
+    const send = async (sender: typeof t) => {
+      expect(await sender.codeOf('kv.get', read)).toBe('kv.not-found');
+      ended.push(sender.name);
+    };
+    await Promise.all([...Array.from({ length: 100 }, () => send(t)), send(other)]);
+    expect(ended.indexOf(other.name)).toBeLessThan(50);
+  });
+
   it("counts only the tenant's own tokens, and leaves revocations an allowance of their own", async () => {
     const t = await tenantWith({ maxRequestsPerSecond: 2 });
     const other = await tenantWith({});

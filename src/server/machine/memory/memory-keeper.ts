@@ -4,6 +4,7 @@ import { loadNative, memoryBudget, nativeFault } from '../../../lib/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import { GarbageWatch, GROWN_BYTES_MIN } from './garbage-watch.ts';
 import { shrinkOnlyOnRequest, tuneHeapGrowth, YoungGeneration } from './heap-growth.ts';
+import { lowerHelperThreads } from './helper-threads.ts';
 import { IdleWatch } from './idle-watch.ts';
 import { ownBytes } from './memory-metrics.ts';
 
@@ -63,6 +64,7 @@ export class MemoryKeeper implements Disposable {
     memoryBudget.settingBytes = memoryBytesMax ?? Number.POSITIVE_INFINITY;
     this.#young = new YoungGeneration(Math.min(YOUNG_BYTES_MAX, memoryBudget.limitBytes / 32));
     tuneHeapGrowth(memoryBudget.limitBytes);
+    lowerHelperThreads();
     if (this.#allocator !== undefined) shrinkOnlyOnRequest();
     this.#observer.observe({ entryTypes: ['gc'] });
     this.#young.limit();
