@@ -157,6 +157,7 @@ export { spacingFault } from './spacing-fault.ts';
 export { isStoreAddress } from './store-address.ts';
 export { SYNCED_WRITES, SYNCS_BY_WRITE, syncFolder, writeAtomically } from './synced-files.ts';
 export { addressUnavailable, splitAddress, TcpPort } from './tcp-port.ts';
+export { burstDelayOf, noteRequestOf } from './tenant-pace.ts';
 export { withTimeout } from './time-limit.ts';
 export {
   atOnce,
@@ -164,7 +165,6 @@ export {
   inSlices,
   mapInSteps,
   nextSlice,
-  noteRequestOf,
   type Steps,
   sliceCount,
   slicePacer,

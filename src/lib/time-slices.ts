@@ -2,23 +2,16 @@
  * Long work of requests runs in slices, and all of it together gets one slice in each turn of the event loop. So fifty
  * large requests at once delay small ones, and the leader's heartbeats, no more than one does. Tenants take
  * turns, so one tenant's many requests delay another's long work no more than a single request does.
- *
- * A small request needs several turns, and would wait for a slice in each of them. So a tenant with a profile rests after
- * each slice while others send requests.
  */
 
-import { setImmediate, setTimeout } from 'node:timers';
+import { setImmediate } from 'node:timers';
 import { throwIfAborted } from './cancellation.ts';
 import { systemClock } from './clock.ts';
 import { type Requester } from './fair-queue.ts';
 import { Pacer } from './pacer.ts';
+import { isResting, restIfDue } from './tenant-pace.ts';
 
 const SLICE_MS = 2;
-/** A rest lasts this many times as long as the work before it. */
-const REST_FACTOR = 2;
-const REST_MS_MAX = 50;
-/** A tenant counts as active for this long after a request. */
-const ACTIVE_MS = 1_000;
 
 /** Work that yields wherever it may be interrupted. Run it with `inSlices`, or with `atOnce` if the caller can't wait. */
 export type Steps<Result> = Generator<void, Result, void>;
@@ -27,21 +20,6 @@ export type Steps<Result> = Generator<void, Result, void>;
 const waiting = new Map<string | undefined, (() => void)[]>();
 let isResuming = false;
 let resumedCount = 0;
-const withProfile = new Set<string>();
-const resting = new Set<string | undefined>();
-/** The time of such tenants' slices since the last rest. */
-let workedMs = 0;
-/** The tenant of the latest request, and the times of the latest requests by it and by any other. */
-const latest = { tenant: '', ownAtMs: -Infinity, otherAtMs: -Infinity };
-
-/** Records that a tenant is active, so that others rest between their slices. */
-export function noteRequestOf(tenant: string, hasProfile: boolean): void {
-  if (hasProfile) withProfile.add(tenant);
-  else withProfile.delete(tenant);
-  if (tenant !== latest.tenant) latest.otherAtMs = latest.ownAtMs;
-  latest.tenant = tenant;
-  latest.ownAtMs = performance.now();
-}
 
 /** How many pauses have ended. While it stays the same, no request has waited for a slice. */
 export function sliceCount(): number {
@@ -72,13 +50,13 @@ function resumeSoon(): void {
     startMs = performance.now();
     tenant = resumeNext();
   });
-  setImmediate(() => tenant && restIfDue(tenant, performance.now() - startMs));
+  setImmediate(() => restIfDue(tenant, performance.now() - startMs, resumeAfterRest));
 }
 
 /** @returns the tenant whose work continues. */
 function resumeNext(): string | undefined {
   for (const [tenant, paused] of waiting) {
-    if (resting.has(tenant)) continue;
+    if (isResting(tenant)) continue;
     resumedCount++;
     paused.shift()?.();
     waiting.delete(tenant);
@@ -90,18 +68,7 @@ function resumeNext(): string | undefined {
   return undefined;
 }
 
-function restIfDue(tenant: string, sliceMs: number): void {
-  const othersAtMs = tenant === latest.tenant ? latest.otherAtMs : latest.ownAtMs;
-  if (!withProfile.has(tenant) || performance.now() - othersAtMs > ACTIVE_MS) return;
-  workedMs += sliceMs;
-  if (workedMs < SLICE_MS) return;
-  resting.add(tenant);
-  setTimeout(endRest, Math.min(workedMs * REST_FACTOR, REST_MS_MAX), tenant);
-  workedMs = 0;
-}
-
-function endRest(tenant: string): void {
-  resting.delete(tenant);
+function resumeAfterRest(): void {
   if (!isResuming) resumeSoon();
   isResuming = true;
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { type Cancellation, hasCode, invalidRequest, nextSlice } from '../../lib/index.ts';
+import { type Cancellation, hasCode, invalidRequest } from '../../lib/index.ts';
 import type { http } from '../../lib/wire/index.ts';
-import { isNameOfRoot, tenantOf } from '../../vault/index.ts';
+import { isNameOfRoot } from '../../vault/index.ts';
 import { asFailure } from '../calls/as-failure.ts';
 import type { CallHeaders } from '../calls/call-headers.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
@@ -225,7 +225,7 @@ export class HttpDispatcher implements HttpResponder {
       if (refusal !== undefined || found === undefined)
         return responseOf(refusal ?? noRoute(location.path));
       call.path = found.path;
-      if (call.hasLongBody) await nextSlice({ tenant: tenantOf({ path: location.namespace }) });
+      if (call.hasLongBody) await call.nextSlice();
       if ('respond' in found.route) return call.sending(await found.route.respond(call));
       return await this.#respond(call, await run(call, found.route));
     } catch (error) {

@@ -6,7 +6,7 @@ import {
   type Payload,
 } from '../../lib/index.ts';
 import type { HandlerResponseOf, KnownName, RequestOf } from '../../lib/wire/index.ts';
-import { type OperationFace, tenantOf, type Vault } from '../../vault/index.ts';
+import { type OperationFace, type Vault } from '../../vault/index.ts';
 import type { CallHeaders } from '../calls/call-headers.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
 import { CallScope } from '../calls/call-scope.ts';
@@ -103,6 +103,11 @@ export class HttpCall implements RouteCall {
     return this.parts.request.body.length > SHORT_BODY_BYTES_MAX;
   }
 
+  /** Waits for a slice of the token's tenant, because anybody can name another tenant's namespace. */
+  nextSlice(): Promise<void> {
+    return nextSlice({ tenant: this.parts.runner.parts.vault.tenantOfToken(this.token ?? '') });
+  }
+
   get query(): Fields {
     return this.parts.content.query;
   }
@@ -170,7 +175,7 @@ export class HttpCall implements RouteCall {
     if (this.checkFields !== undefined && !isLookup(runner.parts.vault.operations.get(operation)))
       this.finishFields();
     // Parsing such a body has used up this turn of the event loop.
-    if (this.hasLongBody) await nextSlice({ tenant: tenantOf({ path: location.namespace }) });
+    if (this.hasLongBody) await this.nextSlice();
     this.#operationCount++;
     const isWrite = !isHarmlessToRepeat(operation, runner.parts.vault.operations);
     if (isWrite && this.#writes === 'none') this.#writes = 'started';

@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { hasCode, type Payload, StrongroomError } from '../../lib/index.ts';
 import {
@@ -19,6 +20,9 @@ import { READS_AT_ONCE, refusalOf, type Target } from './live-settings.ts';
 import { typeOf } from './mount-types.ts';
 import { type Change, differingFields, type Plan } from './plan.ts';
 import { prerequisitesOf, referencesOf } from './references.ts';
+
+const RETRY_MS = 500;
+const RETRIES_MAX = 60;
 
 interface Outcome {
   /** "differs": it was written, but the cluster shows other values. */
@@ -129,10 +133,18 @@ export class PlanWriter {
     );
   }
 
-  async #delete(change: Change): Promise<Outcome> {
+  async #delete(change: Change, retriesLeft = RETRIES_MAX): Promise<Outcome> {
     const { kind, key, current } = change;
     const cas = this.#versions.get(change);
-    if (kind.delete && current) await this.#send(change, kind.delete, { ...current.target, cas });
+    try {
+      if (kind.delete && current) await this.#send(change, kind.delete, { ...current.target, cas });
+    } catch (error) {
+      // A sync destination is in use until a background job has deleted the copies of its pruned associations.
+      const code: string = refusalOf(error).code;
+      if (code !== 'sync.in-use' || retriesLeft === 0) throw error;
+      await pause(RETRY_MS, undefined, { signal: this.#cli.io.signal });
+      return await this.#delete(change, retriesLeft - 1);
+    }
     this.#open.delete(key);
     return { result: 'done' };
   }

@@ -4,6 +4,7 @@ import { auditedHeadersOf } from '../core-operations/audit-api/header-record.ts'
 import { WrappingKey } from '../core-operations/wrapping/wrapping-key.ts';
 import { resolvePath } from '../namespaces/namespace-in-path.ts';
 import { neededRule } from '../plugin/operations/needed-rule.ts';
+import { tenantOf } from '../records/namespace-record.ts';
 import { UNREADABLE, unlessUnreadable } from '../storage/unreadable.ts';
 import type { RequestDeps } from './request-deps.ts';
 
@@ -16,6 +17,7 @@ type Lookups = Pick<
   | 'signWrapped'
   | 'auditedHeaders'
   | 'knows'
+  | 'tenantOfToken'
   | 'learnsOf'
 >;
 
@@ -49,6 +51,15 @@ export function lookups(deps: RequestDeps): Lookups {
         // The caller is not authenticated, so they must not learn why their token cannot be checked.
         rethrowUnless(error, ANY_CODE);
         return false;
+      }
+    },
+    tenantOfToken(token) {
+      try {
+        return tenantOf(authenticator.namespaceOf(token, clock.wallMs()) ?? { path: '' });
+      } catch (error) {
+        // The request itself reports why its token cannot be checked.
+        rethrowUnless(error, ANY_CODE);
+        return '';
       }
     },
     async learnsOf(token, signal, namespace) {

@@ -92,8 +92,8 @@ export class Requests {
         if (this.quotas.audits) await this.refused(request, overQuota);
         throw overQuota;
       }
-      const turn = this.deps.tenants.requests.turnOf(operation, request);
-      if (turn !== undefined) await turn;
+      const delay = this.deps.tenants.requests.delayOf(operation, request);
+      if (delay !== undefined) await delay;
       response = await run(request, payload);
       return { payload: response };
     } catch (error) {

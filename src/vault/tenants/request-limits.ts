@@ -1,8 +1,8 @@
 import {
   addressGroupOfPeer,
+  burstDelayOf,
   type Cancellation,
   type Clock,
-  nextSlice,
   noteRequestOf,
   StrongroomError,
 } from '../../lib/index.ts';
@@ -19,8 +19,6 @@ import { isRemoval } from './is-removal.ts';
 import type { LimitEvents } from './limit-events.ts';
 
 const SECOND_MS = 1_000;
-/** A burst is more than twice a tenant's rate within this time. */
-const BURST_MS = 10;
 
 interface LimitDeps {
   readonly records: RecordCache;
@@ -76,18 +74,16 @@ export class RequestLimits {
     );
   }
 
-  /** Returns a promise to await if a request is part of a burst, so that other tenants' requests pass it. */
-  turnOf(operation: Operation, request: VaultRequest): Promise<void> | undefined {
-    const namespace = this.inUse && this.#senderOf(operation, request);
+  /** Returns a promise to await if a request is part of a burst. A request without a token delays nobody. */
+  delayOf(operation: Operation, request: VaultRequest): Promise<void> | undefined {
+    if (this.inUse === undefined || isOpen(operation) || operation.portClient) return undefined;
+    const namespace = this.#senderOf(operation, request);
     if (namespace === undefined) return undefined;
     const { profile } = namespace;
     const tenant = tenantOf(namespace);
     noteRequestOf(tenant, profile !== undefined);
     if (!profile?.maxRequestsPerSecond || request.isCounted === true) return undefined;
-    const rate = (2 * profile.maxRequestsPerSecond * BURST_MS) / SECOND_MS;
-    const burst = { name: profile.name, rate, intervalMs: BURST_MS, blockMs: 0 };
-    if (this.#limiter.take(burst, tenant).isAllowed) return undefined;
-    return nextSlice({ tenant, signal: request.signal });
+    return burstDelayOf(tenant, profile.maxRequestsPerSecond);
   }
 
   /** Counts the start of a watch, which is audited like a request. @throws StrongroomError `request.rate-limited` */

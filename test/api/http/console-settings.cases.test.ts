@@ -160,7 +160,7 @@ describe('the page offers what policies allow', () => {
   });
 });
 
-it('a page deletes its setting only as it has shown it', async () => {
+it('a page does not delete a setting that has changed since it was loaded', async () => {
   const role = { mount: 'approle', role: 'shown' };
   await http.vault.call('approle.putRole', role);
   const { delete: outdated } = await open('auth/approle/role/shown');

@@ -303,8 +303,14 @@ describe('the rate of requests', () => {
       expect(await sender.codeOf('kv.get', read)).toBe('kv.not-found');
       ended.push(sender.name);
     };
-    await Promise.all([...Array.from({ length: 100 }, () => send(t)), send(other)]);
-    expect(ended.indexOf(other.name)).toBeLessThan(50);
+    await Promise.all([send(other), ...Array.from({ length: 100 }, () => send(t)), send(other)]);
+    expect(ended.lastIndexOf(other.name)).toBeLessThan(ended.length - 10);
+  });
+
+  it("finds a token's tenant, under which its long bodies wait whatever namespace they name", async () => {
+    const t = await tenantWith({});
+    const tenantsOf = [t.token, v.rootToken, 'invalid'].map((one) => v.vault.tenantOfToken(one));
+    expect(tenantsOf).toEqual([t.name, '', '']);
   });
 
   it("counts only the tenant's own tokens, and leaves revocations an allowance of their own", async () => {

@@ -255,7 +255,7 @@ function deleteOperation(copier: Syncer): Operation {
         const destination = destinationAt(c.storage, c.namespace.uuid, location);
         // Repeated requests are common, because clients wait until it is gone.
         if (destination === undefined) return {};
-        if (!purge && !keepCopies && (await hasSyncs(c, location, { exceptDeleting: true })))
+        if (!purge && !keepCopies && (await hasSyncs(c, location)))
           throw inUse('it has synced secrets; use purge=true to delete them, or keep_copies=true');
         const ending = keepCopies ? 'without-copies' : 'after-copies';
         putDestination(c.storage, c.namespace.uuid, location, { ...destination, ending });
@@ -272,18 +272,12 @@ async function requireCapacity({ storage, namespace }: WriteContext): Promise<vo
   if (count >= DESTINATIONS_MAX) throw inUse(`this namespace has ${count} destinations already`);
 }
 
-/** @param exceptDeleting ignores removed associations whose copies are still being deleted. */
 async function hasSyncs(
   { storage, namespace }: DestinationName,
   destination: string,
-  { exceptDeleting = false } = {},
 ): Promise<boolean> {
   for await (const { copies } of copiedIn(storage, namespace.uuid))
-    if (
-      destination in copies &&
-      !(exceptDeleting && copies[destination]?.ending === 'after-copies')
-    )
-      return true;
+    if (destination in copies) return true;
   return false;
 }
 

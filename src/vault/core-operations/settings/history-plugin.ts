@@ -120,6 +120,7 @@ function history(deps: HistoryDeps): Operation {
       pluginVersion: {
         type: 'string',
         max: 128,
+        inRules: { scope: 'unlisted' },
         since: '0.4.0',
         about: 'For a registered plug-in: its version, if it has one',
       },

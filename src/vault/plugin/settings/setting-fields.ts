@@ -12,7 +12,8 @@ export const steeringFields = {
     optional: true,
     inRules: { scope: 'unlisted' },
     since: '0.4.0',
-    about: "Only write if this is the current version; 0: only if the setting doesn't exist",
+    about:
+      "Only write or delete if this is the current version; 0: only if the setting doesn't exist. Reads ignore it",
   },
 } as const;
 

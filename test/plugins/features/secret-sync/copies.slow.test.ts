@@ -130,22 +130,6 @@ describe('the copies of a secret', () => {
     expect(valueOf()).toBe('first-value');
   });
 
-  it('of a removed association do not block the deletion of their destination, and are still deleted', async () => {
-    await associate();
-    await v.ask('POST /v1/sys/sync/config', { disabled: true });
-    const remove = (more = {}) =>
-      v.ask(`POST ${AT}/associations/remove`, { mount: 'secret', secret_name: 'app', ...more });
-    // The destination's deletion would delete copies that are to be kept.
-    await remove({ keep_copies: true });
-    expect((await v.ask(`DELETE ${AT}`)).status).toBe(400);
-    await remove();
-    expect((await v.ask(`DELETE ${AT}`)).status).toBe(204);
-    expect(valueOf()).toBe('first-value');
-    await v.ask('POST /v1/sys/sync/config', { disabled: false });
-    await expect.poll(() => valueOf()).toBeUndefined();
-    await expect.poll(async () => (await v.ask(`GET ${AT}`)).status).toBe(404);
-  });
-
   it('end with the association, the destination, the mount or the namespace', async () => {
     await associate();
     await v.ask(`POST ${AT}/associations/remove`, { mount: 'secret', secret_name: 'app' });

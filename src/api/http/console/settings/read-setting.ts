@@ -20,11 +20,15 @@ export async function readSetting(
   { kind, naming }: Location,
 ): Promise<ReadSetting> {
   if (!(await rights.may(kind.get, naming))) return { state: 'unknown' };
-  const isRecorded = !kind.form.isKey && !kind.declared.alsoNamedBy?.some((field) => naming[field]);
-  const history = isRecorded
-    ? await call.invoke('config.history', { path: addressOf(kind, naming) }).catch(unlessDenied)
-    : undefined;
-  const recorded = { version: history?.version, hasHistory: Boolean(history?.versions?.length) };
+  const { version } = naming;
+  const pluginVersion = kind.declared.alsoNamedBy && typeof version === 'string' ? version : '';
+  const path = addressOf(kind, naming);
+  const history = kind.form.isKey
+    ? undefined
+    : await call.invoke('config.history', { path, pluginVersion }).catch(unlessDenied);
+  // A rollback cannot name a plug-in's version.
+  const hasHistory = pluginVersion === '' && Boolean(history?.versions?.length);
+  const recorded = { version: history?.version, hasHistory };
   // Some reads also answer for a setting that is missing.
   if (history?.version === 0) return { ...recorded, state: 'absent' };
   try {
