@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { utf8Bytes } from '../../../../src/lib/index.ts';
+import { config } from '../../../cli/config-file/config-command.ts';
 import { type CopyingVault, startCopyingVault } from '../../../harness/copies.ts';
 import { type GitlabVariables, startGitlabVariables } from '../../../harness/gitlab-variables.ts';
 import { addTenant } from '../../../harness/tenants.ts';
@@ -128,6 +129,22 @@ describe('the copies of a secret', () => {
     await v.put('app', { TOKEN: 'first-value' });
     await expect.poll(() => valueOf('OLD')).toBeUndefined();
     expect(valueOf()).toBe('first-value');
+  });
+
+  it('are awaited by a prune of their association and its destination', async () => {
+    await associate();
+    await v.ask('POST /v1/sys/sync/config', { disabled: true });
+    const blocks = (await config(v.http.vault, 'export')).out.split('\n\n');
+    const file = blocks.filter((block) => !block.includes('sys/sync/destinations')).join('\n\n');
+    let attempts = 0;
+    const before = async (operation: string) => {
+      if (operation === 'sync.deleteDestination' && ++attempts === 2)
+        await v.ask('POST /v1/sys/sync/config', { disabled: false });
+    };
+    const pruned = await config(v.http.vault, 'apply --yes --prune', file, { before });
+    expect(pruned.status, `after ${pruned.out}`).toBe(0);
+    expect(attempts).toBeGreaterThan(1);
+    expect(valueOf()).toBeUndefined();
   });
 
   it('end with the association, the destination, the mount or the namespace', async () => {
