@@ -111,7 +111,9 @@ async function policiesOfNextLogin(
   mount: MountRef,
   { source, target }: { readonly source: SoundView; readonly target: StorageView },
 ): Promise<readonly string[] | undefined> {
-  const user = meta['role_name'] ?? meta['role'] ?? meta['cert_name'] ?? meta['username'];
+  // Claims and secret ids can set any metadata, except the key under which their own method names the role.
+  const role = meta[mount.type === 'approle' ? 'role_name' : 'role'];
+  const user = role ?? meta['cert_name'] ?? meta['username'];
   const ownRecord = (name: string) => (user === undefined ? 'maybe' : name === user ? 'yes' : 'no');
   const lost = new Set<string>();
   const certain = new Set<string>();

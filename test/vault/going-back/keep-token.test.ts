@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { startIdentityProvider } from '../../harness/identity-provider.ts';
 import { startGithubUsers } from '../../harness/servers/github-users.ts';
-import { rewindableVault } from './two-states.ts';
+import { type Rewindable, rewindableVault } from './two-states.ts';
 
 const RESTORER = 'path "sys/storage/raft/snapshot" { capabilities = ["update", "sudo"] }';
 const ORGANIZATION = 7;
@@ -28,11 +29,59 @@ test.each([
   await v.write('auth/github/map/users/bo', { value: 'restorer' });
   const login = await v.write('auth/github/login', { token: GITHUB_TOKEN });
   expect(login.policies).toContain('extra');
-  const hash = v.fixture.vault.restores.keepableHash(login.client_token);
+  expect(await keptPolicies(v, login.client_token)).toEqual(['default', 'restorer', 'staff']);
+});
+
+test.each([
+  ['role_name', 'other'],
+  ['role_name', 'missing'],
+  ['cert_name', 'other'],
+  ['username', 'other'],
+])('a claim that sets the metadata %s to %s does not hide the role', async (key, claim) => {
+  await using v = await rewindableVault('auth/jwt');
+  const nowMs = () => v.fixture.clock.nowMs;
+  await using provider = await startIdentityProvider({ clientId: 'a', clientSecret: 'b', nowMs });
+  await v.write('auth/jwt/config', {
+    oidc_discovery_url: provider.issuer,
+    oidc_discovery_ca_pem: provider.ca,
+  });
+  await widenRoleAfterSnapshot(v, 'jwt', {
+    role_type: 'jwt',
+    user_claim: 'sub',
+    bound_audiences: 'vault',
+    claim_mappings: { job: key },
+  });
+  const jwt = await provider.sign({ sub: 'ana', aud: 'vault', job: claim });
+  const login = await v.write('auth/jwt/login', { role: 'admin', jwt });
+  expect(await keptPolicies(v, login.client_token)).toEqual(['default', 'restorer']);
+});
+
+test.each(['role', 'role_name'])(
+  "a secret id's metadata %s does not hide the role",
+  async (key) => {
+    await using v = await rewindableVault('auth/approle');
+    await widenRoleAfterSnapshot(v, 'approle');
+    const { role_id } = await v.ask('GET auth/approle/role/admin/role-id');
+    const metadata = JSON.stringify({ [key]: 'other' });
+    const { secret_id } = await v.write('auth/approle/role/admin/secret-id', { metadata });
+    const login = await v.write('auth/approle/login', { role_id, secret_id });
+    expect(await keptPolicies(v, login.client_token)).toEqual(['default', 'restorer']);
+  },
+);
+
+async function widenRoleAfterSnapshot(v: Rewindable, method: string, role: object = {}) {
+  await v.write('sys/policies/acl/restorer', { policy: RESTORER });
+  await v.write(`auth/${method}/role/admin`, { ...role, token_policies: 'restorer' });
+  await v.write(`auth/${method}/role/other`, { ...role, token_policies: 'extra' });
+  await v.save();
+  await v.write(`auth/${method}/role/admin`, { ...role, token_policies: 'restorer,extra' });
+}
+
+async function keptPolicies(v: Rewindable, token: string) {
+  const hash = v.fixture.vault.restores.keepableHash(token);
   await v.restore();
   await v.carry();
   expect((await v.keepToken(hash)).whyNot).toBeUndefined();
-  const headers = { 'x-vault-token': login.client_token };
-  const { policies } = await v.ask('GET auth/token/lookup-self', undefined, headers);
-  expect(policies).toEqual(['default', 'restorer', 'staff']);
-});
+  const headers = { 'x-vault-token': token };
+  return (await v.ask('GET auth/token/lookup-self', undefined, headers)).policies;
+}
