@@ -19,6 +19,7 @@ import { comparePage } from '../storage/sealed-differences.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
 import { type DeclaredKind, itemAt } from './declared-kinds.ts';
+import { DependentSettings } from './dependent-settings.ts';
 import { type CarryTarget, type CompareOptions, type Difference, pathIn } from './difference.ts';
 import { revivedKeys } from './removed-keys.ts';
 import { intactRecords } from './state-mounts.ts';
@@ -57,6 +58,7 @@ export class MountComparison {
   readonly #kinds: readonly DeclaredKind[];
   readonly #options: MountCompareOptions;
   readonly #revivedKeys: RecordAddress[] = [];
+  #dependents: DependentSettings | undefined;
   #isCreated = false;
   #hasBrought = false;
   #unreadable: string | undefined;
@@ -252,11 +254,15 @@ export class MountComparison {
 
   /** Whether a newer password has carried the record along, or the server of its own passwords was replaced. */
   async #isBound(subject: Subject, storage: StorageView): Promise<boolean> {
-    const { kind, path } = subject;
     if (!(await this.#compare(subject, storage))) return true;
+    const server = this.#serverOf(subject, { ...this.#target, storage });
+    return server !== this.#serverOf(subject, this.#target);
+  }
+
+  /** The server that the compared target's record has in a state. */
+  #serverOf({ kind, path }: Subject, state: MountState): string | undefined {
     const value = this.#target.storage.get(this.#target.mount.area(kind.number), path);
-    const serverIn = (c: MountState) => value && itemAt(kind, path)?.serverOf?.(c, value);
-    return serverIn(this.#target) !== serverIn({ ...this.#target, storage });
+    return value && itemAt(kind, path)?.serverOf?.(state, value);
   }
 
   #described(meaning: Difference['meaning'], change: Change): Difference {
@@ -329,8 +335,10 @@ export class MountComparison {
   }
 
   /** Compares again in each transaction, so that a repeat changes nothing, and a concurrent write is seen. */
-  async #carry(subject: Subject, into: CarryTarget, found: Difference): Promise<void> {
-    await this.#create(into);
+  async #carry(subject: Subject, target: CarryTarget, found: Difference): Promise<void> {
+    await this.#create(target);
+    this.#dependents ??= await this.#findDependents();
+    const into = this.#dependents.guard(target);
     if (subject.meaning === 'mirror' && !this.#hasBrought) {
       await this.#bring(into, (kind) => broughtOf(kind) !== undefined);
       this.#hasBrought = true;
@@ -353,6 +361,36 @@ export class MountComparison {
       return change.isPartial === true;
     };
     while (await into.transact(step));
+  }
+
+  /** Skips unreadable records, because the comparison reports them, and they must not hold back the others. */
+  async #findDependents(): Promise<DependentSettings> {
+    const dependents = new DependentSettings(this.#source, this.#target);
+    const kinds = this.#kinds.filter(({ items }) => items?.some((item) => 'serverOf' in item));
+    for (const kind of this.#options.isWhole ? kinds : [])
+      for await (const subject of this.#subjects('revocation', kind))
+        try {
+          if (!(await this.#differenceOf(subject))?.carry) continue;
+          dependents.add({
+            isDeleted: subject.value === undefined,
+            serverIn: (state) => this.#serverOf(subject, state),
+            carry: (storage) => this.#carryDependent(subject, storage),
+          });
+        } catch (error) {
+          this.#skip(error);
+        }
+    return dependents;
+  }
+
+  /** Passwords that the source still has are left to their own rule, which also brings the role that owns them now. */
+  async #carryDependent(subject: Subject, storage: StorageTransaction): Promise<void> {
+    const c = this.#context(storage);
+    const copy: CarryContext['copy'] = async (kind, path) => {
+      const isInSource = this.#source.storage.has(this.#source.mount.area(kind), path);
+      if (kind === subject.kind.number || !isInSource) await c.copy(kind, path);
+    };
+    const change = await this.#compare(subject, storage);
+    await change?.carry?.({ ...c, copy });
   }
 
   async #bring(into: CarryTarget, isWanted: (kind: DeclaredKind) => boolean): Promise<void> {

@@ -139,6 +139,38 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     expect((await v.send('GET database/static-roles/reports')).status).toBe(404);
   });
 
+  test.each(['moved', 'deleted'])(
+    'no interruption lets an excepted static role outlast its %s connection',
+    async (event) => {
+      await using v = await databaseVault();
+      await v.save();
+      await v.ask('DELETE database/static-roles/reports');
+      const connection_url = 'postgresql://{{username}}:{{password}}@127.0.0.1:1/postgres';
+      if (event === 'moved') await v.connect('app', { connection_url, verify_connection: false });
+      else await v.ask('DELETE database/config/app');
+      await v.restore();
+      for await (const _ of v.interruptions('database/static-roles/reports')) {
+        if ((await v.send('GET database/static-roles/reports')).status === 404) continue;
+        expect((await v.send('GET database/config/app')).text).toContain(`:${db.port}/`);
+      }
+      expect((await v.send('GET database/static-roles/reports')).status).toBe(404);
+      expect(await v.differences()).toEqual([]);
+    },
+  );
+
+  test('an excepted static role survives interruptions if its server stays', async () => {
+    await using v = await databaseVault();
+    await v.save();
+    await v.ask('DELETE database/static-roles/reports');
+    await v.write('database/rotate-root/app');
+    await v.connect('app', { allowed_roles: ['reports'], password: undefined });
+    await v.restore();
+    for await (const _ of v.interruptions('database/static-roles/reports'))
+      expect((await v.send('GET database/static-roles/reports')).status).toBe(200);
+    expect(await v.differences()).toEqual(['revocation: static role reports, deleted']);
+    expect(await v.refused()).toEqual([]);
+  });
+
   test.each(['repaired', 'outdated'])(
     'the server decides if a password was written after the restore: %s',
     async (password) => {
@@ -247,6 +279,49 @@ test.runIf(hasDirectory)("a directory's passwords and check-outs are carried for
   expect((await v.carryExcept('ldap/static-role/other')).excepted).toEqual([]);
   expect((await v.send('GET ldap/static-role/other')).status).toBe(404);
 });
+
+test.runIf(hasDirectory).each(['interrupted', 'uninterrupted'])(
+  'an %s carry-forward pairs no excepted role or library with a moved directory',
+  async (how) => {
+    await using ldap = await startDirectory();
+    await using v = await rewindableVault('ldap');
+    for (const cn of ['vault', 'reports', 'renamed', 'shared', 'removed'])
+      await ldap.admin.add(`cn=${cn},${ldap.base}`, {
+        objectClass: 'inetOrgPerson',
+        cn,
+        sn: cn,
+        userPassword: 'first',
+      });
+    const login = { certificate: ldap.ca, binddn: ldap.manager, bindpass: 'first' };
+    const connect = (url: string) => v.write('ldap/config', { ...login, userdn: ldap.base, url });
+    const addRole = (name: string, username: string) =>
+      v.write(`ldap/static-role/${name}`, { username, rotation_period: '24h' });
+    const accounts = async () => ({
+      roles: (await v.send('LIST ldap/static-role')).json.data?.keys ?? [],
+      library: (await v.ask('GET ldap/library/team')).service_account_names,
+    });
+    await connect(ldap.secureUrl);
+    await addRole('reports', 'reports');
+    await addRole('old', 'renamed');
+    await v.write('ldap/library/team', { service_account_names: ['shared', 'removed'] });
+    await v.save();
+    for (const name of ['reports', 'old']) await v.ask(`DELETE ldap/static-role/${name}`);
+    await v.write('ldap/library/team', { service_account_names: ['shared'] });
+    await connect(ldap.url);
+    await addRole('new', 'renamed');
+    await v.restore();
+    const except = ['ldap/static-role', 'ldap/library'];
+    if (how === 'uninterrupted') await v.carryExcept(...except);
+    for await (const _ of v.interruptions(...except)) {
+      if ((await v.ask('GET ldap/config')).url !== ldap.url) continue;
+      const { roles, library } = await accounts();
+      expect([roles.filter((name: string) => name !== 'new'), library]).toEqual([[], ['shared']]);
+    }
+    expect(await accounts()).toEqual({ roles: ['new'], library: ['shared'] });
+    expect(await v.refused()).toEqual([]);
+    expect(await v.differences()).toEqual([]);
+  },
+);
 
 test.each([
   ['rabbitmq', 'putRole', 'login', { tags: 'management' }],

@@ -87,6 +87,16 @@ export function twoStates(v: VaultFixture) {
     restoredAt = v.store.revision;
   }
 
+  async function carryExcept(paths: readonly string[], into = { transact }) {
+    const exceptions = new Exceptions(paths);
+    const excepted: string[] = [];
+    await compare({}, async (one) => {
+      if (await exceptions.covers(one, into)) excepted.push(one.what);
+      else await one.carry?.(into);
+    });
+    return { excepted, warnings: exceptions.warnings(true) };
+  }
+
   return {
     transact,
     compare,
@@ -145,14 +155,24 @@ export function twoStates(v: VaultFixture) {
         });
       }),
     /** Carries with exceptions. @returns the differences that they have let go back, and the warnings. */
-    async carryExcept(...paths: readonly string[]) {
-      const exceptions = new Exceptions(paths);
-      const excepted: string[] = [];
-      await compare({}, async (one) => {
-        if (await exceptions.covers(one, { transact })) excepted.push(one.what);
-        else await one.carry?.({ transact });
-      });
-      return { excepted, warnings: exceptions.warnings(true) };
+    carryExcept: (...paths: readonly string[]) => carryExcept(paths),
+    /** Carries with exceptions, but is interrupted after each write. It yields before each repeat. */
+    async *interruptions(...paths: readonly string[]) {
+      const interruption = new Error('interrupted');
+      const interrupted: typeof transact = async (run) => {
+        const before = v.store.revision;
+        const result = await transact(run);
+        if (v.store.revision > before) throw interruption;
+        return result;
+      };
+      for (;;)
+        try {
+          await carryExcept(paths, { transact: interrupted });
+          return;
+        } catch (error) {
+          if (error !== interruption) throw error;
+          yield;
+        }
     },
     /** The paths of the stored passwords that their servers refuse. */
     async refused() {

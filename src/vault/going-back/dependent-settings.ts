@@ -1,0 +1,75 @@
+/**
+ * Static roles and libraries name accounts of one server, and another server may have accounts of the same names. So
+ * their removal is never carried later than the write that replaces their server. Otherwise an interruption would leave
+ * them with the new server, and a repeat could no longer tell that they belong to another.
+ */
+
+import type { MountState } from '../plugin/records/in-restore.ts';
+import type { StorageTransaction } from '../storage/storage.ts';
+import type { CarryTarget } from './difference.ts';
+
+/** A setting of the target that the source has deleted or narrowed. */
+export interface Dependent {
+  readonly isDeleted: boolean;
+  readonly serverIn: (state: MountState) => string | undefined;
+  readonly carry: (storage: StorageTransaction) => Promise<void>;
+}
+
+/** The dependent settings of one mount whose servers differ between the two states. */
+export class DependentSettings {
+  readonly #source: MountState;
+  readonly #target: MountState;
+  /** By their servers in both states, so that a write is checked once for each server. */
+  readonly #groups = new Map<string, Dependent[]>();
+
+  constructor(source: MountState, target: MountState) {
+    this.#source = source;
+    this.#target = target;
+  }
+
+  add(one: Dependent): void {
+    const servers = [one.serverIn(this.#source), one.serverIn(this.#target)];
+    if (servers[0] === servers[1]) return;
+    const group = this.#groups.get(JSON.stringify(servers)) ?? [];
+    group.push(one);
+    this.#groups.set(JSON.stringify(servers), group);
+  }
+
+  /**
+   * Wraps a target, so that a write which replaces a server carries its dependents. Deleted ones go first, because there
+   * may be too many for one transaction. Narrowed ones go with the write, because they may name the new server's accounts.
+   */
+  guard(into: CarryTarget): CarryTarget {
+    const transact: CarryTarget['transact'] = async (write) => {
+      const moved = await this.#movedBy(write, into);
+      const dependents = moved.flatMap((key) => this.#groups.get(key) ?? []);
+      for (const one of dependents) if (one.isDeleted) await into.transact(one.carry);
+      const result = await into.transact(async (storage) => {
+        const written = await write(storage);
+        for (const one of dependents) if (!one.isDeleted) await one.carry(storage);
+        return written;
+      });
+      for (const key of moved) this.#groups.delete(key);
+      return result;
+    };
+    return this.#groups.size === 0 ? into : { ...into, transact };
+  }
+
+  /** The groups whose server a write would replace. It is tried in a transaction that is then aborted. */
+  async #movedBy(write: (storage: StorageTransaction) => unknown, into: CarryTarget) {
+    const moved: string[] = [];
+    const aborted = new Error('The write was only tried');
+    try {
+      await into.transact(async (storage) => {
+        await write(storage);
+        for (const [key, [one]] of this.#groups)
+          if (one?.serverIn(this.#target) !== one?.serverIn({ ...this.#target, storage }))
+            moved.push(key);
+        throw aborted;
+      });
+    } catch (error) {
+      if (error !== aborted) throw error;
+    }
+    return moved;
+  }
+}
