@@ -30,7 +30,10 @@ export function renderDryRun(report: messages.ClusterRestoreReport): string {
 }
 
 /** The parts of a restore's report that are not among its warnings, and the next steps. */
-export function renderAftermath(report: messages.ClusterRestoreReport): string {
+export function renderAftermath(
+  report: messages.ClusterRestoreReport,
+  { carryForward }: { readonly carryForward: boolean },
+): string {
   const { groups, replacedState: id, keptForMs, whyNotKept, statesToCarry } = report;
   const lines =
     id === ''
@@ -45,6 +48,9 @@ export function renderAftermath(report: messages.ClusterRestoreReport): string {
         : 'what an earlier restore has lost';
     lines.push(`To bring back ${lost}: ${carryCommand(state)}`);
   }
+  const undoesSettings = !carryForward && groups.some(({ meaning }) => meaning === 'setting');
+  if (undoesSettings && id !== '' && !statesToCarry.includes(id))
+    lines.push(`To list the undone settings that may have restricted access: ${carryCommand(id)}`);
   const others = groups.filter(
     ({ isCarried, meaning }) =>
       isCarried || ['excepted', 'credential', ...OF_DATA].includes(meaning),
