@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { utf8Bytes } from '../../../../src/lib/index.ts';
+import { managedKeyPlugin, noHsms } from '../../../../src/vault/index.ts';
 import { config } from '../../../cli/config-file/config-command.ts';
 import { type CopyingVault, startCopyingVault } from '../../../harness/copies.ts';
 import { type GitlabVariables, startGitlabVariables } from '../../../harness/gitlab-variables.ts';
@@ -14,7 +15,7 @@ const HOUR_MS = 3_600_000;
 let v: CopyingVault;
 let gitlab: GitlabVariables;
 beforeEach(async () => {
-  v = await startCopyingVault();
+  v = await startCopyingVault([managedKeyPlugin(noHsms)]);
   gitlab = await startGitlabVariables([PROJECT, 'projects/acme/other']);
   await v.put('app', { TOKEN: 'first-value' });
   await connect();
