@@ -10,9 +10,11 @@ const REST_FACTOR = 2;
 /** Shorter work is added up, because a timer cannot wait for less than a millisecond. */
 const WORK_MS_MIN = 2;
 const REST_MS_MAX = 50;
-/** The requests of this much time may begin at once. */
+/** A request waits only if it is ahead of its tenant's pace by more than this. */
 const BURST_MS = 10;
+/** At least 400 requests of a burst begin in a second, however low the rate limit is. */
 const GAP_MS_MAX = 2.5;
+const DELAY_MS_MAX = 500;
 /** A tenant counts as active for this long after a request. */
 const ACTIVE_MS = 1_000;
 
@@ -24,7 +26,7 @@ interface Pace {
   dueAtMs: number;
 }
 
-/** The pace of each tenant that has a profile. */
+/** The pace of each tenant with a profile that has sent a request. A deleted tenant's few bytes stay until a restart. */
 const paces = new Map<string | undefined, Pace>();
 /** The tenant of the latest request, and the times of the latest requests by it and by any other. */
 const latest = { tenant: '', ownAtMs: -Infinity, otherAtMs: -Infinity };
@@ -39,7 +41,7 @@ export function noteRequestOf(tenant: string, hasProfile: boolean): void {
 }
 
 /**
- * Spreads a burst of requests out. They begin at least twice as fast as the tenant's rate allows, so no queue builds up.
+ * Spreads a burst of requests out, to twice the tenant's rate limit.
  * @returns a promise to await if the request has to wait.
  */
 export function burstDelayOf(tenant: string, perSecond: number): Promise<void> | undefined {
@@ -47,8 +49,8 @@ export function burstDelayOf(tenant: string, perSecond: number): Promise<void> |
   if (pace === undefined) return undefined;
   const nowMs = performance.now();
   const gapMs = Math.min(GAP_MS_MAX, 1_000 / (2 * perSecond));
-  pace.dueAtMs = Math.max(pace.dueAtMs, nowMs - BURST_MS) + gapMs;
-  const delayMs = pace.dueAtMs - nowMs;
+  const delayMs = Math.min(Math.max(pace.dueAtMs - nowMs, -BURST_MS) + gapMs, DELAY_MS_MAX);
+  pace.dueAtMs = nowMs + delayMs;
   return delayMs > 0 ? new Promise((resolve) => setTimeout(resolve, delayMs)) : undefined;
 }
 

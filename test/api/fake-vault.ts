@@ -90,6 +90,8 @@ export class FakeVault implements Vault {
     return undefined;
   }
 
+  tenantOfToken = () => undefined;
+
   /** Every token with this prefix. */
   knows(token: string): boolean {
     return token.startsWith('known');

@@ -1,5 +1,12 @@
 import { assert, expect, it } from 'vitest';
-import { atOnce, inSlices, mapInSteps, noteRequestOf, type Steps } from '../../src/lib/index.ts';
+import {
+  atOnce,
+  burstDelayOf,
+  inSlices,
+  mapInSteps,
+  noteRequestOf,
+  type Steps,
+} from '../../src/lib/index.ts';
 
 /** Steps that each take longer than a slice. */
 function* slowSteps(count: number, onStep: () => void): Steps<void> {
@@ -95,6 +102,16 @@ it.each(['neighbour', ''])(
 it('a tenant without a profile gets a slice in each turn, whoever sends requests', async () => {
   expect((await besideRequests('neighbour', false)).turns).toBe(3);
 });
+
+it('no request of a burst waits for more than half a second, however long the burst is', async () => {
+  noteRequestOf('neighbour', false);
+  noteRequestOf('bursting', true);
+  // At their pace alone, these would take four minutes.
+  const delays = Array.from({ length: 100_000 }, () => burstDelayOf('bursting', 1));
+  expect(delays[0]).toBeUndefined();
+  expect(delays[1_000]).toBeInstanceOf(Promise);
+  await Promise.all(delays.filter((delay) => delay !== undefined));
+}, 60_000);
 
 it('cancelled work stops at its next pause', async () => {
   const cancel = new AbortController();

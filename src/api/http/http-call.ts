@@ -105,7 +105,8 @@ export class HttpCall implements RouteCall {
 
   /** Waits for a slice of the token's tenant, because anybody can name another tenant's namespace. */
   nextSlice(): Promise<void> {
-    return nextSlice({ tenant: this.parts.runner.parts.vault.tenantOfToken(this.token ?? '') });
+    const tenant = this.parts.runner.parts.vault.tenantOfToken(this.token ?? '');
+    return nextSlice(tenant === undefined ? {} : { tenant });
   }
 
   get query(): Fields {

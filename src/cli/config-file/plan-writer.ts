@@ -141,7 +141,8 @@ export class PlanWriter {
     } catch (error) {
       // A sync destination is in use until a background job has deleted the copies of its pruned associations.
       const code: string = refusalOf(error).code;
-      if (code !== 'sync.in-use' || retriesLeft === 0) throw error;
+      const hasAssociation = [...this.#open.keys()].some((other) => other.startsWith(`${key}/`));
+      if (code !== 'sync.in-use' || hasAssociation || retriesLeft === 0) throw error;
       await pause(RETRY_MS, undefined, { signal: this.#cli.io.signal });
       return await this.#delete(change, retriesLeft - 1);
     }

@@ -157,8 +157,8 @@ export interface Vault {
   auditedHeaders(valueOf: (name: string) => string | undefined): VaultRequest['auditedHeaders'];
   /** Whether this node accepts the token now. This is not a request, and isn't recorded. */
   knows(token: string): boolean;
-  /** The tenant that has issued a token; "" for the root namespace, and for an unknown token. */
-  tenantOfToken(token: string): string;
+  /** The tenant that has issued a token; "" for the root namespace, and undefined for an unknown token. */
+  tenantOfToken(token: string): string | undefined;
   /**
    * Like `knows`, but first waits for tokens that another node may have just created, and verifies signed ones.
    * @throws StrongroomError if that fails

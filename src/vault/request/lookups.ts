@@ -55,11 +55,12 @@ export function lookups(deps: RequestDeps): Lookups {
     },
     tenantOfToken(token) {
       try {
-        return tenantOf(authenticator.namespaceOf(token, clock.wallMs()) ?? { path: '' });
+        const namespace = authenticator.namespaceOf(token, clock.wallMs());
+        return namespace && tenantOf(namespace);
       } catch (error) {
         // The request itself reports why its token cannot be checked.
         rethrowUnless(error, ANY_CODE);
-        return '';
+        return undefined;
       }
     },
     async learnsOf(token, signal, namespace) {

@@ -93,7 +93,7 @@ export class Requests {
         throw overQuota;
       }
       const delay = this.deps.tenants.requests.delayOf(operation, request);
-      if (delay !== undefined) await delay;
+      if (delay !== undefined) await delay.then(() => throwIfAborted(request.signal));
       response = await run(request, payload);
       return { payload: response };
     } catch (error) {

@@ -38,6 +38,7 @@ export class RequestLimits {
   readonly #watches = new Map<string, number>();
   /** An HTTP request counts once, however often it calls the vault. */
   readonly #counted = new WeakSet<Cancellation>();
+  readonly #paced = new WeakSet<Cancellation>();
   #latest: { readonly of: TenantProfiles; rates: boolean; watches: boolean } | undefined;
 
   constructor(deps: LimitDeps) {
@@ -74,7 +75,10 @@ export class RequestLimits {
     );
   }
 
-  /** Returns a promise to await if a request is part of a burst. A request without a token delays nobody. */
+  /**
+   * Returns a promise to await if a request is part of a burst. Requests without a token are not delayed, and don't make
+   * a tenant active. Revocations and deletions are not delayed either.
+   */
   delayOf(operation: Operation, request: VaultRequest): Promise<void> | undefined {
     if (this.inUse === undefined || isOpen(operation) || operation.portClient) return undefined;
     const namespace = this.#senderOf(operation, request);
@@ -83,6 +87,8 @@ export class RequestLimits {
     const tenant = tenantOf(namespace);
     noteRequestOf(tenant, profile !== undefined);
     if (!profile?.maxRequestsPerSecond || request.isCounted === true) return undefined;
+    if (isRemoval(operation) || this.#paced.has(request.signal)) return undefined;
+    this.#paced.add(request.signal);
     return burstDelayOf(tenant, profile.maxRequestsPerSecond);
   }
 

@@ -310,7 +310,7 @@ describe('the rate of requests', () => {
   it("finds a token's tenant, under which its long bodies wait whatever namespace they name", async () => {
     const t = await tenantWith({});
     const tenantsOf = [t.token, v.rootToken, 'invalid'].map((one) => v.vault.tenantOfToken(one));
-    expect(tenantsOf).toEqual([t.name, '', '']);
+    expect(tenantsOf).toEqual([t.name, '', undefined]);
   });
 
   it("counts only the tenant's own tokens, and leaves revocations an allowance of their own", async () => {
