@@ -50,7 +50,9 @@ export function renderAftermath(
   }
   const undoesSettings = !carryForward && groups.some(({ meaning }) => meaning === 'setting');
   if (undoesSettings && id !== '' && !statesToCarry.includes(id))
-    lines.push(`To list the undone settings that may have restricted access: ${carryCommand(id)}`);
+    lines.push(
+      `To list the undone settings that may have restricted access (this also carries forward, and needs the rights of a restore): ${carryCommand(id)}`,
+    );
   const others = groups.filter(
     ({ isCarried, meaning }) =>
       isCarried || ['excepted', 'credential', ...OF_DATA].includes(meaning),
