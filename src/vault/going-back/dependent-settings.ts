@@ -13,14 +13,16 @@ export interface Dependent {
   readonly isDeleted: boolean;
   readonly serverIn: (state: MountState) => string | undefined;
   readonly carry: (storage: StorageTransaction) => Promise<void>;
+  /** Runs once the server has been replaced. */
+  readonly finish: (into: CarryTarget) => Promise<void>;
 }
 
 /** The dependent settings of one mount whose servers differ between the two states. */
 export class DependentSettings {
   readonly #source: MountState;
   readonly #target: MountState;
-  /** By their servers in both states, so that a write is checked once for each server. */
-  readonly #groups = new Map<string, Dependent[]>();
+  /** The dependents, grouped by their servers in both states, so that a write is checked once for each server. */
+  readonly #groups = new Map<string, { server: string | undefined; dependents: Dependent[] }>();
 
   constructor(source: MountState, target: MountState) {
     this.#source = source;
@@ -30,19 +32,23 @@ export class DependentSettings {
   add(one: Dependent): void {
     const servers = [one.serverIn(this.#source), one.serverIn(this.#target)];
     if (servers[0] === servers[1]) return;
-    const group = this.#groups.get(JSON.stringify(servers)) ?? [];
-    group.push(one);
+    const group = this.#groups.get(JSON.stringify(servers)) ?? {
+      server: servers[1],
+      dependents: [],
+    };
+    group.dependents.push(one);
     this.#groups.set(JSON.stringify(servers), group);
   }
 
   /**
-   * Wraps a target, so that a write which replaces a server carries its dependents. Deleted ones go first, because there
-   * may be too many for one transaction. Narrowed ones go with the write, because they may name the new server's accounts.
+   * Wraps a target, so that a write which replaces a server carries its dependents. Deleted ones are carried first,
+   * because there may be too many for one transaction. Narrowed ones are carried with the write, because they may name
+   * the new server's accounts.
    */
   guard(into: CarryTarget): CarryTarget {
     const transact: CarryTarget['transact'] = async (write) => {
       const moved = await this.#movedBy(write, into);
-      const dependents = moved.flatMap((key) => this.#groups.get(key) ?? []);
+      const dependents = moved.flatMap((key) => this.#groups.get(key)?.dependents ?? []);
       for (const one of dependents) if (one.isDeleted) await into.transact(one.carry);
       const result = await into.transact(async (storage) => {
         const written = await write(storage);
@@ -50,6 +56,7 @@ export class DependentSettings {
         return written;
       });
       for (const key of moved) this.#groups.delete(key);
+      for (const one of dependents) await one.finish(into);
       return result;
     };
     return this.#groups.size === 0 ? into : { ...into, transact };
@@ -62,9 +69,8 @@ export class DependentSettings {
     try {
       await into.transact(async (storage) => {
         await write(storage);
-        for (const [key, [one]] of this.#groups)
-          if (one?.serverIn(this.#target) !== one?.serverIn({ ...this.#target, storage }))
-            moved.push(key);
+        for (const [key, { server, dependents }] of this.#groups)
+          if (dependents[0]?.serverIn({ ...this.#target, storage }) !== server) moved.push(key);
         throw aborted;
       });
     } catch (error) {

@@ -10,6 +10,7 @@ import {
   type RecordAddress,
   type RecordPair,
   rulesOf,
+  type SettingPart,
 } from '../plugin/records/in-restore.ts';
 import { copyChange, fingerprintsOf } from '../plugin/records/restore-rules.ts';
 import { mountedKind } from '../records/lease-record.ts';
@@ -51,13 +52,14 @@ interface Subject {
   readonly value: Uint8Array | undefined;
 }
 
-/** Compares the records of two mounts by their declarations. It holds one record at a time. */
+/** Compares the records of two mounts by their declarations, one at a time. It holds only the dependent settings in memory. */
 export class MountComparison {
   readonly #source: MountState<SoundView>;
   readonly #target: MountState<SoundView>;
   readonly #kinds: readonly DeclaredKind[];
   readonly #options: MountCompareOptions;
   readonly #revivedKeys: RecordAddress[] = [];
+  readonly #carriedWithServer = new Set<string>();
   #dependents: DependentSettings | undefined;
   #isCreated = false;
   #hasBrought = false;
@@ -237,16 +239,20 @@ export class MountComparison {
     const isRevived = kind.number !== mountedKind.deletedKey && (await this.#isRevived(subject));
     if (isRevived && meaning === 'key') this.#revivedKeys.push({ kind: kind.number, path });
     if (isRevived && !(await this.#isNeeded(subject))) return undefined;
+    const isForced = !change.carry && this.#carriedWithServer.has(idOf(subject));
     const found: Difference = {
       ...this.#described(meaning, change),
       ...(isRevived && { what: `${change.what} (newer leases or passwords need it)` }),
+      ...(isForced && {
+        what: `${change.what} (although it was used after the restore, because its server is replaced)`,
+      }),
       ...(meaning === 'key' &&
         key &&
         value && {
           keyName: key.describe(this.#source, path, value).name,
           fingerprints: fingerprintsOf(key, path, value),
         }),
-      carry: change.carry && ((into) => this.#carry(subject, into, found)),
+      carry: change.carry || isForced ? (into) => this.#carry(subject, into, found) : undefined,
       isBound: (into) => into.transact((storage) => this.#isBound(subject, storage)),
     };
     return found;
@@ -335,10 +341,9 @@ export class MountComparison {
   }
 
   /** Compares again in each transaction, so that a repeat changes nothing, and a concurrent write is seen. */
-  async #carry(subject: Subject, target: CarryTarget, found: Difference): Promise<void> {
-    await this.#create(target);
+  async #carry(subject: Subject, into: CarryTarget, found?: Difference): Promise<void> {
+    await this.#create(into);
     this.#dependents ??= await this.#findDependents();
-    const into = this.#dependents.guard(target);
     if (subject.meaning === 'mirror' && !this.#hasBrought) {
       await this.#bring(into, (kind) => broughtOf(kind) !== undefined);
       this.#hasBrought = true;
@@ -352,7 +357,7 @@ export class MountComparison {
           `Cannot carry forward ${change.what}: it was changed meanwhile`,
         );
       // A key that was removed before may have freed the name.
-      if (subject.meaning === 'key' && this.#options.isWhole)
+      if (found && subject.meaning === 'key' && this.#options.isWhole)
         Object.assign(found, { what: change.what, renamedTo: change.renamedTo });
       const c = this.#context(storage);
       await change.carry(c);
@@ -360,7 +365,15 @@ export class MountComparison {
       for (const { kind, path } of named ?? []) await c.copyIfAbsent(kind, path);
       return change.isPartial === true;
     };
-    while (await into.transact(step));
+    while (await this.#guard(into, subject.kind).transact(step));
+  }
+
+  /** Guards only the kinds that can replace a server, because a guarded write runs twice. */
+  #guard(into: CarryTarget, { number }: DeclaredKind): CarryTarget {
+    const canMove = this.#kinds.some(({ items }) =>
+      items?.some(({ serverKinds }) => serverKinds?.includes(number)),
+    );
+    return (canMove && this.#dependents?.guard(into)) || into;
   }
 
   /** Skips unreadable records, because the comparison reports them, and they must not hold back the others. */
@@ -370,11 +383,15 @@ export class MountComparison {
     for (const kind of this.#options.isWhole ? kinds : [])
       for await (const subject of this.#subjects('revocation', kind))
         try {
-          if (!(await this.#differenceOf(subject))?.carry) continue;
+          if (!(await this.#differenceOf(subject))) continue;
+          const { carry, parts } = (await this.#compare(subject, this.#target.storage)) ?? {};
+          // A rotated password is given up only if it would otherwise reach another server.
+          if (!parts || !(carry || this.#serverOf(subject, this.#source))) continue;
           dependents.add({
             isDeleted: subject.value === undefined,
             serverIn: (state) => this.#serverOf(subject, state),
-            carry: (storage) => this.#carryDependent(subject, storage),
+            carry: (storage) => this.#carryDependent(subject, parts, storage),
+            finish: (into) => this.#finishDependent(subject, parts, into),
           });
         } catch (error) {
           this.#skip(error);
@@ -382,15 +399,34 @@ export class MountComparison {
     return dependents;
   }
 
-  /** Passwords that the source still has are left to their own rule, which also brings the role that owns them now. */
-  async #carryDependent(subject: Subject, storage: StorageTransaction): Promise<void> {
+  /** Parts that another setting owns in the source are left to their own rule, which also brings that setting. */
+  async #carryDependent(
+    subject: Subject,
+    parts: readonly SettingPart[],
+    storage: StorageTransaction,
+  ): Promise<void> {
     const c = this.#context(storage);
-    const copy: CarryContext['copy'] = async (kind, path) => {
-      const isInSource = this.#source.storage.has(this.#source.mount.area(kind), path);
-      if (kind === subject.kind.number || !isInSource) await c.copy(kind, path);
-    };
-    const change = await this.#compare(subject, storage);
-    await change?.carry?.({ ...c, copy });
+    await c.copy(subject.kind.number, subject.path);
+    for (const { kind, path, isRetained, isRewritten } of parts)
+      if (isRetained) {
+        if (!isRewritten) await c.copy(kind, path);
+      } else if (isRewritten || !this.#source.storage.has(this.#source.mount.area(kind), path))
+        storage.delete(c.mount.area(kind), path);
+  }
+
+  /** Carries the source's versions of the rewritten parts that were deleted, because the comparison does not yield them. */
+  async #finishDependent(
+    subject: Subject,
+    parts: readonly SettingPart[],
+    into: CarryTarget,
+  ): Promise<void> {
+    this.#carriedWithServer.add(idOf(subject));
+    for (const { kind: number, path, isRetained, isRewritten } of parts) {
+      const kind = this.#kinds.find((one) => one.number === number);
+      if (!kind || isRetained || !isRewritten) continue;
+      const value = this.#source.storage.get(this.#source.mount.area(number), path);
+      if (value) await this.#carry({ meaning: 'mirror', kind, path, value }, into);
+    }
   }
 
   async #bring(into: CarryTarget, isWanted: (kind: DeclaredKind) => boolean): Promise<void> {
@@ -400,7 +436,9 @@ export class MountComparison {
         const subject = { ...record, kind, meaning: 'mirror' } as const;
         const mayGo = broughtOf(kind)?.isNeededBy && (await this.#isRevived(subject));
         if (mayGo && !(await this.#isNeeded(subject))) continue;
-        await into.transact((tx) => this.#context(tx).copyIfAbsent(kind.number, record.path));
+        await this.#guard(into, kind).transact((tx) =>
+          this.#context(tx).copyIfAbsent(kind.number, record.path),
+        );
       }
   }
 
@@ -431,6 +469,10 @@ export class MountComparison {
       write: (kind, path, record) => put(kind, path, encodeRecord(record), this.#target),
     };
   }
+}
+
+function idOf({ kind, path }: Subject): string {
+  return JSON.stringify([kind.number, path]);
 }
 
 function broughtOf({ inRestore }: DeclaredKind) {

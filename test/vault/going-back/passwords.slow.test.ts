@@ -1,5 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { firstAccount } from '../../../src/plugins/account-rotation/index.ts';
+import { CONFIG_KEY } from '../../../src/plugins/engines/directory/config/config.ts';
+import { accounts, kinds } from '../../../src/plugins/engines/directory/records.ts';
+import { encodeRecord } from '../../../src/vault/index.ts';
 import { hasDirectory, startDirectory } from '../../harness/directory.ts';
 import { hasPostgres, type Postgres, startPostgres } from '../../harness/servers/postgres.ts';
 import { createEverySetting, sampleVaultOptions } from '../../harness/settings/every-setting.ts';
@@ -7,6 +11,8 @@ import { startSampleServers } from '../../harness/settings/sample-servers.ts';
 import type { Call } from '../../harness/settings/samples.ts';
 import { startVault } from '../../harness/vault.ts';
 import { rewindableVault, twoStates } from './two-states.ts';
+
+const DESPITE_USE = '(although it was used after the restore, because its server is replaced)';
 
 describe.runIf(hasPostgres)('with PostgreSQL', () => {
   let db: Postgres;
@@ -158,6 +164,59 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     },
   );
 
+  test.each(['moved', 'deleted', 'unchanged'])(
+    'a static role that has rotated since the restore is deleted only with a replaced server: %s',
+    async (event) => {
+      await using v = await databaseVault();
+      await v.save();
+      await v.ask('DELETE database/static-roles/reports');
+      const connection_url = 'postgresql://{{username}}:{{password}}@127.0.0.1:1/postgres';
+      if (event === 'moved') await v.connect('app', { connection_url, verify_connection: false });
+      if (event === 'deleted') await v.ask('DELETE database/config/app');
+      await v.restore();
+      await v.write('database/rotate-role/reports');
+      await db.query(`CREATE ROLE ${v.account.username}b LOGIN`);
+      await v.write('database/static-roles/later', {
+        ...v.account,
+        username: `${v.account.username}b`,
+      });
+      const carried: string[] = [];
+      await v.compare({}, async ({ carry, what }) => {
+        await carry?.(v);
+        if (carry && what.startsWith('static role')) carried.push(what);
+      });
+      const { keys } = await v.ask('LIST database/static-roles');
+      expect([keys, carried]).toEqual(
+        event === 'moved'
+          ? [['later'], [`static role reports, deleted ${DESPITE_USE}`]]
+          : [['later', 'reports'], []],
+      );
+    },
+  );
+
+  test('a lease is written once while a static role waits for its server', async () => {
+    await using v = await databaseVault();
+    await v.save();
+    await v.login();
+    await v.login();
+    await v.ask('DELETE database/static-roles/reports');
+    await v.ask('DELETE database/config/app');
+    await v.restore();
+    const counts: number[] = [];
+    await v.compare({}, async ({ carry, what }) => {
+      let transactions = 0;
+      await carry?.({
+        transact(run) {
+          transactions++;
+          return v.transact(run);
+        },
+      });
+      if (what.startsWith('lease')) counts.push(transactions);
+    });
+    // The first lease also brings the records that leases need.
+    expect(counts.slice(1)).toEqual([1]);
+  });
+
   test('an excepted static role survives interruptions if its server stays', async () => {
     await using v = await databaseVault();
     await v.save();
@@ -280,11 +339,10 @@ test.runIf(hasDirectory)("a directory's passwords and check-outs are carried for
   expect((await v.send('GET ldap/static-role/other')).status).toBe(404);
 });
 
-test.runIf(hasDirectory).each(['interrupted', 'uninterrupted'])(
-  'an %s carry-forward pairs no excepted role or library with a moved directory',
-  async (how) => {
-    await using ldap = await startDirectory();
-    await using v = await rewindableVault('ldap');
+describe.runIf(hasDirectory)('with a directory that has moved', () => {
+  async function directoryVault() {
+    const ldap = await startDirectory();
+    const v = await rewindableVault('ldap');
     for (const cn of ['vault', 'reports', 'renamed', 'shared', 'removed'])
       await ldap.admin.add(`cn=${cn},${ldap.base}`, {
         objectClass: 'inetOrgPerson',
@@ -296,10 +354,6 @@ test.runIf(hasDirectory).each(['interrupted', 'uninterrupted'])(
     const connect = (url: string) => v.write('ldap/config', { ...login, userdn: ldap.base, url });
     const addRole = (name: string, username: string) =>
       v.write(`ldap/static-role/${name}`, { username, rotation_period: '24h' });
-    const accounts = async () => ({
-      roles: (await v.send('LIST ldap/static-role')).json.data?.keys ?? [],
-      library: (await v.ask('GET ldap/library/team')).service_account_names,
-    });
     await connect(ldap.secureUrl);
     await addRole('reports', 'reports');
     await addRole('old', 'renamed');
@@ -309,19 +363,101 @@ test.runIf(hasDirectory).each(['interrupted', 'uninterrupted'])(
     await v.write('ldap/library/team', { service_account_names: ['shared'] });
     await connect(ldap.url);
     await addRole('new', 'renamed');
+    return {
+      ...v,
+      addRole,
+      hasMoved: async () => (await v.ask('GET ldap/config')).url === ldap.url,
+      accounts: async () => ({
+        roles: (await v.send('LIST ldap/static-role')).json.data?.keys ?? [],
+        library: (await v.ask('GET ldap/library/team')).service_account_names,
+      }),
+      async [Symbol.asyncDispose]() {
+        await v[Symbol.asyncDispose]();
+        await ldap[Symbol.asyncDispose]();
+      },
+    };
+  }
+
+  test.each([
+    ['interrupted', 'unused'],
+    ['uninterrupted', 'unused'],
+    ['interrupted', 'rotated'],
+    ['uninterrupted', 'rotated'],
+  ])('an %s carry-forward pairs no excepted, %s role or library with it', async (how, use) => {
+    await using v = await directoryVault();
     await v.restore();
+    if (use === 'rotated') {
+      v.fixture.clock.advance(1000);
+      for (const name of ['reports', 'old']) await v.write(`ldap/rotate-role/${name}`);
+      for (const _ of ['shared', 'removed']) await v.write('ldap/library/team/check-out');
+      await v.write('ldap/library/manage/team/check-in', { service_account_names: ['shared'] });
+    }
     const except = ['ldap/static-role', 'ldap/library'];
     if (how === 'uninterrupted') await v.carryExcept(...except);
     for await (const _ of v.interruptions(...except)) {
-      if ((await v.ask('GET ldap/config')).url !== ldap.url) continue;
-      const { roles, library } = await accounts();
+      if (!(await v.hasMoved())) continue;
+      const { roles, library } = await v.accounts();
       expect([roles.filter((name: string) => name !== 'new'), library]).toEqual([[], ['shared']]);
     }
-    expect(await accounts()).toEqual({ roles: ['new'], library: ['shared'] });
+    expect(await v.accounts()).toEqual({ roles: ['new'], library: ['shared'] });
+    if (use === 'rotated') await v.write('ldap/rotate-role/new');
     expect(await v.refused()).toEqual([]);
     expect(await v.differences()).toEqual([]);
-  },
-);
+    await v.addRole('new', 'renamed');
+    await v.addRole('freed', 'removed');
+  });
+
+  test('a role whose rotation has failed since the restore does not reach it', async () => {
+    await using v = await directoryVault();
+    await v.write('ldap/rotate-root');
+    await v.restore();
+    expect((await v.send('POST ldap/rotate-role/old')).status).toBeGreaterThanOrEqual(400);
+    await v.write('ldap/library/team/check-out');
+    expect(await v.carry()).toEqual(
+      expect.arrayContaining([
+        `revocation: static role old, deleted ${DESPITE_USE}`,
+        `revocation: library team, changed ${DESPITE_USE}`,
+        'revocation: static role reports, deleted',
+      ]),
+    );
+    expect(await v.accounts()).toEqual({ roles: ['new'], library: ['shared'] });
+    expect(await v.refused()).toEqual([]);
+  });
+
+  test('many large libraries are narrowed together with it', async () => {
+    await using v = await rewindableVault('ldap');
+    const mount = await v.mountAt('ldap');
+    const fill = async (url: string, size: number) => {
+      await v.transact((storage) => {
+        storage.put(mount.area(kinds.config), [CONFIG_KEY], encodeRecord({ url }));
+        for (let at = 0; at < 16; at++) {
+          const serviceAccountNames = Array.from({ length: size }, (_, one) => `user${at}-${one}`);
+          const library = encodeRecord({ serviceAccountNames, foundAt: {} });
+          storage.put(mount.area(kinds.set), [`team${at}`], library);
+        }
+      });
+    };
+    await fill('ldap://127.0.0.1:1', 256);
+    await v.save();
+    await fill('ldaps://127.0.0.1:1', 255);
+    await v.restore();
+    expect(await v.carry()).toHaveLength(17);
+    expect(await v.differences()).toEqual([]);
+  });
+
+  test("a library's account without a password does not keep that of the previous server", async () => {
+    await using v = await directoryVault();
+    await v.write('ldap/rotate-root');
+    const mount = await v.mountAt('ldap');
+    await v.transact((storage) =>
+      accounts.write({ storage, mount }, ['shared'], firstAccount('shared', '')),
+    );
+    await v.restore();
+    await v.carry();
+    const account = await v.transact((storage) => accounts.read({ storage, mount }, 'shared'));
+    expect(account?.login.password).toBe('');
+  });
+});
 
 test.each([
   ['rabbitmq', 'putRole', 'login', { tags: 'management' }],

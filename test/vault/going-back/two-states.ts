@@ -101,6 +101,11 @@ export function twoStates(v: VaultFixture) {
     transact,
     compare,
     records,
+    async mountAt(path: string) {
+      using view = storage.view();
+      for await (const { mount } of stateMounts(view)) if (mount.path === path) return mount;
+      throw new Error(`Nothing is mounted at ${path}`);
+    },
     async save() {
       saved = await records();
     },

@@ -57,7 +57,9 @@ export function awsEngine({
                   parts: ({ username }) => [{ kind: kinds.staticKey, path: [username] }],
                 },
               ),
-              serverOf: (c) => JSON.stringify([rootOf(c)?.account, rootOf(c)?.iamEndpoint]),
+              serverOf: (c) =>
+                rootOf(c) && JSON.stringify([rootOf(c)?.account, rootOf(c)?.iamEndpoint]),
+              serverKinds: [kinds.root, kinds.rootKey],
             },
           ],
         },

@@ -43,6 +43,7 @@ export const connectionItem = settingItem<Connection>(CONNECTION, {
 export const staticRoleItem: Item = {
   ...settingItem(STATIC_ROLE, { isOnlyDeletion: true, parts: partsOf }),
   serverOf: (c, value) => connections.read(c, decodeRecord<StaticRole>(value).dbName)?.id,
+  serverKinds: [kinds.connection],
 };
 
 /** A connection with another id has its own password and leases, which need it. */

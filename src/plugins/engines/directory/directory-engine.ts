@@ -10,7 +10,7 @@ import { Directories } from './directories.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
 import { accountImporter, accountLease, makeAccount } from './dynamic/make-account.ts';
 import { roleOperations } from './dynamic/roles.ts';
-import { isOwnerNeededBy, libraryItem, serverOf, staticRoleItem } from './in-restore.ts';
+import { isOwnerNeededBy, libraryItem, server, staticRoleItem } from './in-restore.ts';
 import { checkOutLease } from './library/check-out.ts';
 import { libraryImporters } from './library/importers.ts';
 import { libraryOperations } from './library/library.ts';
@@ -83,9 +83,9 @@ export function directoryEngine({
         role: mountSetup,
         staticRole: {
           inRestore: { partOf: kinds.account },
-          items: [{ ...staticRoleItem, serverOf }],
+          items: [{ ...staticRoleItem, ...server }],
         },
-        set: { inRestore: { partOf: kinds.account }, items: [{ ...libraryItem, serverOf }] },
+        set: { inRestore: { partOf: kinds.account }, items: [{ ...libraryItem, ...server }] },
         order: { partOf: kinds.account },
         checkOut: { mirror: latestRule(['check-out of an account', 'library']) },
         config: connectionAt('config', kinds.root),

@@ -4,6 +4,7 @@ import {
   type MountState,
   type RecordAddress,
   type RecordPair,
+  recordIn,
   settingItem,
 } from '../../../vault/index.ts';
 import type { AccountUse } from '../../account-rotation/index.ts';
@@ -15,7 +16,8 @@ import { kinds } from './records.ts';
 import { entryOf, type StaticRole } from './static/static-role-records.ts';
 
 /** The directory that a mount's passwords belong to. */
-export const serverOf = (c: MountState) => JSON.stringify(directoryConfig.read(c)?.url);
+const serverOf = (c: MountState) => JSON.stringify(directoryConfig.read(c)?.url);
+export const server = { serverOf, serverKinds: [kinds.config, kinds.root] };
 
 export const rootUse: AccountUse = {
   isNeededBy: ({ target }) => directoryConfig.read(target) === undefined,
@@ -48,7 +50,12 @@ export const accountUse: AccountUse = {
   settings(c, key) {
     const role = roleOf(c, [key]);
     if (role === undefined) return [];
-    return [role, { kind: kinds.owner, path: ['name', key] }, { kind: kinds.trial, path: [key] }];
+    const owners = ownerPaths({ username: key, dn: dnOf(c, role, key) });
+    return [
+      role,
+      ...owners.map((path) => ({ kind: kinds.owner, path })),
+      { kind: kinds.trial, path: [key] },
+    ];
   },
 };
 
@@ -56,6 +63,12 @@ function roleOf(c: MountState, [key = '']: readonly string[]): RecordAddress | u
   const owner = ownerOf(c, key);
   const kind = owner?.kind === 'library' ? kinds.set : kinds.staticRole;
   return owner && { kind, path: [owner.name] };
+}
+
+function dnOf(c: MountState, { kind, path }: RecordAddress, key: string): string {
+  if (kind === kinds.set) return recordIn<AccountSet>(c, kind, path)?.foundAt[key] ?? '';
+  const role = recordIn<StaticRole>(c, kind, path);
+  return role ? entryOf(role).dn : '';
 }
 
 export const staticRoleItem = settingItem<StaticRole>(['static role', 'static-role/{name}'], {

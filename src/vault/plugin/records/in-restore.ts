@@ -35,6 +35,8 @@ export interface Item {
   nameOf?(path: readonly string[], value: Uint8Array): readonly string[] | undefined;
   /** For a setting with passwords: their server. If a restore leaves the mount with another, no exception brings it back. */
   serverOf?(c: MountState, value: Uint8Array): string | undefined;
+  /** With `serverOf`: the kinds of records whose rules can replace that server. */
+  readonly serverKinds?: readonly number[];
   /** Their rule of revocations in a whole restore. A restore of their mount still sets them back. */
   readonly stays?: RestoreRule;
 }
@@ -188,6 +190,15 @@ export interface Change {
   readonly isPartial?: boolean;
   /** Writes the change in one transaction. Absent if the change can only be reported. */
   readonly carry?: ((c: CarryContext) => void | Promise<void>) | undefined;
+  /** For a setting: the records that move with it, and differ. */
+  readonly parts?: readonly SettingPart[];
+}
+
+export interface SettingPart extends RecordAddress {
+  /** Whether it also belongs to the source's version of the setting. */
+  readonly isRetained: boolean;
+  /** Whether the target wrote it after the two states parted. */
+  readonly isRewritten: boolean;
 }
 
 /** The target, in a transaction. */

@@ -2,7 +2,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Payload } from '../../../lib/index.ts';
 import type { Widening } from '../operations/operation.ts';
-import type { CarryContext, Item, Label, RecordAddress, RecordPair } from './in-restore.ts';
+import type {
+  CarryContext,
+  Item,
+  Label,
+  RecordAddress,
+  RecordPair,
+  SettingPart,
+} from './in-restore.ts';
 import { copyChange, decodePair } from './restore-rules.ts';
 
 type Widenings = Readonly<Record<string, Widening | undefined>>;
@@ -50,15 +57,17 @@ async function compare<Stored extends object>(
     (isOnlyDeletion || isWidened(widenedBy, { ...defaults, ...source }, { ...defaults, ...target }))
   )
     return undefined;
-  const parts = [source, target].flatMap(
-    (one) => (one && options.parts?.(one, pair.path, source)) ?? [],
+  const [retained = [], previous = []] = [source, target].map(
+    (one) => one && options.parts?.(one, pair.path, source),
   );
-  const { carry, ...change } = copyChange(pair, label, () => parts);
+  const { carry, ...change } = copyChange(pair, label, () => [...retained, ...previous]);
   if (await options.isNeeded?.(pair)) return change;
+  const parts = await differingParts(pair, retained, previous);
   // A password that the target has rotated since may be the only one that works.
-  for (const part of parts) if (await isRewritten(pair, part)) return change;
+  if (parts.some(({ isRewritten }) => isRewritten)) return { ...change, parts };
   return {
     ...change,
+    parts,
     async carry(c: CarryContext) {
       if (target) await options.replacing?.(c, { source, target }, pair.path.join('/'));
       await carry?.(c);
@@ -66,11 +75,22 @@ async function compare<Stored extends object>(
   };
 }
 
-async function isRewritten(pair: RecordPair, part: RecordAddress): Promise<boolean> {
-  const [source, target] = [pair.source, pair.target].map(({ storage, mount }) =>
-    storage.get(mount.area(part.kind), part.path),
-  );
-  return !isDeepStrictEqual(source, target) && !(await pair.isSourceLaterAt(part));
+async function differingParts(
+  pair: RecordPair,
+  retained: readonly RecordAddress[],
+  previous: readonly RecordAddress[],
+): Promise<SettingPart[]> {
+  const parts = new Map<string, SettingPart>();
+  for (const part of [...previous, ...retained]) {
+    const [source, target] = [pair.source, pair.target].map(({ storage, mount }) =>
+      storage.get(mount.area(part.kind), part.path),
+    );
+    if (isDeepStrictEqual(source, target)) continue;
+    const isRewritten = !(await pair.isSourceLaterAt(part));
+    const isRetained = retained.includes(part);
+    parts.set(JSON.stringify([part.kind, part.path]), { ...part, isRetained, isRewritten });
+  }
+  return [...parts.values()];
 }
 
 /** Whether each changed field certainly allows more. A field that declares nothing may have been narrowed. */
