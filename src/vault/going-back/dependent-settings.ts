@@ -13,8 +13,6 @@ export interface Dependent {
   readonly isDeleted: boolean;
   readonly serverIn: (state: MountState) => string | undefined;
   readonly carry: (storage: StorageTransaction) => Promise<void>;
-  /** Runs once the server has been replaced. */
-  readonly finish: (into: CarryTarget) => Promise<void>;
 }
 
 /** The dependent settings of one mount whose servers differ between the two states. */
@@ -56,7 +54,6 @@ export class DependentSettings {
         return written;
       });
       for (const key of moved) this.#groups.delete(key);
-      for (const one of dependents) await one.finish(into);
       return result;
     };
     return this.#groups.size === 0 ? into : { ...into, transact };

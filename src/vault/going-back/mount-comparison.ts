@@ -59,7 +59,6 @@ export class MountComparison {
   readonly #kinds: readonly DeclaredKind[];
   readonly #options: MountCompareOptions;
   readonly #revivedKeys: RecordAddress[] = [];
-  readonly #carriedWithServer = new Set<string>();
   #dependents: DependentSettings | undefined;
   #isCreated = false;
   #hasBrought = false;
@@ -239,20 +238,16 @@ export class MountComparison {
     const isRevived = kind.number !== mountedKind.deletedKey && (await this.#isRevived(subject));
     if (isRevived && meaning === 'key') this.#revivedKeys.push({ kind: kind.number, path });
     if (isRevived && !(await this.#isNeeded(subject))) return undefined;
-    const isForced = !change.carry && this.#carriedWithServer.has(idOf(subject));
     const found: Difference = {
       ...this.#described(meaning, change),
       ...(isRevived && { what: `${change.what} (newer leases or passwords need it)` }),
-      ...(isForced && {
-        what: `${change.what} (although it was used after the restore, because its server is replaced)`,
-      }),
       ...(meaning === 'key' &&
         key &&
         value && {
           keyName: key.describe(this.#source, path, value).name,
           fingerprints: fingerprintsOf(key, path, value),
         }),
-      carry: change.carry || isForced ? (into) => this.#carry(subject, into, found) : undefined,
+      carry: change.carry && ((into) => this.#carry(subject, into, found)),
       isBound: (into) => into.transact((storage) => this.#isBound(subject, storage)),
     };
     return found;
@@ -341,7 +336,7 @@ export class MountComparison {
   }
 
   /** Compares again in each transaction, so that a repeat changes nothing, and a concurrent write is seen. */
-  async #carry(subject: Subject, into: CarryTarget, found?: Difference): Promise<void> {
+  async #carry(subject: Subject, into: CarryTarget, found: Difference): Promise<void> {
     await this.#create(into);
     this.#dependents ??= await this.#findDependents();
     if (subject.meaning === 'mirror' && !this.#hasBrought) {
@@ -357,7 +352,7 @@ export class MountComparison {
           `Cannot carry forward ${change.what}: it was changed meanwhile`,
         );
       // A key that was removed before may have freed the name.
-      if (found && subject.meaning === 'key' && this.#options.isWhole)
+      if (subject.meaning === 'key' && this.#options.isWhole)
         Object.assign(found, { what: change.what, renamedTo: change.renamedTo });
       const c = this.#context(storage);
       await change.carry(c);
@@ -383,15 +378,12 @@ export class MountComparison {
     for (const kind of this.#options.isWhole ? kinds : [])
       for await (const subject of this.#subjects('revocation', kind))
         try {
-          if (!(await this.#differenceOf(subject))) continue;
-          const { carry, parts } = (await this.#compare(subject, this.#target.storage)) ?? {};
-          // A rotated password is given up only if it would otherwise reach another server.
-          if (!parts || !(carry || this.#serverOf(subject, this.#source))) continue;
+          if (!(await this.#differenceOf(subject))?.carry) continue;
+          const { parts = [] } = (await this.#compare(subject, this.#target.storage)) ?? {};
           dependents.add({
             isDeleted: subject.value === undefined,
             serverIn: (state) => this.#serverOf(subject, state),
             carry: (storage) => this.#carryDependent(subject, parts, storage),
-            finish: (into) => this.#finishDependent(subject, parts, into),
           });
         } catch (error) {
           this.#skip(error);
@@ -405,28 +397,13 @@ export class MountComparison {
     parts: readonly SettingPart[],
     storage: StorageTransaction,
   ): Promise<void> {
+    // A password that was rotated since the comparison began may be the only one that works.
+    if (subject.value === undefined && !(await this.#compare(subject, storage))?.carry) return;
     const c = this.#context(storage);
     await c.copy(subject.kind.number, subject.path);
-    for (const { kind, path, isRetained, isRewritten } of parts)
-      if (isRetained) {
-        if (!isRewritten) await c.copy(kind, path);
-      } else if (isRewritten || !this.#source.storage.has(this.#source.mount.area(kind), path))
-        storage.delete(c.mount.area(kind), path);
-  }
-
-  /** Carries the source's versions of the rewritten parts that were deleted, because the comparison does not yield them. */
-  async #finishDependent(
-    subject: Subject,
-    parts: readonly SettingPart[],
-    into: CarryTarget,
-  ): Promise<void> {
-    this.#carriedWithServer.add(idOf(subject));
-    for (const { kind: number, path, isRetained, isRewritten } of parts) {
-      const kind = this.#kinds.find((one) => one.number === number);
-      if (!kind || isRetained || !isRewritten) continue;
-      const value = this.#source.storage.get(this.#source.mount.area(number), path);
-      if (value) await this.#carry({ meaning: 'mirror', kind, path, value }, into);
-    }
+    for (const { kind, path, isRetained } of parts)
+      if (isRetained || !this.#source.storage.has(this.#source.mount.area(kind), path))
+        await c.copy(kind, path);
   }
 
   async #bring(into: CarryTarget, isWanted: (kind: DeclaredKind) => boolean): Promise<void> {
@@ -469,10 +446,6 @@ export class MountComparison {
       write: (kind, path, record) => put(kind, path, encodeRecord(record), this.#target),
     };
   }
-}
-
-function idOf({ kind, path }: Subject): string {
-  return JSON.stringify([kind.number, path]);
 }
 
 function broughtOf({ inRestore }: DeclaredKind) {

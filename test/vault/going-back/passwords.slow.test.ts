@@ -12,8 +12,6 @@ import type { Call } from '../../harness/settings/samples.ts';
 import { startVault } from '../../harness/vault.ts';
 import { rewindableVault, twoStates } from './two-states.ts';
 
-const DESPITE_USE = '(although it was used after the restore, because its server is replaced)';
-
 describe.runIf(hasPostgres)('with PostgreSQL', () => {
   let db: Postgres;
   let count = 0;
@@ -165,7 +163,7 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
   );
 
   test.each(['moved', 'deleted', 'unchanged'])(
-    'a static role that has rotated since the restore is deleted only with a replaced server: %s',
+    'a static role that has rotated since the restore is reported, and keeps its password: %s',
     async (event) => {
       await using v = await databaseVault();
       await v.save();
@@ -180,17 +178,13 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
         ...v.account,
         username: `${v.account.username}b`,
       });
-      const carried: string[] = [];
+      const reported: string[] = [];
       await v.compare({}, async ({ carry, what }) => {
         await carry?.(v);
-        if (carry && what.startsWith('static role')) carried.push(what);
+        if (!carry && what.startsWith('static role')) reported.push(what);
       });
       const { keys } = await v.ask('LIST database/static-roles');
-      expect([keys, carried]).toEqual(
-        event === 'moved'
-          ? [['later'], [`static role reports, deleted ${DESPITE_USE}`]]
-          : [['later', 'reports'], []],
-      );
+      expect([keys, reported]).toEqual([['later', 'reports'], ['static role reports, deleted']]);
     },
   );
 
@@ -378,51 +372,25 @@ describe.runIf(hasDirectory)('with a directory that has moved', () => {
     };
   }
 
-  test.each([
-    ['interrupted', 'unused'],
-    ['uninterrupted', 'unused'],
-    ['interrupted', 'rotated'],
-    ['uninterrupted', 'rotated'],
-  ])('an %s carry-forward pairs no excepted, %s role or library with it', async (how, use) => {
-    await using v = await directoryVault();
-    await v.restore();
-    if (use === 'rotated') {
-      v.fixture.clock.advance(1000);
-      for (const name of ['reports', 'old']) await v.write(`ldap/rotate-role/${name}`);
-      for (const _ of ['shared', 'removed']) await v.write('ldap/library/team/check-out');
-      await v.write('ldap/library/manage/team/check-in', { service_account_names: ['shared'] });
-    }
-    const except = ['ldap/static-role', 'ldap/library'];
-    if (how === 'uninterrupted') await v.carryExcept(...except);
-    for await (const _ of v.interruptions(...except)) {
-      if (!(await v.hasMoved())) continue;
-      const { roles, library } = await v.accounts();
-      expect([roles.filter((name: string) => name !== 'new'), library]).toEqual([[], ['shared']]);
-    }
-    expect(await v.accounts()).toEqual({ roles: ['new'], library: ['shared'] });
-    if (use === 'rotated') await v.write('ldap/rotate-role/new');
-    expect(await v.refused()).toEqual([]);
-    expect(await v.differences()).toEqual([]);
-    await v.addRole('new', 'renamed');
-    await v.addRole('freed', 'removed');
-  });
-
-  test('a role whose rotation has failed since the restore does not reach it', async () => {
-    await using v = await directoryVault();
-    await v.write('ldap/rotate-root');
-    await v.restore();
-    expect((await v.send('POST ldap/rotate-role/old')).status).toBeGreaterThanOrEqual(400);
-    await v.write('ldap/library/team/check-out');
-    expect(await v.carry()).toEqual(
-      expect.arrayContaining([
-        `revocation: static role old, deleted ${DESPITE_USE}`,
-        `revocation: library team, changed ${DESPITE_USE}`,
-        'revocation: static role reports, deleted',
-      ]),
-    );
-    expect(await v.accounts()).toEqual({ roles: ['new'], library: ['shared'] });
-    expect(await v.refused()).toEqual([]);
-  });
+  test.each(['interrupted', 'uninterrupted'])(
+    'an %s carry-forward pairs no excepted role or library with it',
+    async (how) => {
+      await using v = await directoryVault();
+      await v.restore();
+      const except = ['ldap/static-role', 'ldap/library'];
+      if (how === 'uninterrupted') await v.carryExcept(...except);
+      for await (const _ of v.interruptions(...except)) {
+        if (!(await v.hasMoved())) continue;
+        const { roles, library } = await v.accounts();
+        expect([roles.filter((name: string) => name !== 'new'), library]).toEqual([[], ['shared']]);
+      }
+      expect(await v.accounts()).toEqual({ roles: ['new'], library: ['shared'] });
+      expect(await v.refused()).toEqual([]);
+      expect(await v.differences()).toEqual([]);
+      await v.addRole('new', 'renamed');
+      await v.addRole('freed', 'removed');
+    },
+  );
 
   test('many large libraries are narrowed together with it', async () => {
     await using v = await rewindableVault('ldap');

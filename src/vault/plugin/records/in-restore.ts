@@ -197,8 +197,6 @@ export interface Change {
 export interface SettingPart extends RecordAddress {
   /** Whether it also belongs to the source's version of the setting. */
   readonly isRetained: boolean;
-  /** Whether the target wrote it after the two states parted. */
-  readonly isRewritten: boolean;
 }
 
 /** The target, in a transaction. */

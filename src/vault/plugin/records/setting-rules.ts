@@ -62,9 +62,9 @@ async function compare<Stored extends object>(
   );
   const { carry, ...change } = copyChange(pair, label, () => [...retained, ...previous]);
   if (await options.isNeeded?.(pair)) return change;
-  const parts = await differingParts(pair, retained, previous);
+  const parts = differingParts(pair, retained, previous);
   // A password that the target has rotated since may be the only one that works.
-  if (parts.some(({ isRewritten }) => isRewritten)) return { ...change, parts };
+  for (const part of parts) if (!(await pair.isSourceLaterAt(part))) return change;
   return {
     ...change,
     parts,
@@ -75,20 +75,19 @@ async function compare<Stored extends object>(
   };
 }
 
-async function differingParts(
+function differingParts(
   pair: RecordPair,
   retained: readonly RecordAddress[],
   previous: readonly RecordAddress[],
-): Promise<SettingPart[]> {
+): SettingPart[] {
   const parts = new Map<string, SettingPart>();
   for (const part of [...previous, ...retained]) {
     const [source, target] = [pair.source, pair.target].map(({ storage, mount }) =>
       storage.get(mount.area(part.kind), part.path),
     );
     if (isDeepStrictEqual(source, target)) continue;
-    const isRewritten = !(await pair.isSourceLaterAt(part));
     const isRetained = retained.includes(part);
-    parts.set(JSON.stringify([part.kind, part.path]), { ...part, isRetained, isRewritten });
+    parts.set(JSON.stringify([part.kind, part.path]), { ...part, isRetained });
   }
   return [...parts.values()];
 }
