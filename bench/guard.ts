@@ -52,6 +52,11 @@ const COMMAND_RUNS = 15;
  * to two fifths of a node's time, in bursts that differ between builds. A slow machine doesn't get there in seconds.
  */
 const WARM_PUTS_PER_KEY = 14;
+/**
+ * Puts are measured this many times as long. They cause a full collection about every six seconds, and a shorter time
+ * would contain that of only one build, in each round alike.
+ */
+const PUT_TIME_FACTOR = 6;
 const PROFILE_MS = 2_000;
 const how = { inFlight: 32, seconds: Number(flags.seconds) };
 const program = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
@@ -134,7 +139,7 @@ async function playRound(isLast: boolean): Promise<void> {
     if (!isChosen) continue;
     const cost = record(
       `processor us of ${name}`,
-      await timesInTurn([own, old], how.seconds),
+      await timesInTurn([own, old], how.seconds * (name === 'put' ? PUT_TIME_FACTOR : 1)),
       RATIO_MAX,
     );
     // The load of a profile speaks only HTTP/1.1.
