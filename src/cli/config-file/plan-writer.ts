@@ -122,7 +122,7 @@ export class PlanWriter {
     if (current === undefined) return;
     const now = await this.#plan.live.read(current);
     if (isDeepStrictEqual(now, current.stored)) return;
-    // An earlier deletion may have taken it along, as an entity does its aliases.
+    // An earlier deletion may have removed the setting, as that of an entity removes its aliases.
     if (action === 'delete' && !now) {
       this.#versions.set(change, 0);
       return;
