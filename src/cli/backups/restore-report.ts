@@ -30,10 +30,7 @@ export function renderDryRun(report: messages.ClusterRestoreReport): string {
 }
 
 /** The parts of a restore's report that are not among its warnings, and the next steps. */
-export function renderAftermath(
-  report: messages.ClusterRestoreReport,
-  { carryForward }: { readonly carryForward: boolean },
-): string {
+export function renderAftermath(report: messages.ClusterRestoreReport): string {
   const { groups, replacedState: id, keptForMs, whyNotKept, statesToCarry } = report;
   const lines =
     id === ''
@@ -48,11 +45,6 @@ export function renderAftermath(
         : 'what an earlier restore has lost';
     lines.push(`To bring back ${lost}: ${carryCommand(state)}`);
   }
-  const undoesSettings = !carryForward && groups.some(({ meaning }) => meaning === 'setting');
-  if (undoesSettings && id !== '' && !statesToCarry.includes(id))
-    lines.push(
-      `To list the undone settings that may have restricted access (this also carries forward, and needs the rights of a restore): ${carryCommand(id)}`,
-    );
   const others = groups.filter(
     ({ isCarried, meaning }) =>
       isCarried || ['excepted', 'credential', ...OF_DATA].includes(meaning),

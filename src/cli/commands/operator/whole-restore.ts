@@ -108,7 +108,7 @@ export async function restore(
   if (report?.isDryRun === true) return cli.print({ document, table: () => renderDryRun(report) });
   // Scripts may take any text on stderr for a problem, so a restore that has found nothing stays silent for them.
   if (report && (io.isTerminal || !isOnlyData(report) || report.statesToCarry.length > 0))
-    io.err(renderAftermath(report, how));
+    io.err(renderAftermath(report));
   cli.printDone(`Restored from ${name}`, document);
 }
 
