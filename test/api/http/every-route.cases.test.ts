@@ -92,7 +92,9 @@ describe('any value in any field of any route', () => {
     const faults: string[] = [];
     const apart = cases(ODD.length, 4);
     let turn = 0;
-    for (const route of routes) {
+    // Deletions come last, because other routes need the settings that earlier writes have created.
+    const isDeletion = ({ method }: Route) => Number(method === 'DELETE');
+    for (const route of routes.toSorted((a, b) => isDeletion(a) - isDeletion(b))) {
       for (const [name] of route.fields.filter(([one]) => !USES_MACHINE.test(one))) {
         const at = `${route.method} ${route.path} ${name}`;
         // Each field gets some of the values, and the next field others.
