@@ -209,7 +209,10 @@ function fullestShare(profile: TenantProfile, used: Amounts, added: Amounts): nu
 
 type Growth = Amounts & { records: number };
 
-/** What writes add to a tenant. @param view has the records that they replace; without it, none do. */
+/**
+ * Returns how much the writes increase a tenant's usage.
+ * @param view is used to subtract the records that they replace. Without it, every record counts as new.
+ */
 function growthOf(writes: readonly Write[], view?: View): Growth {
   const added = { bytes: 0, mounts: 0, tokens: 0, leases: 0, records: 0 };
   for (const write of writes) {
