@@ -78,6 +78,7 @@ export { settingAt } from './core-operations/settings/setting-ref.ts';
 export { createVault } from './create-vault.ts';
 export { noteDeletion } from './deleted-items/deletion-notes.ts';
 export { itemAt } from './going-back/declared-kinds.ts';
+export { HeldBack } from './going-back/dependent-settings.ts';
 export {
   type CarryTarget,
   type CompareOptions,

@@ -167,8 +167,8 @@ interface KeyOptions extends Pick<PasswordRule, 'repair'> {
   readonly label: Label;
   /** The records that say where the key is sent. They move with it. */
   readonly settings?: readonly RecordAddress[];
-  /** Runs after a key was carried into a target that lacked it. */
-  added?(c: CarryContext, name: string): Promise<void>;
+  /** Runs after a key was carried. */
+  carried?(c: CarryContext, pair: RecordPair): Promise<void>;
   isAccepted(c: DutyContext, name: string, key: NonNullable<RotatingKey['key']>): Promise<boolean>;
 }
 
@@ -198,7 +198,7 @@ export function cloudKeyInRestore(options: KeyOptions): InRestore {
           ...change,
           async carry(c) {
             await carry?.(c);
-            if (target === undefined) await options.added?.(c, pair.path[0] ?? '');
+            await options.carried?.(c, pair);
           },
         };
       },

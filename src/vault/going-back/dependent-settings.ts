@@ -1,18 +1,36 @@
 /**
  * Static roles and libraries name accounts of one server, and another server may have accounts of the same names. So
  * their removal is never carried later than the write that replaces their server. Otherwise an interruption would leave
- * them with the new server, and a repeat could no longer tell that they belong to another.
+ * them with the new server, and a repeat could no longer tell that they belong to another. One that was used after the
+ * restore cannot be removed, because its password may exist nowhere else. It holds the write back instead.
  */
 
+import { StrongroomError } from '../../lib/index.ts';
 import type { MountState } from '../plugin/records/in-restore.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
-import type { CarryTarget } from './difference.ts';
+import type { CarryTarget, Obstacle } from './difference.ts';
 
-/** A setting of the target that the source has deleted or narrowed. */
+/** A setting of the target that the source lacks, or has narrowed. */
 export interface Dependent {
+  /** Its path in policies. */
+  readonly path: string;
   readonly isDeleted: boolean;
   readonly serverIn: (state: MountState) => string | undefined;
-  readonly carry: (storage: StorageTransaction) => Promise<void>;
+  /** Undefined if it has to stay. */
+  readonly carry: ((storage: StorageTransaction) => Promise<void>) | undefined;
+}
+
+/** Refuses a write that would give a static role or library another server, or lose one of its passwords. */
+export class HeldBack extends StrongroomError {
+  readonly obstacle: Obstacle;
+
+  constructor(obstacle: Obstacle) {
+    super(
+      'store.conflict',
+      'Cannot carry a change forward: a static role or library is in the way',
+    );
+    this.obstacle = obstacle;
+  }
 }
 
 /** The dependent settings of one mount whose servers differ between the two states. */
@@ -47,10 +65,13 @@ export class DependentSettings {
     const transact: CarryTarget['transact'] = async (write) => {
       const moved = await this.#movedBy(write, into);
       const dependents = moved.flatMap((key) => this.#groups.get(key)?.dependents ?? []);
-      for (const one of dependents) if (one.isDeleted) await into.transact(one.carry);
+      const paths = dependents.flatMap(({ carry, path }) => (carry ? [] : path));
+      if (paths.length > 0) throw new HeldBack({ reason: 'used', paths });
+      for (const { isDeleted, carry } of dependents)
+        if (isDeleted && carry) await into.transact(carry);
       const result = await into.transact(async (storage) => {
         const written = await write(storage);
-        for (const one of dependents) if (!one.isDeleted) await one.carry(storage);
+        for (const one of dependents) if (!one.isDeleted) await one.carry?.(storage);
         return written;
       });
       for (const key of moved) this.#groups.delete(key);

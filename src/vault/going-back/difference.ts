@@ -29,8 +29,17 @@ export interface Difference {
    * can only be reported.
    */
   readonly carry?: ((into: CarryTarget) => Promise<void>) | undefined;
+  /** Set by a `carry` that fails for this reason. */
+  readonly obstacle?: Obstacle;
   /** For a revocation: whether it cannot go back, because of what has been carried before it. */
   readonly isBound?: (into: CarryTarget) => Promise<boolean>;
+}
+
+/** Static roles or libraries that hold a change back. */
+export interface Obstacle {
+  /** `used`: they were used after the restore. `elsewhere`: they belong to another server than the target's. */
+  readonly reason: 'used' | 'elsewhere';
+  readonly paths: readonly string[];
 }
 
 export interface CarryTarget extends Pick<DutyContext, 'transact'> {
@@ -57,6 +66,8 @@ export interface CompareOptions {
    * wrote at another revision is not overwritten, and its absence in the source is no revocation.
    */
   readonly sourceKnows?: ((targetRevision: number, meaning: Meaning) => boolean) | undefined;
+  /** Whether a restore has undone a difference; by default all. No other is carried along with a server. */
+  readonly wasLost?: (difference: Difference) => boolean;
   /** Whether the source once had a key that it lacks; undefined if `sourceKnows` has to decide. */
   readonly sourceHadKey?: ((fingerprints: readonly string[]) => boolean | undefined) | undefined;
   /** In a take-back: whether the source has a record only because of the restore. A key then waits, and others go unless needed. */

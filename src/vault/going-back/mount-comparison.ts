@@ -20,9 +20,10 @@ import { comparePage } from '../storage/sealed-differences.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
 import { type DeclaredKind, itemAt } from './declared-kinds.ts';
-import { DependentSettings } from './dependent-settings.ts';
+import { DependentSettings, HeldBack } from './dependent-settings.ts';
 import { type CarryTarget, type CompareOptions, type Difference, pathIn } from './difference.ts';
 import { revivedKeys } from './removed-keys.ts';
+import { RoleGuard } from './role-guard.ts';
 import { intactRecords } from './state-mounts.ts';
 
 export interface MountCompareOptions extends CompareOptions {
@@ -52,6 +53,8 @@ interface Subject {
   readonly value: Uint8Array | undefined;
 }
 
+type Pass = readonly [Meaning, readonly DeclaredKind[], isDue?: (subject: Subject) => boolean];
+
 /** Compares the records of two mounts by their declarations, one at a time. It holds only the dependent settings in memory. */
 export class MountComparison {
   readonly #source: MountState<SoundView>;
@@ -59,9 +62,12 @@ export class MountComparison {
   readonly #kinds: readonly DeclaredKind[];
   readonly #options: MountCompareOptions;
   readonly #revivedKeys: RecordAddress[] = [];
+  readonly #roles: RoleGuard;
   #dependents: DependentSettings | undefined;
+  /** Set once a server is held back. The mount's leases then wait, because they may belong to it. */
+  #held: HeldBack | undefined;
   #isCreated = false;
-  #hasBrought = false;
+  readonly #brought = new Set<DeclaredKind>();
   #unreadable: string | undefined;
   #awaitsHsm = false;
 
@@ -75,17 +81,34 @@ export class MountComparison {
     this.#target = target;
     this.#kinds = kinds;
     this.#options = options;
+    this.#roles = new RoleGuard({
+      source,
+      target,
+      sourceKnows: options.sourceKnows,
+      removalOf: (role) => this.#removalOf({ ...role, meaning: 'revocation' }),
+    });
   }
 
   async *differences(): AsyncIterable<Difference> {
     const { meanings = CARRYING_ORDER, createMount } = this.#options;
     let exists = createMount === undefined;
     const kinds = await this.#kindsThatMayDiffer();
-    for (const meaning of CARRYING_ORDER.filter((one) => meanings.includes(one))) {
+    const servers = kinds.filter((one) => this.#options.isWhole && this.#canMove(one));
+    const others = kinds.filter((one) => !servers.includes(one));
+    // Servers come first, so that a static role is only carried to its own. They are deleted after their leases have come.
+    const passes: readonly Pass[] = [
+      ['key', kinds],
+      ['mirror', servers],
+      ['revocation', servers, ({ value }) => value !== undefined],
+      ['mirror', others],
+      ['revocation', kinds, ({ kind, value }) => !value || others.includes(kind)],
+    ];
+    for (const [meaning, some, isDue] of passes.filter(([one]) => meanings.includes(one))) {
       // A mount that stays absent grants nothing.
-      if (meaning === 'revocation' && !exists) break;
-      for (const kind of kinds.filter((one) => this.#hasRule(one, meaning)))
+      if (meaning === 'revocation' && !exists) continue;
+      for (const kind of some.filter((one) => this.#hasRule(one, meaning)))
         for await (const subject of this.#subjects(meaning, kind)) {
+          if (isDue?.(subject) === false) continue;
           const found = await this.#differenceOf(subject).catch((error: unknown) =>
             this.#skip(error),
           );
@@ -339,10 +362,28 @@ export class MountComparison {
   async #carry(subject: Subject, into: CarryTarget, found: Difference): Promise<void> {
     await this.#create(into);
     this.#dependents ??= await this.#findDependents();
-    if (subject.meaning === 'mirror' && !this.#hasBrought) {
-      await this.#bring(into, (kind) => broughtOf(kind) !== undefined);
-      this.#hasBrought = true;
+    try {
+      if (subject.meaning === 'mirror') await this.#prepareMirror(subject, into);
+      await this.#write(subject, into, found);
+    } catch (error) {
+      if (!(error instanceof HeldBack)) throw error;
+      if (this.#canMove(subject.kind)) this.#held ??= error;
+      Object.assign(found, { obstacle: error.obstacle });
+      throw error;
     }
+  }
+
+  /** Brings the records that mirrors need. Static roles wait until their server has been carried. */
+  async #prepareMirror({ kind }: Subject, into: CarryTarget): Promise<void> {
+    if (this.#held && kind.number === mountedKind.lease) throw this.#held;
+    for (const one of this.#kinds.filter(broughtOf)) {
+      if (this.#brought.has(one) || (this.#canMove(kind) && hasServer(one))) continue;
+      await this.#bring(into, (other) => other === one);
+      this.#brought.add(one);
+    }
+  }
+
+  async #write(subject: Subject, into: CarryTarget, found: Difference): Promise<void> {
     const step = async (storage: StorageTransaction) => {
       const change = await this.#compare(subject, storage);
       if (change === undefined) return false;
@@ -354,7 +395,7 @@ export class MountComparison {
       // A key that was removed before may have freed the name.
       if (subject.meaning === 'key' && this.#options.isWhole)
         Object.assign(found, { what: change.what, renamedTo: change.renamedTo });
-      const c = this.#context(storage);
+      const c = this.#context(storage, subject.meaning);
       await change.carry(c);
       const named = subject.value && subject.kind.refersTo?.(subject.path, subject.value);
       for (const { kind, path } of named ?? []) await c.copyIfAbsent(kind, path);
@@ -364,26 +405,30 @@ export class MountComparison {
   }
 
   /** Guards only the kinds that can replace a server, because a guarded write runs twice. */
-  #guard(into: CarryTarget, { number }: DeclaredKind): CarryTarget {
-    const canMove = this.#kinds.some(({ items }) =>
+  #guard(into: CarryTarget, kind: DeclaredKind): CarryTarget {
+    return (this.#canMove(kind) && this.#dependents?.guard(into)) || into;
+  }
+
+  #canMove({ number }: DeclaredKind): boolean {
+    return this.#kinds.some(({ items }) =>
       items?.some(({ serverKinds }) => serverKinds?.includes(number)),
     );
-    return (canMove && this.#dependents?.guard(into)) || into;
   }
 
   /** Skips unreadable records, because the comparison reports them, and they must not hold back the others. */
   async #findDependents(): Promise<DependentSettings> {
     const dependents = new DependentSettings(this.#source, this.#target);
-    const kinds = this.#kinds.filter(({ items }) => items?.some((item) => 'serverOf' in item));
-    for (const kind of this.#options.isWhole ? kinds : [])
+    for (const kind of this.#options.isWhole ? this.#kinds.filter(hasServer) : [])
       for await (const subject of this.#subjects('revocation', kind))
         try {
-          if (!(await this.#differenceOf(subject))?.carry) continue;
-          const { parts = [] } = (await this.#compare(subject, this.#target.storage)) ?? {};
+          const parts = await this.#removalOf(subject);
+          const canCarry = parts !== undefined && !(await this.#isRevived(subject));
+          if (!canCarry && !this.#roles.isLeftBehind(subject)) continue;
           dependents.add({
+            path: this.#roles.pathOf(subject),
             isDeleted: subject.value === undefined,
             serverIn: (state) => this.#serverOf(subject, state),
-            carry: (storage) => this.#carryDependent(subject, parts, storage),
+            carry: canCarry ? (tx) => this.#carryDependent(subject, parts, tx) : undefined,
           });
         } catch (error) {
           this.#skip(error);
@@ -391,19 +436,20 @@ export class MountComparison {
     return dependents;
   }
 
-  /** Parts that another setting owns in the source are left to their own rule, which also brings that setting. */
   async #carryDependent(
     subject: Subject,
     parts: readonly SettingPart[],
     storage: StorageTransaction,
   ): Promise<void> {
-    // A password that was rotated since the comparison began may be the only one that works.
-    if (subject.value === undefined && !(await this.#compare(subject, storage))?.carry) return;
     const c = this.#context(storage);
     await c.copy(subject.kind.number, subject.path);
-    for (const { kind, path, isRetained } of parts)
-      if (isRetained || !this.#source.storage.has(this.#source.mount.area(kind), path))
-        await c.copy(kind, path);
+    for (const { kind, path, isRetained } of parts) if (isRetained) await c.copy(kind, path);
+  }
+
+  async #removalOf(subject: Subject): Promise<readonly SettingPart[] | undefined> {
+    const change = await this.#compare(subject, this.#target.storage);
+    const wasLost = change && this.#options.wasLost?.(this.#described('revocation', change));
+    return wasLost === false ? undefined : change?.parts;
   }
 
   async #bring(into: CarryTarget, isWanted: (kind: DeclaredKind) => boolean): Promise<void> {
@@ -419,7 +465,8 @@ export class MountComparison {
       }
   }
 
-  #context(storage: StorageTransaction): CarryContext {
+  #context(storage: StorageTransaction, meaning?: Meaning): CarryContext {
+    let hasCopiedRole = false;
     const source = this.#source;
     const { mount } = this.#target;
     const put = async (
@@ -433,8 +480,14 @@ export class MountComparison {
     };
     const copy: CarryContext['copy'] = async (kind, path) => {
       const value = unlessProvedDamaged(() => source.storage.get(source.mount.area(kind), path));
+      if (value === DAMAGED) return;
+      const role = this.#kinds.find((one) => one.number === kind && hasServer(one));
+      if (role && this.#options.isWhole) {
+        await this.#roles.beforeCopy({ kind: role, path, value }, storage, meaning === 'mirror');
+        hasCopiedRole = true;
+      } else if (hasCopiedRole) await this.#roles.beforePartCopy({ kind, path }, storage);
       if (value === undefined) storage.delete(mount.area(kind), path);
-      else if (value !== DAMAGED) await put(kind, path, value, source);
+      else await put(kind, path, value, source);
     };
     return {
       storage,
@@ -446,6 +499,10 @@ export class MountComparison {
       write: (kind, path, record) => put(kind, path, encodeRecord(record), this.#target),
     };
   }
+}
+
+function hasServer({ items = [] }: DeclaredKind): boolean {
+  return items.some((item) => 'serverOf' in item);
 }
 
 function broughtOf({ inRestore }: DeclaredKind) {

@@ -1,5 +1,6 @@
 import { invariant } from '../../lib/index.ts';
 import { type MessageOf, message } from '../plugin/messages/message.ts';
+import type { Obstacle } from './difference.ts';
 
 /** The titles of a report's groups, the worst first: if the change is lost, and if it is carried forward. */
 const TITLES = {
@@ -79,6 +80,7 @@ interface Finding {
   readonly event?: string;
   /** The command that repairs it, in its namespace. */
   readonly repair?: string | undefined;
+  readonly obstacle?: Obstacle;
 }
 
 interface Tally {
@@ -113,7 +115,8 @@ export class RestoreReport {
     const sort =
       finding.renamedTo === undefined ? `${mount} ${what.split(' ', 1).join('')} ${event}` : '';
     const items = tally.named.get(sort) ?? [];
-    items.push({ namespace, path, what: describe(finding, isCarried) });
+    const repair = finding.repair ?? this.#advice(finding);
+    items.push({ namespace, path, what: describe({ ...finding, repair }, isCarried) });
     tally.named.set(sort, items);
     if (tally.total - tally.hidden > this.#limit(meaning, isCarried)) shorten(tally.named, sort);
   }
@@ -148,6 +151,19 @@ export class RestoreReport {
       if (total > items.length) lines.push(`${title}: ${total - items.length} more${unseen}`);
       return lines;
     });
+  }
+
+  #advice({ namespace, obstacle }: Finding): string | undefined {
+    if (obstacle === undefined) return undefined;
+    const { reason, paths } = obstacle;
+    const named = paths.slice(0, NAMED_MAX.brief).filter((one) => this.#sight?.(namespace, one));
+    const unnamed = paths.length - named.length;
+    const list = [...named, ...(unnamed > 0 ? [`${unnamed} not named here`] : [])].join(', ');
+    const step =
+      reason === 'used'
+        ? `delete the static roles or libraries that are in the way (${list || 'those with the same account'})`
+        : `configure the server that ${list || 'it'} belongs to`;
+    return `${step}, and run carry-forward again`;
   }
 
   #limit(meaning: Finding['meaning'], isCarried: boolean): number {

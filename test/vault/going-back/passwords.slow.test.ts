@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { firstAccount } from '../../../src/plugins/account-rotation/index.ts';
+import { kinds as aws, ONLY } from '../../../src/plugins/engines/aws/records.ts';
+import { staticKeys } from '../../../src/plugins/engines/aws/static-keys.ts';
 import { CONFIG_KEY } from '../../../src/plugins/engines/directory/config/config.ts';
 import { accounts, kinds } from '../../../src/plugins/engines/directory/records.ts';
 import { encodeRecord } from '../../../src/vault/index.ts';
@@ -11,6 +13,11 @@ import { startSampleServers } from '../../harness/settings/sample-servers.ts';
 import type { Call } from '../../harness/settings/samples.ts';
 import { startVault } from '../../harness/vault.ts';
 import { rewindableVault, twoStates } from './two-states.ts';
+
+const ELSEWHERE = {
+  connection_url: 'postgresql://{{username}}:{{password}}@127.0.0.1:1/postgres',
+  verify_connection: false,
+};
 
 describe.runIf(hasPostgres)('with PostgreSQL', () => {
   let db: Postgres;
@@ -44,7 +51,10 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     await v.write('database/static-roles/reports', account);
     const creation_statements = [`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`];
     await v.write('database/roles/app', { db_name: 'app', creation_statements, default_ttl: '1h' });
-    return { ...v, admin, account, connect, login: () => v.ask('GET database/creds/app') };
+    const login = () => v.ask('GET database/creds/app');
+    const port = async () =>
+      Number(/127\.0\.0\.1:(\d+)/.exec((await v.send('GET database/config/app')).text)?.[1]);
+    return { ...v, admin, account, connect, login, port };
   }
 
   test('passwords work again, and leases end when they should', async () => {
@@ -133,8 +143,7 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     });
 
     await v.ask('DELETE database/static-roles/reports');
-    const connection_url = 'postgresql://{{username}}:{{password}}@127.0.0.1:1/postgres';
-    await v.connect('app', { connection_url, verify_connection: false });
+    await v.connect('app', ELSEWHERE);
     await v.restore();
     expect(await v.carryExcept('database')).toEqual({
       excepted: [],
@@ -149,8 +158,7 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
       await using v = await databaseVault();
       await v.save();
       await v.ask('DELETE database/static-roles/reports');
-      const connection_url = 'postgresql://{{username}}:{{password}}@127.0.0.1:1/postgres';
-      if (event === 'moved') await v.connect('app', { connection_url, verify_connection: false });
+      if (event === 'moved') await v.connect('app', ELSEWHERE);
       else await v.ask('DELETE database/config/app');
       await v.restore();
       for await (const _ of v.interruptions('database/static-roles/reports')) {
@@ -168,8 +176,7 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
       await using v = await databaseVault();
       await v.save();
       await v.ask('DELETE database/static-roles/reports');
-      const connection_url = 'postgresql://{{username}}:{{password}}@127.0.0.1:1/postgres';
-      if (event === 'moved') await v.connect('app', { connection_url, verify_connection: false });
+      if (event === 'moved') await v.connect('app', ELSEWHERE);
       if (event === 'deleted') await v.ask('DELETE database/config/app');
       await v.restore();
       await v.write('database/rotate-role/reports');
@@ -178,20 +185,103 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
         ...v.account,
         username: `${v.account.username}b`,
       });
-      const reported: string[] = [];
-      await v.compare({}, async ({ carry, what }) => {
-        await carry?.(v);
-        if (!carry && what.startsWith('static role')) reported.push(what);
-      });
-      const { keys } = await v.ask('LIST database/static-roles');
-      expect([keys, reported]).toEqual([['later', 'reports'], ['static role reports, deleted']]);
+      const reported = await v.tryToCarry();
+      expect((await v.ask('LIST database/static-roles')).keys).toEqual(['later', 'reports']);
+      expect(reported).toContain('static role reports, deleted (at database)');
+      expect(reported.length > 1).toBe(event === 'moved');
+      if (event !== 'moved') return;
+
+      expect(reported).toContainEqual(
+        expect.stringMatching(
+          /^database connection app, replaced.*\(database\/static-roles\/\w+, database\/static-roles\/\w+\)/,
+        ),
+      );
+      expect(await v.port()).toBe(db.port);
+      await v.write('database/rotate-role/reports');
+      for (const name of ['later', 'reports']) await v.ask(`DELETE database/static-roles/${name}`);
+      expect(await v.tryToCarry()).toEqual([]);
+      expect(await v.port()).toBe(1);
     },
   );
+
+  test.each(['moved', 'unchanged'])(
+    'a static role that rotates during the comparison keeps its password and its server: %s',
+    async (event) => {
+      await using v = await databaseVault();
+      await v.save();
+      await v.ask('DELETE database/static-roles/reports');
+      if (event === 'moved') await v.connect('app', ELSEWHERE);
+      await v.restore();
+      await v.tryToCarry(() => v.write('database/rotate-role/reports'));
+      await db.queryAs(await v.ask('GET database/static-creds/reports'), 'SELECT 1');
+      expect(await v.port()).toBe(db.port);
+    },
+  );
+
+  test('a static role is only carried to its own server, also if that was configured again', async () => {
+    await using v = await databaseVault();
+    await v.ask('DELETE database/static-roles/reports');
+    await v.save();
+    await v.write('database/static-roles/reports', v.account);
+    await v.restore();
+    await v.connect('app', ELSEWHERE);
+    expect(await v.tryToCarry()).toContainEqual(
+      expect.stringMatching(/^password of the static role reports.*configure the server/),
+    );
+    expect((await v.send('GET database/static-roles/reports')).status).toBe(404);
+    await v.connect('app');
+    await v.tryToCarry();
+    await db.queryAs(await v.ask('GET database/static-creds/reports'), 'SELECT 1');
+  });
+
+  test("the password of another server's account does not replace that of a static role", async () => {
+    await using v = await databaseVault();
+    await v.save();
+    await v.ask('DELETE database/static-roles/reports');
+    const connection_url = `postgresql://{{username}}:{{password}}@localhost:${db.port}/template1?sslmode=disable`;
+    await v.connect('app', { connection_url });
+    await v.write('database/static-roles/reports', v.account);
+    await v.restore();
+    const { password } = await v.ask('GET database/static-creds/reports');
+    await v.connect('app');
+    expect(await v.tryToCarry()).toContainEqual(expect.stringContaining('configure the server'));
+    expect((await v.ask('GET database/static-creds/reports')).password).toBe(password);
+  });
+
+  test('a static role whose deletion no restore has undone holds its server back', async () => {
+    await using v = await databaseVault();
+    await v.save();
+    await v.ask('DELETE database/static-roles/reports');
+    await v.connect('app', ELSEWHERE);
+    await v.restore();
+    const carrying = v.compare({ wasLost: () => false }, ({ carry }) => carry?.(v));
+    await expect(carrying).rejects.toThrow('in the way');
+    await db.queryAs(await v.ask('GET database/static-creds/reports'), 'SELECT 1');
+  });
+
+  test("no interruption gives a static role's previous account to the new server", async () => {
+    await using v = await databaseVault();
+    await v.save();
+    await v.ask('DELETE database/static-roles/reports');
+    const connection_url = `postgresql://{{username}}:{{password}}@localhost:${db.port}/template1?sslmode=disable`;
+    await v.connect('app', { connection_url });
+    const username = `${v.account.username}b`;
+    await db.query(`CREATE ROLE ${username} LOGIN`);
+    await v.write('database/static-roles/reports', { ...v.account, username });
+    await v.restore();
+    const pair = async () => [
+      (await v.send('GET database/config/app')).text.includes('localhost'),
+      (await v.ask('GET database/static-creds/reports')).username === username,
+    ];
+    for await (const _ of v.interruptions()) expect(new Set(await pair()).size).toBe(1);
+    expect(await pair()).toEqual([true, true]);
+    expect(await v.differences()).toEqual([]);
+  });
 
   test('a lease is written once while a static role waits for its server', async () => {
     await using v = await databaseVault();
     await v.save();
-    await v.login();
+    const login = await v.login();
     await v.login();
     await v.ask('DELETE database/static-roles/reports');
     await v.ask('DELETE database/config/app');
@@ -209,6 +299,8 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     });
     // The first lease also brings the records that leases need.
     expect(counts.slice(1)).toEqual([1]);
+    await v.write('sys/leases/revoke', { lease_id: login.lease_id });
+    expect(await exists(login)).toBe(false);
   });
 
   test('an excepted static role survives interruptions if its server stays', async () => {
@@ -392,6 +484,52 @@ describe.runIf(hasDirectory)('with a directory that has moved', () => {
     },
   );
 
+  test.each([
+    ['rotate-role/reports', 'static-role/reports'],
+    ['library/team/check-out', 'library/team'],
+  ])('after %s, it waits until %s is deleted, and so do its new roles', async (used, path) => {
+    await using v = await directoryVault();
+    await v.restore();
+    await v.write(`ldap/${used}`);
+    if (path === 'library/team') await v.write('ldap/library/team/check-out');
+    expect(await v.tryToCarry()).toContainEqual(expect.stringContaining(`(ldap/${path})`));
+    expect(await v.hasMoved()).toBe(false);
+    expect((await v.accounts()).roles).not.toContain('new');
+    expect(await v.refused()).toEqual([]);
+
+    const service_account_names = (await v.accounts()).library;
+    await v.write('ldap/library/manage/team/check-in', { service_account_names });
+    await v.ask(`DELETE ldap/${path}`);
+    await v.tryToCarry();
+    expect(await v.hasMoved()).toBe(true);
+    expect((await v.ask('LIST ldap/static-role')).keys).toEqual(['new']);
+  });
+
+  test('a static role that was created again for another account releases the previous one', async () => {
+    await using v = await directoryVault();
+    await v.save();
+    await v.ask('DELETE ldap/static-role/new');
+    await v.addRole('new', 'reports');
+    await v.restore();
+    expect(await v.tryToCarry()).toEqual([]);
+    expect((await v.ask('GET ldap/static-cred/new')).username).toBe('reports');
+    await v.addRole('freed', 'renamed');
+    expect(await v.refused()).toEqual([]);
+  });
+
+  test('an account stays with the role that got it after the restore', async () => {
+    await using v = await directoryVault();
+    await v.save();
+    await v.addRole('before', 'reports');
+    await v.restore();
+    const dn = (await v.ask('GET ldap/config')).binddn.replace('cn=vault', 'cn=reports');
+    await v.write('ldap/static-role/after', { username: 'alias', dn, rotation_period: '24h' });
+    expect(await v.tryToCarry()).toEqual([
+      expect.stringMatching(/^password of the static role before.*those with the same account/),
+    ]);
+    expect((await v.accounts()).roles).toEqual(['after', 'new']);
+  });
+
   test('many large libraries are narrowed together with it', async () => {
     await using v = await rewindableVault('ldap');
     const mount = await v.mountAt('ldap');
@@ -424,6 +562,47 @@ describe.runIf(hasDirectory)('with a directory that has moved', () => {
     await v.carry();
     const account = await v.transact((storage) => accounts.read({ storage, mount }, 'shared'));
     expect(account?.login.password).toBe('');
+  });
+});
+
+describe('with AWS', () => {
+  async function awsVault() {
+    const v = await rewindableVault('aws');
+    const mount = await v.mountAt('aws');
+    const put = (kind: number, name: string, record: object) =>
+      v.transact((storage) => storage.put(mount.area(kind), [name], encodeRecord(record)));
+    const connect = (account: string) => put(aws.root, ONLY, { account });
+    const setKey = (username: string, secret: string) =>
+      put(aws.staticKey, username, { key: { id: secret, secret }, createdAtMs: 1 });
+    const keys = () =>
+      v.transact(async (storage) => {
+        const read = (name: string) => staticKeys.read({ storage, mount }, name);
+        return ['one', 'two'].map((name) => read(name)?.isLeaving ?? read(name)?.key?.secret);
+      });
+    await connect('1');
+    await put(aws.staticRole, 'app', { username: 'one' });
+    await setKey('one', 'first');
+    await v.save();
+    return { ...v, mount, put, connect, setKey, keys };
+  }
+
+  test('no interruption deletes the key of a role that was created again for another user', async () => {
+    await using v = await awsVault();
+    await v.transact((storage) => storage.delete(v.mount.area(aws.staticKey), ['one']));
+    await v.put(aws.staticRole, 'app', { username: 'two' });
+    await v.setKey('two', 'second');
+    await v.restore();
+    for await (const _ of v.interruptions()) expect(await v.keys()).toEqual([undefined, 'second']);
+    expect(await v.keys()).toEqual([undefined, 'second']);
+  });
+
+  test("a static role's key is not carried to another account", async () => {
+    await using v = await awsVault();
+    await v.setKey('one', 'second');
+    await v.restore();
+    await v.connect('2');
+    expect(await v.tryToCarry()).toEqual([expect.stringContaining('configure the server')]);
+    expect(await v.keys()).toEqual(['first', undefined]);
   });
 });
 

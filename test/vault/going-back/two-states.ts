@@ -1,6 +1,7 @@
 import { assert, expect } from 'vitest';
 import { SEALED_SPACE } from '../../../src/barrier/index.ts';
 import { quietLogger } from '../../../src/lib/telemetry/index.ts';
+import { tryToCarry } from '../../../src/server/backups/restore/compare-states.ts';
 import { plugins } from '../../../src/server/plugins.ts';
 import {
   type CompareOptions,
@@ -159,6 +160,15 @@ export function twoStates(v: VaultFixture) {
           },
         });
       }),
+    /** Carries what it can, as the command does. @returns the report's lines on the rest. */
+    async tryToCarry(before?: (difference: Difference) => unknown) {
+      const report = new RestoreReport(() => true);
+      await compare({}, async (one) => {
+        await before?.(one);
+        if (!(await tryToCarry(one, { transact }, quietLogger))) report.add(one);
+      });
+      return report.groups().flatMap(({ items }) => items.map(({ what }) => what));
+    },
     /** Carries with exceptions. @returns the differences that they have let go back, and the warnings. */
     carryExcept: (...paths: readonly string[]) => carryExcept(paths),
     /** Carries with exceptions, but is interrupted after each write. It yields before each repeat. */

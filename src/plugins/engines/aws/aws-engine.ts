@@ -54,6 +54,7 @@ export function awsEngine({
                 ['static role', 'static-roles/{name}'],
                 {
                   isOnlyDeletion: true,
+                  accountsOf: ({ username }) => [username],
                   parts: ({ username }) => [{ kind: kinds.staticKey, path: [username] }],
                 },
               ),

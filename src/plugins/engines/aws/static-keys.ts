@@ -1,8 +1,10 @@
 import { hex } from '../../../lib/index.ts';
 import {
   decodeRecord,
+  HeldBack,
   MountRecords,
   type MountRef,
+  type MountState,
   type RecordKind,
   type WritesMount,
 } from '../../../vault/index.ts';
@@ -17,7 +19,7 @@ import {
 import { accessKeys } from './access-keys.ts';
 import { accountOf, type KnownRoot, knownRoot } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
-import { kinds } from './records.ts';
+import { kinds, rootOf } from './records.ts';
 
 /** The keys of a user that a static role manages. */
 export interface StaticKey extends RotatingKey {
@@ -59,6 +61,13 @@ export function staticRotation(
   };
 }
 
+async function roleOfUser({ storage, mount }: MountState, username: string) {
+  for await (const { path, value } of storage.walk(mount.area(kinds.staticRole), []))
+    if (decodeRecord<{ readonly username: string }>(value).username === username)
+      return { kind: kinds.staticRole, path };
+  return undefined;
+}
+
 /** Replaces keys that are due, and deletes those of roles that are gone. */
 export function staticKeyRecords(deps: AwsDeps, rotator: KeyRotator): RecordKind {
   return {
@@ -66,11 +75,18 @@ export function staticKeyRecords(deps: AwsDeps, rotator: KeyRotator): RecordKind
     inRestore: cloudKeyInRestore({
       label: ['access key of the static user', 'static-roles/{name}'],
       repair: (mount) => `strongroom delete ${mount}/static-roles/ROLE, and write that role again`,
-      // A take-back removes a revived role, but only the vault can delete the key that this has created since.
-      async added(c, username) {
-        for await (const { value } of c.storage.walk(c.mount.area(kinds.staticRole), []))
-          if (decodeRecord<{ readonly username: string }>(value).username === username) return;
-        dropKeys(c, username);
+      async carried(c, pair) {
+        const { source, target } = pair;
+        const [username = ''] = pair.path;
+        const [own, present] = [source, c].map((state) => rootOf(state)?.account);
+        if (own && present && own !== present)
+          throw new HeldBack({ reason: 'elsewhere', paths: [] });
+        if (target.value || (await roleOfUser(c, username))) return;
+        const role = await roleOfUser(source, username);
+        const isRecreated = role && c.storage.has(c.mount.area(role.kind), role.path);
+        if (isRecreated && (await pair.isSourceLaterAt(role))) await c.copy(role.kind, role.path);
+        // A take-back removes a revived role, but only the vault can delete the key that this has created since.
+        else dropKeys(c, username);
       },
       async isAccepted({ mount, transact }, username, key) {
         const known = await transact((storage) => knownRoot({ storage, mount }));

@@ -69,7 +69,7 @@ export function databaseEngine({
         role: mountSetup,
         staticRole: {
           inRestore: { mirror: staticRoleRule(databases) },
-          items: [staticRoleItem],
+          items: [staticRoleItem(databases)],
           inMerge: 'if-missing',
         },
         accountOwner: { partOf: kinds.staticRole },

@@ -40,11 +40,19 @@ export const connectionItem = settingItem<Connection>(CONNECTION, {
     source?.id !== target.id && retireConnection(c, name, target),
 });
 
-export const staticRoleItem: Item = {
-  ...settingItem(STATIC_ROLE, { isOnlyDeletion: true, parts: partsOf }),
-  serverOf: (c, value) => connections.read(c, decodeRecord<StaticRole>(value).dbName)?.id,
+export const staticRoleItem = (databases: Databases): Item => ({
+  ...settingItem(STATIC_ROLE, { isOnlyDeletion: true, accountsOf: ownerRecords, parts: partsOf }),
+  serverOf: (c, value) => connectionOf(c, value)?.id,
+  sharesServer(one, other, value) {
+    const [first, second] = [one, other].map((c) => connectionOf(c, value));
+    return first !== undefined && second !== undefined && databases.isSameServer(first, second);
+  },
   serverKinds: [kinds.connection],
-};
+});
+
+function connectionOf(c: MountState, role: Uint8Array): Connection | undefined {
+  return connections.read(c, decodeRecord<StaticRole>(role).dbName);
+}
 
 /** A connection with another id has its own password and leases, which need it. */
 export const connectionRule: MirrorRule = {

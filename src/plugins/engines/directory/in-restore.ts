@@ -1,3 +1,4 @@
+import { urlsOf } from '../../../outbound/ldap/index.ts';
 import {
   decodePair,
   describedAs,
@@ -17,7 +18,14 @@ import { entryOf, type StaticRole } from './static/static-role-records.ts';
 
 /** The directory that a mount's passwords belong to. */
 const serverOf = (c: MountState) => JSON.stringify(directoryConfig.read(c)?.url);
-export const server = { serverOf, serverKinds: [kinds.config, kinds.root] };
+export const server = {
+  serverOf,
+  sharesServer(one: MountState, other: MountState): boolean {
+    const [first, second] = [one, other].map((c) => directoryConfig.read(c));
+    return !!first && !!second && urlsOf(first).some((url) => urlsOf(second).includes(url));
+  },
+  serverKinds: [kinds.config, kinds.root],
+};
 
 export const rootUse: AccountUse = {
   isNeededBy: ({ target }) => directoryConfig.read(target) === undefined,
@@ -73,16 +81,22 @@ function dnOf(c: MountState, { kind, path }: RecordAddress, key: string): string
 
 export const staticRoleItem = settingItem<StaticRole>(['static role', 'static-role/{name}'], {
   isOnlyDeletion: true,
+  accountsOf: (role) => ownerPaths(entryOf(role)),
   parts: (role, path) => [{ kind: kinds.order, path }, ...partsOf(entryOf(role))],
 });
 
 export const libraryItem = settingItem<AccountSet>(['library', 'library/{name}'], {
   widenedBy: { maxTtlMs: 'growth' },
-  parts: ({ serviceAccountNames, foundAt }) =>
-    serviceAccountNames.flatMap((username) =>
-      partsOf({ username, dn: foundAt[accountKey(username)] ?? '' }),
-    ),
+  accountsOf: (library) => entriesOf(library).flatMap(ownerPaths),
+  parts: (library) => entriesOf(library).flatMap(partsOf),
 });
+
+function entriesOf({ serviceAccountNames, foundAt }: AccountSet): OwnedAccount[] {
+  return serviceAccountNames.map((username) => ({
+    username,
+    dn: foundAt[accountKey(username)] ?? '',
+  }));
+}
 
 export const isOwnerNeededBy = (pair: RecordPair, newer: RecordAddress) =>
   isOwnedBy(pair.source, newer, decodePair<Owner>(pair).source);

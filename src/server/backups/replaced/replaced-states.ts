@@ -207,8 +207,11 @@ export class ReplacedStates {
       isShared(revision);
     const meanings = scope === 'revocations' ? (['revocation'] as const) : undefined;
     const copy = this.copyOf(state);
+    const wasLost = (one: Difference) =>
+      isMarked ? digestsOf(state, one).some((digest) => copy.wasLost(digest)) : !one.isAutomatic;
     const options = {
       ...span,
+      wasLost,
       nowMs,
       allowedFormat: FEATURES.replacedStates.format,
       sourceKnows,
@@ -216,11 +219,8 @@ export class ReplacedStates {
     };
     for await (const one of goingBack.differences(source.view, target.view, options)) {
       if (withRewritten && one.isAutomatic && one.meaning === 'revocation') continue;
-      const isLost = isMarked
-        ? digestsOf(state, one).some((digest) => copy.wasLost(digest))
-        : !one.isAutomatic;
       if (state.losses === 'revocations' && one.meaning !== 'revocation') continue;
-      if (one.meaning === 'unreadable' ? one.awaitsHsm === true : isLost) yield one;
+      if (one.meaning === 'unreadable' ? one.awaitsHsm === true : wasLost(one)) yield one;
     }
   }
 

@@ -306,7 +306,7 @@ export class RestoreAttempt {
       if (isCarried || !isRecoverable(one)) continue;
       if (awaitsHsm) this.#losses = 'unknown';
       else if (this.#losses === 'none') this.#losses = 'marked';
-      this.#mayLoseKeys ||= awaitsHsm || meaning === 'key';
+      this.#mayLoseKeys ||= awaitsHsm || meaning === 'key' || one.obstacle !== undefined;
       yield one;
     }
   }

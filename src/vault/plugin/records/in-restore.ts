@@ -37,6 +37,12 @@ export interface Item {
   serverOf?(c: MountState, value: Uint8Array): string | undefined;
   /** With `serverOf`: the kinds of records whose rules can replace that server. */
   readonly serverKinds?: readonly number[];
+  /** With `serverOf`: whether two states reach the same server, although their settings for it differ. */
+  sharesServer?(one: MountState, other: MountState, value: Uint8Array): boolean;
+  /** With `serverOf`: whether a record manages accounts that another version of it, or its deletion, gives up. */
+  readonly losesAccounts?:
+    | ((value: Uint8Array, other: Uint8Array | undefined) => boolean)
+    | undefined;
   /** Their rule of revocations in a whole restore. A restore of their mount still sets them back. */
   readonly stays?: RestoreRule;
 }

@@ -1,6 +1,7 @@
 /** The rule by which a whole restore leaves a setting deleted or narrowed. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Payload } from '../../../lib/index.ts';
+import { decodeRecord } from '../../records/record-areas.ts';
 import type { Widening } from '../operations/operation.ts';
 import type {
   CarryContext,
@@ -19,6 +20,8 @@ interface Options<Stored> extends Pick<Item, 'only'> {
   readonly defaults?: object | undefined;
   /** Set if changes restrict nothing, so that only a deletion stays. */
   readonly isOnlyDeletion?: boolean;
+  /** The accounts of an outside server that it manages. The removal of one always stays, and the comparison deletes its parts. */
+  accountsOf?(record: Stored): readonly unknown[];
   /** `FieldSpec.widenedBy` for the fields of the record. */
   readonly widenedBy?: Widenings;
   /** The records that move with it, such as the password for its address. */
@@ -41,7 +44,22 @@ export function settingItem<Stored extends object>(
   label: Label,
   options: Options<Stored> = {},
 ): Item {
-  return { label, only: options.only, stays: { compare: (pair) => compare(pair, label, options) } };
+  return {
+    label,
+    only: options.only,
+    losesAccounts:
+      options.accountsOf &&
+      ((value, other) =>
+        losesAccounts(options, decodeRecord<Stored>(value), other && decodeRecord<Stored>(other))),
+    stays: { compare: (pair) => compare(pair, label, options) },
+  };
+}
+
+function losesAccounts<Stored>(options: Options<Stored>, record?: Stored, other?: Stored): boolean {
+  const accountsOf = (one?: Stored) =>
+    ((one && options.accountsOf?.(one)) || []).map((account) => JSON.stringify(account));
+  const retained = new Set(accountsOf(other));
+  return accountsOf(record).some((account) => !retained.has(account));
 }
 
 async function compare<Stored extends object>(
@@ -54,13 +72,15 @@ async function compare<Stored extends object>(
   if (!pair.isSourceLater || (target ?? defaults) === undefined) return undefined;
   if (
     source &&
+    !losesAccounts(options, target, source) &&
     (isOnlyDeletion || isWidened(widenedBy, { ...defaults, ...source }, { ...defaults, ...target }))
   )
     return undefined;
   const [retained = [], previous = []] = [source, target].map(
     (one) => one && options.parts?.(one, pair.path, source),
   );
-  const { carry, ...change } = copyChange(pair, label, () => [...retained, ...previous]);
+  const copied = options.accountsOf ? retained : [...retained, ...previous];
+  const { carry, ...change } = copyChange(pair, label, () => copied);
   if (await options.isNeeded?.(pair)) return change;
   const parts = differingParts(pair, retained, previous);
   // A password that the target has rotated since may be the only one that works.
