@@ -168,7 +168,13 @@ async function compareFloor(): Promise<void> {
   writeFileSync(folder.file('node.pem'), `${privateKey}${certificate}`);
   await using bare = await startFloor(folder.file('node.pem'), folder.file(''), 'h2');
   const target = { urls: [bare.url], caFile, token: peer.token, workers: WORKERS };
+  await store(peer, KV_READ);
+  using peak = new PeakMemory(
+    [...names.map(() => bare.pid), (await leaderOf(vault)).pid],
+    privateMegabytesOfTree,
+  );
   const requests = {
+    'KV 2 read': KV_READ,
     'sys/seal-status': { path: 'sys/seal-status' },
     'new connections': CONNECTING,
   };
@@ -180,6 +186,7 @@ async function compareFloor(): Promise<void> {
         side === peer ? load(peer, plan) : runGoLoad({ ...target, ...plan }, [bare.pid]),
     );
     addRates(`bare Node instead of ours: ${name}`, await inRounds(loads));
+    if (request === KV_READ) addRow('bare Node instead of ours: MB in those', peak.megabytes);
   }
 }
 
