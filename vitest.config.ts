@@ -94,7 +94,8 @@ export default defineConfig({
     globalSetup: ['test/harness/current-build.ts', 'test/harness/test-run.ts'],
     setupFiles: ['test/harness/file-setup.ts'],
     // More than CI has cores, because many tests wait for processes and disks, and the long ones wait most.
-    maxWorkers: hasLongTests ? 4 : 3,
+    // In the suite "all", two quiet files run beside these.
+    maxWorkers: hasLongTests && suite !== 'all' ? 4 : 3,
     restoreMocks: true,
     unstubEnvs: true,
     // Old test files leave their vaults on the heap, and V8 would mark all of it for every 64 MB of new buffers.
