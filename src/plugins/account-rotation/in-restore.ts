@@ -45,6 +45,8 @@ export interface AccountUse
   successor?(pair: RecordPair, username: string): Promise<RotatingAccount | undefined>;
   /** The records that make up the address. */
   settings?(c: MountState, key: string): readonly RecordAddress[];
+  /** The other roles of the target that have the account, with their parts. They move with it, too. */
+  displaced?(pair: RecordPair): readonly RecordAddress[];
 }
 
 interface AccountOptions extends AccountUse {
@@ -115,7 +117,8 @@ function carryOf(pair: RecordPair, options: AccountOptions): Change['carry'] {
       const settings = [pair.source, pair.target].flatMap(
         (state) => options.settings?.(state, key) ?? [],
       );
-      for (const { kind, path } of [...settings, pair]) await c.copy(kind, path);
+      const displaced = options.displaced?.(pair) ?? [];
+      for (const { kind, path } of [...displaced, ...settings, pair]) await c.copy(kind, path);
     };
   }
   const known = [...loginsOf(target), ...(target.candidates ?? [])];
@@ -181,12 +184,13 @@ export function cloudKeyInRestore(options: KeyOptions): InRestore {
       isNeededBy: ({ target: { storage, mount } }) =>
         settings.some(({ kind, path }) => !storage.has(mount.area(kind), path)),
       compare(pair) {
-        const { source, target } = decodePair<RotatingKey>(pair);
+        const { source, target } = decodePair<RotatingKey & { readonly isLeaving?: boolean }>(pair);
         if (source === undefined) return undefined;
         if (target !== undefined) {
           const isSame =
             isSameSecret(source.key?.secret ?? '', target.key?.secret ?? '') &&
-            source.next?.id === target.next?.id;
+            source.next?.id === target.next?.id &&
+            source.isLeaving === target.isLeaving;
           // The target's record is also written by a rotation that fails with the outdated key.
           const isOutdated =
             source.createdAtMs > target.createdAtMs &&

@@ -368,7 +368,9 @@ export class MountComparison {
     } catch (error) {
       if (!(error instanceof HeldBack)) throw error;
       if (this.#canMove(subject.kind)) this.#held ??= error;
-      Object.assign(found, { obstacle: error.obstacle });
+      // Advice to configure the server by hand would move the very roles that hold it back.
+      const { obstacle } = error.obstacle.reason === 'elsewhere' ? (this.#held ?? error) : error;
+      Object.assign(found, { obstacle });
       throw error;
     }
   }

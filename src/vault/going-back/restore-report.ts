@@ -161,7 +161,7 @@ export class RestoreReport {
     const list = [...named, ...(unnamed > 0 ? [`${unnamed} not named here`] : [])].join(', ');
     const step =
       reason === 'used'
-        ? `delete the static roles or libraries that are in the way (${list || 'those with the same account'})`
+        ? `delete the static roles or libraries that are in the way (${list || 'those that have used its accounts since the restore'})`
         : `configure the server that ${list || 'it'} belongs to`;
     return `${step}, and run carry-forward again`;
   }

@@ -62,22 +62,23 @@ export class RoleGuard {
     const parts = await this.#options.removalOf(role);
     if (parts === undefined) throw held('used');
     for (const part of parts) {
-      const lost = !part.isRetained && this.#differing(part, storage);
-      if (!lost) continue;
-      // The rule knows only the compared view, and a rotation may have ended since.
-      if (!isDeepStrictEqual(lost, intact(target, part))) throw held('used');
+      if (part.isRetained || !this.#differing(part, storage)) continue;
+      if (await this.#isNewer(part, storage)) throw held('used');
       storage.delete(target.mount.area(part.kind), part.path);
     }
   }
 
-  /** Runs before a part of a role is copied. @throws HeldBack if another role has taken the account after the restore. */
+  /** Runs before a part of a role is copied. @throws HeldBack if the account was used or taken after the restore. */
   async beforePartCopy(part: RecordAddress, storage: StorageView): Promise<void> {
     if (await this.#isNewer(part, storage)) throw new HeldBack({ reason: 'used', paths: [] });
   }
 
   async #isNewer(record: RecordAddress, storage: StorageView): Promise<boolean> {
     const { target, sourceKnows } = this.#options;
-    if (!this.#differing(record, storage)) return false;
+    const present = this.#differing(record, storage);
+    if (present === undefined) return false;
+    // Revisions are those of the compared view, and a rotation may have ended since.
+    if (!isDeepStrictEqual(present, intact(target, record))) return true;
     const stamp = await target.storage.stampOf(target.mount.area(record.kind), record.path);
     return sourceKnows?.(stamp?.revision ?? 0, 'mirror') === false;
   }

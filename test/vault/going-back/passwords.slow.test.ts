@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { firstAccount } from '../../../src/plugins/account-rotation/index.ts';
 import { kinds as aws, ONLY } from '../../../src/plugins/engines/aws/records.ts';
-import { staticKeys } from '../../../src/plugins/engines/aws/static-keys.ts';
+import { dropKeys, staticKeys } from '../../../src/plugins/engines/aws/static-keys.ts';
 import { CONFIG_KEY } from '../../../src/plugins/engines/directory/config/config.ts';
 import { accounts, kinds } from '../../../src/plugins/engines/directory/records.ts';
 import { encodeRecord } from '../../../src/vault/index.ts';
@@ -248,6 +248,22 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     expect((await v.ask('GET database/static-creds/reports')).password).toBe(password);
   });
 
+  test.each(['rotated', 'unused'])(
+    'a renamed static role never shares its account: %s',
+    async (use) => {
+      await using v = await databaseVault();
+      await v.save();
+      await v.ask('DELETE database/static-roles/reports');
+      await v.write('database/static-roles/renamed', v.account);
+      await v.restore();
+      if (use === 'rotated') await v.write('database/rotate-role/reports');
+      await v.tryToCarry();
+      const name = use === 'rotated' ? 'reports' : 'renamed';
+      expect((await v.ask('LIST database/static-roles')).keys).toEqual([name]);
+      expect(await v.refused()).toEqual([]);
+    },
+  );
+
   test('a static role whose deletion no restore has undone holds its server back', async () => {
     await using v = await databaseVault();
     await v.save();
@@ -492,7 +508,9 @@ describe.runIf(hasDirectory)('with a directory that has moved', () => {
     await v.restore();
     await v.write(`ldap/${used}`);
     if (path === 'library/team') await v.write('ldap/library/team/check-out');
-    expect(await v.tryToCarry()).toContainEqual(expect.stringContaining(`(ldap/${path})`));
+    const reported = (await v.tryToCarry()).join();
+    expect(reported).toContain(`(ldap/${path})`);
+    expect(reported).not.toContain('configure the server');
     expect(await v.hasMoved()).toBe(false);
     expect((await v.accounts()).roles).not.toContain('new');
     expect(await v.refused()).toEqual([]);
@@ -525,7 +543,7 @@ describe.runIf(hasDirectory)('with a directory that has moved', () => {
     const dn = (await v.ask('GET ldap/config')).binddn.replace('cn=vault', 'cn=reports');
     await v.write('ldap/static-role/after', { username: 'alias', dn, rotation_period: '24h' });
     expect(await v.tryToCarry()).toEqual([
-      expect.stringMatching(/^password of the static role before.*those with the same account/),
+      expect.stringMatching(/^password of the static role before.*have used its accounts/),
     ]);
     expect((await v.accounts()).roles).toEqual(['after', 'new']);
   });
@@ -594,6 +612,27 @@ describe('with AWS', () => {
     await v.restore();
     for await (const _ of v.interruptions()) expect(await v.keys()).toEqual([undefined, 'second']);
     expect(await v.keys()).toEqual([undefined, 'second']);
+  });
+
+  test('the key of a deleted role is still deleted at AWS', async () => {
+    await using v = await awsVault();
+    await v.transact((storage) => {
+      storage.delete(v.mount.area(aws.staticRole), ['app']);
+      dropKeys({ storage, mount: v.mount }, 'one');
+    });
+    await v.restore();
+    await v.carry();
+    expect(await v.keys()).toEqual([true, undefined]);
+  });
+
+  test('a new role is carried to the same account at another endpoint', async () => {
+    await using v = await awsVault();
+    await v.put(aws.staticRole, 'other', { username: 'two' });
+    await v.setKey('two', 'second');
+    await v.restore();
+    await v.put(aws.root, ONLY, { account: '1', iamEndpoint: 'http://127.0.0.1:1' });
+    await v.tryToCarry();
+    expect(await v.keys()).toEqual(['first', 'second']);
   });
 
   test("a static role's key is not carried to another account", async () => {

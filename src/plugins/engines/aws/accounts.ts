@@ -1,6 +1,11 @@
 import { invalidRequest, type Reach } from '../../../lib/index.ts';
 import type { AwsCredentials } from '../../../outbound/aws/index.ts';
-import { type Egress, MountRecords, type UsesMount } from '../../../vault/index.ts';
+import {
+  type Egress,
+  MountRecords,
+  type ReadsMount,
+  type UsesMount,
+} from '../../../vault/index.ts';
 import type { KeyRotator, RotatingKey } from '../../account-rotation/index.ts';
 import { mountTokens } from '../../features/index.ts';
 import { ownKey } from '../own-key.ts';
@@ -73,4 +78,11 @@ export function ownUserKey(deps: AwsDeps, rotator: KeyRotator) {
     response: { accessKey: { ...rootFields.accessKey, about: 'The id of the new key' } },
     answer: (accessKey) => ({ accessKey }),
   });
+}
+
+/** Whether two states of a mount certainly manage the same account, by its number or by their key. */
+export function isSameAccount(one: ReadsMount, other: ReadsMount): boolean {
+  const isEqual = (read: (c: ReadsMount) => string | undefined) =>
+    !!read(one) && read(one) === read(other);
+  return isEqual((c) => rootOf(c)?.account) || isEqual((c) => rootKeys.read(c, ONLY)?.key?.id);
 }

@@ -3,7 +3,7 @@ import { type Plugin, settingItem } from '../../../vault/index.ts';
 import { KeyRotator } from '../../account-rotation/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { connectionAt, forLeases, mountSetup, recordKinds } from '../record-kinds.ts';
-import { ownUserKey } from './accounts.ts';
+import { isSameAccount, ownUserKey } from './accounts.ts';
 import type { AwsDeps } from './aws-account.ts';
 import { leaseOperations } from './config-lease.ts';
 import { rootOperations } from './config-root.ts';
@@ -60,6 +60,7 @@ export function awsEngine({
               ),
               serverOf: (c) =>
                 rootOf(c) && JSON.stringify([rootOf(c)?.account, rootOf(c)?.iamEndpoint]),
+              sharesServer: isSameAccount,
               serverKinds: [kinds.root, kinds.rootKey],
             },
           ],

@@ -47,7 +47,7 @@ export const staticRoleItem = (databases: Databases): Item => ({
     const [first, second] = [one, other].map((c) => connectionOf(c, value));
     return first !== undefined && second !== undefined && databases.isSameServer(first, second);
   },
-  serverKinds: [kinds.connection],
+  serverKinds: [kinds.connection, kinds.root],
 });
 
 function connectionOf(c: MountState, role: Uint8Array): Connection | undefined {
@@ -128,6 +128,15 @@ export const staticUse: AccountUse = {
     const role = staticRoles.read(c, name);
     const own = [kinds.staticRole, kinds.trial].map((kind) => ({ kind, path: [name] }));
     return role === undefined ? [] : [...own, ...ownerRecords(role)];
+  },
+  displaced({ source, target, path: [name = ''] }) {
+    const role = staticRoles.read(source, name);
+    return (role ? ownerRecords(role) : []).flatMap(({ path }) => {
+      const other = owners.read(target, ...path)?.role ?? name;
+      if (other === name) return [];
+      const later = staticRoles.read(source, other);
+      return [{ kind: kinds.staticRole, path: [other] }, ...(later ? partsOf(later, [other]) : [])];
+    });
   },
 };
 
