@@ -2,6 +2,7 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { insist, TestCluster } from '../harness/cluster.ts';
 import { advised, restoringOperator, succeeds } from '../harness/restoring-operator.ts';
+import { hasPostgres, startPostgres } from '../harness/servers/postgres.ts';
 import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { askedBy, foundGuarded } from '../server/keys/dual-control/guarded-cluster.ts';
@@ -115,6 +116,44 @@ test('a later carry-forward succeeds, and names the undone grants that may have 
   // A client of 0.3.0 fails on every group that is not carried.
   expect((await client.call('cluster.carryForward', { id })).groups).toEqual([]);
 });
+
+test.runIf(hasPostgres)(
+  'a revived static role holds a new server back under any leader, until it is deleted',
+  async () => {
+    await using db = await startPostgres();
+    await db.query(`CREATE ROLE admin SUPERUSER LOGIN PASSWORD 'first'; CREATE ROLE reports LOGIN`);
+    await using cluster = await TestCluster.start({ voters: 3, hasQuickElections: true });
+    const { client, run, ok, save, states } = await restoringOperator(cluster);
+    const connect = (port: number) =>
+      ok(
+        `write database/config/app plugin_name=postgresql-database-plugin allowed_roles=* username=admin password=first verify_connection=false connection_url=postgresql://{{username}}:{{password}}@127.0.0.1:${port}/postgres?sslmode=disable`,
+      );
+    await ok('secrets enable database');
+    await connect(db.port);
+    await ok(
+      'write database/static-roles/reports db_name=app username=reports rotation_period=24h',
+    );
+    const restore = await save();
+    await ok('delete database/static-roles/reports');
+    await connect(1);
+    await ok(`${restore} --yes`);
+    await ok('write -f database/rotate-role/reports');
+
+    const carry = `operator snapshot carry-forward ${(await states()).join()}`;
+    const staysHeld = async () => {
+      const { status, out, err } = await run(carry);
+      expect(status).not.toBe(0);
+      expect(out + err).toContain('in the way (database/static-roles/reports)');
+      expect(await ok('read database/config/app')).toContain(`:${db.port}/`);
+    };
+    await staysHeld();
+    await cluster.node((await client.call('cluster.status', {})).leader).stop('SIGKILL');
+    await insist(staysHeld, 'the next leader holds it back');
+    await ok('delete database/static-roles/reports');
+    await ok(carry);
+    expect(await ok('read database/config/app')).toContain(':1/');
+  },
+);
 
 test('a deleted namespace waits after a restore with the flag, serves after one without, and leaves nothing to repair', async () => {
   await using cluster = await TestCluster.start({ voters: 1 });
