@@ -24,7 +24,9 @@ const filesOf = (...suffixes: readonly string[]) =>
 /** `.cases` files that are slow even with few cases. */
 const SLOW_CASES = [
   'test/api/authorised.cases.test.ts',
+  'test/api/http/console-settings.cases.test.ts',
   'test/api/http/every-route.cases.test.ts',
+  'test/plugins/engines/kv/guarded/plain-rights.cases.test.ts',
   'test/vault/core-operations/settings/every-kind.cases.test.ts',
   'test/vault/going-back/every-setting.cases.test.ts',
 ];
