@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../../../src/cli/local-cluster/index.ts';
 import { commandIn } from '../../harness/production/manual.ts';
@@ -68,6 +68,12 @@ export const runbooks: Events = {
   async 'the second region is on its own for hours'(life) {
     const { cluster } = life;
     const section = 'operations/regions.md#Work in a region that is cut off';
+    // A month has just passed at once. Until the voters have judged that jump, a node that lost contact counts it as age.
+    await eventually(async () => {
+      const file = join(cluster.node('vault-4').dataDir, 'state-age.json');
+      const { atMs, ageMs } = JSON.parse(readFileSync(file, 'utf8'));
+      return atMs - ageMs > Date.now() + cluster.passedMs - 60_000;
+    }, 'the second region has recorded a recent state');
     for (const name of VOTERS) await cluster.node(name).stop('SIGKILL');
     await cluster.pass(3 * 3_600_000);
     await cluster.node('vault-4').stop();
