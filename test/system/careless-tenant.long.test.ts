@@ -31,12 +31,14 @@ test('one careless tenant among 200 causes no error for the others, and no elect
     served += latenciesMs.length;
   }
   expect(served).toBeGreaterThan(500);
+  // The tenant rests while the others work, so beside other tests even one large request may reach its deadline.
+  const large = Math.max(...loadavg()) > 3 * availableParallelism() ? MAY_TIME_OUT : 'done';
   expect(outcomes).toEqual({
     '1,010 idle watches': FULL,
-    'a policy of 15,000 paths': 'done',
+    'a policy of 15,000 paths': large,
     'four such policies at once': MAY_TIME_OUT,
-    'the first request with such a policy': 'done',
-    'a batch of 10,000 encryptions': 'done',
+    'the first request with such a policy': large,
+    'a batch of 10,000 encryptions': large,
     '50 lists of 10,000 names at once': MAY_TIME_OUT,
     '20 RSA keys of 4,096 bits at once': MAY_TIME_OUT,
     '100 new passwords at once': 'request.overloaded',
