@@ -190,7 +190,7 @@ export function cloudKeyInRestore(options: KeyOptions): InRestore {
           const isSame =
             isSameSecret(source.key?.secret ?? '', target.key?.secret ?? '') &&
             source.next?.id === target.next?.id &&
-            source.isLeaving === target.isLeaving;
+            (source.isLeaving !== true || target.isLeaving === true);
           // The target's record is also written by a rotation that fails with the outdated key.
           const isOutdated =
             source.createdAtMs > target.createdAtMs &&
