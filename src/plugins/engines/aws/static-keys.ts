@@ -79,7 +79,8 @@ export function staticKeyRecords(deps: AwsDeps, rotator: KeyRotator): RecordKind
         const [own, present] = [source, c].map((state) => rootOf(state)?.account);
         if (own && present && own !== present)
           throw new HeldBack({ reason: 'elsewhere', paths: [] });
-        if (target.value || (await roleOfUser(c, username))) return;
+        const hadRole = target.value && decodeRecord<StaticKey>(target.value).isLeaving !== true;
+        if (hadRole || (await roleOfUser(c, username))) return;
         const role = await roleOfUser(source, username);
         const isRecreated = role && c.storage.has(c.mount.area(role.kind), role.path);
         if (isRecreated) await c.copy(role.kind, role.path);
