@@ -1,8 +1,10 @@
 /**
  * Static roles and libraries name accounts of one server, and another server may have accounts of the same names. So
- * their removal is never carried later than the write that replaces their server. Otherwise an interruption would leave
- * them with the new server, and a repeat could no longer tell that they belong to another. One that was used after the
- * restore cannot be removed, because its password may exist nowhere else. It holds the write back instead.
+ * deleted roles are removed before their server is replaced, and narrowed ones in the same transaction. Otherwise an
+ * interruption would leave them pointing at the new server.
+ *
+ * A role that was used after the restore may hold the only working password. It is not removed, and the server is not
+ * replaced.
  */
 
 import { StrongroomError } from '../../lib/index.ts';
