@@ -39,7 +39,8 @@ const connect = (more: object = {}, at = AT, headers = {}) =>
   );
 const associate = (secret = 'app', more = {}) => v.associate(DESTINATION, secret, more);
 const valueOf = (name = 'TOKEN') => gitlab.variables.get(`${PROJECT} * ${name}`)?.value;
-const statusOf = async (secret = 'app') => (await v.copies(secret))[0]?.sync_status;
+const statusOf = async (secret = 'app') =>
+  (await v.copies(secret)).find((copy) => copy.store_name === 'shop')?.sync_status;
 const writes = () => gitlab.requests.filter((line) => /^(?:POST|PUT|DELETE)/.test(line));
 /** A person at GitLab. */
 const editThere = (value: string, name = 'TOKEN') => {
