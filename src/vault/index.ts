@@ -77,6 +77,7 @@ export { restoreRequest } from './core-operations/settings/restore-request.ts';
 export { settingAt } from './core-operations/settings/setting-ref.ts';
 export { createVault } from './create-vault.ts';
 export { noteDeletion } from './deleted-items/deletion-notes.ts';
+export type { MountCompareOptions } from './going-back/compared-records.ts';
 export { itemAt } from './going-back/declared-kinds.ts';
 export { HeldBack } from './going-back/dependent-settings.ts';
 export {
@@ -87,7 +88,6 @@ export {
 export { Exceptions } from './going-back/exceptions.ts';
 export { GoingBack } from './going-back/going-back.ts';
 export { type KeptToken, keepToken } from './going-back/keep-token.ts';
-export type { MountCompareOptions } from './going-back/mount-comparison.ts';
 export { reopenedAccess, reportRemainder } from './going-back/remainder.ts';
 export { RestoreReport, type Sight } from './going-back/restore-report.ts';
 export { savedView } from './going-back/saved-keys.ts';

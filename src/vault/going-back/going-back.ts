@@ -13,10 +13,11 @@ import { itemArea, itemPath } from '../records/deleted-item.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { SoundView } from '../storage/storage-view.ts';
+import { ComparedRecords, type MountCompareOptions } from './compared-records.ts';
 import { type DeclaredKind, withSettings } from './declared-kinds.ts';
 import { type CompareOptions, type Difference, pathIn, type StoredPassword } from './difference.ts';
 import { MissingMounts } from './missing-mounts.ts';
-import { type MountCompareOptions, MountComparison } from './mount-comparison.ts';
+import { MountComparison } from './mount-comparison.ts';
 import { ownKinds } from './own-kinds.ts';
 import { removedKeys, WAITS } from './removed-keys.ts';
 import { type Removals, removedMount, removedNamespaces } from './removed-mounts.ts';
@@ -143,7 +144,7 @@ export class GoingBack {
     const { namespace, mount, record } = from;
     if (!options.isRevived || !record || !(await this.#firstKey(storage, mount))) return undefined;
     const absent = { storage: emptyLike(storage), mount };
-    const records = new MountComparison({ storage, mount }, absent, this.kindsOf(mount), options);
+    const records = new ComparedRecords({ storage, mount }, absent, this.kindsOf(mount), options);
     if ((await records.hasNewer('key')) || (await records.hasNewer('mirror'))) return undefined;
     if (from.isDeleted) return from;
     const wait = returnedWait(storage, options.nowMs);
@@ -206,7 +207,7 @@ export class GoingBack {
   ): AsyncIterable<Difference> {
     const kinds =
       source.mount.type === target.mount.type ? this.kindsOf(source.mount) : this.#mounted;
-    return new MountComparison(source, target, kinds, options).differences();
+    return new MountComparison(new ComparedRecords(source, target, kinds, options)).differences();
   }
 
   /** A mount's intact passwords that outside servers know. @throws StrongroomError `seal.wrap-unavailable` */

@@ -8,6 +8,7 @@ import type { Item } from '../plugin/records/in-restore.ts';
 import { describeChange } from '../plugin/records/restore-rules.ts';
 import { type SealedDifference, sealedDifferences } from '../storage/sealed-differences.ts';
 import type { SoundView } from '../storage/storage-view.ts';
+import { ComparedRecords } from './compared-records.ts';
 import { itemAt } from './declared-kinds.ts';
 import { type CompareOptions, type Difference, pathIn, revocation } from './difference.ts';
 import type { GoingBack } from './going-back.ts';
@@ -153,8 +154,9 @@ async function accountReadable(
   if (kind === undefined || value === undefined) return { row: 'other', event };
   const source = { storage: views.source, mount: mounts.source.mount };
   const target = { storage: views.target, mount: mounts.target.mount };
-  const comparison = new MountComparison(source, target, [kind], { ...options, isWhole: true });
-  if (await comparison.hasChange(kind, path, values.source)) return { row: 'listed', event };
+  const records = new ComparedRecords(source, target, [kind], { ...options, isWhole: true });
+  if (await new MountComparison(records).hasChange(kind, path, values.source))
+    return { row: 'listed', event };
   const item = itemAt(kind, path);
   const name = item?.nameOf ? item.nameOf(path, value) : path;
   if (item === undefined || name === undefined) return { row: 'other', event };
