@@ -94,7 +94,11 @@ const isNarrowlyWorse = (cost: Cost) =>
 
 try {
   await playRounds();
-  if ([...costs.values()].some(isNarrowlyWorse)) await playRounds();
+  const narrow = [...costs].filter(([, cost]) => isNarrowlyWorse(cost)).map(([name]) => name);
+  if (narrow.length > 0) {
+    process.stderr.write(`More rounds follow, because of: ${narrow.join(', ')}\n`);
+    await playRounds();
+  }
 } finally {
   await rm(folder, { recursive: true, force: true });
 }
@@ -114,7 +118,11 @@ process.stdout.write(
 if ([...costs.values()].some(isWorse)) process.exitCode = 1;
 
 async function playRounds(): Promise<void> {
-  for (let left = Number(flags.rounds); left > 0; left--) await playRound(left === 1);
+  const rounds = Number(flags.rounds);
+  for (let round = 1; round <= rounds; round++) {
+    process.stderr.write(`Round ${round} of ${rounds}\n`);
+    await playRound(round === rounds);
+  }
 }
 
 async function playRound(isLast: boolean): Promise<void> {
