@@ -30,8 +30,8 @@ const SLOW_CASES = [
   'test/vault/core-operations/settings/every-kind.cases.test.ts',
   'test/vault/going-back/every-setting.cases.test.ts',
 ];
-/** The long tests run all cases of a `.cases` file, so the other projects leave it out of the same run. */
-const excluded = ['**/node_modules/**', ...(hasLongTests ? longFiles : [])];
+/** The long tests run all cases of a `.cases` file, so the other projects leave it out of the same run or suite. */
+const excluded = ['**/node_modules/**', ...(hasLongTests || suite === 'all' ? longFiles : [])];
 
 /** Node itself loads the modules, as it does for users. That is faster than Vite. Only `vi.mock` needs `nodeLoader`. */
 const ordinary = {
@@ -96,7 +96,7 @@ export default defineConfig({
     globalSetup: ['test/harness/current-build.ts', 'test/harness/test-run.ts'],
     setupFiles: ['test/harness/file-setup.ts'],
     // More than CI has cores, because many tests wait for processes and disks, and the long ones wait most.
-    // In the suite "all", two quiet files run beside these.
+    // In the suite "all", other runs of Vitest work beside this one.
     maxWorkers: hasLongTests && suite !== 'all' ? 4 : 3,
     restoreMocks: true,
     unstubEnvs: true,
