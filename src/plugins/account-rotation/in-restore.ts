@@ -45,7 +45,7 @@ export interface AccountUse
   successor?(pair: RecordPair, username: string): Promise<RotatingAccount | undefined>;
   /** The records that make up the address. */
   settings?(c: MountState, key: string): readonly RecordAddress[];
-  /** The other roles of the target that have the account, with their parts. They move with it between whole states. */
+  /** Records through which other roles of the target may have the role's accounts. They move with it, too. */
   displaced?(pair: RecordPair): readonly RecordAddress[];
 }
 
@@ -117,7 +117,7 @@ function carryOf(pair: RecordPair, options: AccountOptions): Change['carry'] {
       const settings = [pair.source, pair.target].flatMap(
         (state) => options.settings?.(state, key) ?? [],
       );
-      const displaced = (pair.isWhole && options.displaced?.(pair)) || [];
+      const displaced = options.displaced?.(pair) ?? [];
       for (const { kind, path } of [...displaced, ...settings, pair]) await c.copy(kind, path);
     };
   }

@@ -19,6 +19,8 @@ import { intactRecords } from './state-mounts.ts';
 export interface MountCompareOptions extends CompareOptions {
   /** Set if whole states are compared, and both have this mount. */
   readonly isWhole?: boolean;
+  /** Set if a backup adds what a served mount lacks. */
+  readonly onlyAdds?: boolean;
   /** Compares only the key with this name. */
   readonly keyName?: string | undefined;
   readonly newName?: string | undefined;
@@ -129,7 +131,7 @@ export class ComparedRecords {
     { meaning, kind, path, value }: Subject,
     storage: StorageView,
   ): Promise<RecordPair | undefined> {
-    const { sourceKnows, isWhole = false, newName, allowedFormat, nowMs } = this.options;
+    const { sourceKnows, onlyAdds = false, newName, allowedFormat, nowMs } = this.options;
     const { mount } = this.target;
     const area = mount.area(kind.number);
     const stored = unlessProvedDamaged(() => storage.get(area, path));
@@ -151,7 +153,7 @@ export class ComparedRecords {
         ? await isSourceLaterAt({ kind: kind.number, path })
         : (sourceKnows?.(0, meaning) ?? true),
       isSourceLaterAt,
-      isWhole,
+      onlyAdds,
       newName,
       allowedFormat,
       nowMs,

@@ -67,6 +67,8 @@ export class MountCarrier {
     if (this.#held && kind.number === mountedKind.lease) throw this.#held;
     for (const one of this.#records.kinds.filter(broughtOf)) {
       if (this.#brought.has(one) || (this.canMove(kind) && hasServer(one))) continue;
+      // Such records belong to one password, and only come with it.
+      if (this.#records.options.onlyAdds && broughtOf(one)?.isNeededBy) continue;
       await this.#bring(into, (other) => other === one);
       this.#brought.add(one);
     }
@@ -157,7 +159,8 @@ export class MountCarrier {
 
   #context(storage: StorageTransaction, meaning?: Meaning): CarryContext {
     let hasCopiedRole = false;
-    const source = this.#records.source;
+    const { source } = this.#records;
+    const { isWhole, onlyAdds } = this.#records.options;
     const { mount } = this.#records.target;
     const put = async (
       kind: number,
@@ -171,9 +174,14 @@ export class MountCarrier {
     const copy: CarryContext['copy'] = async (kind, path) => {
       const value = unlessProvedDamaged(() => source.storage.get(source.mount.area(kind), path));
       if (value === DAMAGED) return;
-      const role = this.#records.kinds.find((one) => one.number === kind && hasServer(one));
-      if (role && this.#records.options.isWhole) {
-        await this.#roles.beforeCopy({ kind: role, path, value }, storage, meaning === 'mirror');
+      const declared = this.#records.kinds.find((one) => one.number === kind);
+      if (declared && onlyAdds) this.#roles.requireAbsent({ kind: declared, path }, storage);
+      if (declared && hasServer(declared) && (isWhole || onlyAdds)) {
+        await this.#roles.beforeCopy(
+          { kind: declared, path, value },
+          storage,
+          meaning === 'mirror',
+        );
         hasCopiedRole = true;
       } else if (hasCopiedRole) await this.#roles.beforePartCopy({ kind, path }, storage);
       if (value === undefined) storage.delete(mount.area(kind), path);

@@ -32,12 +32,10 @@ export class MountComparison {
   }
 
   async *differences(): AsyncIterable<Difference> {
-    const { meanings = CARRYING_ORDER, createMount } = this.#records.options;
+    const { meanings = CARRYING_ORDER, createMount, isWhole, onlyAdds } = this.#records.options;
     let exists = createMount === undefined;
     const kinds = await this.#kindsThatMayDiffer();
-    const servers = kinds.filter(
-      (one) => this.#records.options.isWhole && this.#carrier.canMove(one),
-    );
+    const servers = kinds.filter((one) => (isWhole || onlyAdds) && this.#carrier.canMove(one));
     const others = kinds.filter((one) => !servers.includes(one));
     // Servers come first, so that a static role is only carried to its own. They are deleted after their leases have come.
     const passes: readonly Pass[] = [

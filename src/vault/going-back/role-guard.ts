@@ -38,7 +38,7 @@ export class RoleGuard {
     return losing !== undefined && this.#isElsewhere(role, losing, storage);
   }
 
-  pathOf({ kind, path }: Role): string {
+  pathOf({ kind, path }: Pick<Role, 'kind' | 'path'>): string {
     const item = itemAt(kind, path);
     return pathIn(this.#options.target.mount, item ? describedAs(item.label, path).policyPath : '');
   }
@@ -71,6 +71,15 @@ export class RoleGuard {
   /** Runs before a part of a role is copied. @throws HeldBack if the account was used or taken after the restore. */
   async beforePartCopy(part: RecordAddress, storage: StorageView): Promise<void> {
     if (await this.#isNewer(part, storage)) throw new HeldBack({ reason: 'used', paths: [] });
+  }
+
+  /** For a restore that only adds. @throws HeldBack if the target has another version of the record. */
+  requireAbsent({ kind, path }: Pick<Role, 'kind' | 'path'>, storage: StorageView): void {
+    if (this.#differing({ kind: kind.number, path }, storage))
+      throw new HeldBack({
+        reason: 'used',
+        paths: itemAt(kind, path) ? [this.pathOf({ kind, path })] : [],
+      });
   }
 
   async #isNewer(record: RecordAddress, storage: StorageView): Promise<boolean> {

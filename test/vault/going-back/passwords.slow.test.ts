@@ -5,19 +5,29 @@ import { kinds as aws, ONLY } from '../../../src/plugins/engines/aws/records.ts'
 import { dropKeys, staticKeys } from '../../../src/plugins/engines/aws/static-keys.ts';
 import { CONFIG_KEY } from '../../../src/plugins/engines/directory/config/config.ts';
 import { accounts, kinds } from '../../../src/plugins/engines/directory/records.ts';
-import { encodeRecord } from '../../../src/vault/index.ts';
+import { decodeRecord, encodeRecord } from '../../../src/vault/index.ts';
 import { hasDirectory, startDirectory } from '../../harness/directory.ts';
+import { restoreItem } from '../../harness/restore-item.ts';
 import { hasPostgres, type Postgres, startPostgres } from '../../harness/servers/postgres.ts';
 import { createEverySetting, sampleVaultOptions } from '../../harness/settings/every-setting.ts';
 import { startSampleServers } from '../../harness/settings/sample-servers.ts';
 import type { Call } from '../../harness/settings/samples.ts';
 import { startVault } from '../../harness/vault.ts';
-import { rewindableVault, twoStates } from './two-states.ts';
+import { type Rewindable, rewindableVault, twoStates } from './two-states.ts';
 
 const ELSEWHERE = {
   connection_url: 'postgresql://{{username}}:{{password}}@127.0.0.1:1/postgres',
   verify_connection: false,
 };
+
+/** Takes a backup. The result restores one mount from it, and returns the reasons for what it has skipped. */
+function backUp({ fixture }: Pick<Rewindable, 'fixture'>, from: string) {
+  const backup = fixture.backups.take();
+  return async () => {
+    const { items } = await restoreItem(fixture, backup, { kind: 'mount', from });
+    return items.filter(({ result }) => result === 'skipped').map(({ detail }) => detail);
+  };
+}
 
 describe.runIf(hasPostgres)('with PostgreSQL', () => {
   let db: Postgres;
@@ -468,6 +478,7 @@ describe.runIf(hasDirectory)('with a directory that has moved', () => {
     return {
       ...v,
       addRole,
+      moveBack: () => connect(ldap.secureUrl),
       hasMoved: async () => (await v.ask('GET ldap/config')).url === ldap.url,
       accounts: async () => ({
         roles: (await v.send('LIST ldap/static-role')).json.data?.keys ?? [],
@@ -533,6 +544,34 @@ describe.runIf(hasDirectory)('with a directory that has moved', () => {
     expect((await v.ask('GET ldap/static-cred/new')).username).toBe('reports');
     await v.addRole('freed', 'renamed');
     expect(await v.refused()).toEqual([]);
+  });
+
+  test('the restore of the mount keeps newer roles and libraries, and blocks no account', async () => {
+    await using v = await directoryVault();
+    await v.write('ldap/library/other', { service_account_names: ['reports', 'removed'] });
+    const restore = backUp(v, 'ldap');
+    for (const path of ['static-role/new', 'library/other', 'library/team'])
+      await v.ask(`DELETE ldap/${path}`);
+    await v.addRole('new', 'reports');
+    expect(await restore()).toEqual(
+      expect.arrayContaining([
+        expect.stringContaining('ldap/static-role/new was written after the backup'),
+        expect.stringContaining('library other, set: another role now has one of its accounts'),
+      ]),
+    );
+    expect(await v.accounts()).toEqual({ roles: ['new'], library: ['shared'] });
+    expect((await v.ask('GET ldap/static-cred/new')).username).toBe('reports');
+    expect((await v.send('GET ldap/library/other')).status).toBe(404);
+    for (const free of ['renamed', 'removed']) await v.addRole(free, free);
+  });
+
+  test('the restore of the mount revives no role on another server', async () => {
+    await using v = await directoryVault();
+    const restore = backUp(v, 'ldap');
+    await v.ask('DELETE ldap/static-role/new');
+    await v.moveBack();
+    expect(await restore()).toEqual([expect.stringContaining('another server')]);
+    expect((await v.accounts()).roles).toEqual([]);
   });
 
   test('an account stays with the role that got it after the restore', async () => {
@@ -623,6 +662,37 @@ describe('with AWS', () => {
     await v.restore();
     await v.carry();
     expect(await v.keys()).toEqual([true, undefined]);
+  });
+
+  test.each([
+    ['its name and its user are free', {}, '1', { app: 'one', last: 'three' }],
+    ['not if its name is taken', { app: 'two' }, '1', { app: 'two', last: 'three' }],
+    ['not if its user is taken', { next: 'one' }, '1', { last: 'three', next: 'one' }],
+    ['not in another account', {}, '2', {}],
+  ])('the restore of the mount revives a deleted role: %s', async (_, newer, account, expected) => {
+    await using v = await awsVault();
+    await v.put(aws.staticRole, 'last', { username: 'three' });
+    await v.setKey('three', 'third');
+    const restore = backUp(v, 'aws');
+    const all = (kind: number) =>
+      v.transact((storage) => Array.fromAsync(storage.walk(v.mount.area(kind), [])));
+    for (const kind of [aws.staticRole, aws.staticKey])
+      for (const { path } of await all(kind))
+        await v.transact((storage) => storage.delete(v.mount.area(kind), path));
+    for (const [name, username] of Object.entries<string>(newer)) {
+      await v.put(aws.staticRole, name, { username });
+      await v.setKey(username, 'newer');
+    }
+    await v.connect(account);
+    await restore();
+    const users = (await all(aws.staticRole)).map(({ path, value }) => [
+      path[0],
+      decodeRecord<{ readonly username: string }>(value).username,
+    ]);
+    expect(Object.fromEntries(users)).toEqual(expected);
+    const keys = (await all(aws.staticKey)).map(({ path }) => path[0]);
+    expect(new Set(keys)).toEqual(new Set(Object.values(expected)));
+    expect(await v.keys()).not.toContain(true);
   });
 
   test('a new role is carried to the same account at another endpoint', async () => {

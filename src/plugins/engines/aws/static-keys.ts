@@ -75,7 +75,7 @@ export function staticKeyRecords(deps: AwsDeps, rotator: KeyRotator): RecordKind
     inRestore: cloudKeyInRestore({
       label: ['access key of the static user', 'static-roles/{name}'],
       repair: (mount) => `strongroom delete ${mount}/static-roles/ROLE, and write that role again`,
-      async carried(c, { source, target, path: [username = ''] }) {
+      async carried(c, { source, target, path: [username = ''], onlyAdds }) {
         const [own, present] = [source, c].map((state) => rootOf(state)?.account);
         if (own && present && own !== present)
           throw new HeldBack({ reason: 'elsewhere', paths: [] });
@@ -83,7 +83,7 @@ export function staticKeyRecords(deps: AwsDeps, rotator: KeyRotator): RecordKind
         if (hadRole || (await roleOfUser(c, username))) return;
         const role = await roleOfUser(source, username);
         const isRecreated = role && c.storage.has(c.mount.area(role.kind), role.path);
-        if (isRecreated) await c.copy(role.kind, role.path);
+        if (role && (onlyAdds || isRecreated)) await c.copy(role.kind, role.path);
         // A take-back removes a revived role, but only the vault can delete the key that this has created since.
         else dropKeys(c, username);
       },

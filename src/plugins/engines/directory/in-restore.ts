@@ -65,6 +65,14 @@ export const accountUse: AccountUse = {
       { kind: kinds.trial, path: [key] },
     ];
   },
+  // A deleted library only returns if all its accounts are free.
+  displaced({ source, target, path, onlyAdds }) {
+    const role = onlyAdds ? roleOf(source, path) : undefined;
+    if (role?.kind !== kinds.set || recordIn(target, role.kind, role.path)) return [];
+    const library = recordIn<AccountSet>(source, role.kind, role.path);
+    const owners = library ? entriesOf(library).flatMap(ownerPaths) : [];
+    return owners.map((owner) => ({ kind: kinds.owner, path: owner }));
+  },
 };
 
 function roleOf(c: MountState, [key = '']: readonly string[]): RecordAddress | undefined {

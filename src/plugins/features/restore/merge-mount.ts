@@ -98,6 +98,7 @@ async function* addLostPasswords(
     meanings: ['mirror'],
     only,
     sourceKnows: () => true,
+    onlyAdds: true,
   });
   const detail =
     'A password that was rotated after the backup, and then deleted, comes back outdated';

@@ -2,6 +2,7 @@ import { equalBytes, hasCode } from '../../../lib/index.ts';
 import {
   type Described,
   type Difference,
+  HeldBack,
   type MountCompareOptions,
   rulesOf,
   savedView,
@@ -171,9 +172,20 @@ async function carryOne(
     await carry({ transact });
     return { result: 'restored', path, detail };
   } catch (error) {
+    if (error instanceof HeldBack)
+      return { result: 'skipped', path, detail: `${what}: ${reasonOf(error)}` };
     if (!hasCode(error, 'request.invalid')) throw error;
     return { result: 'skipped', path, detail: error.message };
   }
+}
+
+/** Naming a role reveals nothing, because the restore of a mount needs all rights in it. */
+function reasonOf({ obstacle: { reason, paths } }: HeldBack): string {
+  if (reason === 'elsewhere') return 'the mount now has another server, or none';
+  const [newer] = paths;
+  return newer
+    ? `${newer} was written after the backup`
+    : 'another role now has one of its accounts';
 }
 
 /** Finds a key by its name or its path in policies. A key that the caller may not read counts as absent. */

@@ -176,8 +176,8 @@ export interface RecordPair extends RecordAddress {
   readonly isSourceLater: boolean;
   /** The same for another record of the target's mount. */
   isSourceLaterAt(record: RecordAddress): Promise<boolean>;
-  /** Whether whole states are compared. Otherwise the target keeps the settings that the source lacks. */
-  readonly isWhole: boolean;
+  /** Set if a backup adds what a served mount lacks. `copy` then refuses to replace or delete a record. */
+  readonly onlyAdds: boolean;
   /** The name that the operator has chosen for a key. */
   readonly newName: string | undefined;
   /** The newest data format that may be stored, for `allows`. It stays the same during a comparison. */
