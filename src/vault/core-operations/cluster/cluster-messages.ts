@@ -214,7 +214,7 @@ export const changeResponse = message('ClusterChangeResponse', {
   report: {
     type: { message: restoreReport },
     optional: true,
-    about: 'Only for a restore: its price',
+    about: 'Only for a restore: what it loses or brings back',
   },
 });
 
