@@ -7,7 +7,11 @@ import {
   type SampleSetting,
   sampleVaultOptions,
 } from '../harness/settings/every-setting.ts';
-import { type SampleServers, startSampleServers } from '../harness/settings/sample-servers.ts';
+import {
+  canStartRealServers,
+  type SampleServers,
+  startSampleServers,
+} from '../harness/settings/sample-servers.ts';
 import { tally } from '../harness/tally.ts';
 import { valuesAt } from '../vault/core-operations/settings/tried-setting.ts';
 import { type ConsoleFixture, choose, startConsole, timeout, type Visitor } from './browser.ts';
@@ -37,7 +41,9 @@ const fill = (label: string, text: string) => front().getByLabel(label, { exact:
 const see = (text: string | RegExp) => root.page.getByText(text).first().waitFor();
 const read = async (path: string) => (await fixture.tls.ask(`GET ${path}`)).json.data;
 
-describe.skipIf(chromiumPath === undefined)('the page of settings', { timeout }, () => {
+const canRun = chromiumPath !== undefined && canStartRealServers;
+
+describe.runIf(canRun)('the page of settings', { timeout }, () => {
   beforeAll(async () => {
     servers = await startSampleServers({ hasRealServers: true });
     const { plugins, ...options } = sampleVaultOptions(servers);

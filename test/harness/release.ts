@@ -8,10 +8,6 @@ import { CHECKOUT_CACHE, cachedFolder } from './cached-folder.ts';
 /** The build, as people install it. */
 export const release = resolve('dist');
 
-const oldest = resolve('node_modules/.oldest-node/node_modules/.bin/node');
-/** The oldest Node that runs the release; undefined if `scripts/setup.mjs` could not install it. */
-export const oldestNode = existsSync(oldest) ? oldest : undefined;
-
 /** Source files in a file of the release, from its source map: `src/...` and `node_modules/...`. */
 export function sourcesOf(file: string): readonly string[] {
   const { sources } = JSON.parse(readFileSync(`${file}.map`, 'utf8')) as { sources: string[] };

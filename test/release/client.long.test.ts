@@ -16,7 +16,7 @@ import { build } from 'esbuild';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { packClient } from '../../scripts/release/client.ts';
 import { TestCluster } from '../harness/cluster.ts';
-import { oldestNode } from '../harness/release.ts';
+import { oldestNode } from '../harness/oldest-node.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const project = mkdtempSync(join(tmpdir(), 'client-project-'));
@@ -113,38 +113,41 @@ test('a typed program and the samples of the manual compile, and mistakes do not
   expect(await printed).toBe('');
 });
 
-test('a program runs with the usual variables: installed, and bundled where no package.json is', async () => {
-  await using cluster = await TestCluster.start({ voters: 1 });
-  const variables = {
-    STRONGROOM_ADDR: cluster.addresses.join(),
-    STRONGROOM_CACERT: cluster.caFile,
-    STRONGROOM_TOKEN: cluster.rootToken,
-  };
-  const bare = temporaryFolder();
-  for (const [folder, file, format] of [
-    [project, 'main.js', 'esm'],
-    [bare, 'main.mjs', 'esm'],
-    [bare, 'main.cjs', 'cjs'],
-  ] as const) {
-    const { warnings } = await build({
-      stdin: { contents: PROGRAM, loader: 'ts', resolveDir: project },
-      bundle: folder === bare,
-      platform: 'node',
-      format,
-      outfile: join(folder, file),
-    });
-    expect(warnings).toEqual([]);
-    // The bundles may read nothing outside their folder but the CA.
-    const readable = [folder, cluster.caFile].map((path) => `--allow-fs-read=${path}`);
-    const printed = await run(
-      folder,
-      [process.execPath, '--permission', ...readable, file],
-      variables,
-    );
-    expect(JSON.parse(printed)).toEqual([['db'], true, { user: 'app' }, { user: 'app' }]);
-    expect(await run(folder, [oldestNode ?? process.execPath, file], variables)).toBe(printed);
-  }
-});
+test.skipIf(oldestNode === undefined)(
+  'a program runs with the usual variables: installed, and bundled where no package.json is',
+  async () => {
+    await using cluster = await TestCluster.start({ voters: 1 });
+    const variables = {
+      STRONGROOM_ADDR: cluster.addresses.join(),
+      STRONGROOM_CACERT: cluster.caFile,
+      STRONGROOM_TOKEN: cluster.rootToken,
+    };
+    const bare = temporaryFolder();
+    for (const [folder, file, format] of [
+      [project, 'main.js', 'esm'],
+      [bare, 'main.mjs', 'esm'],
+      [bare, 'main.cjs', 'cjs'],
+    ] as const) {
+      const { warnings } = await build({
+        stdin: { contents: PROGRAM, loader: 'ts', resolveDir: project },
+        bundle: folder === bare,
+        platform: 'node',
+        format,
+        outfile: join(folder, file),
+      });
+      expect(warnings).toEqual([]);
+      // The bundles may read nothing outside their folder but the CA.
+      const readable = [folder, cluster.caFile].map((path) => `--allow-fs-read=${path}`);
+      const printed = await run(
+        folder,
+        [process.execPath, '--permission', ...readable, file],
+        variables,
+      );
+      expect(JSON.parse(printed)).toEqual([['db'], true, { user: 'app' }, { user: 'app' }]);
+      expect(await run(folder, [oldestNode ?? '', file], variables)).toBe(printed);
+    }
+  },
+);
 
 test('a checkout in another folder, with another umask, packs the same bytes', async () => {
   const copy = temporaryFolder();

@@ -9,7 +9,8 @@ import {
   rootToken,
   startDevelopmentNode,
 } from '../harness/development-node.ts';
-import { loadedIn, oldestNode, release } from '../harness/release.ts';
+import { oldestNode } from '../harness/oldest-node.ts';
+import { loadedIn, release } from '../harness/release.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const START_MS = 120_000;

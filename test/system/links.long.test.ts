@@ -12,18 +12,18 @@ test('links work at every node, after a change of leader and after each kind of 
     return out;
   };
   const client = await cluster.client();
-  const readEverywhere = async (host: string) => {
-    const { revision } = await insist(() => client.kv.put('mark', {}), 'a write');
+  const readEverywhere = async (host: string, call: typeof insist = insist) => {
+    const { revision } = await call(() => client.kv.put('mark', {}), 'a write');
     for (const { ready } of cluster.nodes) {
       const one = await cluster.client({ addresses: [ready.apiAddress] });
       const read = () => one.kv.get('api', { consistency: { kind: 'at-least', revision } });
-      expect((await insist(read, 'a read')).data).toEqual({ host });
+      expect((await call(read, 'a read')).data).toEqual({ host });
     }
   };
   await run('kv put secret/db host=db1');
   await run('kv allow-link secret/db secret/api');
   await run('kv link secret/api host=db#host');
-  await readEverywhere('db1');
+  await readEverywhere('db1', (request) => request());
   const snapshot = join(temporaryFolder(), 'state.snapshot');
   await run(`operator snapshot save ${snapshot}`);
 

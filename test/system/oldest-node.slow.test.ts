@@ -2,7 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { rootToken, startDevelopmentNode } from '../harness/development-node.ts';
-import { oldestNode, release } from '../harness/release.ts';
+import { oldestNode } from '../harness/oldest-node.ts';
+import { release } from '../harness/release.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 
 const main = join(release, 'cli/main.js');

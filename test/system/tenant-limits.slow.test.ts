@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { eventually, insist, TestCluster } from '../harness/cluster.ts';
+import { eventually, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 
 const shop = { namespace: 'shop' };
@@ -37,10 +37,7 @@ test("a tenant's limit and usage outlast a restart and a restore, and its metric
   expect(metrics).toContain('strongroom_tenant_refusals_total{limit="max_bytes"} 1');
 
   const bytesOf = async () => {
-    const { tenants, isCounting } = await insist(
-      () => client.call('tenant.usage', {}),
-      'the node serves',
-    );
+    const { tenants, isCounting } = await client.call('tenant.usage', {});
     return isCounting ? undefined : tenants[0]?.bytes;
   };
   const bytes = await bytesOf();

@@ -19,6 +19,7 @@ import {
 } from '../../harness/settings/every-setting.ts';
 import {
   CREDENTIAL,
+  canStartRealServers,
   type SampleServers,
   startSampleServers,
 } from '../../harness/settings/sample-servers.ts';
@@ -36,8 +37,9 @@ let servers: SampleServers;
 let http: HttpVault;
 let samples: ReadonlyMap<string, SampleSetting>;
 
+const hasRealServers = triesAll && canStartRealServers;
 beforeAll(async () => {
-  servers = await startSampleServers({ hasRealServers: triesAll });
+  servers = await startSampleServers({ hasRealServers });
   const options = sampleVaultOptions(servers);
   http = await startHttpVault(options.plugins, undefined, options);
   samples = await createEverySetting(http.vault.call, servers);
@@ -246,7 +248,7 @@ it("a plug-in's variables survive an edit, and go to no other program", async ()
 
 const UNTOUCHED = {};
 const tried = catalogue.kinds.filter(
-  ({ put, form }) => !form.isKey && (triesAll || !NEEDS_REAL_SERVERS.includes(put.name)),
+  ({ put, form }) => !form.isKey && (hasRealServers || !NEEDS_REAL_SERVERS.includes(put.name)),
 );
 
 describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, kind) => {

@@ -3,7 +3,7 @@ import { mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { issue, revoke } from '../certificates.ts';
-import { startDirectory } from '../directory.ts';
+import { hasDirectory, startDirectory } from '../directory.ts';
 import { ConfiguredHsm } from '../managed-keys.ts';
 import {
   startYieldingAcme,
@@ -11,7 +11,8 @@ import {
   startYieldingBroker,
   startYieldingCloud,
 } from '../outside.ts';
-import { startPostgres } from '../servers/postgres.ts';
+import { hasPostgres, startPostgres } from '../servers/postgres.ts';
+import { softHsmInstalled } from '../softhsm.ts';
 
 /** The names for which the servers have accounts. One begins with the other, which a careless delete would confuse. */
 export type SampleName = 'sample' | 'sam';
@@ -22,6 +23,8 @@ export const CREDENTIAL = 'CanaryCredential';
 
 /** The program is registered, but never runs. */
 const PROGRAM = '#!/bin/sh\n';
+
+export const canStartRealServers = hasPostgres && hasDirectory && softHsmInstalled;
 
 export type SampleServers = Awaited<ReturnType<typeof startSampleServers>>;
 

@@ -28,6 +28,7 @@ import {
   resumeCeremony,
   tableOf,
 } from '../../harness/ceremony.ts';
+import { requirement } from '../../harness/requirements.ts';
 import { PIN, pkcs11ToolInstalled, SoftHsm, softHsmInstalled } from '../../harness/softhsm.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
@@ -62,6 +63,12 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
   let cluster: CeremonyGround;
   let folder: CeremonyFolder;
   const space = new DiskSpace();
+  const canFillDisk = requirement(
+    'full disks',
+    missingForFullDisk() === undefined,
+    'run the tests as root',
+  );
+  let wasFull = false;
 
   const start = async (label: string) => {
     const address = await hsm.makeToken(label);
@@ -97,9 +104,9 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
   /** The worst case: people interrupt it at every step, a record is only half written, and the disk is full. */
   async function leftAtEveryStep() {
     const disk = join(home, 'disk');
-    if (missingForFullDisk() === undefined) await space.mount('disk', disk);
+    if (canFillDisk) await space.mount('disk', disk);
     const fill = async () => {
-      if (missingForFullDisk() === undefined) await space.limit('others', ['disk'], 0);
+      if (canFillDisk) await space.limit('others', ['disk'], 0);
     };
     const call: CeremonyEnvironment['call'] = async (...args) => {
       const answer = await cluster.ground.call(...args);
@@ -135,11 +142,20 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
       } catch (error) {
         if (error === stopped) continue;
         expect(String(error)).toContain('the disk is full (ENOSPC)');
+        wasFull = true;
         await space.unlimit('others');
       }
     }
     throw new Error('It came to no end');
   }
+
+  it.runIf(canFillDisk)(
+    'continues after its disk was full, and keeps the secrets that were shown once',
+    () => {
+      expect(wasFull).toBe(true);
+      expect(folder.boxes()).not.toEqual([]);
+    },
+  );
 
   it('verifies for an auditor and for the running cluster, even if it was interrupted at every step', async () => {
     expect(checkTranscript(rehearsal)).toMatchObject({ rehearsal: true, faults: [] });

@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import { type Payload, SeededRandom } from '../../../src/lib/index.ts';
 import { cases, triesAll } from '../../harness/all-cases.ts';
 import { createEverySetting, sampleVaultOptions } from '../../harness/settings/every-setting.ts';
-import { startSampleServers } from '../../harness/settings/sample-servers.ts';
+import { canStartRealServers, startSampleServers } from '../../harness/settings/sample-servers.ts';
 import { variationsOf } from '../../harness/settings/variations.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 import { MORE_VARIATIONS } from '../core-operations/settings/kind-exceptions.ts';
@@ -58,7 +58,7 @@ const rounds = Array.from({ length: cases(1, 4) }, (_, at) => SEED + at).flatMap
   ['change', 'delete', ...(triesAll ? ['mix'] : [])].map((mode) => ({ seed, mode })),
 );
 
-it.each(rounds)(
+it.runIf(!triesAll || canStartRealServers).each(rounds)(
   'each setting stays as it is or is named, and all is counted: $mode, seed $seed',
   async ({ seed, mode }) => {
     const random = new SeededRandom(seed);

@@ -9,7 +9,7 @@ import { keySamples } from './key-samples.ts';
 import { storedKeys } from './stored-keys.ts';
 import { type Rewindable, rewindableVault, rewindableWith } from './two-states.ts';
 
-const names = Object.keys(keySamples).filter((name) => softHsmInstalled || name !== 'managed');
+const names = Object.keys(keySamples);
 const itemsOf = async (v: Rewindable) => (await v.fixture.call('deleted.list')).items;
 
 /** The material that requests can reach, each with its path. */
@@ -48,11 +48,11 @@ test('every declared kind of key has a sample', () => {
 const [order = []] = fc.sample(fc.shuffledSubarray(names, { minLength: names.length }), 1);
 
 // Each key meets each combination of replacement and purge in one of the rounds.
-test.each([0, 1, 2, 3])(
+test.runIf(softHsmInstalled).each([0, 1, 2, 3])(
   'removed keys are named, and return only as deleted items (round %i)',
   async (round) => {
-    await using hsm = softHsmInstalled ? await ConfiguredHsm.start() : undefined;
-    await using v = await rewindableWith(hsm?.keys, []);
+    await using hsm = await ConfiguredHsm.start();
+    await using v = await rewindableWith(hsm.keys, []);
     const keys = [];
     for (const [at, name] of order.entries()) {
       const key = await create(v, name);

@@ -20,6 +20,7 @@ import {
 } from '../../../harness/settings/every-setting.ts';
 import {
   CREDENTIAL,
+  canStartRealServers,
   type SampleServers,
   startSampleServers,
 } from '../../../harness/settings/sample-servers.ts';
@@ -54,8 +55,9 @@ let http: HttpVault;
 let author: Author;
 let samples: ReadonlyMap<string, SampleSetting>;
 
+const hasRealServers = triesAll && canStartRealServers;
 beforeAll(async () => {
-  servers = await startSampleServers({ hasRealServers: triesAll });
+  servers = await startSampleServers({ hasRealServers });
   const options = sampleVaultOptions(servers);
   http = await startHttpVault(options.plugins, undefined, options);
   const { call } = http.vault;
@@ -116,7 +118,9 @@ it('a setting without a name takes cas=0 at first, even if its read shows defaul
 /** Unlike `runIf`, it doesn't count a test as skipped for the kinds that it does not concern. */
 const onlyIf = (applies: unknown) => (applies ? [true] : []);
 
-const tried = allKinds.filter(({ put }) => triesAll || !NEEDS_REAL_SERVERS.includes(put.name));
+const tried = allKinds.filter(
+  ({ put }) => hasRealServers || !NEEDS_REAL_SERVERS.includes(put.name),
+);
 
 describe.each(tried.map((kind) => [kind.put.name, kind] as const))('%s', (name, kind) => {
   const variations = [
@@ -300,7 +304,7 @@ it('logins and rotations add no version', async () => {
     'rabbitmq/rotate-root',
     'awscredentials/config/rotate-root',
   ];
-  if (triesAll)
+  if (hasRealServers)
     paths.push(
       'database/rotate-root/sample',
       'database/rotate-role/static-sample',
