@@ -35,8 +35,8 @@ test('no entry has a label in place of its heading', () => {
   expect(changelog.match(/\b(?:Security|Fixed|Changed):.*/g)).toBeNull();
 });
 
-test('each security fix from 0.3.0 on names the hole, who is affected and what to do', () => {
-  const fixes = entriesUnder('Security', changelog).filter(({ version }) => !(version in released));
+test('each security fix names the hole, who is affected and what to do', () => {
+  const fixes = entriesUnder('Security', changelog);
   expect(fixes).not.toEqual([]);
   for (const { entry } of fixes)
     expect(entry).toMatch(/^- \*\*.+\*\*.*\n {2}- Affected: \S.+\n {2}- What to do: \S/s);
