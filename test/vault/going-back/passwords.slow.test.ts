@@ -675,7 +675,11 @@ describe('with AWS', () => {
     await v.setKey('three', 'third');
     const restore = backUp(v, 'aws');
     const all = (kind: number) =>
-      v.transact((storage) => Array.fromAsync(storage.walk(v.mount.area(kind), [])));
+      v.transact(async (storage) => {
+        const records = [];
+        for await (const record of storage.walk(v.mount.area(kind), [])) records.push(record);
+        return records;
+      });
     for (const kind of [aws.staticRole, aws.staticKey])
       for (const { path } of await all(kind))
         await v.transact((storage) => storage.delete(v.mount.area(kind), path));
