@@ -574,6 +574,15 @@ describe.runIf(hasDirectory)('with a directory that has moved', () => {
     expect((await v.accounts()).roles).toEqual([]);
   });
 
+  test('the restore of the mount revives a role on its server, whose address is spelled differently', async () => {
+    await using v = await directoryVault();
+    const restore = backUp(v, 'ldap');
+    await v.ask('DELETE ldap/static-role/new');
+    await v.write('ldap/config', { url: `${(await v.ask('GET ldap/config')).url}/` });
+    expect(await restore()).toEqual([]);
+    expect((await v.accounts()).roles).toEqual(['new']);
+  });
+
   test('an account stays with the role that got it after the restore', async () => {
     await using v = await directoryVault();
     await v.save();

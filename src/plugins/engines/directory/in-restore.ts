@@ -1,4 +1,3 @@
-import { urlsOf } from '../../../outbound/ldap/index.ts';
 import {
   decodePair,
   describedAs,
@@ -14,6 +13,7 @@ import type { AccountSet } from './library/set-records.ts';
 import { accountKey } from './names.ts';
 import { type OwnedAccount, type Owner, ownerOf, ownerPaths } from './owners.ts';
 import { kinds } from './records.ts';
+import { isSameServer } from './same-account.ts';
 import { entryOf, type StaticRole } from './static/static-role-records.ts';
 
 /** The directory that a mount's passwords belong to. */
@@ -22,7 +22,7 @@ export const server = {
   serverOf,
   sharesServer(one: MountState, other: MountState): boolean {
     const [first, second] = [one, other].map((c) => directoryConfig.read(c));
-    return !!first && !!second && urlsOf(first).some((url) => urlsOf(second).includes(url));
+    return !!first && !!second && isSameServer(first, second);
   },
   serverKinds: [kinds.config, kinds.root],
 };

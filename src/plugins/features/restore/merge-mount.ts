@@ -100,8 +100,10 @@ async function* addLostPasswords(
     sourceKnows: () => true,
     onlyAdds: true,
   });
-  const detail =
-    'A password that was rotated after the backup, and then deleted, comes back outdated';
+  const unchecked = job.selection.write
+    ? ''
+    : '. A preview does not check whether its role or server was replaced';
+  const detail = `A password that was rotated after the backup, and then deleted, comes back outdated${unchecked}`;
   if (count > 0) yield [{ result: 'warning', path: pathIn(target), detail }];
 }
 

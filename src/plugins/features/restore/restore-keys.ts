@@ -181,7 +181,7 @@ async function carryOne(
 
 /** Naming a role reveals nothing, because the restore of a mount needs all rights in it. */
 function reasonOf({ obstacle: { reason, paths } }: HeldBack): string {
-  if (reason === 'elsewhere') return 'the mount now has another server, or none';
+  if (reason === 'elsewhere') return 'the mount may have another server now, or none';
   const [newer] = paths;
   return newer
     ? `${newer} was written after the backup`
