@@ -1,8 +1,11 @@
 import { z } from 'zod';
+import { hasCode } from '../../src/lib/index.ts';
+import type { VaultClient } from '../environments/environment.ts';
 import { newLeader } from '../evidence/nodes.ts';
 import { defineFault } from './fault.ts';
 
 const TRANSFER_MS = 5_000;
+const ATTEMPTS_MAX = 3;
 
 /** Asks the leader to hand over, as an operator would before maintenance. */
 export const transferLeadership = defineFault({
@@ -18,9 +21,22 @@ export const transferLeadership = defineFault({
     if (leader === undefined) throw new Error('No leader to hand over');
     const client = await cluster.client({ prefer: leader });
     try {
-      await client.call('cluster.stepDown', { node: 0 }, { timeoutMs: TRANSFER_MS });
+      await stepDown(client);
     } finally {
       await client.close();
     }
   },
 });
+
+/** A busy voter may miss the election timeout, which ends the transfer. An operator would then try again. */
+async function stepDown(client: VaultClient): Promise<void> {
+  for (let attempt = 1; ; attempt++)
+    try {
+      await client.call('cluster.stepDown', { node: 0 }, { timeoutMs: TRANSFER_MS });
+      return;
+    } catch (error) {
+      // A refusal names no target.
+      const isLate = hasCode(error, 'raft.transfer-failed') && 'target' in error.details;
+      if (!isLate || attempt === ATTEMPTS_MAX) throw error;
+    }
+}
