@@ -33,6 +33,17 @@ async function expectSpread(
   return consistency;
 }
 
+/** Which of two survivors has more entries. That is only known once both are reachable, and no leader is left. */
+function furthest(cluster: TestCluster, one: number, other: number): Promise<number> {
+  return insist(async () => {
+    const { text } = await recover(cluster, one);
+    if (text.includes('has more data')) return other;
+    const isSeen = new RegExp(`^${other} .* yes `, 'm').test(text);
+    if (!isSeen || text.includes('cluster.change-refused')) throw new Error(text);
+    return one;
+  }, 'the survivors are compared');
+}
+
 test('replicas of any region and id follow two recoveries, even if they were away and had lost writes', async () => {
   await using cluster = await TestCluster.start({ voters: 1, replicas: ['west', 'west', 'asia'] });
   const client = await cluster.client();
@@ -57,8 +68,7 @@ test('replicas of any region and id follow two recoveries, even if they were awa
   await eventually(async () => !cluster.node(1).running, 'the old voter retires');
 
   await cluster.node(3).stop('SIGKILL');
-  // Either replica may have an entry more than the other.
-  const next = (await recover(cluster, 4)).text.includes('has more data') ? 2 : 4;
+  const next = await furthest(cluster, 4, 2);
   const other = next === 2 ? 4 : 2;
   expect(await writeOff(cluster, next)).toEqual({
     voters: [next],
@@ -97,7 +107,7 @@ test('two voters of four both vote again, although they have restarted without a
   await expectSpread(cluster, 'kept', 1, 3, 4);
   for (const node of [3, 4, 2, 1]) await cluster.node(node).stop('SIGKILL');
   await Promise.all([3, 4].map((node) => cluster.node(node).start()));
-  const next = (await recover(cluster, 4)).text.includes('has more data') ? 3 : 4;
+  const next = await furthest(cluster, 4, 3);
   expect(await writeOff(cluster, next)).toMatchObject({ voters: [3, 4] });
   expect(await insist(() => readAt(cluster, 3), 'n3 serves')).toEqual({ value: 'kept' });
   await expectSpread(cluster, 'after', 4, 3);
