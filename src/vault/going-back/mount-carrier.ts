@@ -175,7 +175,7 @@ export class MountCarrier {
       const value = unlessProvedDamaged(() => source.storage.get(source.mount.area(kind), path));
       if (value === DAMAGED) return;
       const declared = this.#records.kinds.find((one) => one.number === kind);
-      if (declared && onlyAdds) this.#roles.requireAbsent({ kind: declared, path }, storage);
+      if (declared && onlyAdds) this.#roles.refuseOverwrite({ kind: declared, path }, storage);
       if (declared && hasServer(declared) && (isWhole || onlyAdds)) {
         await this.#roles.beforeCopy(
           { kind: declared, path, value },

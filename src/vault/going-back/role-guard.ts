@@ -74,7 +74,7 @@ export class RoleGuard {
   }
 
   /** For a restore that only adds. @throws HeldBack if the target has another version of the record. */
-  requireAbsent({ kind, path }: Pick<Role, 'kind' | 'path'>, storage: StorageView): void {
+  refuseOverwrite({ kind, path }: Pick<Role, 'kind' | 'path'>, storage: StorageView): void {
     if (this.#differing({ kind: kind.number, path }, storage))
       throw new HeldBack({
         reason: 'used',
