@@ -378,8 +378,8 @@ export class RestoreAttempt {
     const { carriesForward, isIntact, copy } = this.#plan;
     if (!carriesForward || !this.#mayLoseKeys || copy?.waitingMs !== 0) return undefined;
     if (!isIntact)
-      return 'Cannot carry every key and password forward, so the restore stays interrupted and keeps its copy of them. Check that the HSMs work, and repeat it with the snapshot that it began with';
-    return 'Cannot carry every key and password forward (see --dry-run), and this cluster keeps no replaced state. Nothing was changed. Finish the upgrade and set a waiting time for deleted items, or omit --carry-forward';
+      return 'Cannot carry every key forward, so the restore stays interrupted and keeps its copy of them. Check that the HSMs work, and repeat it with the snapshot that it began with';
+    return 'Cannot carry every key forward (see --dry-run), and this cluster keeps no replaced state. Nothing was changed. Finish the upgrade and set a waiting time for deleted items, or omit --carry-forward';
   }
 
   /** A new cluster knows no newer passwords, so only their servers can tell which ones are outdated. */
