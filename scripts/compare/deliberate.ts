@@ -42,6 +42,13 @@ const incidental: readonly Pattern[] = [
   own(/storage\/raft/, named('address index')),
   own(/sys\/namespaces/, named('id unlock_key')),
   { line: /version-history/, at: /^data/ },
+  // Vault warns of this only if a new second has begun between the creation of a token and its renewal.
+  {
+    line: /renew/,
+    at: /^warnings$/,
+    ours: EMPTY,
+    theirs: /^\["TTL of \\"768h\\" exceeded [^,]*767h/,
+  },
 ];
 
 const deliberate: readonly (Pattern & { readonly why: string })[] = [

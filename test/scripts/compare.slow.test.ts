@@ -6,7 +6,8 @@ import { hasHashicorpVault, VAULT_VERSIONS } from '../harness/servers/hashicorp-
 
 it.runIf(hasHashicorpVault)('secrets, tokens and policies work as in the newest Vault', () => {
   const words = ['scripts/compare/main.ts', '--quick', '--vault', VAULT_VERSIONS[0]];
-  expect(spawnSync(process.execPath, words, { encoding: 'utf8' })).toMatchObject({
+  const result = spawnSync(process.execPath, words, { encoding: 'utf8' });
+  expect(result, `${result.stderr}${result.stdout}`).toMatchObject({
     stdout: expect.stringMatching(/^Vault \S+ \d{3} requests, .*, 0 without a reason\n$/),
     stderr: '',
     status: 0,
@@ -19,6 +20,18 @@ const refusal = (status: number, ...errors: string[]) => ({
   body: { errors },
 });
 const success = (data: object) => ({ status: 200, headers: {}, body: { data } });
+
+it("Vault's warning about the second that has passed before a renewal is no difference", () => {
+  const warning = 'TTL of "768h" exceeded the effective max_ttl of "767h59m59s"; it is capped';
+  const [ours, theirs] = [null, [warning]].map((warnings) => ({
+    ...success({}),
+    body: { warnings },
+  }));
+  const found = differences(ours, theirs);
+  expect(found.map((one) => isIncidental({ line: 'PUT auth/token/renew-self' }, one))).toEqual([
+    true,
+  ]);
+});
 
 it.each([
   ['status', refusal(400, 'a'), refusal(500, 'a')],
