@@ -56,6 +56,7 @@ export async function restoreItem(cli: Cli, item: Item, source: Source): Promise
       write: options.flag('yes'),
       reviveRevoked: options.flag('revive-revoked'),
       reviveDestroyed: options.flag('revive-destroyed'),
+      sameServer: options.flag('same-server'),
     });
     return await new Report(cli, backup.takenAtMs).follow(steps);
   });

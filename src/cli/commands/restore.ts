@@ -15,15 +15,17 @@ const destroyed = { '--revive-destroyed': 'include KV versions that were destroy
 const revoked = {
   '--revive-revoked': 'with --as: include what the original has revoked since then',
 };
+const ofMounts = {
+  ...destroyed,
+  ...revoked,
+  '--same-server': 'skip a deleted static role if its server has another address now',
+};
 
 export const restoreCommands: CommandTable = {
   restore: { about: 'restore one secret, key, setting, mount or namespace from a backup' },
-  ...command('mount', 'a secrets engine', 'its path', { ...destroyed, ...revoked }),
+  ...command('mount', 'a secrets engine', 'its path', ofMounts),
   ...command('auth', 'an auth method', 'its path below auth/', revoked),
-  ...command('namespace', 'a namespace and those inside it', 'its path', {
-    ...destroyed,
-    ...revoked,
-  }),
+  ...command('namespace', 'a namespace and those inside it', 'its path', ofMounts),
   ...command('key', 'a key of an engine', 'MOUNT/NAME, or its path in policies', revoked),
   ...command(
     'secret',

@@ -28,6 +28,7 @@ export async function fromBackups(
   const choices = {
     write: cli.options.flag('yes'),
     reviveDestroyed: cli.options.flag('revive-destroyed'),
+    sameServer: true,
   };
   for (const name of names.slice(0, SOURCES_MAX))
     for (const path of paths) {

@@ -21,6 +21,8 @@ export interface MountCompareOptions extends CompareOptions {
   readonly isWhole?: boolean;
   /** Set if a backup adds what a served mount lacks. */
   readonly onlyAdds?: boolean;
+  /** With `onlyAdds`: a static role or library also returns to a server that has another address now. */
+  readonly followsMoves?: boolean;
   /** Compares only the key with this name. */
   readonly keyName?: string | undefined;
   readonly newName?: string | undefined;

@@ -33,6 +33,7 @@ export class MountCarrier {
       source: records.source,
       target: records.target,
       sourceKnows: records.options.sourceKnows,
+      followsMoves: records.options.followsMoves,
       removalOf: (role) => this.#removalOf({ ...role, meaning: 'revocation' }),
     });
   }

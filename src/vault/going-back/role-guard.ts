@@ -19,6 +19,7 @@ interface Role {
 interface Options extends Pick<CompareOptions, 'sourceKnows'> {
   readonly source: MountState<SoundView>;
   readonly target: MountState<SoundView>;
+  readonly followsMoves: boolean | undefined;
   /** The parts of a role's deletion or narrowing; undefined if that may not be carried. */
   removalOf(role: Role): Promise<readonly SettingPart[] | undefined>;
 }
@@ -56,7 +57,7 @@ export class RoleGuard {
     const record = { kind: kind.number, path };
     const present = intact({ ...target, storage }, record);
     const gains = value && (hasPassword || itemAt(kind, path)?.losesAccounts?.(value, present));
-    if (gains && this.#isElsewhere(role, value, storage)) throw held('elsewhere');
+    if (gains && !this.#mayFollow(role, value, storage)) throw held('elsewhere');
     if (await this.#isNewer(record, storage)) throw held('used');
     if (!this.#losing(role, storage)) return;
     const parts = await this.#options.removalOf(role);
@@ -103,6 +104,16 @@ export class RoleGuard {
   #losing({ kind, path, value }: Role, storage: StorageView): Uint8Array | undefined {
     const present = intact({ ...this.#options.target, storage }, { kind: kind.number, path });
     return present && itemAt(kind, path)?.losesAccounts?.(present, value) ? present : undefined;
+  }
+
+  /** Whether a version of a role may get the target's server. */
+  #mayFollow(role: Role, value: Uint8Array, storage: StorageView): boolean {
+    const { source, followsMoves } = this.#options;
+    const target = { ...this.#options.target, storage };
+    const item = itemAt(role.kind, role.path);
+    if (item?.wasElsewhere?.(source, target, value)) return false;
+    if (!this.#isElsewhere(role, value, storage)) return true;
+    return followsMoves === true && item?.sharesServer?.(source, target, value) === undefined;
   }
 
   /** Whether a version of a role has a server in the source, and another one in the target. */

@@ -20,12 +20,17 @@ const ELSEWHERE = {
   verify_connection: false,
 };
 
-/** Takes a backup. The result restores one mount from it, and returns the reasons for what it has skipped. */
-function backUp({ fixture }: Pick<Rewindable, 'fixture'>, from: string) {
+/** Takes a backup. The result restores one mount from it, without the root token, and returns the details of one kind of result. */
+function backUp({ fixture, write }: Pick<Rewindable, 'fixture' | 'write'>, from: string) {
   const backup = fixture.backups.take();
-  return async () => {
-    const { items } = await restoreItem(fixture, backup, { kind: 'mount', from });
-    return items.filter(({ result }) => result === 'skipped').map(({ detail }) => detail);
+  return async (choices: object = {}, wanted = 'skipped') => {
+    const all = { capabilities: ['create', 'read', 'update', 'delete', 'list', 'patch', 'sudo'] };
+    const policy = JSON.stringify({ path: { 'sys/*': all, [`${from}/*`]: all } });
+    await write('sys/policies/acl/restorer', { policy });
+    const { client_token: token } = await write('auth/token/create', { policies: ['restorer'] });
+    const selection = { kind: 'mount', from, ...choices };
+    const { items } = await restoreItem(fixture, backup, selection, { token });
+    return items.filter(({ result }) => result === wanted).map(({ detail }) => detail);
   };
 }
 
@@ -256,6 +261,60 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     await v.connect('app');
     expect(await v.tryToCarry()).toContainEqual(expect.stringContaining('configure the server'));
     expect((await v.ask('GET database/static-creds/reports')).password).toBe(password);
+  });
+
+  /** Creates the static role "later" on the connection, and then deletes the connection. */
+  async function orphanRole(v: Awaited<ReturnType<typeof databaseVault>>, host: string) {
+    const connection_url = `postgresql://{{username}}:{{password}}@${host}:${db.port}/postgres?sslmode=disable`;
+    const username = `${v.account.username}b`;
+    await v.ask('DELETE database/config/app');
+    await v.connect('app', { connection_url });
+    await db.query(`CREATE ROLE ${username} LOGIN`);
+    await v.write('database/static-roles/later', { ...v.account, username });
+    await v.ask('DELETE database/config/app');
+  }
+
+  test.each([
+    ['127.0.0.1', []],
+    ['localhost', [expect.stringContaining('database/static-roles/later was written after')]],
+  ])(
+    'the restore of the mount gives a newer static role only its own server: %s',
+    async (host, skipped) => {
+      await using v = await databaseVault();
+      const restore = backUp(v, 'database');
+      await orphanRole(v, host);
+      expect(await restore()).toEqual(skipped);
+      const { status } = await v.send('POST database/rotate-role/later');
+      expect(status).toBe(skipped.length === 0 ? 204 : 400);
+      await v.ask('DELETE database/static-roles/later');
+      expect(await restore()).toEqual([]);
+      await v.write('database/rotate-role/reports');
+    },
+  );
+
+  test('a static role whose connection was deleted is not carried to another server', async () => {
+    await using v = await databaseVault();
+    await v.save();
+    await orphanRole(v, 'localhost');
+    await v.restore();
+    await v.write('database/rotate-root/app');
+    expect(await v.tryToCarry()).toContainEqual(
+      expect.stringMatching(/^password of the static role later.*configure the server/),
+    );
+    expect((await v.ask('LIST database/static-roles')).keys).toEqual(['reports']);
+  });
+
+  test('the restore of the mount revives a static role on a database that has moved', async () => {
+    await using v = await databaseVault();
+    const restore = backUp(v, 'database');
+    await v.ask('DELETE database/static-roles/reports');
+    const connection_url = `postgresql://{{username}}:{{password}}@localhost:${db.port}/postgres?sslmode=disable`;
+    await v.connect('app', { connection_url });
+    expect(await restore({ sameServer: true })).toEqual([
+      expect.stringContaining('another server'),
+    ]);
+    expect(await restore({}, 'warning')).toContainEqual(expect.stringContaining('another address'));
+    await db.queryAs(await v.ask('GET database/static-creds/reports'), 'SELECT 1');
   });
 
   test.each(['rotated', 'unused'])(
@@ -565,13 +624,20 @@ describe.runIf(hasDirectory)('with a directory that has moved', () => {
     for (const free of ['renamed', 'removed']) await v.addRole(free, free);
   });
 
-  test('the restore of the mount revives no role on another server', async () => {
+  test('the restore of the mount names a role whose server has moved, and can skip it', async () => {
     await using v = await directoryVault();
     const restore = backUp(v, 'ldap');
     await v.ask('DELETE ldap/static-role/new');
     await v.moveBack();
-    expect(await restore()).toEqual([expect.stringContaining('another server')]);
+    const warning = expect.stringContaining('--same-server skips it');
+    expect(await restore({ write: false }, 'warning')).toContainEqual(warning);
+    expect(await restore({ sameServer: true })).toEqual([
+      expect.stringContaining('another server'),
+    ]);
     expect((await v.accounts()).roles).toEqual([]);
+    expect(await restore({}, 'warning')).toContainEqual(warning);
+    expect((await v.accounts()).roles).toEqual(['new']);
+    expect(await v.refused()).toEqual([]);
   });
 
   test('the restore of the mount revives a role on its server, whose address is spelled differently', async () => {
@@ -579,7 +645,7 @@ describe.runIf(hasDirectory)('with a directory that has moved', () => {
     const restore = backUp(v, 'ldap');
     await v.ask('DELETE ldap/static-role/new');
     await v.write('ldap/config', { url: `${(await v.ask('GET ldap/config')).url}/` });
-    expect(await restore()).toEqual([]);
+    expect(await restore({ sameServer: true })).toEqual([]);
     expect((await v.accounts()).roles).toEqual(['new']);
   });
 

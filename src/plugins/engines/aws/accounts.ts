@@ -80,9 +80,11 @@ export function ownUserKey(deps: AwsDeps, rotator: KeyRotator) {
   });
 }
 
-/** Whether two states of a mount certainly manage the same account, by its number or by their key. */
-export function isSameAccount(one: ReadsMount, other: ReadsMount): boolean {
-  const isEqual = (read: (c: ReadsMount) => string | undefined) =>
-    !!read(one) && read(one) === read(other);
-  return isEqual((c) => rootOf(c)?.account) || isEqual((c) => rootKeys.read(c, ONLY)?.key?.id);
+/** Whether two states of a mount manage the same account, by its number or by their key. Undefined if neither tells. */
+export function isSameAccount(one: ReadsMount, other: ReadsMount): boolean | undefined {
+  const [first, second] = [one, other].map((c) => rootOf(c));
+  if (first === undefined || second === undefined) return false;
+  if (first.account && second.account) return first.account === second.account;
+  const [key, otherKey] = [one, other].map((c) => rootKeys.read(c, ONLY)?.key?.id);
+  return (!!key && key === otherKey) || undefined;
 }

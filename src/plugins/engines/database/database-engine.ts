@@ -16,14 +16,14 @@ import { mongodb } from './mongodb/mongodb.ts';
 import { legacyMysql, mysql } from './mysql/mysql.ts';
 import { postgresql } from './postgresql/postgresql.ts';
 import { putConnection } from './put-connection.ts';
-import { kinds } from './records.ts';
+import { kinds, lastServers } from './records.ts';
 import { redis } from './redis/redis.ts';
 import { resetOperations } from './reset.ts';
 import { roleAddressOperations } from './role-address.ts';
 import { roleOperations } from './roles.ts';
 import { databaseRootRotation } from './root-login.ts';
 import { requireAccountsFree } from './same-account.ts';
-import { staticRoles } from './static-role-records.ts';
+import { owners, staticRoles } from './static-role-records.ts';
 import { databaseStaticRoles } from './static-roles.ts';
 
 const defaultKinds: readonly DatabaseKind[] = [postgresql, mysql, legacyMysql, redis, mongodb];
@@ -62,7 +62,7 @@ export function databaseEngine({
         root: root.job,
         ...jobs,
         connection: {
-          inRestore: { mirror: connectionRule },
+          inRestore: { mirror: connectionRule(databases) },
           items: [connectionItem],
           inMerge: 'if-missing',
         },
@@ -74,6 +74,7 @@ export function databaseEngine({
         },
         accountOwner: { partOf: kinds.staticRole },
         order: { partOf: kinds.staticRole },
+        lastServer: { inRestore: 'data', inMerge: 'never' },
         login: forLeases,
         retired: forLeases,
         statements: forLeases,
@@ -112,6 +113,11 @@ export function databaseEngine({
           'Deletes a connection; its existing credentials are revoked when their leases expire',
         dropped: async (c, name, connection) => {
           await retireConnection(c, name, connection);
+          if (await owners.isAny(c, name))
+            lastServers.write(c, [name], {
+              id: connection.id,
+              endpoints: databases.endpointsOf(connection),
+            });
           c.afterCommit(() => databases.drop(c.mount, connection));
         },
       }),

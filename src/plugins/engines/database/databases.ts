@@ -95,10 +95,15 @@ export class Databases {
 
   /** Whether two connections lead to the same server, judged only by their addresses. */
   isSameServer(one: Connection, other: Pick<Connection, 'plugin' | 'details'>): boolean {
-    const [addresses, others] = [one, other].map(({ plugin, details }) =>
-      this.kindOf(plugin).endpoints(details),
-    );
-    return addresses?.some((address) => others?.includes(address)) === true;
+    return this.leadsTo(one, this.endpointsOf(other));
+  }
+
+  leadsTo(connection: Connection, endpoints: readonly string[]): boolean {
+    return this.endpointsOf(connection).some((one) => endpoints.includes(one));
+  }
+
+  endpointsOf({ plugin, details }: Pick<Connection, 'plugin' | 'details'>): readonly string[] {
+    return this.kindOf(plugin).endpoints(details);
   }
 
   drop(mount: Pick<MountRef, 'uuid'>, connection: Connection): void {

@@ -1,9 +1,11 @@
 import {
+  type CarryContext,
   copyChange,
   decodePair,
   decodeRecord,
   describeChange,
   describedAs,
+  HeldBack,
   type Item,
   type Label,
   type MirrorRule,
@@ -20,7 +22,7 @@ import type { AccountUse } from '../../account-rotation/index.ts';
 import { type Connection, connections, retireConnection } from './connections.ts';
 import { type Databases } from './databases.ts';
 import type { LoginLease } from './login-lease.ts';
-import { kinds, roots } from './records.ts';
+import { kinds, lastServers, roots } from './records.ts';
 import { owners, type StaticRole, staticRoles } from './static-role-records.ts';
 
 const CONNECTION: Label = ['database connection', 'config/{name}'];
@@ -45,7 +47,12 @@ export const staticRoleItem = (databases: Databases): Item => ({
   serverOf: (c, value) => connectionOf(c, value)?.id,
   sharesServer(one, other, value) {
     const [first, second] = [one, other].map((c) => connectionOf(c, value));
-    return first !== undefined && second !== undefined && databases.isSameServer(first, second);
+    if (first === undefined || second === undefined) return false;
+    return databases.isSameServer(first, second) || undefined;
+  },
+  wasElsewhere(one, other, value) {
+    const { dbName } = decodeRecord<StaticRole>(value);
+    return wasElsewhere(databases, one, dbName, connections.read(other, dbName));
   },
   serverKinds: [kinds.connection, kinds.root],
 });
@@ -54,15 +61,37 @@ function connectionOf(c: MountState, role: Uint8Array): Connection | undefined {
   return connections.read(c, decodeRecord<StaticRole>(role).dbName);
 }
 
+/** Whether a state has deleted the connection of this name while it led to another server. */
+function wasElsewhere(databases: Databases, c: MountState, name: string, other?: Connection) {
+  const last = connections.read(c, name) ? undefined : lastServers.read(c, name);
+  return !!last && !!other && last.id !== other.id && !databases.leadsTo(other, last.endpoints);
+}
+
+/** @throws HeldBack if a connection has a static role whose account the source's connection did not have. */
+async function requireNoNewerRole(c: CarryContext, source: MountState, name: string) {
+  for await (const [{ role }, path] of owners.walk(c, name))
+    if (owners.read(source, ...path) === undefined)
+      throw new HeldBack({ reason: 'used', paths: [`${c.mount.path}/static-roles/${role}`] });
+}
+
 /** A connection with another id has its own password and leases, which need it. */
-export const connectionRule: MirrorRule = {
+export const connectionRule = (databases: Databases): MirrorRule => ({
   isNeededBy: (pair, newer) =>
     connectionIdOf(pair.source, newer) === decodePair<Connection>(pair).source?.id,
   compare(pair) {
     const { source, target } = decodePair<Connection>(pair);
     const [name = ''] = pair.path;
     if (source === undefined || source.id === target?.id) return undefined;
-    if (target === undefined) return copyChange(pair, CONNECTION);
+    if (target === undefined)
+      return {
+        ...copyChange(pair, CONNECTION),
+        async carry(c) {
+          // A whole restore removes such roles, or holds the connection back itself.
+          if (pair.onlyAdds && wasElsewhere(databases, c, name, source))
+            await requireNoNewerRole(c, pair.source, name);
+          await c.copy(pair.kind, pair.path);
+        },
+      };
     if (!pair.isSourceLater && recordIn(pair.target, kinds.retired, [source.id])) return undefined;
     return {
       ...describeChange(CONNECTION, pair.path, 'replaced'),
@@ -74,7 +103,7 @@ export const connectionRule: MirrorRule = {
       },
     };
   },
-};
+});
 
 /** A deleted role never comes back if another one has taken over its account, because they would lock each other out. */
 export const staticRoleRule = (databases: Databases): RestoreRule => ({

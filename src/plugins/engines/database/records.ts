@@ -25,6 +25,12 @@ export const kinds = {
   trial: 10,
   /** The order of rotations: what each static role follows and what follows it, by the role's name. */
   order: 11,
+  /** The server of a deleted connection whose static roles have remained, by the connection's name. */
+  lastServer: 12,
 } as const;
 
+export const lastServers = new MountRecords<{
+  readonly id: string;
+  readonly endpoints: readonly string[];
+}>(kinds.lastServer);
 export const roots = new MountRecords<RotatingAccount>(kinds.root);

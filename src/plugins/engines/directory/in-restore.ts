@@ -20,9 +20,9 @@ import { entryOf, type StaticRole } from './static/static-role-records.ts';
 const serverOf = (c: MountState) => JSON.stringify(directoryConfig.read(c)?.url);
 export const server = {
   serverOf,
-  sharesServer(one: MountState, other: MountState): boolean {
+  sharesServer(one: MountState, other: MountState): boolean | undefined {
     const [first, second] = [one, other].map((c) => directoryConfig.read(c));
-    return !!first && !!second && isSameServer(first, second);
+    return !!first && !!second && (isSameServer(first, second) || undefined);
   },
   serverKinds: [kinds.config, kinds.root],
 };

@@ -94,17 +94,42 @@ async function* addLostPasswords(
       lasting.some(({ number }) => number === kind) && !view.has(target.mount.area(kind), path)
     );
   };
+  yield* movedRoles(job, source, target);
   const count = yield* carryFromBackup(job, source, target, {
     meanings: ['mirror'],
     only,
     sourceKnows: () => true,
     onlyAdds: true,
+    followsMoves: !job.selection.sameServer,
   });
   const unchecked = job.selection.write
     ? ''
     : '. A preview does not check whether its role or server was replaced';
   const detail = `A password that was rotated after the backup, and then deleted, comes back outdated${unchecked}`;
   if (count > 0) yield [{ result: 'warning', path: pathIn(target), detail }];
+}
+
+/** Names the deleted static roles and libraries whose server has another address now. It may have moved, or be another one. */
+async function* movedRoles(job: RestoreJob, source: SourceMount, target: MountIn): Steps {
+  const backup = { storage: job.source, mount: source.mount };
+  const detail = job.selection.sameServer
+    ? 'Its server has another address now, so it does not return'
+    : 'Its server has another address now. If that is another server, the vault will reset the account of the same name there; --same-server skips it';
+  for (const kind of job.goingBack.kindsOf(target.mount)) {
+    if (!kind.items?.some((item) => 'sharesServer' in item)) continue;
+    for await (const { records } of pagesOf(job, source.mount.area(kind.number))) {
+      yield records.flatMap(({ path, value }) => {
+        using storage = job.deps.core.storage.view();
+        const now = { storage, mount: target.mount };
+        const item = itemAt(kind, path);
+        if (!item || storage.has(now.mount.area(kind.number), path)) return [];
+        if (item.sharesServer?.(backup, now, value) !== undefined) return [];
+        if (item.serverOf?.(backup, value) === item.serverOf?.(now, value)) return [];
+        const { policyPath } = describedAs(item.label, path);
+        return { result: 'warning', path: pathIn(target, policyPath), detail };
+      });
+    }
+  }
 }
 
 /** Sets data back. The differences of other kinds are counted, and warnings name the settings among them. */

@@ -23,6 +23,11 @@ export const selection = {
     type: 'bool',
     about: 'Do not repeat in a copy what its original has revoked since',
   },
+  sameServer: {
+    type: 'bool',
+    since: '0.4.0',
+    about: 'Skip a deleted static role or library if its server has another address now',
+  },
 } as const satisfies MessageSpec;
 
 export type Selection = MessageOf<typeof selection>;

@@ -37,8 +37,10 @@ export interface Item {
   serverOf?(c: MountState, value: Uint8Array): string | undefined;
   /** With `serverOf`: the kinds of records whose rules can replace that server. */
   readonly serverKinds?: readonly number[];
-  /** With `serverOf`: whether two states reach the same server, although their settings for it differ. */
-  sharesServer?(one: MountState, other: MountState, value: Uint8Array): boolean;
+  /** With `serverOf`: whether two states reach the same server, although their settings for it differ. Undefined if it may have moved. */
+  sharesServer?(one: MountState, other: MountState, value: Uint8Array): boolean | undefined;
+  /** With `serverOf`: whether one state has deleted its server, and the other state has a different one. */
+  wasElsewhere?(one: MountState, other: MountState, value: Uint8Array): boolean;
   /** With `serverOf`: whether a record manages accounts that another version of it, or its deletion, gives up. */
   readonly losesAccounts?:
     | ((value: Uint8Array, other: Uint8Array | undefined) => boolean)
