@@ -28,14 +28,14 @@ export async function fromBackups(
   const choices = {
     write: cli.options.flag('yes'),
     reviveDestroyed: cli.options.flag('revive-destroyed'),
-    sameServer: true,
   };
   for (const name of names.slice(0, SOURCES_MAX))
     for (const path of paths) {
       const item = (await mountAt(cli, path))?.isKv ? { kind: 'secret', from: path } : itemOf(path);
+      const sameServer = item.kind === 'mount' || item.kind === 'namespace';
       try {
         const found = await unless(
-          restoreFromSource(cli, sourceOf(cli, name), { ...item, ...choices }),
+          restoreFromSource(cli, sourceOf(cli, name), { ...item, ...choices, sameServer }),
           'restore.not-found',
         );
         if (found === undefined || found.items.length + found.unchanged === 0) continue;

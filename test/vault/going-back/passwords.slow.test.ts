@@ -263,13 +263,18 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     expect((await v.ask('GET database/static-creds/reports')).password).toBe(password);
   });
 
+  const urlAt = (host: string) =>
+    `postgresql://{{username}}:{{password}}@${host}:${db.port}/postgres?sslmode=disable`;
+
   /** Creates the static role "later" on the connection, and then deletes the connection. */
-  async function orphanRole(v: Awaited<ReturnType<typeof databaseVault>>, host: string) {
-    const connection_url = `postgresql://{{username}}:{{password}}@${host}:${db.port}/postgres?sslmode=disable`;
-    const username = `${v.account.username}b`;
+  async function orphanRole(
+    v: Awaited<ReturnType<typeof databaseVault>>,
+    host: string,
+    username = `${v.account.username}b`,
+  ) {
     await v.ask('DELETE database/config/app');
-    await v.connect('app', { connection_url });
-    await db.query(`CREATE ROLE ${username} LOGIN`);
+    await v.connect('app', { connection_url: urlAt(host) });
+    if (!(await exists({ username }))) await db.query(`CREATE ROLE ${username} LOGIN`);
     await v.write('database/static-roles/later', { ...v.account, username });
     await v.ask('DELETE database/config/app');
   }
@@ -292,6 +297,31 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     },
   );
 
+  test('the restore of the mount gives no server to a newer role with the account of an older one', async () => {
+    await using v = await databaseVault();
+    const restore = backUp(v, 'database');
+    for (const path of ['static-roles/reports', 'config/app'])
+      await v.ask(`DELETE database/${path}`);
+    await v.save();
+    await orphanRole(v, 'localhost', v.account.username);
+    await v.restore();
+    await v.carry();
+    expect(await restore()).toContainEqual(expect.stringContaining('later was written after'));
+    expect((await v.send('GET database/config/app')).status).toBe(404);
+  });
+
+  test('a password is carried although its connection has moved and was deleted', async () => {
+    await using v = await databaseVault();
+    await v.save();
+    await v.connect('app', { connection_url: urlAt('localhost') });
+    await v.write('database/rotate-role/reports');
+    await v.ask('DELETE database/config/app');
+    await v.restore();
+    await v.carry();
+    await v.connect('app');
+    await db.queryAs(await v.ask('GET database/static-creds/reports'), 'SELECT 1');
+  });
+
   test('a static role whose connection was deleted is not carried to another server', async () => {
     await using v = await databaseVault();
     await v.save();
@@ -308,12 +338,11 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     await using v = await databaseVault();
     const restore = backUp(v, 'database');
     await v.ask('DELETE database/static-roles/reports');
-    const connection_url = `postgresql://{{username}}:{{password}}@localhost:${db.port}/postgres?sslmode=disable`;
-    await v.connect('app', { connection_url });
+    await v.connect('app', { connection_url: urlAt('localhost') });
     expect(await restore({ sameServer: true })).toEqual([
       expect.stringContaining('another server'),
     ]);
-    expect(await restore({}, 'warning')).toContainEqual(expect.stringContaining('another address'));
+    expect(await restore({}, 'warning')).toContainEqual(expect.stringContaining('--same-server'));
     await db.queryAs(await v.ask('GET database/static-creds/reports'), 'SELECT 1');
   });
 
@@ -629,7 +658,7 @@ describe.runIf(hasDirectory)('with a directory that has moved', () => {
     const restore = backUp(v, 'ldap');
     await v.ask('DELETE ldap/static-role/new');
     await v.moveBack();
-    const warning = expect.stringContaining('--same-server skips it');
+    const warning = expect.stringContaining('--same-server skips this');
     expect(await restore({ write: false }, 'warning')).toContainEqual(warning);
     expect(await restore({ sameServer: true })).toEqual([
       expect.stringContaining('another server'),

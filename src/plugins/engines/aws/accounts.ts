@@ -80,7 +80,7 @@ export function ownUserKey(deps: AwsDeps, rotator: KeyRotator) {
   });
 }
 
-/** Whether two states of a mount manage the same account, by its number or by their key. Undefined if neither tells. */
+/** Whether two states of a mount manage the same account, by its number or by their key. Undefined if that is unknown. */
 export function isSameAccount(one: ReadsMount, other: ReadsMount): boolean | undefined {
   const [first, second] = [one, other].map((c) => rootOf(c));
   if (first === undefined || second === undefined) return false;

@@ -1,6 +1,7 @@
 import {
   type CarryContext,
   copyChange,
+  DAMAGED,
   decodePair,
   decodeRecord,
   describeChange,
@@ -17,6 +18,7 @@ import {
   type RestoreRule,
   recordIn,
   settingItem,
+  unlessProvedDamaged,
 } from '../../../vault/index.ts';
 import type { AccountUse } from '../../account-rotation/index.ts';
 import { type Connection, connections, retireConnection } from './connections.ts';
@@ -50,9 +52,9 @@ export const staticRoleItem = (databases: Databases): Item => ({
     if (first === undefined || second === undefined) return false;
     return databases.isSameServer(first, second) || undefined;
   },
-  wasElsewhere(one, other, value) {
+  hadOtherServer(source, target, value) {
     const { dbName } = decodeRecord<StaticRole>(value);
-    return wasElsewhere(databases, one, dbName, connections.read(other, dbName));
+    return hadOtherServer(databases, source, dbName, connections.read(target, dbName));
   },
   serverKinds: [kinds.connection, kinds.root],
 });
@@ -61,16 +63,18 @@ function connectionOf(c: MountState, role: Uint8Array): Connection | undefined {
   return connections.read(c, decodeRecord<StaticRole>(role).dbName);
 }
 
-/** Whether a state has deleted the connection of this name while it led to another server. */
-function wasElsewhere(databases: Databases, c: MountState, name: string, other?: Connection) {
-  const last = connections.read(c, name) ? undefined : lastServers.read(c, name);
-  return !!last && !!other && last.id !== other.id && !databases.leadsTo(other, last.endpoints);
+/** Whether a state's connection of this name was deleted, and had another server than `wanted`. If that is unreadable, it may have. */
+function hadOtherServer(databases: Databases, c: MountState, name: string, wanted?: Connection) {
+  if (wanted === undefined || c.storage.has(c.mount.area(kinds.connection), [name])) return false;
+  const last = unlessProvedDamaged(() => lastServers.read(c, name));
+  if (last === undefined || last === DAMAGED) return last === DAMAGED;
+  return last.id !== wanted.id && !databases.leadsTo(wanted, last.endpoints);
 }
 
-/** @throws HeldBack if a connection has a static role whose account the source's connection did not have. */
+/** @throws HeldBack if a connection has a static role that did not have its account in the source. */
 async function requireNoNewerRole(c: CarryContext, source: MountState, name: string) {
   for await (const [{ role }, path] of owners.walk(c, name))
-    if (owners.read(source, ...path) === undefined)
+    if (owners.read(source, ...path)?.role !== role)
       throw new HeldBack({ reason: 'used', paths: [`${c.mount.path}/static-roles/${role}`] });
 }
 
@@ -86,8 +90,8 @@ export const connectionRule = (databases: Databases): MirrorRule => ({
       return {
         ...copyChange(pair, CONNECTION),
         async carry(c) {
-          // A whole restore removes such roles, or holds the connection back itself.
-          if (pair.onlyAdds && wasElsewhere(databases, c, name, source))
+          // In a whole restore, `DependentSettings` removes the newer static roles first.
+          if (pair.onlyAdds && hadOtherServer(databases, c, name, source))
             await requireNoNewerRole(c, pair.source, name);
           await c.copy(pair.kind, pair.path);
         },

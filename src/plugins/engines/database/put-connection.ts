@@ -31,7 +31,7 @@ import { type Connection, connections, retireConnection } from './connections.ts
 import type { DatabaseKind } from './database-kind.ts';
 import type { Databases } from './databases.ts';
 import { changedSettings } from './external-kind.ts';
-import { lastServers, roots } from './records.ts';
+import { kinds, lastServers, roots } from './records.ts';
 import { withKnownPassword } from './shared-logins.ts';
 import { statementsField } from './statement-fields.ts';
 import { checkNames, placeholderWarnings } from './statements.ts';
@@ -186,7 +186,7 @@ async function put(
     const last = connections.read(at, name);
     const stored = roots.read(at, last?.id ?? connection.id);
     connections.write(at, name, connection);
-    if (lastServers.read(at, name)) lastServers.delete(at, name);
+    if (storage.has(mount.area(kinds.lastServer), [name])) lastServers.delete(at, name);
     // If the connection moves to another server, the previous one is retained so that its logins can be revoked there.
     if (last !== undefined && last.id !== connection.id) await retireConnection(at, name, last);
     const root = { ...ownLogin(login, known.root, stored), dueAtMs };

@@ -1,7 +1,9 @@
-import { equalBytes, hex, invariant, shellWord } from '../../../lib/index.ts';
+import { equalBytes, hasCode, hex, invariant, shellWord } from '../../../lib/index.ts';
 import {
   describedAs,
+  type Item,
   itemAt,
+  type MountState,
   type RecordKind,
   rulesOf,
   type StorageTransaction,
@@ -109,26 +111,37 @@ async function* addLostPasswords(
   if (count > 0) yield [{ result: 'warning', path: pathIn(target), detail }];
 }
 
-/** Names the deleted static roles and libraries whose server has another address now. It may have moved, or be another one. */
+/** Names the deleted static roles and libraries that would return to a server that may not be theirs. */
 async function* movedRoles(job: RestoreJob, source: SourceMount, target: MountIn): Steps {
   const backup = { storage: job.source, mount: source.mount };
   const detail = job.selection.sameServer
-    ? 'Its server has another address now, so it does not return'
-    : 'Its server has another address now. If that is another server, the vault will reset the account of the same name there; --same-server skips it';
+    ? 'The mount may have another server now, so this does not return'
+    : 'The mount may have another server now, whose account of the same name the vault would reset. --same-server skips this';
   for (const kind of job.goingBack.kindsOf(target.mount)) {
     if (!kind.items?.some((item) => 'sharesServer' in item)) continue;
-    for await (const { records } of pagesOf(job, source.mount.area(kind.number))) {
+    for await (const { records } of pagesOf(job, source.mount.area(kind.number)))
       yield records.flatMap(({ path, value }) => {
         using storage = job.deps.core.storage.view();
         const now = { storage, mount: target.mount };
         const item = itemAt(kind, path);
         if (!item || storage.has(now.mount.area(kind.number), path)) return [];
-        if (item.sharesServer?.(backup, now, value) !== undefined) return [];
-        if (item.serverOf?.(backup, value) === item.serverOf?.(now, value)) return [];
         const { policyPath } = describedAs(item.label, path);
-        return { result: 'warning', path: pathIn(target, policyPath), detail };
+        return mayHaveMoved(item, backup, now, value)
+          ? { result: 'warning', path: pathIn(target, policyPath), detail }
+          : [];
       });
-    }
+  }
+}
+
+function mayHaveMoved(item: Item, backup: MountState, now: MountState, role: Uint8Array): boolean {
+  try {
+    if (item.hadOtherServer?.(backup, now, role)) return true;
+    const isOther = item.serverOf?.(backup, role) !== item.serverOf?.(now, role);
+    return isOther && item.sharesServer?.(backup, now, role) === undefined;
+  } catch (error) {
+    // The comparison reports unreadable records.
+    if (hasCode(error, 'barrier.tampered', 'seal.wrap-unavailable')) return false;
+    throw error;
   }
 }
 

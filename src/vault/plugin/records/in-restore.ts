@@ -39,8 +39,8 @@ export interface Item {
   readonly serverKinds?: readonly number[];
   /** With `serverOf`: whether two states reach the same server, although their settings for it differ. Undefined if it may have moved. */
   sharesServer?(one: MountState, other: MountState, value: Uint8Array): boolean | undefined;
-  /** With `serverOf`: whether one state has deleted its server, and the other state has a different one. */
-  wasElsewhere?(one: MountState, other: MountState, value: Uint8Array): boolean;
+  /** With `serverOf`: whether the source has deleted its server, and the target has a different one. */
+  hadOtherServer?(source: MountState, target: MountState, value: Uint8Array): boolean;
   /** With `serverOf`: whether a record manages accounts that another version of it, or its deletion, gives up. */
   readonly losesAccounts?:
     | ((value: Uint8Array, other: Uint8Array | undefined) => boolean)
