@@ -23,11 +23,8 @@ const success = (data: object) => ({ status: 200, headers: {}, body: { data } })
 
 it("Vault's warning about the second that has passed before a renewal is no difference", () => {
   const warning = 'TTL of "768h" exceeded the effective max_ttl of "767h59m59s"; it is capped';
-  const [ours, theirs] = [null, [warning]].map((warnings) => ({
-    ...success({}),
-    body: { warnings },
-  }));
-  const found = differences(ours, theirs);
+  const warned = (warnings: string[] | null) => ({ ...success({}), body: { warnings } });
+  const found = differences(warned(null), warned([warning]));
   expect(found.map((one) => isIncidental({ line: 'PUT auth/token/renew-self' }, one))).toEqual([
     true,
   ]);
