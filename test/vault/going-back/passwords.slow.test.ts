@@ -317,7 +317,7 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     await v.write('database/rotate-role/reports');
     await v.ask('DELETE database/config/app');
     await v.restore();
-    await v.carry();
+    expect(await v.carry()).toContain('mirror: password of the static role reports, changed');
     await v.connect('app');
     await db.queryAs(await v.ask('GET database/static-creds/reports'), 'SELECT 1');
   });
