@@ -18,7 +18,7 @@ const revoked = {
 const ofMounts = {
   ...destroyed,
   ...revoked,
-  '--same-server': 'skip a deleted static role if its server has another address now',
+  '--same-server': 'skip what would give a static role a server with another address',
 };
 
 export const restoreCommands: CommandTable = {

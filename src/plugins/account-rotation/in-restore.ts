@@ -45,7 +45,7 @@ export interface AccountUse
   successor?(pair: RecordPair, username: string): Promise<RotatingAccount | undefined>;
   /** The records that make up the address. */
   settings?(c: MountState, key: string): readonly RecordAddress[];
-  /** Records through which other roles of the target may have the role's accounts. They move with it, too. */
+  /** Further records that move with the role, such as those through which other roles of the target have its accounts. */
   displaced?(pair: RecordPair): readonly RecordAddress[];
 }
 

@@ -21,7 +21,7 @@ export interface MountCompareOptions extends CompareOptions {
   readonly isWhole?: boolean;
   /** Set if a backup adds what a served mount lacks. */
   readonly onlyAdds?: boolean;
-  /** With `onlyAdds`: a static role or library also returns to a server that has another address now. */
+  /** With `onlyAdds`: a static role or library may get a server that has another address than its last one. */
   readonly followsMoves?: boolean;
   /** Compares only the key with this name. */
   readonly keyName?: string | undefined;
@@ -156,6 +156,7 @@ export class ComparedRecords {
         : (sourceKnows?.(0, meaning) ?? true),
       isSourceLaterAt,
       onlyAdds,
+      followsMoves: this.options.followsMoves === true,
       newName,
       allowedFormat,
       nowMs,

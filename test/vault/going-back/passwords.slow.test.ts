@@ -310,6 +310,20 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     expect((await v.send('GET database/config/app')).status).toBe(404);
   });
 
+  test('the restore of the mount names a static role that gets its earlier server back', async () => {
+    await using v = await databaseVault();
+    const restore = backUp(v, 'database');
+    await v.connect('app', ELSEWHERE);
+    await v.ask('DELETE database/config/app');
+    expect(await restore({ sameServer: true })).toEqual([
+      expect.stringContaining('connection app'),
+    ]);
+    expect(await restore({}, 'warning')).toContainEqual(
+      expect.stringContaining('--same-server skips'),
+    );
+    expect(await v.port()).toBe(db.port);
+  });
+
   test('a password is carried although its connection has moved and was deleted', async () => {
     await using v = await databaseVault();
     await v.save();
@@ -324,6 +338,7 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
 
   test('a static role whose connection was deleted is not carried to another server', async () => {
     await using v = await databaseVault();
+    const restore = backUp(v, 'database');
     await v.save();
     await orphanRole(v, 'localhost');
     await v.restore();
@@ -332,6 +347,10 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
       expect.stringMatching(/^password of the static role later.*configure the server/),
     );
     expect((await v.ask('LIST database/static-roles')).keys).toEqual(['reports']);
+
+    await v.ask('DELETE database/config/app');
+    await v.tryToCarry();
+    expect(await restore()).toContainEqual(expect.stringContaining('later was written after'));
   });
 
   test('the restore of the mount revives a static role on a database that has moved', async () => {

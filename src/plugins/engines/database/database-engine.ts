@@ -74,7 +74,7 @@ export function databaseEngine({
         },
         accountOwner: { partOf: kinds.staticRole },
         order: { partOf: kinds.staticRole },
-        lastServer: { inRestore: forLeases, inMerge: 'never' },
+        lastServer: { partOf: kinds.staticRole },
         login: forLeases,
         retired: forLeases,
         statements: forLeases,

@@ -15,6 +15,7 @@ import {
   mountsOf,
   namespaceOf,
   type RecordAddress,
+  type RecordPair,
   type RestoreRule,
   recordIn,
   settingItem,
@@ -71,11 +72,14 @@ function hadOtherServer(databases: Databases, c: MountState, name: string, wante
   return last.id !== wanted.id && !databases.leadsTo(wanted, last.endpoints);
 }
 
-/** @throws HeldBack if a connection has a static role that did not have its account in the source. */
-async function requireNoNewerRole(c: CarryContext, source: MountState, name: string) {
-  for await (const [{ role }, path] of owners.walk(c, name))
-    if (owners.read(source, ...path)?.role !== role)
-      throw new HeldBack({ reason: 'used', paths: [`${c.mount.path}/static-roles/${role}`] });
+/** @throws HeldBack if a deleted connection has a static role that may not return to the source's server. */
+async function requireRolesMayReturn(c: CarryContext, pair: RecordPair): Promise<void> {
+  for await (const [{ role }, path] of owners.walk(c, ...pair.path)) {
+    const paths = [`${c.mount.path}/static-roles/${role}`];
+    const isNewer = owners.read(pair.source, ...path)?.role !== role;
+    if (isNewer || !pair.followsMoves)
+      throw new HeldBack({ reason: isNewer ? 'used' : 'elsewhere', paths });
+  }
 }
 
 /** A connection with another id has its own password and leases, which need it. */
@@ -92,7 +96,7 @@ export const connectionRule = (databases: Databases): MirrorRule => ({
         async carry(c) {
           // In a whole restore, `DependentSettings` removes the newer static roles first.
           if (pair.onlyAdds && hadOtherServer(databases, c, name, source))
-            await requireNoNewerRole(c, pair.source, name);
+            await requireRolesMayReturn(c, pair);
           await c.copy(pair.kind, pair.path);
         },
       };
@@ -162,14 +166,18 @@ export const staticUse: AccountUse = {
     const own = [kinds.staticRole, kinds.trial].map((kind) => ({ kind, path: [name] }));
     return role === undefined ? [] : [...own, ...ownerRecords(role)];
   },
-  displaced({ source, target, path: [name = ''] }) {
+  displaced({ source, target, onlyAdds, path: [name = ''] }) {
     const role = staticRoles.read(source, name);
-    return (role ? ownerRecords(role) : []).flatMap(({ path }) => {
+    if (role === undefined) return [];
+    const last = { kind: kinds.lastServer, path: [role.dbName] };
+    const hasLast = !onlyAdds && source.storage.has(source.mount.area(last.kind), last.path);
+    const others = ownerRecords(role).flatMap(({ path }) => {
       const other = owners.read(target, ...path)?.role ?? name;
       if (other === name) return [];
       const later = staticRoles.read(source, other);
       return [{ kind: kinds.staticRole, path: [other] }, ...(later ? partsOf(later, [other]) : [])];
     });
+    return hasLast ? [last, ...others] : others;
   },
 };
 

@@ -111,12 +111,12 @@ async function* addLostPasswords(
   if (count > 0) yield [{ result: 'warning', path: pathIn(target), detail }];
 }
 
-/** Names the deleted static roles and libraries that would return to a server that may not be theirs. */
+/** Names the static roles and libraries that would get a server that may not be theirs. */
 async function* movedRoles(job: RestoreJob, source: SourceMount, target: MountIn): Steps {
   const backup = { storage: job.source, mount: source.mount };
   const detail = job.selection.sameServer
-    ? 'The mount may have another server now, so this does not return'
-    : 'The mount may have another server now, whose account of the same name the vault would reset. --same-server skips this';
+    ? 'Its server may have changed since the backup. If it is still the same, "restore mount" without --same-server restores what was skipped'
+    : 'Its server may have changed since the backup, so the vault could reset the account of the same name on another server. --same-server skips this';
   for (const kind of job.goingBack.kindsOf(target.mount)) {
     if (!kind.items?.some((item) => 'sharesServer' in item)) continue;
     for await (const { records } of pagesOf(job, source.mount.area(kind.number)))
@@ -124,17 +124,25 @@ async function* movedRoles(job: RestoreJob, source: SourceMount, target: MountIn
         using storage = job.deps.core.storage.view();
         const now = { storage, mount: target.mount };
         const item = itemAt(kind, path);
-        if (!item || storage.has(now.mount.area(kind.number), path)) return [];
+        if (item === undefined) return [];
         const { policyPath } = describedAs(item.label, path);
-        return mayHaveMoved(item, backup, now, value)
+        const isDeleted = !storage.has(now.mount.area(kind.number), path);
+        return mayHaveMoved(item, backup, now, { value, isDeleted })
           ? { result: 'warning', path: pathIn(target, policyPath), detail }
           : [];
       });
   }
 }
 
-function mayHaveMoved(item: Item, backup: MountState, now: MountState, role: Uint8Array): boolean {
+function mayHaveMoved(
+  item: Item,
+  backup: MountState,
+  now: MountState,
+  { value: role, isDeleted }: { readonly value: Uint8Array; readonly isDeleted: boolean },
+): boolean {
   try {
+    // The role has stayed, and its deleted connection returns.
+    if (!isDeleted) return item.hadOtherServer?.(now, backup, role) === true;
     if (item.hadOtherServer?.(backup, now, role)) return true;
     const isOther = item.serverOf?.(backup, role) !== item.serverOf?.(now, role);
     return isOther && item.sharesServer?.(backup, now, role) === undefined;

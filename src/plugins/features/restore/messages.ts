@@ -26,7 +26,7 @@ export const selection = {
   sameServer: {
     type: 'bool',
     since: '0.4.0',
-    about: 'Skip a deleted static role or library if its server has another address now',
+    about: 'Skip what would give a static role or library a server with another address',
   },
 } as const satisfies MessageSpec;
 

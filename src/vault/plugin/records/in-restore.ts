@@ -180,6 +180,8 @@ export interface RecordPair extends RecordAddress {
   isSourceLaterAt(record: RecordAddress): Promise<boolean>;
   /** Set if a backup adds what a served mount lacks. `copy` then refuses to replace or delete a record. */
   readonly onlyAdds: boolean;
+  /** With `onlyAdds`: a static role may get a server that has another address than its last one. */
+  readonly followsMoves: boolean;
   /** The name that the operator has chosen for a key. */
   readonly newName: string | undefined;
   /** The newest data format that may be stored, for `allows`. It stays the same during a comparison. */
