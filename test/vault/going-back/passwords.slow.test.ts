@@ -3,9 +3,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { firstAccount } from '../../../src/plugins/account-rotation/index.ts';
 import { kinds as aws, ONLY } from '../../../src/plugins/engines/aws/records.ts';
 import { dropKeys, staticKeys } from '../../../src/plugins/engines/aws/static-keys.ts';
+import { kinds as database } from '../../../src/plugins/engines/database/records.ts';
 import { CONFIG_KEY } from '../../../src/plugins/engines/directory/config/config.ts';
 import { accounts, kinds } from '../../../src/plugins/engines/directory/records.ts';
 import { decodeRecord, encodeRecord } from '../../../src/vault/index.ts';
+import { damageLast } from '../../harness/damage-last.ts';
 import { hasDirectory, startDirectory } from '../../harness/directory.ts';
 import { restoreItem } from '../../harness/restore-item.ts';
 import { hasPostgres, type Postgres, startPostgres } from '../../harness/servers/postgres.ts';
@@ -296,6 +298,17 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
       await v.write('database/rotate-role/reports');
     },
   );
+
+  test('the restore of the mount gives no server to a newer role whose last one is unreadable', async () => {
+    await using v = await databaseVault();
+    const restore = backUp(v, 'database');
+    await orphanRole(v, '127.0.0.1');
+    await damageLast(v.fixture, database.lastServer);
+    expect(await restore()).toContainEqual(expect.stringContaining('later was written after'));
+    expect((await v.send('GET database/config/app')).status).toBe(404);
+    await v.connect('app');
+    await v.write('database/rotate-role/later');
+  });
 
   test('the restore of the mount gives no server to a newer role with the account of an older one', async () => {
     await using v = await databaseVault();

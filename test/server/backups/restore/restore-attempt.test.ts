@@ -41,6 +41,20 @@ async function start(waitingMs: number) {
   return { ...node, goingBack, file, phases, interrupt, fillDisk };
 }
 
+it('a restore with the flag changes nothing if it may lose keys and keeps no replaced state', async () => {
+  const { store, commit, records, goingBack, file, phases, restore } = await start(0);
+  const newer = { kind: 'put', key: systemKey('newer'), value: Uint8Array.of(1) } as const;
+  await commit({ reads: [], writes: [newer] });
+  vi.spyOn(goingBack, 'differences').mockImplementation(() => {
+    throw new StrongroomError('seal.wrap-unavailable', 'The HSM is away');
+  });
+  await expect(restore(file, { carryForward: true })).rejects.toThrow('Nothing was changed');
+  expect(records.get('newer')).toBeDefined();
+  expect([phases(), interruptedRestore(store)]).toEqual([[], undefined]);
+  await restore(file);
+  expect(records.get('newer')).toBeUndefined();
+});
+
 it('a repeat that may lose keys is refused, and keeps the temporary copy', async () => {
   const { store, goingBack, file, phases, interrupt, restore } = await start(0);
   await interrupt('copied', true);
