@@ -57,11 +57,14 @@ const OBSTACLES = {
 } as const;
 
 /** One guard serves all tokens of a node. */
-export class RegionalPinGuard {
+export class RegionalPinGuard implements AsyncDisposable {
   readonly #options: RegionalPinGuardOptions;
   readonly #mutex = new KeyedMutex();
   readonly #claimed = new Set<string>();
   readonly #listeners = new Set<() => void>();
+  /** The last login to each token. */
+  readonly #logins = new Map<string, Promise<void>>();
+  #isClosed = false;
   #attempts: ByToken<StoredAttempt>;
   #stored: ByToken<StoredAttempt>;
   /** The responses at the last `check` of this outage. */
@@ -129,7 +132,9 @@ export class RegionalPinGuard {
       this.#claimed.add(id);
       try {
         await this.#requireNoAttempt(token, tag, reached);
-        await this.#logIn(token, tag, login);
+        refuse(token, this.#isClosed ? 'it is stopping' : undefined);
+        this.#logins.set(id, this.#logIn(token, tag, login));
+        await this.#logins.get(id);
       } finally {
         this.#claimed.delete(id);
       }
@@ -153,6 +158,15 @@ export class RegionalPinGuard {
 
   onChecked(listener: () => void): void {
     this.#listeners.add(listener);
+  }
+
+  /**
+   * Refuses further logins, and waits until those in progress are answered and recorded. Call it before the tokens are
+   * closed, because an interrupted login keeps the region's replicas from unsealing until the outage ends.
+   */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true;
+    await Promise.allSettled(this.#logins.values());
   }
 
   /** @returns the replicas that have responded. */

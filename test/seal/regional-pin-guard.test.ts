@@ -192,6 +192,23 @@ test('a crash during a login stops the logins of the region until it is healed',
   expect(await first.logIn()).toBe(true);
 });
 
+test('a replica that stops during a login records its outcome first, and begins no other', async () => {
+  const [first, second] = (await cutOffRegion()).replicas;
+  const [presented, answered] = [deferred<void>(), deferred<void>()];
+  const during = () => {
+    presented.resolve();
+    return answered.promise;
+  };
+  void first.logIn({ during });
+  await presented.promise;
+  setImmediate(() => answered.resolve());
+  await first.regional[Symbol.asyncDispose]();
+  expect(Object.values(first.disk)).toMatchObject([{ state: 'idle' }]);
+  expect(await first.logIn()).toBe(false);
+  expect(await first.restart().logIn()).toBe(true);
+  expect(await second.logIn()).toBe(true);
+});
+
 test('a claim that hangs is abandoned when the outage is noticed', async () => {
   const { replicas, records, setCut } = await cutOffRegion();
   setCut(false);

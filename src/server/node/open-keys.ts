@@ -53,6 +53,8 @@ export async function openKeys(foundation: Foundation, contacts: LastContacts) {
   const seal = openSeal(foundation, keyring, { ...guards, records });
   closers.add('key times', noteKeyTimes(foundation, records));
   const hsms = closers.own('HSMs', openHsms(foundation, seal));
+  // Opened last, so it closes before the tokens.
+  closers.own('logins in an outage', region.regionalPins);
   keyring.onSecrets((barrier) => foundation.keys.use(barrier));
   const foreignSeals = new ForeignSeals(foundation, keyring, seal, pinGuard);
   return {
