@@ -1,5 +1,7 @@
 import { execFileSync } from 'node:child_process';
+import { statSync } from 'node:fs';
 import { mkdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { buildShim, Loopback, type NodeProcess, NodeShim } from '../../chaos/index.ts';
@@ -19,7 +21,7 @@ async function startRegions() {
   const hsm = new SoftHsm();
   onTestFinished(() => hsm[Symbol.dispose]());
   const folder = temporaryFolder();
-  const shim = await NodeShim.create(buildShim(folder), join(folder, 'clock'), folder);
+  const shim = await NodeShim.create(buildShim(folder), join(folder, 'clock'), tmpdir());
   const { module, label, environment } = await hsm.makeToken('main');
   const cluster = await TestCluster.start({
     slots: [
@@ -86,6 +88,11 @@ async function startRegions() {
     },
     setClock: (offsetMs: number) =>
       shim.set({ offsetMs, drift: 0, syncFails: false, syncDelayMs: 0, audit: 'well' }),
+    /** Lets the hourly check of the PIN fall due. Slow syncs make its login last. */
+    passHour: async () => {
+      await shim.set({ offsetMs: 0, drift: 0, syncFails: false, syncDelayMs: 300, audit: 'well' });
+      await shim.setPassed(HOUR_MS);
+    },
     changePin: (from: string, to: string) => {
       const args = ['--module', module, '--token-label', label, '--change-pin', '--pin', from];
       const env = { ...process.env, ...environment };
@@ -158,6 +165,20 @@ test('steps of the clock only add to the age, also across restarts, and revive n
   await poll(() => run(west[0], 'status')).toMatch(/^2 +unsealed +no .*no valid record/m);
   heal();
   for (const node of west) await poll(() => read(node, token)).toMatchObject({ status: 200 });
+});
+
+test('a replica that is stopped during a login to the HSM unseals again, and so does its neighbour', async () => {
+  const { west, cut, passHour, setClock, restart } = await startRegions();
+  const recordedAt = (node: NodeProcess) =>
+    statSync(join(node.dataDir, 'pin-attempts.json')).mtimeMs;
+  await cut();
+  const before = west.map(recordedAt);
+  const inLogin = () => west.filter((node, at) => recordedAt(node) !== before[at]);
+  await passHour();
+  await expect.poll(() => inLogin().length, { interval: 10 }).toBeGreaterThan(0);
+  await Promise.all(west.map((node) => node.stop()));
+  await setClock(0);
+  await restart();
 });
 
 test('after a switch there and back, a cut-off region restarts and serves', async () => {
