@@ -88,9 +88,9 @@ async function startRegions() {
     },
     setClock: (offsetMs: number) =>
       shim.set({ offsetMs, drift: 0, syncFails: false, syncDelayMs: 0, audit: 'well' }),
-    /** Lets the hourly check of the PIN fall due. Slow syncs make its login last. */
+    /** Lets the hourly check of the PIN fall due. Slow syncs make its login last longer than a stop takes to reach the seal. */
     passHour: async () => {
-      await shim.set({ offsetMs: 0, drift: 0, syncFails: false, syncDelayMs: 300, audit: 'well' });
+      await shim.set({ offsetMs: 0, drift: 0, syncFails: false, syncDelayMs: 6000, audit: 'well' });
       await shim.setPassed(HOUR_MS);
     },
     changePin: (from: string, to: string) => {
@@ -176,8 +176,7 @@ test('a replica that is stopped during a login to the HSM unseals again, and so 
   const inLogin = () => west.filter((node, at) => recordedAt(node) !== before[at]);
   await passHour();
   await expect.poll(() => inLogin().length, { interval: 10 }).toBeGreaterThan(0);
-  await Promise.all(west.map((node) => node.stop()));
-  await setClock(0);
+  await Promise.all([setClock(0), ...west.map((node) => node.stop())]);
   await restart();
 });
 
