@@ -67,7 +67,10 @@ async function until(
       result = checks.find(({ id }) => id === check);
       if (isAwaited(result)) return true;
       await pause(POLL_MS);
-      throw new Error(JSON.stringify(result ?? 'The check is not listed'));
+      // A check is left out if its facts are unavailable, and the other findings say why.
+      throw new Error(
+        JSON.stringify(result ?? checks.filter(({ troubles }) => troubles.length > 0)),
+      );
     },
     `${check}: ${isAwaited.name || 'the finding appears'}`,
   );
