@@ -36,6 +36,8 @@ interface Looking {
 
 /** Nodes test their slots only every half minute, so more frequent runs would just load them. */
 const POLL_MS = 3_000;
+/** Allows several runs of `doctor`, each of which can take minutes while a seal-wrapped mount has no HSM. */
+const WAIT_MS = 480_000;
 
 /** @returns the checks whose findings came and went. */
 export async function play<Cluster extends Site>(one: Case<Cluster>, cluster: Cluster) {
@@ -73,6 +75,7 @@ async function until(
       );
     },
     `${check}: ${isAwaited.name || 'the finding appears'}`,
+    WAIT_MS,
   );
   return result;
 }
