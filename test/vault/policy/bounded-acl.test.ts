@@ -160,3 +160,11 @@ it('alternatives allow what one of them allows alone, and none denies', () => {
     { numRuns: 2_000 },
   );
 });
+
+it('the listed rights show that wrapping is required, whichever side requires it', () => {
+  const plain: PolicyRule = { path: 'a', capabilities: ['read'] };
+  const free = Acl.of([[plain]]);
+  const wrapped = Acl.of([[{ ...plain, wrappedOnly: true, wrapping: { minMs: 0, maxMs: 0 } }]]);
+  for (const both of [bounded(free, wrapped), bounded(wrapped, free)])
+    expect(both.grants).toMatchObject([{ path: 'a', wrappedOnly: true }]);
+});
