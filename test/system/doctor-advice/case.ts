@@ -36,7 +36,7 @@ interface Looking {
 
 /** Nodes test their slots only every half minute, so more frequent runs would just load them. */
 const POLL_MS = 3_000;
-/** Allows several runs of `doctor`, each of which can take minutes while a seal-wrapped mount has no HSM. */
+/** Allows several runs of `doctor`, each of which can take over a minute while a seal-wrapped mount has no HSM. */
 const WAIT_MS = 480_000;
 
 /** @returns the checks whose findings came and went. */
