@@ -57,7 +57,7 @@ export class RoleGuard {
     const record = { kind: kind.number, path };
     const present = intact({ ...target, storage }, record);
     const gains = value && itemAt(kind, path)?.losesAccounts?.(value, present) === true;
-    if (value && (gains || hasPassword) && !this.#mayFollow(role, value, storage, !!gains))
+    if (value && (gains || hasPassword) && !this.#mayFollow(role, value, storage))
       throw held('elsewhere');
     if (await this.#isNewer(record, storage)) throw held('used');
     if (!this.#losing(role, storage)) return;
@@ -108,12 +108,11 @@ export class RoleGuard {
   }
 
   /** Whether a version of a role may get the target's server. */
-  #mayFollow(role: Role, value: Uint8Array, storage: StorageView, gainsAccounts: boolean): boolean {
+  #mayFollow(role: Role, value: Uint8Array, storage: StorageView): boolean {
     const { source, followsMoves } = this.#options;
     const target = { ...this.#options.target, storage };
     const item = itemAt(role.kind, role.path);
-    if (gainsAccounts && item?.hadOtherServer?.(source, target, value))
-      return followsMoves === true;
+    if (item?.hadOtherServer?.(source, target, value)) return followsMoves === true;
     if (!this.#isElsewhere(role, value, storage)) return true;
     return followsMoves === true && item?.sharesServer?.(source, target, value) === undefined;
   }

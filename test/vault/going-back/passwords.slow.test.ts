@@ -281,6 +281,118 @@ describe.runIf(hasPostgres)('with PostgreSQL', () => {
     await v.ask('DELETE database/config/app');
   }
 
+  /** After the snapshot, a static role gets a password at another address, and the connection is deleted. */
+  async function movedAndDeleted(how: string) {
+    const v = await databaseVault();
+    await v.save();
+    const restoreMount = backUp(v, 'database');
+    const login = await v.login();
+    await v.write('database/rotate-root/app');
+    const other = { username: `${v.admin}b`, connection_url: urlAt('localhost') };
+    await db.query(`CREATE ROLE ${other.username} SUPERUSER LOGIN PASSWORD 'first'`);
+    if (how !== 'rotated') await v.ask('DELETE database/static-roles/reports');
+    await v.connect('app', other);
+    const role = how === 'renamed' ? 'later' : 'reports';
+    if (how === 'rotated') await v.write('database/rotate-role/reports');
+    else await v.write(`database/static-roles/${role}`, v.account);
+    const { password } = await v.ask(`GET database/static-creds/${role}`);
+    await v.ask('DELETE database/config/app');
+    await v.restore();
+    const state = async () => ({
+      hasPassword: (await v.send(`GET database/static-creds/${role}`)).text.includes(password),
+      hasConnection: (await v.send('GET database/config/app')).status === 200,
+    });
+    return { ...v, issued: login, state, restoreMount };
+  }
+
+  describe.each(['rotated', 'recreated', 'renamed'])(
+    'a static role was %s on another server, whose connection was deleted',
+    (how) => {
+      test('no exception gives its password to the earlier server', async () => {
+        await using v = await movedAndDeleted(how);
+        expect(await v.carryExcept('database/config/app')).toEqual({
+          excepted: [],
+          warnings: [expect.stringContaining('does not apply')],
+        });
+        expect(await v.state()).toEqual({ hasPassword: true, hasConnection: false });
+        await v.write('sys/leases/revoke', { lease_id: v.issued.lease_id });
+        expect(await exists(v.issued)).toBe(false);
+      });
+
+      test('nor does a later restore of the mount', async () => {
+        await using v = await movedAndDeleted(how);
+        await v.carry();
+        await v.restoreMount({ sameServer: true });
+        expect(await v.state()).toEqual({ hasPassword: true, hasConnection: false });
+      });
+
+      test('nor does an interruption', async () => {
+        await using v = await movedAndDeleted(how);
+        for await (const _ of v.interruptions())
+          expect(await v.state()).not.toEqual({ hasPassword: true, hasConnection: true });
+        expect(await v.state()).toEqual({ hasPassword: true, hasConnection: false });
+      });
+    },
+  );
+
+  test('a carried password brings its last server, if both states have deleted the connection', async () => {
+    await using v = await databaseVault();
+    const restoreMount = backUp(v, 'database');
+    await v.ask('DELETE database/config/app');
+    await v.save();
+    await v.connect('app', { connection_url: urlAt('localhost') });
+    await v.write('database/rotate-role/reports');
+    await v.ask('DELETE database/config/app');
+    await v.restore();
+    await v.carry();
+    await restoreMount({ sameServer: true });
+    expect((await v.send('GET database/config/app')).status).toBe(404);
+  });
+
+  test('a lease of a connection that has moved gets the password that another one has rotated', async () => {
+    await using v = await databaseVault();
+    const login = await v.login();
+    await v.save();
+    await v.write('sys/leases/revoke', { lease_id: login.lease_id });
+    await v.connect('app', ELSEWHERE);
+    await v.ask('DELETE database/config/app');
+    await v.connect('second');
+    await v.write('database/rotate-root/second');
+    await db.query(`CREATE ROLE "${login.username}" LOGIN`);
+    await db.query(
+      'SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE usename = $1',
+      [v.admin],
+    );
+    await v.restore();
+    await v.carry();
+    await v.write('sys/leases/revoke', { lease_id: login.lease_id });
+    expect(await exists(login)).toBe(false);
+  });
+
+  test("a connection that was written after the restore gets no other server's password", async () => {
+    await using v = await movedAndDeleted('rotated');
+    await v.write('database/config/app', { allowed_roles: ['reports'], verify_connection: false });
+    expect(await v.tryToCarry()).toContainEqual(
+      expect.stringMatching(/^password of the static role reports.*configure the server/),
+    );
+    expect(await v.state()).toEqual({ hasPassword: false, hasConnection: true });
+  });
+
+  test.each(['moved', 'moved and deleted'])(
+    'a root password that was rotated after the restore survives a connection that was %s',
+    async (event) => {
+      await using v = await databaseVault();
+      await v.save();
+      await v.connect('app', ELSEWHERE);
+      if (event !== 'moved') await v.ask('DELETE database/config/app');
+      await v.restore();
+      await v.write('database/rotate-root/app');
+      expect(await v.tryToCarry()).toEqual([expect.stringMatching(/^database connection app, /)]);
+      expect(await v.port()).toBe(db.port);
+      await v.login();
+    },
+  );
+
   test.each([
     ['127.0.0.1', []],
     ['localhost', [expect.stringContaining('database/static-roles/later was written after')]],

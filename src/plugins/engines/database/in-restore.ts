@@ -86,10 +86,11 @@ async function requireRolesMayReturn(c: CarryContext, pair: RecordPair): Promise
 export const connectionRule = (databases: Databases): MirrorRule => ({
   isNeededBy: (pair, newer) =>
     connectionIdOf(pair.source, newer) === decodePair<Connection>(pair).source?.id,
-  compare(pair) {
+  async compare(pair) {
     const { source, target } = decodePair<Connection>(pair);
     const [name = ''] = pair.path;
-    if (source === undefined || source.id === target?.id) return undefined;
+    if (source === undefined) return target && (await movedAndDeleted(databases, pair, target));
+    if (source.id === target?.id) return undefined;
     if (target === undefined)
       return {
         ...copyChange(pair, CONNECTION),
@@ -100,18 +101,45 @@ export const connectionRule = (databases: Databases): MirrorRule => ({
           await c.copy(pair.kind, pair.path);
         },
       };
-    if (!pair.isSourceLater && recordIn(pair.target, kinds.retired, [source.id])) return undefined;
+    if (await mayReplace(pair, target)) return replacement(pair, target);
+    if (recordIn(pair.target, kinds.retired, [source.id])) return undefined;
     return {
       ...describeChange(CONNECTION, pair.path, 'replaced'),
-      async carry(c) {
-        if (!pair.isSourceLater)
-          return await c.write(kinds.retired, [source.id], { ...source, name });
-        await retireConnection(c, name, target);
-        await c.copy(pair.kind, pair.path);
-      },
+      carry: (c) => c.write(kinds.retired, [source.id], { ...source, name }),
     };
   },
 });
+
+/** A connection stays if it was written after the restore, or has a newer password that exists nowhere else. */
+async function mayReplace(pair: RecordPair, { id }: Connection): Promise<boolean> {
+  if (!pair.isSourceLater) return false;
+  if (await pair.isSourceLaterAt({ kind: kinds.root, path: [id] })) return true;
+  const [known, present] = [pair.source, pair.target].map((c) =>
+    unlessProvedDamaged(() => roots.read(c, id)?.login.password),
+  );
+  return known === present;
+}
+
+function replacement(pair: RecordPair, target: Connection) {
+  return {
+    ...describeChange(CONNECTION, pair.path, 'replaced'),
+    async carry(c: CarryContext) {
+      await retireConnection(c, pair.path[0] ?? '', target);
+      for (const kind of [pair.kind, kinds.lastServer]) await c.copy(kind, pair.path);
+    },
+  };
+}
+
+/** A connection that moved before it was deleted goes before its static roles get the other server's passwords. */
+async function movedAndDeleted(databases: Databases, pair: RecordPair, target: Connection) {
+  const [name = ''] = pair.path;
+  const hasMoved =
+    !pair.onlyAdds &&
+    hadOtherServer(databases, pair.source, name, target) &&
+    (await owners.isAny(pair.source, name)) &&
+    (await mayReplace(pair, target));
+  return hasMoved ? replacement(pair, target) : undefined;
+}
 
 /** A deleted role never comes back if another one has taken over its account, because they would lock each other out. */
 export const staticRoleRule = (databases: Databases): RestoreRule => ({
@@ -131,14 +159,13 @@ export const staticRoleRule = (databases: Databases): RestoreRule => ({
 
 export const rootUse = (databases: Databases): AccountUse => ({
   isNeededBy: ({ source, path: [id] }, newer) => connectionIdOf(source, newer) === id,
-  async successor({ source, target, path: [id] }, username) {
-    for await (const [, deleted] of connections.all(target)) {
-      if (deleted.id !== id) continue;
-      for await (const { at, connection } of toSameServer(databases, source, deleted)) {
-        const root = roots.read(at, connection.id);
-        // Whoever can write to this mount must not gain the password of another one.
-        if (root?.login.username === username && at.mount.path === source.mount.path) return root;
-      }
+  async successor({ source, target, path: [id = ''] }, username) {
+    let deleted = recordIn<Connection>(target, kinds.retired, [id]);
+    for await (const [, one] of connections.all(target)) if (one.id === id) deleted = one;
+    for await (const { at, connection } of toSameServer(databases, source, deleted)) {
+      const root = roots.read(at, connection.id);
+      // Whoever can write to this mount must not gain the password of another one.
+      if (root?.login.username === username && at.mount.path === source.mount.path) return root;
     }
     return undefined;
   },
@@ -157,9 +184,10 @@ export const staticUse: AccountUse = {
   repair: (mount, { name }) => `strongroom write ${mount}/rotate-role/${name}`,
   address(c, name) {
     const role = staticRoles.read(c, name);
-    return JSON.stringify(
-      role && [connections.read(c, role.dbName)?.id, role.username, role.otherUsername],
-    );
+    if (role === undefined) return JSON.stringify(role);
+    const { dbName, username, otherUsername } = role;
+    const last = unlessProvedDamaged(() => lastServers.read(c, dbName)?.id);
+    return JSON.stringify([connections.read(c, dbName)?.id, last, username, otherUsername]);
   },
   settings(c, name) {
     const role = staticRoles.read(c, name);
