@@ -4,7 +4,8 @@ import type { VaultClient } from '../environments/environment.ts';
 import { newLeader } from '../evidence/nodes.ts';
 import { defineFault } from './fault.ts';
 
-const TRANSFER_MS = 5_000;
+/** The leader itself may wait for its followers' reports, and then for two election timeouts. */
+const TRANSFER_MS = 20_000;
 const ATTEMPTS_MAX = 3;
 
 /** Asks the leader to hand over, as an operator would before maintenance. */

@@ -5,7 +5,7 @@ import { regionLeads } from '../evidence/members.ts';
 import { defineFault } from './fault.ts';
 import { untilAccepted } from './membership.ts';
 
-const options = { timeoutMs: 10_000 };
+const options = { timeoutMs: 20_000 };
 
 /** A change of the cluster, as a command of `strongroom operator` and as a call. It is safe to repeat. */
 interface Change {
