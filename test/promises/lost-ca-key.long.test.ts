@@ -35,6 +35,14 @@ test('a cluster whose CA key the first release has lost gets a new CA, and admit
   const voters = cluster.nodes.slice(0, 3);
   const both = (await client.call('seal.rotateCa', {})).ca?.certificates ?? '';
   expect(certificatesIn(both)).toHaveLength(2);
+  // Certificates of that release lack a host, so a node that starts wants a new one.
+  await cluster.node(1).stop();
+  await cluster.node(1).start();
+  const renewal = async () =>
+    /until clients and nodes have|Renewed the/.exec(await cluster.node(1).log())?.[0];
+  await expect.poll(renewal).toBeDefined();
+  expect(await renewal()).toMatch(/until/);
+  await cluster.untilSettled();
   await client.call('seal.rotateCa', { finish: true });
   await using after = await connect({
     addresses: voters.map((node) => node.ready.apiAddress),

@@ -1,18 +1,37 @@
-import { earliestMs } from '../../../lib/index.ts';
+import { earliestMs, latestMs, StrongroomError } from '../../../lib/index.ts';
 import { BackgroundJob } from '../../../lib/jobs/index.ts';
 import {
   describeCertificate,
   hasExpired,
+  issuerAmong,
   isValidAt,
   shouldRenew,
 } from '../../cluster/certificates/index.ts';
 import type { Needs } from '../../cluster/needs.ts';
+import { type Authority, readAuthority } from '../../cluster/records/authority.ts';
 import { grantedHosts } from '../../cluster/records/members.ts';
 import { readJoinKey } from '../addresses/host-grants.ts';
 import type { AuthorityFollower } from '../ca-rotation/authority-follower.ts';
 import { CertificateHosts } from './certificate-hosts.ts';
 
 const RENEWAL_LOOK_MS = 5_000;
+/** Leaves time to repair whatever else prevents the renewal. */
+const LAST_DAYS_MS = 3 * 24 * 3600 * 1000;
+
+/**
+ * Whether a renewal has to wait. If the previous CA's key is lost, only the new CA can sign, and clients and stopped
+ * nodes don't trust it yet. A certificate of a leaked CA, or one in its last days, does not wait.
+ */
+export function waitsForClients(
+  authority: Authority | undefined,
+  certificatePem: string,
+  nowMs: number,
+): boolean {
+  if (authority?.stage !== 'trust' || !authority.isFormerKeyLost) return false;
+  if (authority.pins !== undefined) return false;
+  const isPrevious = issuerAmong(certificatePem, authority.former) !== undefined;
+  return isPrevious && !hasExpired(certificatePem, nowMs + LAST_DAYS_MS);
+}
 
 /**
  * Renews this node's certificate near its end, if it is not valid yet, if it lacks a host, or if it calls a voter a
@@ -23,7 +42,7 @@ export function renewCertificate(
   authority: AuthorityFollower,
   keyring: { onBarrier(listener: () => void): unknown },
 ): BackgroundJob {
-  const { identity, peers, participation, clock, metrics } = parts;
+  const { identity, records, peers, participation, clock, metrics } = parts;
   const hosts = new CertificateHosts(parts);
   const ends = metrics.gauge({
     name: 'strongroom_certificate_end_timestamp_seconds',
@@ -42,9 +61,15 @@ export function renewCertificate(
         return;
       const { role } = describeCertificate(certificatePem);
       const isPromoted = identity.kind === 'voter' && role === 'replica';
-      const isUnfit = isPromoted || hosts.isLacking() || !isValidAt(certificatePem, clock.wallMs());
-      const isDue = isUnfit || shouldRenew(certificatePem, earliestMs(clock));
-      if (isDue) await authority.renew().finally(updateGauge);
+      const isUnfit = isPromoted || !isValidAt(certificatePem, clock.wallMs());
+      const isDue = isUnfit || hosts.isLacking() || shouldRenew(certificatePem, earliestMs(clock));
+      if (!isDue) return;
+      if (!isUnfit && waitsForClients(readAuthority(records), certificatePem, latestMs(clock)))
+        throw new StrongroomError(
+          'cluster.change-refused',
+          'Cannot renew the certificate until clients and nodes have the new CA: give it to clients, and run strongroom operator rotate ca --finish',
+        );
+      await authority.renew().finally(updateGauge);
     },
   });
   // A single node can sign its certificate as soon as it is unsealed.
