@@ -64,11 +64,19 @@ export async function startMoto(): Promise<Moto> {
       await allow('0');
     }
   };
+  /** moto imports a service at its first request, which can take longer than the vault waits. */
+  const load = async (service = '') => {
+    const scope = `${credentials.accessKey}/20270101/us-east-1/${service}/aws4_request`;
+    const headers = { authorization: `AWS4-HMAC-SHA256 Credential=${scope}` };
+    await (await fetch(`${url}/load`, { headers })).arrayBuffer();
+  };
   await allow('0');
   return {
     url,
     ask,
     async addUser(name, actions) {
+      for (const service of new Set(actions.map((action) => action.split(':')[0])))
+        await load(service);
       const policy = {
         Version: '2012-10-17',
         Statement: [{ Effect: 'Allow', Action: actions, Resource: '*' }],
