@@ -73,7 +73,8 @@ export async function* watch(
   let failures = 0;
   let isInterrupted = false;
   let hasReceived = false;
-  let mayLogIn = true;
+  /** When the last token was rejected, if no node has answered or failed since. */
+  let rejectedAtMs: number | undefined;
   const isOver = () => options.signal?.aborted === true;
   /** Nodes in an outage that have refused this watch. Other calls still use them. */
   const cutOff = new Set<Node>();
@@ -85,7 +86,7 @@ export async function* watch(
         if (isInterrupted) options.onResumed?.();
         isInterrupted = false;
         hasReceived = true;
-        mayLogIn = true;
+        rejectedAtMs = undefined;
         failures = 0;
         const events = batch.events.filter((event) => !started.has(nameOf(event)));
         if (batch.revision > afterRevision) started.clear();
@@ -97,12 +98,17 @@ export async function* watch(
     } catch (error) {
       if (isOver()) return;
       caller.closing.throwIfAborted();
-      if (mayLogIn && login?.dropIfRejected(used, error) === true) {
-        mayLogIn = false;
+      // If a new token is rejected before it can have expired, another login would not help.
+      const nowMs = clock.monotonicMs();
+      const isNew =
+        rejectedAtMs !== undefined && nowMs - rejectedAtMs < (used?.login.ttlMs ?? Infinity);
+      if (!isNew && login?.dropIfRejected(used, error) === true) {
+        rejectedAtMs = nowMs;
         continue;
       }
+      rejectedAtMs = undefined;
       if (!(error instanceof StrongroomError) || error.traits.retry === 'never') throw error;
-      if (!hasReceived && clock.monotonicMs() >= untilMs) throw error;
+      if (!hasReceived && nowMs >= untilMs) throw error;
       if (!isInterrupted) options.onInterrupted?.(error);
       isInterrupted = true;
     }

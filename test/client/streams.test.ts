@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { expect, test, vi } from 'vitest';
 import { connect, type WatchBatch } from '../../src/client/index.ts';
-import { deferred, StrongroomError } from '../../src/lib/index.ts';
+import { deferred, StrongroomError, systemClock } from '../../src/lib/index.ts';
 import type { SecretEvent } from '../../src/vault/index.ts';
 import { FakeVault } from '../api/fake-vault.ts';
 import { ApiFixture } from '../api/fixture.ts';
@@ -75,6 +75,45 @@ test('a watch that cannot be resumed fails with the code of the node', async () 
   };
   const first = client.watch({ mount: 'm', path: '' })[Symbol.asyncIterator]().next();
   await expect(first).rejects.toMatchObject({ code: 'auth.permission-denied' });
+});
+
+test.each([
+  ['at once', ['rejected', 'rejected'], false],
+  ['after an outage', ['rejected', 'outage', 'rejected'], true],
+  ['when it has expired', ['rejected', 'expired'], true],
+])('a watch whose new token is rejected %s', async (_, answers, continues) => {
+  const TTL_MS = 3_600_000;
+  await using api = await ApiFixture.start();
+  let logins = 0;
+  api.vault.handlers.set('approle.login', () =>
+    Promise.resolve({ payload: { token: `known-${++logins}`, ttlMs: TTL_MS } }),
+  );
+  let passedMs = 0;
+  const clock = Object.assign(Object.create(systemClock), {
+    monotonicMs: () => systemClock.monotonicMs() + passedMs,
+  });
+  const watch = api.vault.watch.bind(api.vault);
+  api.vault.watch = (request) => {
+    const answer = answers.shift();
+    if (answer === undefined) return watch(request);
+    if (answer === 'outage') throw new StrongroomError('replication.unreachable', 'Cut off');
+    if (answer === 'expired') passedMs += TTL_MS;
+    const details = { because: 'bad-token' };
+    throw new StrongroomError('auth.permission-denied', 'Unknown token', { details });
+  };
+  api.vault.tell(batch(1));
+  const login = { method: 'approle', roleId: 'role', secretId: 'secret' } as const;
+  await using client = await connect({
+    addresses: [api.address],
+    ca: api.identity.ca,
+    login,
+    clock,
+  });
+  const batches = client.watch({ mount: 'm', path: '' })[Symbol.asyncIterator]();
+  if (continues) expect((await batches.next()).value).toMatchObject({ revision: 1 });
+  else await expect(batches.next()).rejects.toMatchObject({ code: 'auth.permission-denied' });
+  expect(logins).toBe(continues ? 3 : 2);
+  await batches.return?.();
 });
 
 test('a cancelled or refused watch does not count against its node', async () => {
