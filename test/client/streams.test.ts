@@ -110,8 +110,11 @@ test.each([
     clock,
   });
   const batches = client.watch({ mount: 'm', path: '' })[Symbol.asyncIterator]();
-  if (continues) expect((await batches.next()).value).toMatchObject({ revision: 1 });
-  else await expect(batches.next()).rejects.toMatchObject({ code: 'auth.permission-denied' });
+  const outcome = await batches.next().then(
+    ({ value }) => value.revision,
+    (error) => error.code,
+  );
+  expect(outcome).toBe(continues ? 1 : 'auth.permission-denied');
   expect(logins).toBe(continues ? 3 : 2);
   await batches.return?.();
 });
