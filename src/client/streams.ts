@@ -73,7 +73,7 @@ export async function* watch(
   let failures = 0;
   let isInterrupted = false;
   let hasReceived = false;
-  /** When the last token was rejected, if no node has answered or failed since. */
+  /** The time of the last rejected token. A batch or an outage resets it. */
   let rejectedAtMs: number | undefined;
   const isOver = () => options.signal?.aborted === true;
   /** Nodes in an outage that have refused this watch. Other calls still use them. */
@@ -98,7 +98,7 @@ export async function* watch(
     } catch (error) {
       if (isOver()) return;
       caller.closing.throwIfAborted();
-      // If a new token is rejected before it can have expired, another login would not help.
+      // A new token that is rejected within its TTL has not expired, so another login would not help.
       const nowMs = clock.monotonicMs();
       const isNew =
         rejectedAtMs !== undefined && nowMs - rejectedAtMs < (used?.login.ttlMs ?? Infinity);

@@ -35,7 +35,7 @@ test('a cluster whose CA key the first release has lost gets a new CA, and admit
   const voters = cluster.nodes.slice(0, 3);
   const both = (await client.call('seal.rotateCa', {})).ca?.certificates ?? '';
   expect(certificatesIn(both)).toHaveLength(2);
-  // Certificates of that release lack a host, so a node that starts wants a new one.
+  // Certificates of that release lack a loopback name, so a node that starts wants a new one.
   await cluster.node(1).stop();
   await cluster.node(1).start();
   const renewal = async () =>
@@ -43,7 +43,15 @@ test('a cluster whose CA key the first release has lost gets a new CA, and admit
   await expect.poll(renewal).toBeDefined();
   expect(await renewal()).toMatch(/until/);
   await cluster.untilSettled();
-  await client.call('seal.rotateCa', { finish: true });
+  // A new host name does not wait.
+  await client.call('cluster.allowHosts', { node: 1, hosts: ['vault.example'] });
+  await expect.poll(() => cluster.node(1).log()).toContain('Renewed the certificate');
+  await using trusting = await connect({
+    addresses: cluster.addresses.slice(0, 3),
+    ca: both,
+    token: cluster.rootToken,
+  });
+  await trusting.call('seal.rotateCa', { finish: true });
   await using after = await connect({
     addresses: voters.map((node) => node.ready.apiAddress),
     ca: both,

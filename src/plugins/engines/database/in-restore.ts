@@ -110,7 +110,7 @@ export const connectionRule = (databases: Databases): MirrorRule => ({
   },
 });
 
-/** A connection stays if it was written after the restore, or has a newer password that exists nowhere else. */
+/** A connection is not replaced if it or its root password was changed after the restore. */
 async function mayReplace(pair: RecordPair, { id }: Connection): Promise<boolean> {
   if (!pair.isSourceLater) return false;
   if (await pair.isSourceLaterAt({ kind: kinds.root, path: [id] })) return true;
@@ -130,7 +130,7 @@ function replacement(pair: RecordPair, target: Connection) {
   };
 }
 
-/** A connection that moved before it was deleted goes before its static roles get the other server's passwords. */
+/** A connection that was moved and then deleted is removed first, so that it never gets the other server's passwords. */
 async function movedAndDeleted(databases: Databases, pair: RecordPair, target: Connection) {
   const [name = ''] = pair.path;
   const hasMoved =
@@ -160,11 +160,11 @@ export const staticRoleRule = (databases: Databases): RestoreRule => ({
 export const rootUse = (databases: Databases): AccountUse => ({
   isNeededBy: ({ source, path: [id] }, newer) => connectionIdOf(source, newer) === id,
   async successor({ source, target, path: [id = ''] }, username) {
-    let deleted = recordIn<Connection>(target, kinds.retired, [id]);
-    for await (const [, one] of connections.all(target)) if (one.id === id) deleted = one;
-    for await (const { at, connection } of toSameServer(databases, source, deleted)) {
+    let previous = recordIn<Connection>(target, kinds.retired, [id]);
+    for await (const [, one] of connections.all(target)) if (one.id === id) previous = one;
+    for await (const { at, connection } of toSameServer(databases, source, previous)) {
       const root = roots.read(at, connection.id);
-      // Whoever can write to this mount must not gain the password of another one.
+      // Passwords are not copied between mounts, because write access to one would then expose those of another.
       if (root?.login.username === username && at.mount.path === source.mount.path) return root;
     }
     return undefined;

@@ -1,4 +1,4 @@
-import { describeCertificate, hostNamesOf } from '../../cluster/certificates/index.ts';
+import { describeCertificate, hostNamesOf, isLoopback } from '../../cluster/certificates/index.ts';
 import type { Needs } from '../../cluster/needs.ts';
 import { grantedHosts } from '../../cluster/records/members.ts';
 
@@ -12,7 +12,7 @@ type NodeParts = Needs<'records' | 'members' | 'peers'>;
 /** Checks whether this node's certificate covers every host in its member record. */
 export class CertificateHosts {
   readonly #parts: NodeParts;
-  #lackingSinceMs: number | undefined;
+  #lacked = { hosts: '', sinceMs: 0 };
   #requestedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: NodeParts) {
@@ -23,13 +23,10 @@ export class CertificateHosts {
   isLacking(): boolean {
     const { clock, log } = this.#parts;
     const hosts = this.#lacking();
-    if (hosts.length === 0) {
-      this.#lackingSinceMs = undefined;
-      return false;
-    }
     const nowMs = clock.monotonicMs();
-    this.#lackingSinceMs ??= nowMs;
-    if (nowMs - this.#lackingSinceMs < LEADER_WAIT_MS) return true;
+    if (hosts.join() !== this.#lacked.hosts) this.#lacked = { hosts: hosts.join(), sinceMs: nowMs };
+    if (hosts.length === 0) return false;
+    if (nowMs - this.#lacked.sinceMs < LEADER_WAIT_MS) return true;
     if (nowMs - this.#requestedAtMs < AGAIN_MS) return false;
     this.#requestedAtMs = nowMs;
     log.warn(
@@ -37,6 +34,11 @@ export class CertificateHosts {
       'The certificate lacks hosts of this node: it could not be renewed, or the leader finds that they do not lead here. Correct api.advertise, or allow them: strongroom operator members allow-host',
     );
     return true;
+  }
+
+  /** Whether a host that the operator configured is missing. Loopback names are added automatically. */
+  lacksConfigured(): boolean {
+    return !this.#lacking().every(isLoopback);
   }
 
   #lacking(): readonly string[] {

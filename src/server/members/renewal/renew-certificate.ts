@@ -15,7 +15,7 @@ import type { AuthorityFollower } from '../ca-rotation/authority-follower.ts';
 import { CertificateHosts } from './certificate-hosts.ts';
 
 const RENEWAL_LOOK_MS = 5_000;
-/** Leaves time to repair whatever else prevents the renewal. */
+/** A renewal stops waiting this long before the certificate expires, so that a failed one can be repaired. */
 const LAST_DAYS_MS = 3 * 24 * 3600 * 1000;
 
 /**
@@ -64,7 +64,8 @@ export function renewCertificate(
       const isUnfit = isPromoted || !isValidAt(certificatePem, clock.wallMs());
       const isDue = isUnfit || hosts.isLacking() || shouldRenew(certificatePem, earliestMs(clock));
       if (!isDue) return;
-      if (!isUnfit && waitsForClients(readAuthority(records), certificatePem, latestMs(clock)))
+      const isUrgent = isUnfit || hosts.lacksConfigured();
+      if (!isUrgent && waitsForClients(readAuthority(records), certificatePem, latestMs(clock)))
         throw new StrongroomError(
           'cluster.change-refused',
           'Cannot renew the certificate until clients and nodes have the new CA: give it to clients, and run strongroom operator rotate ca --finish',
