@@ -215,12 +215,15 @@ export class ProductionCluster implements AsyncDisposable {
     return isRefused ? await this.terminal.run(translated, { typed }) : first;
   }
 
-  /** Ana logs in, as soon as the cluster serves. */
-  logIn(): Promise<void> {
+  /**
+   * Ana logs in, as soon as the cluster gives her this type of token. A node that has lacked a leader for three seconds
+   * gives her the batch token of an outage, which lasts 15 minutes and cannot create tokens.
+   */
+  logIn(type: 'service' | 'batch' = 'service'): Promise<void> {
     return eventually(async () => {
       await this.type('strongroom login --method userpass username=ana');
-      return true;
-    }, 'Ana logs in');
+      return (await this.type('strongroom token lookup --field type')) === type;
+    }, `Ana gets a ${type} token`);
   }
 
   /** Lets time pass at once, for the nodes, the terminals and the programs that have `clockEnvironment`. */

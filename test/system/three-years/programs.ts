@@ -60,9 +60,9 @@ export class Programs implements AsyncDisposable {
       writeFileSync(join(cluster.folder, name), text);
     await cluster.type(`strongroom policy write shop shop.hcl
       strongroom policy write engines engines.hcl
-      strongroom write auth/userpass/users/ana token_policies=administrator,engines
-      strongroom login --method userpass username=ana
-      strongroom secrets enable transit
+      strongroom write auth/userpass/users/ana token_policies=administrator,engines`);
+    await cluster.logIn();
+    await cluster.type(`strongroom secrets enable transit
       strongroom write transit/keys/cards type=aes256-gcm96
       strongroom kv put secret/shop/db password=first
       strongroom kv metadata patch secret/shop/db --custom-metadata owner=shop

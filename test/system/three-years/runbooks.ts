@@ -78,7 +78,7 @@ export const runbooks: Events = {
     await cluster.pass(3 * 3_600_000);
     await cluster.node('vault-4').stop();
     await cluster.node('vault-4').start();
-    await cluster.logIn();
+    await cluster.logIn('batch');
     await life.manual(section, 'operator regions');
     await life.manual(section, 'audit search');
     const password = await cluster.type('strongroom kv get --field password secret/shop/db');
