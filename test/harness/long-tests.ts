@@ -78,7 +78,9 @@ export function longTests(suite = 'all'): readonly string[] {
 export function needsQuietMachine(file: string): boolean {
   if (SIDE_BY_SIDE.some((start) => file.startsWith(start))) return false;
   const suite = suiteOf(file);
-  return suite === 'chaos' || suite === 'release';
+  return (
+    suite === 'chaos' || suite === 'release' || file.startsWith('test/system/careless-tenant.')
+  );
 }
 
 function suiteOf(file: string): string | undefined {
