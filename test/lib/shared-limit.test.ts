@@ -1,14 +1,50 @@
 import { expect, it } from 'vitest';
-import { SharedLimit } from '../../src/lib/index.ts';
+import { deferred, SharedLimit } from '../../src/lib/index.ts';
 
-it('one key leaves capacity for the others, and all of them together have a limit', () => {
-  const limit = new SharedLimit({ max: 3, maxOfOne: 2 });
-  const [first, second] = [limit.enter('a'), limit.enter('a')];
-  expect(limit.enter('a')).toBeUndefined();
-  expect(limit.enter('b')).toBeDefined();
-  expect(limit.enter('c')).toBeUndefined();
-  first?.();
-  expect(limit.enter('c')).toBeDefined();
-  second?.();
-  expect(limit.enter('a')).toBeDefined();
+function hangingServers() {
+  const limit = new SharedLimit(() => new Error('full'));
+  const open = deferred<void>();
+  const started: string[] = [];
+  const send = (server: string, count: number, signal?: AbortSignal) =>
+    Array.from({ length: count }, () =>
+      limit
+        .run(
+          server,
+          () => {
+            started.push(server);
+            return open.promise;
+          },
+          signal,
+        )
+        .then(
+          () => 'ok',
+          (error: Error) => error.message,
+        ),
+    );
+  return { send, started, respond: () => open.resolve() };
+}
+
+it('a server gets 128 checks at once, and 512 more wait for it without delaying another server', async () => {
+  const { send, started, respond } = hangingServers();
+  const rush = send('a', 640);
+  expect(await send('a', 1)[0]).toBe('full');
+  const [other] = send('b', 1);
+  expect(started).toEqual([...Array(128).fill('a'), 'b']);
+  respond();
+  expect(new Set(await Promise.all([...rush, other]))).toEqual(new Set(['ok']));
+});
+
+it('all servers together hold at most 2,048 requests, and a cancelled one frees its place', async () => {
+  const { send, started, respond } = hangingServers();
+  const held = ['a', 'b', 'c', 'd'].flatMap((server) => send(server, 511));
+  const stop = new AbortController();
+  const cancelled = send('e', 4, stop.signal);
+  expect(started).toHaveLength(512);
+  expect(await send('f', 1)[0]).toBe('full');
+  stop.abort(new Error('gone'));
+  expect(new Set(await Promise.all(cancelled))).toEqual(new Set(['gone']));
+  const later = send('f', 4);
+  respond();
+  expect(new Set(await Promise.all([...held, ...later]))).toEqual(new Set(['ok']));
+  expect(started).not.toContain('e');
 });

@@ -6,9 +6,7 @@ import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 
-/** The most concurrent checks on a node and in one mount, so that a hanging provider can't block the others. */
-const PROOFS_MAX = 512;
-const MOUNT_PROOFS_MAX = 128;
+/** The time limit of a check, including the wait for its turn. */
 const PROOF_MS_MAX = 15_000;
 /** How often the check is repeated if the mount's configuration changes in the meantime. */
 const ATTEMPTS_MAX = 4;
@@ -38,8 +36,7 @@ export class Proofs {
   readonly #storage: StorageAccess;
   readonly #clock: Clock;
   readonly #log: Logger;
-  /** Limits concurrent checks, in total and by mount. */
-  readonly #limit = new SharedLimit({ max: PROOFS_MAX, maxOfOne: MOUNT_PROOFS_MAX });
+  readonly #limit = new SharedLimit(tooMany);
 
   constructor(deps: {
     readonly storage: StorageAccess;
@@ -79,15 +76,13 @@ export class Proofs {
     prove: (c: ProofContext) => T | Promise<T>,
   ): Promise<Proven<T>> {
     const { namespace, mount, nowMs, request } = requested;
-    const leave = this.#enter(`${namespace.path}:${mount.path}`);
     const stop = new AbortController();
     const cancel = () => stop.abort(request.signal.reason);
     request.signal.addEventListener('abort', cancel, { once: true });
     const late = this.#clock.after(PROOF_MS_MAX, () => stop.abort(tookTooLong()));
     const notes: Note[] = [];
-    try {
-      request.signal.throwIfAborted();
-      const found = await untilAborted(stop.signal, async () =>
+    const check = () =>
+      untilAborted(stop.signal, async () =>
         prove({
           storage: this.#noting(notes),
           namespace,
@@ -99,13 +94,15 @@ export class Proofs {
           log: this.#log,
         }),
       );
+    try {
+      request.signal.throwIfAborted();
+      const found = await this.#limit.run(`${namespace.path}:${mount.path}`, check, stop.signal);
       return { found, requireSame: (storage) => requireSame(storage, notes) };
     } finally {
       late.cancel();
       request.signal.removeEventListener('abort', cancel);
       // Cancels requests that are still running.
       stop.abort();
-      leave();
     }
   }
 
@@ -139,15 +136,6 @@ export class Proofs {
       },
     };
   }
-
-  #enter(mount: string): () => void {
-    const leave = this.#limit.enter(mount);
-    if (leave !== undefined) return leave;
-    throw new StrongroomError(
-      'request.overloaded',
-      'Cannot check the login: too many others are waiting for the same response; retry with backoff',
-    );
-  }
 }
 
 async function requireSame(storage: MountView, notes: readonly Note[]): Promise<void> {
@@ -161,6 +149,13 @@ function untilAborted<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T
     signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true });
     work().then(resolve, reject);
   });
+}
+
+function tooMany(): StrongroomError {
+  return new StrongroomError(
+    'request.overloaded',
+    'Cannot check the login: too many others are waiting for the same response; retry with backoff',
+  );
 }
 
 function tookTooLong(): StrongroomError {

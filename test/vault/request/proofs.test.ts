@@ -71,11 +71,14 @@ describe('an external check before a login', () => {
     expect(signal.aborted).toBe(true);
   });
 
-  it('has a separate limit at each mount, so one that hangs does not block the others', async () => {
+  it('waits for its turn in a rush, with a limit for each mount, so one that hangs does not block the others', async () => {
     const open = deferred<boolean>();
     ask = (name) => (name === 'ana' ? open.promise : Promise.resolve(true));
-    const from = (at: number) => ({ ...stranger, remoteAddress: `10.${at}.0.1:1` });
-    const waiting = Array.from({ length: 130 }, (_, at) =>
+    const from = (at: number) => ({
+      ...stranger,
+      remoteAddress: `10.${at % 250}.${Math.floor(at / 250)}.1:1`,
+    });
+    const waiting = Array.from({ length: 642 }, (_, at) =>
       v.codeOf('oracle.login', { mount: 'delphi', name: 'ana' }, from(at)),
     );
     const first = await Promise.race(waiting);
@@ -83,7 +86,7 @@ describe('an external check before a login', () => {
     expect(await codeOf('bob', 'dodona')).toBe('ok');
     open.resolve(true);
     const codes = await Promise.all(waiting);
-    expect(codes.filter((code) => code === 'ok')).toHaveLength(128);
+    expect(codes.filter((code) => code === 'ok')).toHaveLength(640);
   });
 });
 

@@ -17,9 +17,6 @@ import type { SignedCallers, SignedRecord } from './signed-callers.ts';
 /** Limits on cached tokens, and on refused ones whose reasons are remembered. */
 const KNOWN_MAX = 8192;
 const REFUSED_MAX = 1024;
-/** Limits on tokens that are being verified, so that one hanging issuer leaves capacity for the others. */
-const VERIFYING_MAX = 512;
-const VERIFYING_OF_ONE_MAX = 128;
 /** The header of every signed token is a JSON object, which begins like this in base64. */
 const SIGNED = /^eyJ[\w-]+\.[\w-]+\.[\w-]+$/;
 const ISSUER_CHARS_MAX = 1024;
@@ -57,7 +54,13 @@ export class SignedTokens {
   readonly #latest = new RecentCache<string, NamespaceRef>({ sizeMax: KNOWN_MAX });
   readonly #refused = new RecentCache<string, string>({ sizeMax: REFUSED_MAX });
   readonly #underWay = new Map<string, Promise<void>>();
-  readonly #limit = new SharedLimit({ max: VERIFYING_MAX, maxOfOne: VERIFYING_OF_ONE_MAX });
+  readonly #limit = new SharedLimit(
+    () =>
+      new StrongroomError(
+        'request.overloaded',
+        'Cannot verify the signed token: too many others are being verified, retry with backoff',
+      ),
+  );
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -112,7 +115,9 @@ export class SignedTokens {
     const { token, hash, namespace, nowMs } = presented;
     try {
       const profile = this.#profileOf(namespace, token);
-      const claims = await this.#claimsOf(profile, presented);
+      const claims = await this.#limit.run(profile.configId, () =>
+        this.#claimsOf(profile, presented),
+      );
       const record = this.#recordOf(namespace, profile, claims, nowMs);
       const found = this.#parts.callers.find(record, hash, namespace);
       if (typeof found === 'string') throw wrongCredentials(found);
@@ -139,12 +144,6 @@ export class SignedTokens {
     { token, namespace, nowMs }: Presented,
   ): Promise<SignedClaims> {
     const egress = this.#parts.egress.of(namespace.uuid);
-    const leave = this.#limit.enter(profile.configId);
-    if (leave === undefined)
-      throw new StrongroomError(
-        'request.overloaded',
-        'Cannot verify the signed token: too many others are being verified, retry with backoff',
-      );
     try {
       return await this.#parts.verifier.verify(token, trustedIssuer(profile), nowMs, egress);
     } catch (error) {
@@ -157,8 +156,6 @@ export class SignedTokens {
         'oauth.unavailable',
         'Cannot verify the signed token: the keys of its issuer cannot be fetched, retry later',
       );
-    } finally {
-      leave();
     }
   }
 
