@@ -214,6 +214,8 @@ describe('a login by a signed token', () => {
     expect(await statusOf({})).toBe(200);
     http.vault.clock.nowMs += 60 * 60_000;
     expect(await statusOf({})).toBe(503);
+    // The pause between fetches does not bring the expired keys back.
+    expect(await statusOf({})).toBe(503);
     provider.isDown = false;
     http.vault.clock.nowMs += 11_000;
     expect(await statusOf({})).toBe(200);

@@ -69,8 +69,8 @@ export class KeyRing {
     const source = this.#sourceOf(config, reach);
     const age = nowMs - source.readAtMs;
     const isPaused = nowMs - source.fetchedAtMs < PAUSE_MS;
-    if (source.keys !== undefined && (isPaused || (age < FRESH_MS && !isMissing)))
-      return source.keys;
+    const isCached = isPaused ? age < USABLE_MS : age < FRESH_MS && !isMissing;
+    if (source.keys !== undefined && isCached) return source.keys;
     if (source.underWay === undefined) {
       source.fetchedAtMs = nowMs;
       source.underWay = this.#read(config, reach).finally(() => delete source.underWay);
