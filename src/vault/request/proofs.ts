@@ -36,7 +36,7 @@ export class Proofs {
   readonly #storage: StorageAccess;
   readonly #clock: Clock;
   readonly #log: Logger;
-  readonly #limit = new SharedLimit(tooMany);
+  readonly #limit: SharedLimit;
 
   constructor(deps: {
     readonly storage: StorageAccess;
@@ -46,6 +46,7 @@ export class Proofs {
     this.#storage = deps.storage;
     this.#clock = deps.clock;
     this.#log = deps.log;
+    this.#limit = new SharedLimit(deps.clock, tooMany);
   }
 
   /**
@@ -96,7 +97,7 @@ export class Proofs {
       );
     try {
       request.signal.throwIfAborted();
-      const found = await this.#limit.run(`${namespace.path}:${mount.path}`, check, stop.signal);
+      const found = await this.#limit.run(`${namespace.path}:${mount.path}`, check, stop);
       return { found, requireSame: (storage) => requireSame(storage, notes) };
     } finally {
       late.cancel();

@@ -1,4 +1,4 @@
-import { RecentCache, SharedLimit, StrongroomError } from '../../../lib/index.ts';
+import { type Clock, RecentCache, SharedLimit, StrongroomError } from '../../../lib/index.ts';
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { SignedClaims, SignedTokenVerifier } from '../../contract/signed-token-verifier.ts';
 import type { OAuthProfiles } from '../../identity/oauth-profiles.ts';
@@ -20,6 +20,8 @@ const REFUSED_MAX = 1024;
 /** The header of every signed token is a JSON object, which begins like this in base64. */
 const SIGNED = /^eyJ[\w-]+\.[\w-]+\.[\w-]+$/;
 const ISSUER_CHARS_MAX = 1024;
+const TOO_MANY =
+  'Cannot verify the signed token: too many others are being verified, retry with backoff';
 
 export function isSignedToken(token: string): boolean {
   return token.startsWith('eyJ') && SIGNED.test(token);
@@ -30,6 +32,7 @@ interface Parts {
   readonly callers: SignedCallers;
   readonly verifier: SignedTokenVerifier;
   readonly egress: EgressSource;
+  readonly clock: Clock;
   readonly log: Logger;
 }
 
@@ -54,16 +57,14 @@ export class SignedTokens {
   readonly #latest = new RecentCache<string, NamespaceRef>({ sizeMax: KNOWN_MAX });
   readonly #refused = new RecentCache<string, string>({ sizeMax: REFUSED_MAX });
   readonly #underWay = new Map<string, Promise<void>>();
-  readonly #limit = new SharedLimit(
-    () =>
-      new StrongroomError(
-        'request.overloaded',
-        'Cannot verify the signed token: too many others are being verified, retry with backoff',
-      ),
-  );
+  readonly #limit: SharedLimit;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#limit = new SharedLimit(
+      parts.clock,
+      () => new StrongroomError('request.overloaded', TOO_MANY),
+    );
   }
 
   /**
