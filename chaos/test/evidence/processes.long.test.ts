@@ -16,7 +16,8 @@ import {
 import { onProcesses } from './trials.ts';
 
 // Trials mostly wait for evidence, so several clusters run at once. The trials of one cluster run in their order.
-vi.setConfig({ maxConcurrency: 3 });
+// The first three have a single node each, which is nearly idle.
+vi.setConfig({ maxConcurrency: 6 });
 
 for (const [name, group] of Object.entries(onProcesses)) {
   const { seal } = scenarioOf(group.cluster, []).cluster;

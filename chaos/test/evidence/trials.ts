@@ -26,6 +26,7 @@ export interface TrialGroup {
 }
 
 const on = 'follower';
+const withHsm = { voters: 1, seal: 'pkcs11' };
 
 export const simulated: TrialGroup = {
   cluster: { voters: 3 },
@@ -49,7 +50,28 @@ export const simulated: TrialGroup = {
   ],
 };
 
+/** The faults of HSMs come first, in three groups, because they take longest: a node tests its HSM only every half minute. */
 export const onProcesses: Readonly<Record<string, TrialGroup>> = {
+  'HSM sessions': {
+    cluster: withHsm,
+    trials: [
+      { fault: 'hsm-unreachable', with: { refuse: true } },
+      // After the refusals, the node has no session when this trial begins.
+      { fault: 'hsm-session-lost', heal: 'none' },
+    ],
+  },
+  'HSM tokens': {
+    cluster: withHsm,
+    trials: [{ fault: 'hsm-slow', with: { by: '100ms' } }, { fault: 'hsm-token-removed' }],
+  },
+  seals: {
+    cluster: withHsm,
+    trials: [
+      { fault: 'hsm-wrong-pin', on: 'leader' },
+      { fault: 'unseal-storm' },
+      { fault: 'break-glass', on: 'all' },
+    ],
+  },
   'disks and links': {
     cluster: { voters: 3 },
     trials: [
@@ -88,21 +110,8 @@ export const onProcesses: Readonly<Record<string, TrialGroup>> = {
       { fault: 'bandwidth', on, with: { to: '512kbit' } },
     ],
   },
-  seals: {
-    cluster: { voters: 1, seal: 'pkcs11' },
-    trials: [
-      { fault: 'hsm-unreachable', with: { refuse: true } },
-      // After the refusals, the node has no session when this trial begins.
-      { fault: 'hsm-session-lost', heal: 'none' },
-      { fault: 'hsm-slow', with: { by: '100ms' } },
-      { fault: 'hsm-token-removed' },
-      { fault: 'hsm-wrong-pin', on: 'leader' },
-      { fault: 'unseal-storm' },
-      { fault: 'break-glass', on: 'all' },
-    ],
-  },
   requests: {
-    cluster: { voters: 1, seal: 'pkcs11' },
+    cluster: withHsm,
     workers: 1,
     trials: [
       { fault: 'lease-storm', with: { tokens: 20 } },
