@@ -181,6 +181,7 @@ export class ReadRounds {
 
 interface Forwarded {
   readonly contexts: readonly number[];
+  readonly ticks: number;
   ticksLeft: number;
 }
 
@@ -212,13 +213,21 @@ export class ForwardedReads {
   register(ticks: number): number {
     const question = this.#next;
     this.#next += 1;
-    this.#pending.set(question, { contexts: this.#waiting, ticksLeft: ticks });
+    this.#pending.set(question, { contexts: this.#waiting, ticks, ticksLeft: ticks });
     this.#waiting = [];
     return question;
   }
 
   /** Handles the leader's response to a question. @returns the callers' contexts; none for an unknown question. */
   answered(question: number): readonly number[] {
+    // Later questions are probably queued behind this one, not lost. If they timed out, a slow leader's answers would
+    // all come too late.
+    for (const [other, request] of this.#pending)
+      if (other > question) request.ticksLeft = request.ticks;
+    return this.#take(question);
+  }
+
+  #take(question: number): readonly number[] {
     const contexts = this.#pending.get(question)?.contexts ?? [];
     this.#pending.delete(question);
     this.#count -= contexts.length;
@@ -230,7 +239,7 @@ export class ForwardedReads {
     const expired: number[] = [];
     for (const [question, request] of this.#pending) {
       request.ticksLeft -= 1;
-      if (request.ticksLeft <= 0) expired.push(...this.answered(question));
+      if (request.ticksLeft <= 0) expired.push(...this.#take(question));
     }
     return expired;
   }

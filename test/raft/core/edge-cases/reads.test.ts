@@ -123,6 +123,30 @@ describe('reads', () => {
     expect(requester.reads).toEqual([{ context: 9, index: 2 }]);
   });
 
+  test('a follower waits for a leader whose answers are all slow, but not for a lost one', () => {
+    const { cluster } = threeLedBy1();
+    const requester = cluster.node(3);
+    const isAnswer = (message: Message) => message.kind === 'read-index-response';
+    const [lost, delayTicks] = [20, 15];
+    const answers: Message[][] = [];
+    for (let read = 0; read < 60; read++) {
+      requester.core.readIndex(read);
+      cluster.tick(3);
+      cluster.tick(1);
+      cluster.settle();
+      for (let hop = 0; hop < 4; hop++) cluster.deliverMatching((message) => !isAnswer(message));
+      answers.push(read === lost ? [] : cluster.wire.filter(isAnswer));
+      cluster.wire = cluster.wire.filter((message) => !isAnswer(message));
+      for (const answer of answers[read - delayTicks] ?? []) requester.core.step(answer);
+      cluster.settle();
+    }
+    // The first ones time out before any answer shows that the leader is only slow.
+    expect(requester.failedReads.filter((read) => read >= 10)).toEqual([lost]);
+    expect(requester.reads.map(({ context }) => context)).toEqual(
+      expect.arrayContaining([10, lost - 1, lost + 1, 44]),
+    );
+  });
+
   test('an answer meant for this node’s previous process is ignored', () => {
     const { cluster } = threeLedBy1();
     const requester = cluster.node(3);
