@@ -1,5 +1,6 @@
 import type { Consistency, VaultRequest } from '../contract/vault.ts';
 import type { Operation } from '../plugin/operations/define-operation.ts';
+import type { TurnBudget } from './backpressure/turn-budget.ts';
 import { FOR_LEADER } from './caller-check.ts';
 import { holdDuringJump } from './hold-during-jump.ts';
 import { prepareLocalWrite } from './local-writes.ts';
@@ -20,6 +21,8 @@ const REPAIRS = /^(cluster|seal|recovery)\./;
 
 export interface OperationDeps extends RunDeps {
   readonly logins: Logins;
+  /** Logins wait apart, so that other requests aren't queued behind a rush. */
+  readonly loginTurns: TurnBudget;
 }
 
 /**
@@ -27,6 +30,18 @@ export interface OperationDeps extends RunDeps {
  * decided here, once: whether it needs a token, which node runs it, and how fresh the state must be.
  */
 export function prepareOperation(
+  deps: RequestDeps,
+  runParts: OperationDeps,
+  operation: Operation,
+): RunRequest {
+  const route = prepareRoute(deps, runParts, operation);
+  if (operation.run.kind !== 'login') return route;
+  // The wait comes first, so that no check of the seal, the clock or the namespace is older than it.
+  return (request, payload) =>
+    runParts.loginTurns.enter()?.then(() => route(request, payload)) ?? route(request, payload);
+}
+
+function prepareRoute(
   deps: RequestDeps,
   runParts: OperationDeps,
   operation: Operation,

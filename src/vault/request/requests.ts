@@ -28,6 +28,8 @@ interface PreparedOperation {
   readonly metrics: OperationMetrics;
 }
 
+const LOGINS_PER_TURN_MAX = 16;
+
 /** Handles every request to the vault: checks its form and quotas, counts it, and runs its prepared operation. */
 export class Requests {
   readonly deps: RequestDeps;
@@ -55,6 +57,7 @@ export class Requests {
       logins: new Logins(deps, { writes, moved, runner }),
       callers: new CallerCheck(deps, runner, writes),
       turns: new TurnBudget(deps.clock),
+      loginTurns: new TurnBudget(deps.clock, LOGINS_PER_TURN_MAX),
       answers: new ResponseBudget(),
       traffic: this.traffic,
     };

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { deferred, StrongroomError } from '../../../src/lib/index.ts';
 import { type Oracle, oracle } from '../../harness/oracle.ts';
@@ -27,6 +28,10 @@ afterEach(() => v[Symbol.asyncDispose]());
 const login = (name: string, mount = 'delphi') => v.call('oracle.login', { mount, name }, stranger);
 const codeOf = (name: string, mount = 'delphi') =>
   v.codeOf('oracle.login', { mount, name }, stranger);
+const from = (at: number) => ({
+  ...stranger,
+  remoteAddress: `10.${at % 250}.${Math.floor(at / 250)}.1:1`,
+});
 const renew = async (token: unknown) => v.codeOf('token.renewSelf', {}, { token: String(token) });
 
 describe('an external check before a login', () => {
@@ -71,13 +76,25 @@ describe('an external check before a login', () => {
     expect(signal.aborted).toBe(true);
   });
 
+  it('leaves time for heartbeats when many logins arrive together', async () => {
+    const askedInTurn: number[] = [];
+    ask = () => {
+      if (asked.length === 1) setImmediate(() => askedInTurn.push(asked.splice(0).length));
+      return Promise.resolve(true);
+    };
+    await Promise.all(
+      Array.from({ length: 100 }, (_, at) =>
+        v.call('oracle.login', { mount: 'delphi', name: 'ana' }, from(at)),
+      ),
+    );
+    await nextTurn();
+    expect(askedInTurn.reduce((sum, count) => sum + count)).toBe(100);
+    expect(Math.max(...askedInTurn)).toBeLessThan(50);
+  });
+
   it('waits for its turn in a rush, with a limit for each mount, so one that hangs does not block the others', async () => {
     const open = deferred<boolean>();
     ask = (name) => (name === 'ana' ? open.promise : Promise.resolve(true));
-    const from = (at: number) => ({
-      ...stranger,
-      remoteAddress: `10.${at % 250}.${Math.floor(at / 250)}.1:1`,
-    });
     const waiting = Array.from({ length: 642 }, (_, at) =>
       v.codeOf('oracle.login', { mount: 'delphi', name: 'ana' }, from(at)),
     );

@@ -10,12 +10,16 @@ const TURN_MS = 10;
  */
 export class TurnBudget {
   readonly #clock: Clock;
-  #waiting: (() => void)[] = [];
+  readonly #countMax: number;
+  readonly #waiting: (() => void)[] = [];
   #next = 0;
   #startedAtMs: number | undefined;
+  #count = 0;
 
-  constructor(clock: Clock) {
+  /** @param countMax how many may enter in one turn. It limits requests that do their work later, unseen by the clock. */
+  constructor(clock: Clock, countMax = Number.POSITIVE_INFINITY) {
     this.#clock = clock;
+    this.#countMax = countMax;
   }
 
   /**
@@ -28,27 +32,28 @@ export class TurnBudget {
       this.#startedAtMs = now;
       setImmediate(() => void this.#turn());
     }
-    if (this.#next === this.#waiting.length && now - this.#startedAtMs < TURN_MS) return undefined;
+    const isNext = this.#next === this.#waiting.length;
+    if (isNext && now - this.#startedAtMs < TURN_MS && this.#count++ < this.#countMax)
+      return undefined;
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
   async #turn(): Promise<void> {
+    this.#count = 0;
     if (this.#next === this.#waiting.length) {
       this.#startedAtMs = undefined;
       return;
     }
     const startedAtMs = this.#clock.monotonicMs();
     this.#startedAtMs = startedAtMs;
-    while (this.#next < this.#waiting.length) {
+    while (this.#next < this.#waiting.length && this.#count++ < this.#countMax) {
       this.#waiting[this.#next++]?.();
       // The next request runs before this continues.
       await Promise.resolve();
       if (this.#clock.monotonicMs() - startedAtMs >= TURN_MS) break;
     }
-    if (this.#next === this.#waiting.length) {
-      this.#waiting = [];
-      this.#next = 0;
-    }
+    this.#waiting.splice(0, this.#next);
+    this.#next = 0;
     setImmediate(() => void this.#turn());
   }
 }
