@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
   countWrong,
@@ -123,6 +124,10 @@ describe('a flood of wrong answers for made-up names', () => {
     const before = v.proposals.length;
     await Promise.all(names.map((name) => here(name)));
     expect(v.proposals.length).toBe(before);
+    // The first commit lasts until all attempts have begun, of which each turn lets in at least one.
+    v.set.beforeCommit = async () => {
+      for (const _ of names) await nextTurn();
+    };
     await Promise.all(names.map((name) => here(name)));
     expect(v.proposals.length - before).toBeLessThan(20);
     const next = await Promise.all(names.map((name) => byNext(name)));
