@@ -1,6 +1,6 @@
 // Compiles the native libraries: from the sources in their npm packages LevelDB with `leveldb.patch` and the PKCS#11
-// binding, and our `allocator.cc`. Set-up uses the machine's compiler, and a release uses one for old systems and other
-// processors.
+// binding with `pkcs11-main.cc`, and our `allocator.cc`. Set-up uses the machine's compiler, and a release uses one for old
+// systems and other processors.
 import { execFile } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -88,7 +88,8 @@ function pkcs11Units() {
     '-DNAPI_DISABLE_CPP_EXCEPTIONS',
     '-DBUILDING_NODE_EXTENSION',
   ];
-  return ['dl', 'common', 'main'].map((name) => ({ files: [`${PKCS11}/src/${name}.cpp`], flags }));
+  const sources = [`${PKCS11}/src/dl.cpp`, `${PKCS11}/src/common.cpp`, 'scripts/pkcs11-main.cc'];
+  return sources.map((file) => ({ files: [file], flags }));
 }
 
 /** Writes the patched sources into the folder. */

@@ -65,7 +65,13 @@ export function isCurrent(file) {
 }
 
 function recipe() {
-  const files = ['native-code.mjs', 'leveldb.patch', 'leveldb-crc32c.cc', 'allocator.cc'];
+  const files = [
+    'native-code.mjs',
+    'leveldb.patch',
+    'leveldb-crc32c.cc',
+    'allocator.cc',
+    'pkcs11-main.cc',
+  ];
   const texts = files.map((file) => readFileSync(new URL(file, import.meta.url), 'utf8'));
   return createHash('sha256').update(texts.join()).digest('hex');
 }

@@ -3,24 +3,15 @@
  * time, and the parent kills the process when that is too long. The process reads only its parent's messages, and ends
  * when the parent is gone.
  */
-import { Worker } from 'node:worker_threads';
-import { errorMessage, StrongroomError } from '../lib/index.ts';
+import { errorMessage, loadNative, StrongroomError } from '../lib/index.ts';
 import { BINDING_REMEDY } from './binding.ts';
 import type { HsmReply, HsmRequest } from './process/protocol.ts';
 import type { TokenService } from './process/token-service.ts';
 
-/**
- * A thread that ends the process when its parent is gone. A module that never answers blocks the process's main thread
- * forever, and with it a session of the HSM. It waits two seconds, so that a running login can finish writing the token.
- * This is a string, because it must be JavaScript even if the process runs from TypeScript source.
- */
-const ORPHAN_WATCH = `
-  const { workerData } = require('node:worker_threads');
-  let ticks = 0;
-  setInterval(() => {
-    if (process.ppid !== workerData && ++ticks > 2) process.kill(process.pid, 'SIGKILL');
-  }, 1000);
-`;
+/** The call that `scripts/pkcs11-main.cc` adds to the binding. */
+interface ParentWatch {
+  endWithParent(parentPid: number): void;
+}
 
 // The binding is loaded in parallel with the first call, so that a failure gives an error response and does not end
 // this process.
@@ -28,6 +19,9 @@ const loading = load();
 
 async function load(): Promise<TokenService | StrongroomError> {
   try {
+    // A module that never answers would block the main thread forever, and with it a session of the HSM. So a native
+    // thread watches the parent. A worker of Node would double the memory of this process.
+    (loadNative('pkcs11') as ParentWatch).endWithParent(process.ppid);
     const loaded = await import('./process/token-service.ts');
     return new loaded.TokenService();
   } catch (error) {
@@ -83,5 +77,4 @@ process.on('SIGHUP', () => {});
 // key.
 process.on('SIGUSR1', () => {});
 process.on('disconnect', () => process.exit(0));
-new Worker(ORPHAN_WATCH, { eval: true, execArgv: [], env: {}, workerData: process.ppid }).unref();
 process.title = 'strongroom hsm agent';
