@@ -1,5 +1,6 @@
+import { ByteReader } from '../lib/index.ts';
 import type { ByteQueue } from './byte-queue.ts';
-import { decodeTransaction } from './codec/transaction-codec.ts';
+import { decodeWrites, writesIn } from './codec/transaction-codec.ts';
 import { settleWrites } from './settle-writes.ts';
 import type { Revision } from './transaction.ts';
 import type { WatchEvent } from './view.ts';
@@ -15,6 +16,7 @@ export const EVENT_BYTES = 64;
 export class EntryEvents {
   readonly revision: number;
   readonly count: number;
+  /** The encoded writes. Watchers need neither the reads nor the receipt. */
   #data: Uint8Array;
   /** Ordinals of the deletes that found no record, and so have no event; in order. */
   readonly #silent: readonly number[];
@@ -28,11 +30,11 @@ export class EntryEvents {
   ) {
     this.revision = revision;
     this.count = shown.events;
-    this.#data = data;
+    this.#data = writesIn(data);
     this.#silent = shown.silentDeletes;
   }
 
-  /** The approximate memory of the events, including the entry. */
+  /** The approximate memory of the events, including the writes. */
   get bytes(): number {
     return EVENT_BYTES * this.count + this.#data.length;
   }
@@ -50,7 +52,7 @@ export class EntryEvents {
 
   #recall(): readonly WatchEvent[] {
     const revision = this.revision as Revision;
-    const { deletes, puts } = settleWrites(decodeTransaction(this.#data).writes);
+    const { deletes, puts } = settleWrites(decodeWrites(new ByteReader(this.#data)));
     const events: WatchEvent[] = [];
     let silent = 0;
     for (const [ordinal, { write }] of deletes.entries()) {

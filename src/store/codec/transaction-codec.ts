@@ -68,6 +68,33 @@ export function requestIdIn(bytes: Uint8Array): Uint8Array | undefined {
   }
 }
 
+/** The part of a valid transaction that `decodeWrites` reads, as a view. */
+export function writesIn(bytes: Uint8Array): Uint8Array {
+  const source = new ByteReader(bytes);
+  const skipField = () => source.skip(source.varint());
+  source.u8();
+  skipField();
+  skipField();
+  // A read has one key before its revision, and a range read two.
+  for (let keys = 1; keys <= 2; keys++) {
+    for (let left = source.varint(); left > 0; left--) {
+      for (let key = 0; key < keys; key++) skipField();
+      source.varint();
+    }
+  }
+  return source.raw(source.left);
+}
+
+/** Decodes the last part of a transaction. @throws CodecError */
+export function decodeWrites(source: ByteReader): readonly Write[] {
+  const writes: Write[] = [];
+  for (let left = source.count(limits.writesMax, 'writes'); left > 0; left--) {
+    writes.push(decodeWrite(source));
+  }
+  source.end();
+  return writes;
+}
+
 function decode(bytes: Uint8Array): Transaction {
   if (bytes.length > limits.encodedBytesMax) throw new CodecError('It is over the size limit');
   const source = new ByteReader(bytes);
@@ -87,11 +114,7 @@ function decode(bytes: Uint8Array): Transaction {
     const { start, end } = decodeRange(source);
     rangeReads.push({ start, end, revision: source.varint() as Revision });
   }
-  const writes: Write[] = [];
-  for (let left = source.count(limits.writesMax, 'writes'); left > 0; left--) {
-    writes.push(decodeWrite(source));
-  }
-  source.end();
+  const writes = decodeWrites(source);
   const tx: { -readonly [Part in keyof Transaction]: Transaction[Part] } = { reads, writes };
   if (rangeReads.length > 0) tx.rangeReads = rangeReads;
   if (requestId.length > 0) tx.requestId = requestId;

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hasCode, StrongroomError } from '../../../src/lib/index.ts';
+import { ByteReader, hasCode, StrongroomError } from '../../../src/lib/index.ts';
+import { decodeWrites, writesIn } from '../../../src/store/codec/transaction-codec.ts';
 import {
   decodeTransaction,
   encodeTransaction,
@@ -57,6 +58,14 @@ describe('the transaction codec', () => {
     fc.assert(
       fc.property(transaction, (tx) => {
         expect(decodeTransaction(encodeTransaction(tx))).toEqual(tx);
+      }),
+    );
+  });
+
+  it('finds the writes of every transaction without decoding the rest', () => {
+    fc.assert(
+      fc.property(transaction, (tx) => {
+        expect(decodeWrites(new ByteReader(writesIn(encodeTransaction(tx))))).toEqual(tx.writes);
       }),
     );
   });
