@@ -5,6 +5,7 @@ import {
   type ServerHttp2Stream,
 } from 'node:http2';
 import type { Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import type { Clock, Timer } from '../../lib/index.ts';
 import { everyNth } from './every-nth.ts';
 
@@ -108,7 +109,10 @@ export class Http2Connections {
     // 5.2).
     session.setLocalWindowSize(RECEIVE_WINDOW_BYTES);
     session.once('remoteSettings', () => onGreeting({ remoteAddress, remotePort }));
-    session.on('stream', (stream, headers, _flags, raw) => onStream(stream, headers, peer, raw));
+    session.on('stream', (stream, headers, _flags, raw) => {
+      stream.destroy = destroyWithoutStackTrace;
+      onStream(stream, headers, peer, raw);
+    });
     const stopPinging = pingWhenIdle(session, socket, clock, keepAlive);
     session.once('close', () => {
       stopPinging();
@@ -116,6 +120,21 @@ export class Http2Connections {
       if (this.#sessions.size === 0) this.#onEmpty();
     });
     if (this.#isClosing) session.close();
+  }
+}
+
+/**
+ * Node creates an error at the end of nearly every stream, for callbacks that no longer exist. Its stack trace would
+ * cost a fortieth of a read.
+ */
+function destroyWithoutStackTrace(this: ServerHttp2Stream, error?: Error): ServerHttp2Stream {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    Duplex.prototype.destroy.call(this, error);
+    return this;
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
   }
 }
 

@@ -31,19 +31,19 @@ export async function handleOpen(
   };
   // Health checks come every second and reveal nothing, so they aren't recorded. Key shares are, although a sealed node
   // can only hash with a temporary key, because people are accountable for a break-glass unseal.
-  const isAudited = operation.effect === 'write';
-  const audit = auditor.of({ ...resolved, caller: undefined });
-  if (isAudited) await audit.request();
+  const audit =
+    operation.effect === 'write' ? auditor.of({ ...resolved, caller: undefined }) : undefined;
+  if (audit !== undefined) await audit.request();
   if (operation.name === 'seal.status') deps.freshness.noteState(request);
   try {
     const response = withRevision(
       await run.handle(callContext(deps, resolved), payload),
       operation.response['revision'] === undefined ? undefined : backend.store.revision,
     );
-    if (isAudited) await audit.response(response);
+    if (audit !== undefined) await audit.response(response);
     return response;
   } catch (error) {
-    if (isAudited) await audit.response(undefined, error);
+    if (audit !== undefined) await audit.response(undefined, error);
     throw error;
   }
 }

@@ -50,10 +50,7 @@ export interface LoginRequest extends ResolvedRequest {
  */
 export function withRevision(response: Payload, revision: number | undefined): Payload {
   if (revision === undefined || response['revision'] !== undefined) return response;
-  const shown: Record<string, unknown> = {};
-  for (const name in response) shown[name] = response[name];
-  shown['revision'] = revision;
-  return shown;
+  return { ...response, revision };
 }
 
 /** The error that the caller of a failed request gets. */

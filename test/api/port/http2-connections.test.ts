@@ -46,3 +46,12 @@ test('a stream is still answered minutes after its client was told to reconnect'
   stream.end('restored');
   expect(await text(request)).toBe('restored');
 });
+
+test('a destroyed stream reports its error, and later errors still have a stack trace', async () => {
+  const { request, stream } = await openStream();
+  request.on('error', () => {});
+  const failure = new Error('The body has failed');
+  stream.destroy(failure);
+  expect(await once(stream, 'error')).toEqual([failure]);
+  expect(new Error('later').stack).toContain('http2-connections.test.ts');
+});

@@ -49,7 +49,8 @@ export function encodeJson(value: Json): string {
   if (typeof value !== 'object' || value === null) return `${finite(value) ?? null}`;
   if (value instanceof JsonText) return value.text;
   if (Array.isArray(value)) return encodeList(value);
-  const object = value as { readonly [name: string]: Json };
+  const object = value as JsonObject;
+  if (isFlat(object)) return JSON.stringify(object);
   let members = '';
   for (const name in object) {
     const member = object[name];
@@ -57,6 +58,15 @@ export function encodeJson(value: Json): string {
     members += `${members === '' ? '' : ','}${encodeName(name)}:${encodeJson(member)}`;
   }
   return `{${members}}`;
+}
+
+/** Whether an object has no member that is, or may contain, a `JsonText`. */
+function isFlat(object: JsonObject): boolean {
+  for (const name in object) {
+    const member = object[name];
+    if (typeof member === 'object' && member !== null) return false;
+  }
+  return true;
 }
 
 /** Encodes a list with `JSON.stringify` if possible, because lists may be long and it is several times as fast. */
