@@ -1,7 +1,7 @@
 // Builds `dist/everyday/`: the same sources as the whole command line, cut to what `kv get`, `run`, `login` and `status`
-// run. `src/cli/everyday/run-everyday.ts` loads it. Our code is one file, `main.js`. Each package has a file of its own,
-// which is loaded when one of its members is first used, and so are Node's modules. Without this bundle, `kv get` takes
-// half as long again.
+// run (`main.js`), and to other commands that only send requests (`other.js`). `src/cli/everyday/run-everyday.ts` loads
+// them. Each package has a file of its own, which is loaded when one of its members is first used, and so are Node's
+// modules. Without these bundles, a command takes half as long again.
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'esbuild';
@@ -10,6 +10,8 @@ import { withoutGrpcServer } from './without-grpc-server.mjs';
 
 /** Modules that `everydayCommand` keeps out of reach. */
 const UNREACHABLE = /\/(?:(?:server|migration)\/index|run-brokered|run-vault|procedures)\.ts$/;
+/** The files that import those only for a command line that `everydayCommand` leaves to the whole program. */
+const GUARDED = /\/(?:cli\/run|commands\/run|on-demand|show-policy)\.ts$/;
 /** Every command needs these. */
 const BUNDLED = /^(?:commander|protobufjs\/.*|long)$/;
 
@@ -40,26 +42,39 @@ export async function buildEveryday(root, outdir) {
       plugins,
     });
     inputs.push(...Object.keys(metafile.inputs));
+    return metafile;
   };
-  await bundle('src/cli/run.ts', 'main.js', [readyCodecs(root), onlyWhatRuns(root, apart)]);
+  const ofTable = (table) => [readyCodecs(root), onlyWhatRuns(root, table, apart)];
+  await bundle('src/cli/run.ts', 'main.js', ofTable('commands.ts'));
+  requireComplete(await bundle('src/cli/run.ts', 'other.js', ofTable('other-commands.ts')));
   for (const path of apart) await bundle(path, fileOf(path), [withoutGrpcServer]);
   return inputs;
+}
+
+/** @throws Error if a command could import a module that the bundle lacks. */
+function requireComplete({ inputs, outputs }) {
+  const files = Object.values(outputs).flatMap((output) => Object.entries(output.inputs));
+  for (const [file, { bytesInOutput }] of files) {
+    if (bytesInOutput === 0 || GUARDED.test(file)) continue;
+    const missing = inputs[file].imports.find(({ path }) => UNREACHABLE.test(path));
+    if (missing !== undefined)
+      throw new Error(`${file} imports ${missing.path}, so it cannot be in other-commands.ts`);
+  }
 }
 
 function fileOf(path) {
   return `${path.replace(/^@|\.js$/g, '').replaceAll('/', '-')}.js`;
 }
 
-/** @param apart gets the packages that need a file. */
-function onlyWhatRuns(root, apart) {
+/** @param table the file that lists the commands. @param apart gets the packages that need a file. */
+function onlyWhatRuns(root, table, apart) {
   const setup = ({ onResolve, onLoad }) => {
     onResolve({ filter: /^\.{1,2}\/.*\.ts$/ }, ({ path, resolveDir, kind }) => {
       if (kind === 'entry-point') return undefined;
       const file = join(resolveDir, path);
       if (UNREACHABLE.test(path)) return { path, external: true };
       const isTable = file === join(root, 'src/cli/commands/index.ts');
-      const table = join(root, 'src/cli/everyday/commands.ts');
-      return { path: isTable ? table : file, sideEffects: false };
+      return { path: isTable ? join(root, 'src/cli/everyday', table) : file, sideEffects: false };
     });
     onResolve({ filter: /^\.\/generated\/.*\.js$/ }, ({ path, resolveDir }) => ({
       path: join(resolveDir, path),

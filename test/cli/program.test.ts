@@ -4,7 +4,10 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { strongroomCommands } from '../../src/cli/commands/index.ts';
 import { hints } from '../../src/cli/errors/hints.ts';
+import { everydayCommand } from '../../src/cli/everyday/everyday-command.ts';
+import { strongroomCommands as otherCommands } from '../../src/cli/everyday/other-commands.ts';
 import { createProgram } from '../../src/cli/index.ts';
 import { normaliseFlags } from '../../src/cli/input/arguments.ts';
 import { parseDuration } from '../../src/cli/input/durations.ts';
@@ -94,6 +97,13 @@ describe('the command line', () => {
     expect(out).toMatch(/^Every day:\n {2}login /m);
     for (const { path } of commands.filter((one) => one.path.split(' ').length === 2))
       expect(out).toMatch(new RegExp(`^ {2}${path.split(' ')[1] ?? ''}\\b`, 'm'));
+  });
+
+  it('has exactly those commands in its second bundle that are sent there', () => {
+    const sent = [...strongroomCommands.keys()].filter(
+      (typed) => everydayCommand(typed.split(' '))?.bundle === 'other.js',
+    );
+    expect([...otherCommands.keys()].sort()).toEqual(sent.sort());
   });
 
   it('groups the commands of operator by task', async () => {

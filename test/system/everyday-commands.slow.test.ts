@@ -46,17 +46,19 @@ afterAll(async () => {
 });
 
 test.each([
-  'kv get secret/db',
-  'run --from secret/db -- true',
-  'status',
-  'login --method userpass username=ann password=-',
+  ['kv get secret/db', 'main'],
+  ['run --from secret/db -- true', 'main'],
+  ['status', 'main'],
+  ['login --method userpass username=ann password=-', 'main'],
+  ['read secret/data/db', 'other'],
+  ['token lookup', 'other'],
 ])(
-  '"strongroom %s" loads no other command',
-  (line) => {
+  '"strongroom %s" loads only the bundle %s',
+  (line, bundle) => {
     const folder = temporaryFolder();
     expect(run(line.split(' '), { NODE_V8_COVERAGE: folder })).toMatchObject({ status: 0 });
     const loaded = readdirSync(folder).map((file) => readFileSync(join(folder, file), 'utf8'));
-    expect(loaded.join()).toContain('everyday/main.js');
+    expect(loaded.join()).toContain(`everyday/${bundle}.js`);
     expect(loaded.join()).not.toMatch(/dist\/modules\//);
     expect(loadedIn(folder).folders).not.toContain('vault');
   },
@@ -67,12 +69,17 @@ test.each([
   'kv get secret/db --format json --field password',
   'kv get secret/missing',
   'kv get --no-such-flag secret/db',
-  'kv get --help',
   'kv list secret/',
   'kv patch secret/missing a=b',
-  'run --help',
   'run --from secret/db -- printenv password',
   'login --method userpass username=nobody password=-',
+  'auth list --format yaml',
+  'list secret/metadata',
+  'write -f secret/data/empty',
+  'token',
+  'token craete',
+  'unwrap not-a-token',
+  'token create --show-policy',
 ])(
   '"strongroom %s" answers like the whole program',
   (line) => {
@@ -111,11 +118,14 @@ test(
   START_MS,
 );
 
-test('the bundle is ASCII, which V8 stores with one byte for each character', () => {
-  expect(
-    readFileSync(join(release, 'everyday/main.js'), 'utf8').match(/.{20}\P{ASCII}/gu),
-  ).toBeNull();
-});
+test.each(['main.js', 'other.js'])(
+  'the bundle %s is ASCII, which V8 stores with one byte for each character',
+  (name) => {
+    expect(
+      readFileSync(join(release, 'everyday', name), 'utf8').match(/.{20}\P{ASCII}/gu),
+    ).toBeNull();
+  },
+);
 
 test('a command works without a cache', () => {
   expect(getPassword({ NODE_DISABLE_COMPILE_CACHE: '1' })).toBe(PASSWORD);

@@ -1,15 +1,28 @@
 const COMMAND = /^(?:kv (?:get|list|patch|put)|login|run|status)(?= |$)/;
 
+/** The first words of the commands in `other-commands.ts`. */
+const OTHER =
+  /^(?:approval|auth|database|delete|doctor|entity|group|lease|list|logout|namespace|patch|pki|read|search|secrets|ssh|token|transit|unwrap|whoami|write)$/;
+
 /**
  * Flags that need more than the bundle has: a policy comes from a node's declarations, `--broker` starts a broker, and
- * `--flag=true` is looked up in the flags of all commands.
+ * `--flag=true` is looked up in the flags of all commands. `--help` would leave a cache without the code for requests.
  */
-const NEEDS_PROGRAM = /^--?(?:show-policy|output-policy|broker|[a-z-]+=(?:true|false)$)/;
+const NEEDS_PROGRAM = /^--?(?:show-policy|output-policy|broker|(?:h|help|[a-z-]+=(?:true|false))$)/;
 
-/** Returns the name of the command if the bundle of the everyday commands can run this command line. */
-export function everydayCommand(args: readonly string[]): string | undefined {
+export interface EverydayCommand {
+  /** Its file in `dist/everyday/`. */
+  readonly bundle: string;
+  /** Commands with the same name share a cache of compiled code. */
+  readonly name: string;
+}
+
+/** Returns undefined if this command line needs the whole program. */
+export function everydayCommand(args: readonly string[]): EverydayCommand | undefined {
   const end = args.indexOf('--');
   const own = end === -1 ? args : args.slice(0, end);
   if (own.some((arg) => NEEDS_PROGRAM.test(arg)) || own[0]?.includes(' ')) return undefined;
-  return COMMAND.exec(`${own[0]} ${own[1]}`)?.[0];
+  if (OTHER.test(own[0] ?? '')) return { bundle: 'other.js', name: 'other' };
+  const name = COMMAND.exec(`${own[0]} ${own[1]}`)?.[0];
+  return name === undefined ? undefined : { bundle: 'main.js', name };
 }

@@ -1,5 +1,5 @@
 /**
- * Runs a command from `dist/everyday/`, the bundle of the commands that people and scripts run all day
+ * Runs a command from `dist/everyday/`, the bundles of the commands that people and scripts run all day
  * (`scripts/build-everyday.mjs`).
  *
  * Node's compile cache holds only the top level of a module, so each start would compile every function that it calls
@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
+import type { EverydayCommand } from './everyday-command.ts';
 
 const CHECKSUM_BYTES = 8;
 
@@ -25,8 +26,8 @@ export interface EverydayBundle {
   readonly cacheFolder: string | undefined;
 }
 
-/** Runs the command of this process, and ends it. @param command its name. Each command has a cache of its own. */
-export function runEveryday(command: string, bundle: EverydayBundle): Promise<never> {
+/** Runs the command of this process, and ends it. */
+export function runEveryday(command: EverydayCommand, bundle: EverydayBundle): Promise<never> {
   const ofNode = createRequire(process.execPath);
   const modules = new Map<string, { exports: unknown }>();
   const load = (name: string): unknown => {
@@ -36,11 +37,11 @@ export function runEveryday(command: string, bundle: EverydayBundle): Promise<ne
       module = { exports: {} };
       modules.set(name, module);
       const url = pathToFileURL(join(bundle.folder, name)).href;
-      compile(command, name.slice('./'.length), bundle).runInThisContext()(module, load, url);
+      compile(command.name, name.slice('./'.length), bundle).runInThisContext()(module, load, url);
     }
     return module.exports;
   };
-  return (load('./main.js') as { runProcess(): Promise<never> }).runProcess();
+  return (load(`./${command.bundle}`) as { runProcess(): Promise<never> }).runProcess();
 }
 
 function compile(command: string, name: string, bundle: EverydayBundle): Script {
