@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <unistd.h>
 
+// The binding's own `Init` is captured instead of registered, so that ours can wrap it.
 #undef NAPI_MODULE
 #define NAPI_MODULE(name, init) static const napi_addon_register_func InitBinding = init;
 #include "node_modules/pkcs11js/src/main.cpp"

@@ -13,14 +13,21 @@ interface ParentWatch {
   endWithParent(parentPid: number): void;
 }
 
-// The binding is loaded in parallel with the first call, so that a failure gives an error response and does not end
-// this process.
+// The parent handles signals that are sent to the whole process group, such as Ctrl-C.
+process.on('SIGINT', () => {});
+process.on('SIGTERM', () => {});
+process.on('SIGHUP', () => {});
+// At this signal, Node would open its debugger, which gives everybody on this machine access to the PIN and the root
+// key.
+process.on('SIGUSR1', () => {});
+
+// A failure to load the binding gives each call an error response, and does not end this process.
 const loading = load();
 
 async function load(): Promise<TokenService | StrongroomError> {
   try {
     // A module that never answers would block the main thread forever, and with it a session of the HSM. So a native
-    // thread watches the parent. A worker of Node would double the memory of this process.
+    // thread watches the parent. A worker of Node would take 8 MB.
     (loadNative('pkcs11') as ParentWatch).endWithParent(process.ppid);
     const loaded = await import('./process/token-service.ts');
     return new loaded.TokenService();
@@ -69,12 +76,5 @@ process.on('message', (requests) => {
     });
   }
 });
-// The parent handles signals that are sent to the whole process group, such as Ctrl-C.
-process.on('SIGINT', () => {});
-process.on('SIGTERM', () => {});
-process.on('SIGHUP', () => {});
-// At this signal, Node would open its debugger, which gives everybody on this machine access to the PIN and the root
-// key.
-process.on('SIGUSR1', () => {});
 process.on('disconnect', () => process.exit(0));
 process.title = 'strongroom hsm agent';
