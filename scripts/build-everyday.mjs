@@ -10,8 +10,8 @@ import { withoutGrpcServer } from './without-grpc-server.mjs';
 
 /** Modules that `everydayCommand` keeps out of reach. */
 const UNREACHABLE = /\/(?:(?:server|migration)\/index|run-brokered|run-vault|procedures)\.ts$/;
-/** The files that import those only for a command line that `everydayCommand` leaves to the whole program. */
-const GUARDED = /\/(?:cli\/run|commands\/run|on-demand|show-policy)\.ts$/;
+/** The imports of those in `other.js`: one for `--show-policy`, and two for `strongroom vault`. */
+const GUARDED = ['../../server/index.ts', './procedures.ts', './vault-compat/run-vault.ts'];
 /** Every command needs these. */
 const BUNDLED = /^(?:commander|protobufjs\/.*|long)$/;
 
@@ -51,15 +51,14 @@ export async function buildEveryday(root, outdir) {
   return inputs;
 }
 
-/** @throws Error if a command could import a module that the bundle lacks. */
-function requireComplete({ inputs, outputs }) {
-  const files = Object.values(outputs).flatMap((output) => Object.entries(output.inputs));
-  for (const [file, { bytesInOutput }] of files) {
-    if (bytesInOutput === 0 || GUARDED.test(file)) continue;
-    const missing = inputs[file].imports.find(({ path }) => UNREACHABLE.test(path));
-    if (missing !== undefined)
-      throw new Error(`${file} imports ${missing.path}, so it cannot be in other-commands.ts`);
-  }
+/** @throws Error if the bundle has any further import of a module that it lacks. */
+function requireComplete({ outputs }) {
+  const imported = Object.values(outputs).flatMap(({ imports }) => imports.map(({ path }) => path));
+  const missing = imported.filter((path) => UNREACHABLE.test(path));
+  if (missing.sort().join() !== GUARDED.join())
+    throw new Error(
+      `A command in other-commands.ts needs the whole program: ${missing.join(', ')}`,
+    );
 }
 
 function fileOf(path) {

@@ -79,7 +79,7 @@ test.each([
   'token',
   'token craete',
   'unwrap not-a-token',
-  'token create --show-policy',
+  'whoami --reason -- --show-policy',
 ])(
   '"strongroom %s" answers like the whole program',
   (line) => {
@@ -132,5 +132,7 @@ test('a command works without a cache', () => {
 });
 
 test.skipIf(oldestNode === undefined)('a command works on the oldest Node', () => {
-  expect(getPassword({}, [oldestNode ?? '', main])).toBe(PASSWORD);
+  const program = [oldestNode ?? '', main];
+  expect(getPassword({}, program)).toBe(PASSWORD);
+  expect(run(['read', 'secret/data/db'], {}, program).stdout).toContain(PASSWORD);
 });

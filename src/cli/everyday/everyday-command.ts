@@ -13,16 +13,18 @@ const NEEDS_PROGRAM = /^--?(?:show-policy|output-policy|broker|(?:h|help|[a-z-]+
 export interface EverydayCommand {
   /** Its file in `dist/everyday/`. */
   readonly bundle: string;
-  /** Commands with the same name share a cache of compiled code. */
+  /** Each name has its own cache of compiled code. */
   readonly name: string;
 }
 
 /** Returns undefined if this command line needs the whole program. */
 export function everydayCommand(args: readonly string[]): EverydayCommand | undefined {
-  const end = args.indexOf('--');
+  const [first = '', second] = args;
+  // Only `run` passes flags on. In other commands, `--` may be the value of a flag.
+  const end = first === 'run' ? args.indexOf('--') : -1;
   const own = end === -1 ? args : args.slice(0, end);
-  if (own.some((arg) => NEEDS_PROGRAM.test(arg)) || own[0]?.includes(' ')) return undefined;
-  if (OTHER.test(own[0] ?? '')) return { bundle: 'other.js', name: 'other' };
-  const name = COMMAND.exec(`${own[0]} ${own[1]}`)?.[0];
+  if (own.some((arg) => NEEDS_PROGRAM.test(arg)) || first.includes(' ')) return undefined;
+  if (OTHER.test(first)) return { bundle: 'other.js', name: first };
+  const name = COMMAND.exec(`${first} ${second}`)?.[0];
   return name === undefined ? undefined : { bundle: 'main.js', name };
 }

@@ -1,4 +1,4 @@
-// Replaces `../commands/index.ts` in the second bundle. None of these commands may load a node, which the build checks.
+// Replaces `../commands/index.ts` in the second bundle. None of these commands may import `server/`.
 import type { StrongroomRow } from '../command-table.ts';
 import { approvalCommands } from '../commands/approval.ts';
 import { databaseCommands } from '../commands/database.ts';
