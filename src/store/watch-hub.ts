@@ -59,7 +59,7 @@ export class WatchHub implements BudgetedCache {
   #moments: (Moment | undefined)[] = [];
   #first = 0;
   #bytes = 0;
-  /** Holds the entry data of the revisions that are stored as `EntryEvents`. */
+  /** Holds the writes of the revisions that are stored as `EntryEvents`. */
   #data = new ByteQueue();
   /** Changes at or before this revision are no longer available. */
   #floor: number;

@@ -124,8 +124,8 @@ export class Http2Connections {
 }
 
 /**
- * Node creates an error at the end of nearly every stream, for callbacks that no longer exist. Its stack trace would
- * cost a fortieth of a read.
+ * Node 24 creates an error after each response without trailers, for callbacks that nobody has registered. Its stack
+ * trace would take 2.5 % of the time of a read.
  */
 function destroyWithoutStackTrace(this: ServerHttp2Stream, error?: Error): ServerHttp2Stream {
   const { stackTraceLimit } = Error;

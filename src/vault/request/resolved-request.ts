@@ -43,11 +43,7 @@ export interface LoginRequest extends ResolvedRequest {
   readonly beforeCommit: (storage: StorageTransaction) => Promise<void>;
 }
 
-/**
- * Adds the revision to a response, unless it has one. The fields are copied one by one, because in Node 20 a spread
- * with additional fields gets a new hidden class each time. That costs 2 µs here, and as much again wherever the
- * answer is read.
- */
+/** Adds the revision at which a response was read or written, unless the response names one itself. */
 export function withRevision(response: Payload, revision: number | undefined): Payload {
   if (revision === undefined || response['revision'] !== undefined) return response;
   return { ...response, revision };
