@@ -5,6 +5,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 const NODES_PER_CORE = 4;
 const POLL_MS = 200;
+/** Workers with short files queue behind each other again and again, so each of their files would take a whole poll. */
+const QUEUE_POLL_MS = 5;
 
 /** A cluster, or a waiting worker if it has no nodes. Its file is named TIME-PID-NODES. */
 interface Entry {
@@ -49,17 +51,22 @@ export class RunningNodes {
   async untilWithinLimit(): Promise<void> {
     const ticket = this.#write(0);
     try {
-      while (this.#own.size === 0 && this.#isBlocked(ticket)) await pause(POLL_MS);
+      while (this.#own.size === 0) {
+        const waitMs = this.#waitMs(ticket);
+        if (waitMs === 0) return;
+        await pause(waitMs);
+      }
     } finally {
       this.#remove(ticket);
     }
   }
 
-  #isBlocked(ticket: string): boolean {
+  #waitMs(ticket: string): number {
     const entries = readdirSync(this.#folder).map(parseEntry).filter(isAlive);
     const running = entries.reduce((sum, { nodes }) => sum + nodes, 0);
     const isBehind = entries.some(({ name, nodes }) => nodes === 0 && name < ticket);
-    return running > this.#nodesMax || isBehind;
+    if (running > this.#nodesMax) return POLL_MS;
+    return isBehind ? QUEUE_POLL_MS : 0;
   }
 
   #write(nodes: number): string {
