@@ -55,7 +55,7 @@ export async function buildEveryday(root, outdir) {
 function requireComplete({ outputs }) {
   const imported = Object.values(outputs).flatMap(({ imports }) => imports.map(({ path }) => path));
   const missing = imported.filter((path) => UNREACHABLE.test(path));
-  if (missing.sort().join() !== GUARDED.join())
+  if (missing.length !== GUARDED.length || !GUARDED.every((path) => missing.includes(path)))
     throw new Error(
       `A command in other-commands.ts needs the whole program: ${missing.join(', ')}`,
     );
