@@ -127,6 +127,12 @@ test.each(['main.js', 'other.js'])(
   },
 );
 
+test('doctor caches its compiled code although it has findings', () => {
+  const cache = { NODE_COMPILE_CACHE: temporaryFolder() };
+  expect(run(['doctor'], cache).status).not.toBe(0);
+  expect(readdirSync(cache.NODE_COMPILE_CACHE, { recursive: true }).join()).toContain('everyday-');
+});
+
 test('a command works without a cache', () => {
   expect(getPassword({ NODE_DISABLE_COMPILE_CACHE: '1' })).toBe(PASSWORD);
 });

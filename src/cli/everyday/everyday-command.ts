@@ -15,6 +15,8 @@ export interface EverydayCommand {
   readonly bundle: string;
   /** Each name has its own cache of compiled code. */
   readonly name: string;
+  /** Whether it also exits with an error after it has run all its code, as `doctor` does with findings. */
+  readonly reportsByStatus?: boolean;
 }
 
 /** Returns undefined if this command line needs the whole program. */
@@ -24,7 +26,8 @@ export function everydayCommand(args: readonly string[]): EverydayCommand | unde
   const end = first === 'run' ? args.indexOf('--') : -1;
   const own = end === -1 ? args : args.slice(0, end);
   if (own.some((arg) => NEEDS_PROGRAM.test(arg)) || first.includes(' ')) return undefined;
-  if (OTHER.test(first)) return { bundle: 'other.js', name: first };
+  if (OTHER.test(first))
+    return { bundle: 'other.js', name: first, reportsByStatus: first === 'doctor' };
   const name = COMMAND.exec(`${first} ${second}`)?.[0];
   return name === undefined ? undefined : { bundle: 'main.js', name };
 }

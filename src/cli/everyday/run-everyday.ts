@@ -37,14 +37,14 @@ export function runEveryday(command: EverydayCommand, bundle: EverydayBundle): P
       module = { exports: {} };
       modules.set(name, module);
       const url = pathToFileURL(join(bundle.folder, name)).href;
-      compile(command.name, name.slice('./'.length), bundle).runInThisContext()(module, load, url);
+      compile(command, name.slice('./'.length), bundle).runInThisContext()(module, load, url);
     }
     return module.exports;
   };
   return (load(`./${command.bundle}`) as { runProcess(): Promise<never> }).runProcess();
 }
 
-function compile(command: string, name: string, bundle: EverydayBundle): Script {
+function compile(command: EverydayCommand, name: string, bundle: EverydayBundle): Script {
   const source = bundle.read(name);
   const text = source.toString();
   const filename = join(bundle.folder, name);
@@ -53,7 +53,7 @@ function compile(command: string, name: string, bundle: EverydayBundle): Script 
   const checksumOf = (code: Buffer | string) =>
     crc32(code, ofSource).toString(16).padStart(CHECKSUM_BYTES, '0');
   // Several builds, and the executable with its own flags for V8, may share the folder.
-  const key = checksumOf(`${command} ${process.execArgv.join()}`);
+  const key = checksumOf(`${command.name} ${process.execArgv.join()}`);
   const file = join(bundle.cacheFolder, `everyday-${key}`);
   const stored = readIfPossible(file);
   const code = stored.subarray(CHECKSUM_BYTES);
@@ -62,7 +62,7 @@ function compile(command: string, name: string, bundle: EverydayBundle): Script 
   if (script.cachedDataRejected !== false)
     process.once('exit', (status) => {
       // A command that failed may have ended before it ran most of its code.
-      if (status !== 0) return;
+      if (status !== 0 && command.reportsByStatus !== true) return;
       const compiled = script.createCachedData();
       writeIfPossible(file, Buffer.concat([Buffer.from(checksumOf(compiled)), compiled]));
     });
