@@ -50,7 +50,9 @@ describe.runIf(hasHelm)("the chart's pods", () => {
     for (const read of ['strongroom read', 'strongroom vault read'])
       expect(await pods.exec(replica, `${read} secret/data/db`)).toContain('first');
 
-    await pods.node(replica).kill();
+    // A replica has no log, so after a kill it would need the voters for its last seconds.
+    pods.node(replica).terminate();
+    expect(await pods.node(replica).ended()).toMatchObject({ status: 0 });
     await pods.loseVolumes(A, B);
     await pods.create(A, B);
     await logged(
