@@ -96,7 +96,7 @@ export function driverParts(options: RaftDriverOptions, hooks: DriverHooks) {
     timeoutMs: 2 * electionMs,
   });
   const batchTiming = new BatchTiming(tuning.appendBytesMax);
-  const reads = new ReadRounds(clock, 2 * electionMs, readersMax);
+  const reads = new ReadRounds(clock, 2 * tuning.electionTicks, readersMax);
   const committed = new CommittedLog(raftLog, applied);
   const report = hooks.onSnapshotSent;
   const snapshots = new SnapshotSender({ stateMachine, metrics, log, report });

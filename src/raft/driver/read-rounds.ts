@@ -12,7 +12,8 @@ import { RoundTrip } from './round-trip.ts';
 
 interface Reader {
   readonly outcome: Deferred<LogIndex>;
-  readonly deadlineMs: number;
+  /** The last tick that this reader outlasts. */
+  readonly lastTick: number;
   readonly signal: Cancellation | undefined;
 }
 
@@ -38,22 +39,24 @@ const SHARING_MS = 20;
  */
 export class ReadRounds {
   readonly #clock: Clock;
-  readonly #timeoutMs: number;
+  readonly #timeoutTicks: number;
   readonly #readersMax: number;
   readonly #rounds = new NumberMap<Round>();
   readonly #trip = new RoundTrip();
   #waiting: Reader[] = [];
   #readers = 0;
   #context = 0;
+  #ticks = 0;
   /** No leader was known at the last attempt, so wait for a tick before the next one. */
   #paused = false;
   #isBusy = false;
   /** Monotonic time at which the latest round began. */
   #beganAtMs = 0;
 
-  constructor(clock: Clock, timeoutMs: number, readersMax: number) {
+  /** @param timeoutTicks counted like an election's, so that a stall of this process fails no read by itself. */
+  constructor(clock: Clock, timeoutTicks: number, readersMax: number) {
     this.#clock = clock;
-    this.#timeoutMs = timeoutMs;
+    this.#timeoutTicks = timeoutTicks;
     this.#readersMax = readersMax;
   }
 
@@ -62,7 +65,7 @@ export class ReadRounds {
     if (signal?.aborted === true) return Promise.reject(readAborted(signal));
     const reader: Reader = {
       outcome: deferred(),
-      deadlineMs: this.#clock.monotonicMs() + this.#timeoutMs,
+      lastTick: this.#ticks + this.#timeoutTicks,
       signal,
     };
     if (signal !== undefined) {
@@ -129,10 +132,10 @@ export class ReadRounds {
   tick(isCutOff: boolean): boolean {
     this.#paused = false;
     if (isCutOff) this.#endAll(() => noLeader('answer a linearizable read'));
-    const now = this.#clock.monotonicMs();
-    this.#waiting = this.#expireReaders(this.#waiting, now);
+    this.#ticks += 1;
+    this.#waiting = this.#expireReaders(this.#waiting);
     for (const [context, round] of this.#rounds.entries()) {
-      round.readers = this.#expireReaders(round.readers, now);
+      round.readers = this.#expireReaders(round.readers);
       if (round.readers.length === 0) this.#rounds.delete(context);
     }
     return this.#waiting.length > 0;
@@ -151,11 +154,11 @@ export class ReadRounds {
     this.#readers = 0;
   }
 
-  #expireReaders(readers: readonly Reader[], now: number): Reader[] {
+  #expireReaders(readers: readonly Reader[]): Reader[] {
     const stored: Reader[] = [];
     for (const reader of readers) {
       if (reader.signal?.aborted === true) this.#readers -= 1;
-      else if (reader.deadlineMs > now) stored.push(reader);
+      else if (reader.lastTick >= this.#ticks) stored.push(reader);
       else {
         this.#readers -= 1;
         reader.outcome.reject(noLeader('answer a linearizable read'));

@@ -5,11 +5,12 @@ import { ReadRounds } from '../../../src/raft/driver/read-rounds.ts';
 import { ManualClock } from '../../harness/manual-clock.ts';
 
 const index = 7 as LogIndex;
+const TIMEOUT_TICKS = 24;
 
 /** Read rounds of a node that has begun one for a first reader, and has received three more readers since. */
 function begun({ isBusy }: { readonly isBusy: boolean }) {
   const clock = new ManualClock();
-  const rounds = new ReadRounds(clock, 1_000, 100);
+  const rounds = new ReadRounds(clock, TIMEOUT_TICKS, 100);
   const contexts: number[] = [];
   const core = { readIndex: (context: number) => contexts.push(context) } as unknown as RaftCore;
   const read = () => {
@@ -47,6 +48,23 @@ it('a lost or slow round delays the next only for a moment', async () => {
   expect(contexts).toEqual([1, 2]);
   confirm(2);
   expect(await Promise.all(readers.slice(1))).toEqual([index, index, index]);
+});
+
+it('a stall of the process counts as one tick, so the turn after it still answers a read', async () => {
+  const { clock, rounds, readers, confirm } = begun({ isBusy: false });
+  clock.nowMs += 60_000;
+  rounds.tick(false);
+  confirm(1);
+  expect(await readers[0]).toBe(index);
+});
+
+it('reads fail after the timeout, whether or not their round has begun', async () => {
+  const { rounds, readers } = begun({ isBusy: true });
+  for (let tick = 0; tick < TIMEOUT_TICKS; tick++) expect(rounds.tick(false)).toBe(true);
+  rounds.tick(false);
+  expect(rounds.hasReaders).toBe(false);
+  for (const reader of readers)
+    await expect(reader).rejects.toMatchObject({ code: 'raft.no-leader' });
 });
 
 it("a read that runs into the node's own time limit does not count as cancelled by the client", async () => {
