@@ -7,6 +7,8 @@ import type { ListedPage, Listing, RecordArea } from './storage.ts';
 const CHUNK_KEYS = { min: 16, max: 512 } as const;
 /** Decrypting this many names takes about one slice of time. */
 const NAMES_PER_SLICE = 256;
+/** A larger chunk waits for a slice, because the reads of many lists can end in the same turn of the event loop. */
+const SMALL_CHUNK_KEYS = 32;
 /** Additional names that are collected before the list is cut to the size of the page. */
 const SLACK_NAMES = 1024;
 
@@ -39,9 +41,14 @@ export async function* storedChildren(
   const { start, end } = barrier.rangeBelow(location);
   let from = after === undefined ? start : startAfter(barrier, location, after);
   let limit: number = CHUNK_KEYS.min;
-  let nameCount = 0;
+  let namesInSlice = 0;
+  const pause = () => {
+    namesInSlice = 0;
+    return nextSlice(requester);
+  };
   for (;;) {
     const entries = await view.range({ start: from, end, limit, keysOnly: true });
+    if (limit > SMALL_CHUNK_KEYS) await pause();
     let used = 0;
     let skipTo: Uint8Array | undefined;
     for (const { key } of entries) {
@@ -49,7 +56,8 @@ export async function* storedChildren(
       used += 1;
       skipTo = undefined;
       if (isHidden(key)) continue;
-      if (++nameCount % NAMES_PER_SLICE === 0) await nextSlice(requester);
+      if (namesInSlice === NAMES_PER_SLICE) await pause();
+      namesInSlice += 1;
       const child = barrier.childOf(location, key);
       yield { name: child.name, isFolder: child.isDeeper };
       // One key proves that the folder exists, so the rest of its range can be skipped.

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { loadSodium } from '../../../src/barrier/index.ts';
-import { utf8Bytes } from '../../../src/lib/index.ts';
+import { sliceCount, utf8Bytes } from '../../../src/lib/index.ts';
 import {
   openStorageTransaction,
   openStorageView,
@@ -43,4 +43,22 @@ describe('a page in any order', () => {
     }
     expect(found.sort()).toEqual(sorted.names);
   });
+});
+
+test('a list decrypts few names before its first slice, and a limited number in each', async () => {
+  using barrier = barrierOf(1);
+  const store = new MemoryStore();
+  using tx = openStorageTransaction({ view: store.view(), barrier });
+  for (let at = 0; at < 1_500; at++) tx.put(area, ['all', `k${at}`], utf8Bytes('x'));
+  store.apply(tx.toTransaction());
+
+  using view = openStorageView({ view: store.view(), barrier });
+  const slices: number[] = [];
+  const isShown = () => slices.push(sliceCount()) > 0;
+  await view.list(area, ['all'], { limit: 2_000, isShown });
+  const sizes = [...Map.groupBy(slices, (slice) => slice).values()].map(({ length }) => length);
+  expect(slices).toHaveLength(1_500);
+  // Many lists may do this first part in one turn of the event loop.
+  expect(sizes[0]).toBeLessThan(50);
+  expect(Math.max(...sizes)).toBe(256);
 });
