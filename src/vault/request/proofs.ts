@@ -1,9 +1,15 @@
-import { type Clock, equalBytes, SharedLimit, StrongroomError } from '../../lib/index.ts';
+import {
+  type Clock,
+  equalBytes,
+  type Requester,
+  SharedLimit,
+  StrongroomError,
+} from '../../lib/index.ts';
 import type { Logger } from '../../lib/telemetry/index.ts';
 import type { VaultRequest } from '../contract/vault.ts';
 import type { MountView, ProofContext } from '../plugin/logins/proof.ts';
 import type { MountRef } from '../records/mount-record.ts';
-import type { NamespaceRef } from '../records/namespace-record.ts';
+import { type NamespaceRef, tenantOf } from '../records/namespace-record.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 
 /** The time limit of a check, including the wait for its turn. */
@@ -85,7 +91,7 @@ export class Proofs {
     const check = () =>
       untilAborted(stop.signal, async () =>
         prove({
-          storage: this.#noting(notes),
+          storage: this.#noting(notes, { tenant: tenantOf(namespace), signal: stop.signal }),
           namespace,
           mount,
           nowMs,
@@ -111,7 +117,7 @@ export class Proofs {
    * A view of the mount that records its reads. It opens a store view for each read, so that none stays open while
    * another server is queried.
    */
-  #noting(notes: Note[]): MountView {
+  #noting(notes: Note[], requester: Requester): MountView {
     const port = this.#storage;
     return {
       get(area, path) {
@@ -127,7 +133,7 @@ export class Proofs {
         return bytes;
       },
       async list(area, folder, page) {
-        using view = port.view();
+        using view = port.view(requester);
         const found = await view.list(area, folder, page);
         notes.push(async (storage) => {
           const now = await storage.list(area, folder, page);

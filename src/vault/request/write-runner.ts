@@ -268,6 +268,7 @@ export class WriteRunner {
       return response;
     };
     const outcome = await this.#runner.run<Payload>(work, {
+      tenant: tenantOf(namespace),
       signal: request.signal,
       requestId,
       receipt: this.#receiptMaker(resolved, requestId),
