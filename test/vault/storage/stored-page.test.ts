@@ -56,7 +56,9 @@ test('a list decrypts few names before its first slice, and a limited number in 
   const slices: number[] = [];
   const isShown = () => slices.push(sliceCount()) > 0;
   await view.list(area, ['all'], { limit: 2_000, isShown });
-  const sizes = [...Map.groupBy(slices, (slice) => slice).values()].map(({ length }) => length);
+  const sizes = [...new Set(slices)].map(
+    (one) => slices.lastIndexOf(one) - slices.indexOf(one) + 1,
+  );
   expect(slices).toHaveLength(1_500);
   // Many lists may do this first part in one turn of the event loop.
   expect(sizes[0]).toBeLessThan(50);
