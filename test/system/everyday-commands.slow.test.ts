@@ -25,7 +25,12 @@ function run(args: readonly string[], more = {}, program = [process.execPath, ma
   const [runtime = '', ...before] = program;
   const options = { env: { ...env, ...more }, input: 'pw', encoding: 'utf8' } as const;
   const { status, stdout, stderr } = spawnSync(runtime, [...before, ...args], options);
-  return { status, stdout, stderr: stderr.replace(/strongroom why [\w-]+/, 'strongroom why ID') };
+  return {
+    status,
+    // The server's own writes raise its revision between two commands.
+    stdout: stdout.replace(/^revision: \d+$/m, 'revision: N'),
+    stderr: stderr.replace(/strongroom why [\w-]+/, 'strongroom why ID'),
+  };
 }
 
 const getPassword = (more = {}, program?: string[]) =>
