@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { SeededRandom } from '../../src/lib/index.ts';
 import { ProductionCluster } from '../harness/production/production-cluster.ts';
@@ -12,6 +12,7 @@ import { Programs } from './three-years/programs.ts';
 import { runbooks } from './three-years/runbooks.ts';
 
 const SEED = Number(process.env['STRONGROOM_TEST_SEED'] ?? 1);
+const LOG_TAIL = 5_000;
 const THREE_YEARS_MS = 3 * 365 * DAY_MS;
 const events: Events = { ...ceremonies, ...runbooks, 'the standard game day': playStandardDay };
 
@@ -27,6 +28,12 @@ it.runIf(softHsmInstalled && hasPythonModule('nacl', 'python3-nacl'))(
   async () => {
     const cluster = await ProductionCluster.start(temporaryFolder());
     onTestFinished(() => cluster[Symbol.asyncDispose]());
+    // The logs are deleted with the folder, before `onTestFailed` would run.
+    onTestFinished(({ task }) => {
+      if (task.result?.state !== 'fail') return;
+      for (const { name, logFile } of cluster.nodes.values())
+        console.info(`The log of ${name} ends:\n${readFileSync(logFile, 'utf8').slice(-LOG_TAIL)}`);
+    });
     await cluster.untilClean();
     const programs = await Programs.start(cluster);
     onTestFinished(() => programs[Symbol.asyncDispose]());

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { wrongPinFor } from '../../../chaos/index.ts';
+import { eventually } from '../../../src/cli/local-cluster/index.ts';
 import { PIN, type ProductionCluster } from '../../harness/production/production-cluster.ts';
 import type { Case } from './case.ts';
 import { CONFIG, hide, REPLICA, restart, VOTERS } from './chores.ts';
@@ -37,8 +38,12 @@ export const sealCases: readonly Case<ProductionCluster>[] = [
         mend('restart', /hsm-west/, (ofRestart) =>
           mend('voters', /vault-4 is unhealthy/, async (ofNode) => {
             ofSlot.says(/^repair the connection/);
-            const tls = (await c.findings()).find(({ id }) => id === 'tls');
-            assert.match(tls?.troubles[0]?.found ?? '', /^Node vault-4 is sealed/);
+            // A node that has just started may be too busy to report in time, and is then shown as unreachable.
+            await eventually(async () => {
+              const tls = (await c.findings()).find(({ id }) => id === 'tls');
+              assert.match(tls?.troubles[0]?.found ?? '', /^Node vault-4 is sealed/);
+              return true;
+            }, 'the check of TLS says why it left the node out');
             for (const advice of [ofRestart, ofNode]) advice.says(/fix the cause above/);
             putBack();
             await c.pass(HSM_RETRY_MS);
