@@ -16,6 +16,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { isCurrent, markCurrent } from './build-inputs.mjs';
+import { installFromConda } from './conda-packages.mjs';
 import { compileNativeCode, prepareModules } from './native-modules.mjs';
 import { installTools, unpackMissing } from './system-packages.mjs';
 
@@ -45,21 +46,17 @@ installPackages();
 if (!purposes.includes('no-native-code')) await compileNativeCode(say);
 const isLong = isSystem && purposes.includes('long');
 if (isLong) {
-  // They are downloaded while the rest is unpacked and built.
   installOldestNode();
-  installFromConda('.mongodb', 'mongod', ['mongodb'], 'MongoDB here, so its tests are skipped');
-  const loss = 'OpenTofu or cosign here, so their tests are skipped';
-  installFromConda('.vault-clients', 'tofu', ['opentofu=1.11', 'cosign=3.0'], loss);
+  installFromConda('.mongodb', ['mongodb'], say);
+  installFromConda('.vault-clients', ['opentofu=1.11', 'cosign=3.0'], say);
 }
-if (isLong && process.env.STRONGROOM_TEST_SUITE !== 'essential') {
-  const packages = ['terraform=1.15', 'terraform-provider-vault=5.9.0'];
-  installFromConda('.terraform', 'terraform', packages, 'Terraform here, so its tests are skipped');
-}
+if (isLong && process.env.STRONGROOM_TEST_SUITE !== 'essential')
+  installFromConda('.terraform', ['terraform=1.15', 'terraform-provider-vault=5.9.0'], say);
 const isKmip = isSystem && purposes.includes('kmip');
 const needsGo =
   isLong || isKmip || (isSystem && purposes.includes('bench') && purposes.includes('vault'));
 if (needsGo && spawnSync('go', ['version']).status !== 0)
-  installFromConda('.go', 'go', ['go-nocgo'], 'Go here, so the tests that need it are skipped');
+  installFromConda('.go', ['go-nocgo'], say);
 if (isLong || (isSystem && purposes.includes('kubernetes'))) installKubernetes();
 if (isLong || (isSystem && purposes.includes('vault'))) installVault();
 if (isSystem) unpackMissing(purposes, say);
@@ -146,29 +143,13 @@ function installOldestNode() {
 /** Kubernetes' own servers, and Helm. Only tests start them. */
 function installKubernetes() {
   const packages = ['kubernetes-server', 'kubernetes-client', 'kubernetes-helm', 'etcd'];
-  const loss = 'Kubernetes here, so the tests in a cluster are skipped';
-  installFromConda('.kubernetes', 'helm', packages, loss);
+  installFromConda('.kubernetes', packages, say);
 }
 
 /** Only tests, comparisons and benchmarks start it. No release contains it. */
 function installVault() {
-  for (const version of ['2.0.1', '1.19.0']) {
-    const loss = `HashiCorp Vault ${version} here, so its tests are skipped`;
-    installFromConda(`.vault-${version}`, 'vault', [`vault=${version}`], loss);
-  }
-}
-
-/** Installs packages of conda-forge into a folder of `node_modules/`, unless it has the program. */
-function installFromConda(name, program, packages, loss) {
-  const folder = `node_modules/${name}`;
-  if (existsSync(`${folder}/bin/${program}`)) return;
-  const flags = ['--yes', '--quiet', '--prefix', folder, '--channel', 'conda-forge'];
-  const installer = spawn('micromamba', ['create', ...flags, ...packages], { stdio: 'ignore' });
-  const left = () => say(`micromamba has no ${loss}`);
-  installer.once('error', left);
-  installer.once('exit', (status) => {
-    if (status !== 0) left();
-  });
+  for (const version of ['2.0.1', '1.19.0'])
+    installFromConda(`.vault-${version}`, [`vault=${version}`], say);
 }
 
 /** Installs packages of PyPI into a folder of `node_modules/`, unless Python finds the module. */
