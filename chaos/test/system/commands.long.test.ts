@@ -6,13 +6,14 @@ import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
 import type { HealState } from '../../heal/heal-plan.ts';
 import { isRunning, processIdentity } from '../../heal/process-identity.ts';
 import { readRecord } from '../../runner/read-record.ts';
+import { atAnyRate } from './at-any-rate.ts';
 import { missingEvidence } from './missing-evidence.ts';
 
 const chaos = (...args: readonly string[]) => Strongroom.start('chaos', ...args);
 
 test('the loss of a leader is survived by real processes, and the command says so', async () => {
   const folder = temporaryFolder();
-  const run = chaos('run', 'leader-loss', '--seed', '3', '--out', folder);
+  const run = chaos('run', atAnyRate('leader-loss'), '--seed', '3', '--out', folder);
   const { out } = await run.ended();
   // The objectives are times, which a busy machine may miss. The test only checks what must hold on any machine.
   expect(out).toContain('Verdict: ');
@@ -31,7 +32,7 @@ test('the loss of a leader is survived by real processes, and the command says s
 
 test('real processes are linearizable under kills, pauses, partitions and delays', async () => {
   const folder = temporaryFolder();
-  const run = chaos('run', 'mixed-faults', '--seed', '20261124', '--out', folder);
+  const run = chaos('run', atAnyRate('mixed-faults'), '--seed', '20261124', '--out', folder);
   expect((await run.ended()).out).toContain('Verdict: ');
   const record = await readRecord(folder);
   const { faults, workloads, checks } = record;
@@ -45,7 +46,7 @@ test('real processes are linearizable under kills, pauses, partitions and delays
 
 test('Ctrl-C heals, and chaos heal undoes what a killed runner has left', async () => {
   const interrupted = temporaryFolder();
-  const one = chaos('run', 'leader-loss', '--out', interrupted);
+  const one = chaos('run', atAnyRate('leader-loss'), '--out', interrupted);
   await one.said('>>> kill');
   one.interrupt();
   expect((await one.ended()).status).toBe(130);
@@ -53,7 +54,7 @@ test('Ctrl-C heals, and chaos heal undoes what a killed runner has left', async 
   expect(existsSync(join(interrupted, 'state.json'))).toBe(false);
 
   const killed = temporaryFolder();
-  const two = chaos('run', 'leader-loss', '--out', killed);
+  const two = chaos('run', atAnyRate('leader-loss'), '--out', killed);
   await two.said('>>> kill');
   await two.kill();
   const state = JSON.parse(readFileSync(join(killed, 'state.json'), 'utf8')) as HealState;

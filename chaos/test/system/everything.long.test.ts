@@ -7,6 +7,7 @@ import { findScenario } from '../../cli/library.ts';
 import { readRecord } from '../../runner/read-record.ts';
 import { needsOf } from '../../runner/run-scenario.ts';
 import { canRun } from '../can-run.ts';
+import { atAnyRate } from './at-any-rate.ts';
 import { missingEvidence } from './missing-evidence.ts';
 
 const scenario = await findScenario('everything');
@@ -19,7 +20,7 @@ test.runIf(canRun('all faults on real processes', scenario.cluster.seal, needsOf
     onTestFinished(({ task }) => {
       if (task.result?.state === 'pass') rmSync(folder, { recursive: true, force: true });
     });
-    const run = ['chaos', 'run', 'everything', '--seed', '20261125', '--out', folder];
+    const run = ['chaos', 'run', atAnyRate('everything'), '--seed', '20261125', '--out', folder];
     const { err } = await Strongroom.run(...run);
     const record = await readRecord(folder).catch(() => {
       throw new Error(`It left no record:\n${err.slice(-3_000)}`);

@@ -7,6 +7,7 @@ import { findScenario } from '../../cli/library.ts';
 import { readRecord } from '../../runner/read-record.ts';
 import { needsOf } from '../../runner/run-scenario.ts';
 import { canRun } from '../can-run.ts';
+import { atAnyRate } from './at-any-rate.ts';
 import { missingEvidence } from './missing-evidence.ts';
 
 test.for([
@@ -26,7 +27,15 @@ test.for([
   onTestFinished(({ task }) => {
     if (task.result?.state === 'pass') rmSync(folder, { recursive: true, force: true });
   });
-  const { err } = await Strongroom.run('chaos', 'run', name, '--seed', '7', '--out', folder);
+  const { err } = await Strongroom.run(
+    'chaos',
+    'run',
+    atAnyRate(name),
+    '--seed',
+    '7',
+    '--out',
+    folder,
+  );
   const record = await readRecord(folder).catch(() => {
     throw new Error(`It left no record:\n${err.slice(-3_000)}`);
   });

@@ -14,6 +14,7 @@ import { processEnvironment } from '../../environments/processes/process-environ
 import { control } from '../../faults/fault.ts';
 import { HealPlan } from '../../heal/heal-plan.ts';
 import { readRecord } from '../../runner/read-record.ts';
+import { atAnyRate } from './at-any-rate.ts';
 import { missingEvidence } from './missing-evidence.ts';
 
 const DAY_MS = 86_400_000;
@@ -54,7 +55,7 @@ test.skipIf(missing !== undefined)(
   'wrong-clock: backups, certificates and tokens outlast clocks that went wrong and came back',
   async () => {
     const folder = temporaryFolder();
-    await Strongroom.run('chaos', 'run', 'wrong-clock', '--seed', '7', '--out', folder);
+    await Strongroom.run('chaos', 'run', atAnyRate('wrong-clock'), '--seed', '7', '--out', folder);
     const record = await readRecord(folder);
     expect(missingEvidence(record)).toEqual([]);
     // The objectives are rates, which a busy machine may miss.
