@@ -64,6 +64,9 @@ export const SIDE_BY_SIDE: readonly string[] = [
   'test/release/files.',
 ];
 
+/** The files of other suites that judge by times. Even garbage collection takes more processor time on a busy machine. */
+const TIMED = ['test/api/heavy-requests.', 'test/system/careless-tenant.'];
+
 /** The files of the long tests: all, or those of one suite. */
 export function longTests(suite = 'all'): readonly string[] {
   const files = globSync('{test,chaos/test}/**/*.{long,cases}.test.ts').sort();
@@ -74,13 +77,11 @@ export function longTests(suite = 'all'): readonly string[] {
   return files.filter((file) => suiteOf(file) === suite);
 }
 
-/** Whether a long test boots machines or keeps a cluster under load, and so fails with too little of the processor. */
+/** Whether a long test boots machines, keeps a cluster under load or judges by times, and so fails with too little of the processor. */
 export function needsQuietMachine(file: string): boolean {
   if (SIDE_BY_SIDE.some((start) => file.startsWith(start))) return false;
   const suite = suiteOf(file);
-  return (
-    suite === 'chaos' || suite === 'release' || file.startsWith('test/system/careless-tenant.')
-  );
+  return suite === 'chaos' || suite === 'release' || TIMED.some((start) => file.startsWith(start));
 }
 
 function suiteOf(file: string): string | undefined {
