@@ -1,8 +1,9 @@
-import { asAbortSignal, withTimeout } from '../../lib/index.ts';
+import { asAbortSignal, StrongroomError, withTimeout } from '../../lib/index.ts';
 import { BackgroundJob } from '../../lib/jobs/index.ts';
 import type { GuardedAction } from '../../vault/index.ts';
 import type { Exchange } from '../cluster/peers/peer-exchange.ts';
 import { caTrustSchema } from '../cluster/peers/peer-request.ts';
+import { RESTORING_RECORD } from '../cluster/records/system-records.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import { HostGrants, readJoinKey } from '../members/addresses/host-grants.ts';
 import type { AuthorityFollower } from '../members/ca-rotation/authority-follower.ts';
@@ -29,9 +30,16 @@ export function openMembership(foundation: Foundation, keyring: KeyringKeeper) {
     random,
     log,
     permitFor(operation: string, action: GuardedAction) {
-      const consents = late.vault.ifSet()?.consents;
-      if (consents?.isDualControlOn !== true) return undefined;
-      return consents.require(operation, action, undefined, AbortSignal.timeout(WRITE_MS));
+      const vault = late.vault.ifSet();
+      if (vault?.consents.isDualControlOn === true)
+        return vault.consents.require(operation, action, undefined, AbortSignal.timeout(WRITE_MS));
+      // A founding turns dual control on after the CA can sign. A restore may need nodes back to finish.
+      if (records.get(RESTORING_RECORD) !== undefined || vault?.isBootstrapped() === true)
+        return undefined;
+      throw new StrongroomError(
+        'seal.uninitialized',
+        "Cannot accept the join key yet: the cluster's initialisation has not finished",
+      );
     },
     joinKey: () => readJoinKey(config),
   };

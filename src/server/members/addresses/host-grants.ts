@@ -18,7 +18,10 @@ export interface HostGrantsDeps extends Pick<ClusterParts, 'records' | 'members'
   readonly clusterId: string;
   /** Reads the join key for each request, because its file may be replaced. */
   readonly joinKey?: () => Promise<JoinKey | undefined>;
-  /** The permit for a node's own request; undefined without dual control. @throws StrongroomError `seal.consent-needed` */
+  /**
+   * The permit for a node's own request; undefined without dual control.
+   * @throws StrongroomError `seal.consent-needed`, `seal.sealed`, `seal.uninitialized`
+   */
   readonly permitFor?: (operation: string, action: GuardedAction) => Promise<Permit> | undefined;
 }
 
