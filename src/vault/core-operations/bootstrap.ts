@@ -33,10 +33,7 @@ export function isBootstrapped(storage: StorageAccess): boolean {
 /** Anybody may initialise an empty vault, so the loss of one record must not make it look empty. */
 function hasContent(storage: StorageView): boolean {
   const policies = systemArea(ROOT_NAMESPACE, systemKind.policy);
-  return (
-    storage.get(single, TOKEN_KEY_PATH) !== undefined ||
-    storage.has(policies, [DEFAULT_POLICY_NAME])
-  );
+  return storage.has(single, TOKEN_KEY_PATH) || storage.has(policies, [DEFAULT_POLICY_NAME]);
 }
 
 function addTokenKey(storage: StorageTransaction, random: Random): Uint8Array {

@@ -1,11 +1,17 @@
 import { type Cancellation, type Clock, invalidRequest } from '../../../lib/index.ts';
-import type { AlongWithRoot, Seal, ShareCounts } from '../../../seal/index.ts';
+import {
+  type AlongWithRoot,
+  boxesRecord,
+  type Seal,
+  type ShareCounts,
+} from '../../../seal/index.ts';
 import {
   KEYRING_RECORD,
   permits,
   ROOT_NAMESPACE,
   type SealControls,
 } from '../../../vault/index.ts';
+import type { SystemRecords } from '../../cluster/records/system-records.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import { type DualControl, notAllowed } from '../../keys/dual-control/dual-control.ts';
 import { handOut } from '../../keys/dual-control/hand-out.ts';
@@ -16,6 +22,7 @@ import { holdersOf } from '../../keys/rekey/holders.ts';
 
 export interface InitialiseDeps {
   readonly seal: Seal;
+  readonly records: SystemRecords;
   readonly keyring: KeyringKeeper;
   readonly dualControl: DualControl;
   readonly config: () => NodeConfig;
@@ -38,7 +45,7 @@ export async function initialise(
   signal: Cancellation,
   sealBy: (token: string) => Promise<unknown>,
 ) {
-  const { seal, dualControl } = deps;
+  const { seal, records, dualControl } = deps;
   if (request.holders.length > 0 && request.pgpKeys.length > 0)
     throw invalidRequest('Cannot initialise the cluster: give holders or PGP keys, not both');
   if (request.dualControl) requireCustodians(deps.config(), request);
@@ -50,6 +57,11 @@ export async function initialise(
     throw notAllowed(
       'initialise the cluster again',
       "dual control is already on. If its first initialisation was interrupted, empty the node's data directory",
+    );
+  // Anybody may fetch sealed shares. Their holders can know the root key, which new shares would not replace.
+  if (isRepeat && seal.status().slots.some(({ name }) => records.get(boxesRecord(name))))
+    throw invalidRequest(
+      "Cannot initialise the cluster again: an interrupted initialisation has already sealed shares to holders; empty the node's data directory, and start over",
     );
   const shares = await (isRepeat
     ? replaceShares(seal, counts)

@@ -47,7 +47,6 @@ const BATCH_KEY_STAYS =
 type Reports = ReadonlyMap<number, NodeReport | undefined>;
 
 export interface SealControlsDeps extends InitialiseDeps {
-  readonly records: SystemRecords;
   readonly askPin: AskPin;
   readonly node: number;
   readonly version: string;

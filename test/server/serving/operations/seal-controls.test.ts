@@ -254,6 +254,7 @@ describe('the seal of a cluster', () => {
       let made = false;
       return createSealControls({
         seal: own,
+        records: { get: () => undefined },
         dualControl: { isDualControlOn: () => isGuarded },
         keyring: { firstKeyring: () => new Uint8Array(1) },
         clock: systemClock,

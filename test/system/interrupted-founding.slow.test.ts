@@ -1,0 +1,94 @@
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { freePorts } from '../../src/cli/local-cluster/index.ts';
+import { connect } from '../../src/client/index.ts';
+import { SystemRandom } from '../../src/lib/index.ts';
+import { makeIdentity } from '../../src/seal/ceremony/index.ts';
+import { Strongroom } from '../harness/strongroom-process.ts';
+import { temporaryFolder } from '../harness/temporary-folder.ts';
+
+const counts = { shares: 2, threshold: 2 };
+
+async function holdersNamed(...names: readonly string[]) {
+  const people = await Promise.all(
+    names.map((name) => makeIdentity(name, 'a long passphrase', new SystemRandom(), 0, 4)),
+  );
+  return people.map(({ name, key, box }) => ({ name, key, box }));
+}
+
+/** Starts node "a", and lets its founding fail after the CA's key is stored, which is just before dual control is on. */
+async function interruptFounding(holders: Awaited<ReturnType<typeof holdersNamed>> = []) {
+  const folder = temporaryFolder();
+  const [api = '', ...ports] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
+  const keyFile = join(folder, 'join-key');
+  writeFileSync(keyFile, randomBytes(32).toString('hex'));
+  const start = (name: string, listen = ports.pop()) => {
+    const config = {
+      name,
+      dataDir: join(folder, name),
+      log: { file: join(folder, `${name}.log`) },
+      api: { listen },
+      peer: { listen: ports.pop() },
+      bootstrap: listen === api,
+      join: { keyFile, addresses: [api] },
+      seal: { slots: [{ name: 'shares', kind: 'shamir' }] },
+    };
+    writeFileSync(join(folder, `${name}.json`), JSON.stringify(config));
+    Strongroom.start('server', '-c', join(folder, `${name}.json`));
+  };
+  const logs = () =>
+    ['a.log', 'b.log']
+      .map((name) => join(folder, name))
+      .filter((file) => existsSync(file))
+      .map((file) => readFileSync(file, 'utf8'))
+      .join('');
+
+  start('a', api);
+  await expect.poll(logs).toContain('Serving');
+  const ca = readFileSync(join(folder, 'a/tls/ca.pem'), 'utf8');
+  const anybody = await connect({ addresses: [api], ca, timeoutMs: 60_000 });
+  onTestFinished(() => anybody.close());
+
+  // The founding fails to delete the key's file, because that is a pipe which becomes a folder while it is read.
+  const caKeyFile = join(folder, 'a/tls/ca.key');
+  const caKey = readFileSync(caKeyFile);
+  rmSync(caKeyFile);
+  execFileSync('mkfifo', [caKeyFile]);
+  const answerRead = async () => {
+    await using pipe = await open(caKeyFile, 'w');
+    rmSync(caKeyFile);
+    mkdirSync(caKeyFile);
+    await pipe.writeFile(caKey);
+  };
+  const founding = anybody.call('seal.init', { ...counts, holders });
+  await Promise.all([
+    answerRead(),
+    expect(founding).rejects.toMatchObject({ code: 'node.internal' }),
+  ]);
+  rmdirSync(caKeyFile);
+  return { anybody, start, logs };
+}
+
+test('the join key admits no node before the founding has turned dual control on', async () => {
+  const { anybody, start, logs } = await interruptFounding();
+  start('b');
+  await expect.poll(logs).toMatch(/Cannot accept the join key yet|Admitted a node/);
+
+  const holders = await holdersNamed('ana', 'ben');
+  await anybody.call('seal.init', { ...counts, holders, dualControl: true });
+  await expect.poll(logs).toMatch(/Waiting to join until enough custodians|Admitted a node/);
+  expect(logs()).not.toContain('Admitted a node');
+});
+
+test("a founding does not continue with a root key that another caller's holders can know", async () => {
+  const { anybody } = await interruptFounding(await holdersNamed('eve', 'mal'));
+  const { records } = await anybody.call('recovery.begin', {});
+  expect(records.map(({ name }) => name)).toContain('seal/boxes/shares');
+  await expect(anybody.call('seal.init', counts)).rejects.toThrow(
+    'has already sealed shares to holders',
+  );
+});
