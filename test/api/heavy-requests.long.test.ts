@@ -13,7 +13,7 @@ import { Refusal, tenantSender } from '../harness/tenant-sender.ts';
 
 const TURN_MS_MAX = 50;
 /**
- * Processor time doesn't count waiting, but cold code, a full garbage collection and a busy neighbouring core add to it.
+ * Processor time doesn't count waiting, but cold code and a busy neighbouring core add to it.
  * They never take anything away, so the best round counts.
  */
 const ROUNDS_MAX = 8;

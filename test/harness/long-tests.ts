@@ -64,7 +64,7 @@ export const SIDE_BY_SIDE: readonly string[] = [
   'test/release/files.',
 ];
 
-/** The files of other suites that judge by times. Even garbage collection takes more processor time on a busy machine. */
+/** The files of other suites that judge by times. */
 const TIMED = ['test/api/heavy-requests.', 'test/system/careless-tenant.'];
 
 /** The files of the long tests: all, or those of one suite. */
