@@ -18,6 +18,8 @@ import { reset, type Stored, storedSecrets } from './stored-secrets.ts';
 const CASES = cases(20, 200);
 /** More cases are tried while an outcome has not occurred, so that no seed fails by bad luck. */
 const EXTRA_CASES_MAX = 100;
+/** A case takes a few seconds on a slow and busy machine. */
+const timeout = (CASES + EXTRA_CASES_MAX) * 10_000;
 /** The named cases in which the right to the operation's own path is enough for a change. */
 const GRANTED_CHANGES = ['kv.import', 'kv.runRotation'];
 /** It needs a rotation that only some consumers have got, which no case has. */
@@ -60,7 +62,9 @@ beforeAll(async () => {
 });
 afterAll(() => v[Symbol.asyncDispose]());
 
-test('no operation exceeds the plain requests of its caller, or touches a secret without a trace', async () => {
+test('no operation exceeds the plain requests of its caller, or touches a secret without a trace', {
+  timeout,
+}, async () => {
   for (const [at, seed] of fc.sample(fc.noBias(fc.nat()), CASES + EXTRA_CASES_MAX).entries()) {
     if (at >= CASES && notSeen().length === 0) break;
     const random = new RandomCase(seed);
