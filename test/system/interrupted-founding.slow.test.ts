@@ -84,11 +84,21 @@ test('the join key admits no node before the founding has turned dual control on
   expect(logs()).not.toContain('Admitted a node');
 });
 
-test("a founding does not continue with a root key that another caller's holders can know", async () => {
-  const { anybody } = await interruptFounding(await holdersNamed('eve', 'mal'));
+test('a founding continues only with the holders who can know its root key', async () => {
+  const holders = await holdersNamed('ana', 'ben');
+  const { anybody } = await interruptFounding(holders);
   const { records } = await anybody.call('recovery.begin', {});
   expect(records.map(({ name }) => name)).toContain('seal/boxes/shares');
-  await expect(anybody.call('seal.init', counts)).rejects.toThrow(
-    'has already sealed shares to holders',
-  );
+  const namesakes = await holdersNamed('ana', 'ben');
+  for (const other of [
+    {},
+    { holders: namesakes },
+    { holders: namesakes },
+    { holders, threshold: 1 },
+  ])
+    await expect(anybody.call('seal.init', { ...counts, ...other })).rejects.toThrow(
+      'may have sealed shares to other holders',
+    );
+  const { boxes } = await anybody.call('seal.init', { ...counts, holders });
+  expect(boxes).toMatchObject([{ name: 'ana' }, { name: 'ben' }]);
 });

@@ -38,6 +38,9 @@ type InitRequest = Parameters<SealControls['init']>[1];
 /** A vault without its first token is empty, so nobody has to consent. */
 const FOUNDING = { effects: ['switch', 'root-token'] } as const;
 
+/** The threshold and holders of each seal's last attempt. The stored shares don't say which keys open them. */
+const lastRecipients = new WeakMap<Seal, string>();
+
 /** Implements `seal.init`. Dual control is on before the first token exists. */
 export async function initialise(
   deps: InitialiseDeps,
@@ -59,13 +62,16 @@ export async function initialise(
       "dual control is already on. If its first initialisation was interrupted, empty the node's data directory",
     );
   // Anybody may fetch sealed shares. Their holders can know the root key, which new shares would not replace.
-  if (isRepeat && seal.status().slots.some(({ name }) => records.get(boxesRecord(name))))
+  const recipients = JSON.stringify([request.threshold, request.holders.map(({ box }) => box)]);
+  const mayBeOthers = isRepeat && lastRecipients.get(seal) !== recipients;
+  if (mayBeOthers && seal.status().slots.some(({ name }) => records.get(boxesRecord(name))))
     throw invalidRequest(
-      "Cannot initialise the cluster again: an interrupted initialisation has already sealed shares to holders; empty the node's data directory, and start over",
+      "Cannot initialise the cluster again: an interrupted initialisation may have sealed shares to other holders; empty the node's data directory, and start over",
     );
   const shares = await (isRepeat
     ? replaceShares(seal, counts)
     : found(deps, counts, request.tokenSerials));
+  lastRecipients.set(seal, recipients);
   // There is no other token yet. If the caller is gone, a new token would be lost, and the vault with it.
   signal.throwIfAborted();
   const { rootToken } = await permits.run(request.dualControl ? FOUNDING : undefined, () =>
