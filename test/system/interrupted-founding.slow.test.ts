@@ -21,11 +21,15 @@ async function holdersNamed(...names: readonly string[]) {
 }
 
 /** Starts node "a", and lets its founding fail after the CA's key is stored, which is just before dual control is on. */
-async function interruptFounding(holders: Awaited<ReturnType<typeof holdersNamed>> = []) {
+async function interruptFounding(
+  holders: Awaited<ReturnType<typeof holdersNamed>> = [],
+  otherSlots = [],
+) {
   const folder = temporaryFolder();
   const [api = '', ...ports] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
   const keyFile = join(folder, 'join-key');
   writeFileSync(keyFile, randomBytes(32).toString('hex'));
+  const run = (name: string) => Strongroom.start('server', '-c', join(folder, `${name}.json`));
   const start = (name: string, listen = ports.pop()) => {
     const config = {
       name,
@@ -35,10 +39,10 @@ async function interruptFounding(holders: Awaited<ReturnType<typeof holdersNamed
       peer: { listen: ports.pop() },
       bootstrap: listen === api,
       join: { keyFile, addresses: [api] },
-      seal: { slots: [{ name: 'shares', kind: 'shamir' }] },
+      seal: { slots: [{ name: 'shares', kind: 'shamir' }, ...otherSlots] },
     };
     writeFileSync(join(folder, `${name}.json`), JSON.stringify(config));
-    Strongroom.start('server', '-c', join(folder, `${name}.json`));
+    return run(name);
   };
   const logs = () =>
     ['a.log', 'b.log']
@@ -47,7 +51,7 @@ async function interruptFounding(holders: Awaited<ReturnType<typeof holdersNamed
       .map((file) => readFileSync(file, 'utf8'))
       .join('');
 
-  start('a', api);
+  const founder = start('a', api);
   await expect.poll(logs).toContain('Serving');
   const ca = readFileSync(join(folder, 'a/tls/ca.pem'), 'utf8');
   const anybody = await connect({ addresses: [api], ca, timeoutMs: 60_000 });
@@ -70,7 +74,12 @@ async function interruptFounding(holders: Awaited<ReturnType<typeof holdersNamed
     expect(founding).rejects.toMatchObject({ code: 'node.internal' }),
   ]);
   rmdirSync(caKeyFile);
-  return { anybody, start, logs };
+  const restart = async () => {
+    await founder.kill();
+    run('a');
+    await expect.poll(() => anybody.call('seal.status', {})).toMatchObject({ state: 'unsealed' });
+  };
+  return { anybody, start, restart, logs };
 }
 
 test('the join key admits no node before the founding has turned dual control on', async () => {
@@ -84,9 +93,10 @@ test('the join key admits no node before the founding has turned dual control on
   expect(logs()).not.toContain('Admitted a node');
 });
 
-test('a founding continues only with the holders who can know its root key', async () => {
+test('a founding continues only with the holders who can know its root key, also after a restart', async () => {
   const holders = await holdersNamed('ana', 'ben');
-  const { anybody } = await interruptFounding(holders);
+  const { anybody, restart } = await interruptFounding(holders, [{ name: 'file', kind: 'dev' }]);
+  await restart();
   const { records } = await anybody.call('recovery.begin', {});
   expect(records.map(({ name }) => name)).toContain('seal/boxes/shares');
   const namesakes = await holdersNamed('ana', 'ben');
@@ -99,6 +109,6 @@ test('a founding continues only with the holders who can know its root key', asy
     await expect(anybody.call('seal.init', { ...counts, ...other })).rejects.toThrow(
       'may have sealed shares to other holders',
     );
-  const { boxes } = await anybody.call('seal.init', { ...counts, holders });
-  expect(boxes).toMatchObject([{ name: 'ana' }, { name: 'ben' }]);
+  const { boxes } = await anybody.call('seal.init', { ...counts, holders: holders.toReversed() });
+  expect(boxes).toMatchObject([{ name: 'ben' }, { name: 'ana' }]);
 });

@@ -1,9 +1,12 @@
+import { hash } from 'node:crypto';
 import { type Cancellation, type Clock, invalidRequest } from '../../../lib/index.ts';
 import {
   type AlongWithRoot,
   boxesRecord,
+  decodeShareSet,
   type Seal,
   type ShareCounts,
+  shareSetsOf,
 } from '../../../seal/index.ts';
 import {
   KEYRING_RECORD,
@@ -38,8 +41,8 @@ type InitRequest = Parameters<SealControls['init']>[1];
 /** A vault without its first token is empty, so nobody has to consent. */
 const FOUNDING = { effects: ['switch', 'root-token'] } as const;
 
-/** The threshold and holders of each seal's last attempt. The stored shares don't say which keys open them. */
-const lastRecipients = new WeakMap<Seal, string>();
+/** A hash of the threshold and holders of the founding's shares. The stored boxes don't say which keys open them. */
+const RECIPIENTS_RECORD = 'cluster/founding-recipients';
 
 /** Implements `seal.init`. Dual control is on before the first token exists. */
 export async function initialise(
@@ -48,11 +51,15 @@ export async function initialise(
   signal: Cancellation,
   sealBy: (token: string) => Promise<unknown>,
 ) {
-  const { seal, records, dualControl } = deps;
+  const { seal, dualControl } = deps;
   if (request.holders.length > 0 && request.pgpKeys.length > 0)
     throw invalidRequest('Cannot initialise the cluster: give holders or PGP keys, not both');
   if (request.dualControl) requireCustodians(deps.config(), request);
-  const { counts, response } = handOut(request, () => new Map());
+  const { counts, response } = handOut(request, ({ set }) =>
+    request.holders.length === 0
+      ? new Map()
+      : new Map([[RECIPIENTS_RECORD, recipientsHash(request, decodeShareSet(set))]]),
+  );
   const readers = await holdersOf(request);
   const isRepeat = isCutShort(deps);
   // Anybody may send this request, and it would replace the custodians' shares.
@@ -61,17 +68,10 @@ export async function initialise(
       'initialise the cluster again',
       "dual control is already on. If its first initialisation was interrupted, empty the node's data directory",
     );
-  // Anybody may fetch sealed shares. Their holders can know the root key, which new shares would not replace.
-  const recipients = JSON.stringify([request.threshold, request.holders.map(({ box }) => box)]);
-  const mayBeOthers = isRepeat && lastRecipients.get(seal) !== recipients;
-  if (mayBeOthers && seal.status().slots.some(({ name }) => records.get(boxesRecord(name))))
-    throw invalidRequest(
-      "Cannot initialise the cluster again: an interrupted initialisation may have sealed shares to other holders; empty the node's data directory, and start over",
-    );
+  if (isRepeat) requireSameRecipients(deps.records, request);
   const shares = await (isRepeat
     ? replaceShares(seal, counts)
     : found(deps, counts, request.tokenSerials));
-  lastRecipients.set(seal, recipients);
   // There is no other token yet. If the caller is gone, a new token would be lost, and the vault with it.
   signal.throwIfAborted();
   const { rootToken } = await permits.run(request.dualControl ? FOUNDING : undefined, () =>
@@ -80,6 +80,28 @@ export async function initialise(
   if (request.sealAgain) await sealBy(rootToken);
   const encrypted = await readers.encryptFor(rootToken, shares);
   return { ...encrypted, ...response(encrypted.shares), clusterId: seal.status().clusterId };
+}
+
+/** Anybody may fetch sealed shares. Their holders can know the root key, which new shares would not replace. */
+function requireSameRecipients(records: SystemRecords, request: InitRequest): void {
+  const read = (name: string) => records.get(name)?.value;
+  const stored = read(RECIPIENTS_RECORD) ?? new Uint8Array();
+  for (const [slot, set] of shareSetsOf({ read })) {
+    if (read(boxesRecord(slot)) === undefined) continue;
+    if (set === undefined || !recipientsHash(request, set).equals(stored))
+      throw invalidRequest(
+        "Cannot initialise the cluster again: an interrupted initialisation may have sealed shares to other holders; repeat it with the same holders and threshold, or empty the node's data directory and start over",
+      );
+  }
+}
+
+/** Includes the id of the shares, because an earlier release replaces them and leaves the record. */
+function recipientsHash(
+  { threshold, holders }: InitRequest,
+  { id }: { readonly id: string },
+): Buffer {
+  const keys = holders.map(({ box }) => box).sort();
+  return hash('sha256', JSON.stringify([id, threshold, keys]), 'buffer');
 }
 
 function requireCustodians({ seal }: NodeConfig, request: InitRequest): void {
