@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Random, sleep } from '../../src/lib/index.ts';
+import { isRequestedBackup, type Random, sleep } from '../../src/lib/index.ts';
 import type { NodeProcess } from '../environments/processes/node-process.ts';
 import { pick } from '../operators/search-run.ts';
 import { calling, type DamageRun, saveSnapshot } from './damage-run.ts';
@@ -73,10 +73,10 @@ function scrub(turn: Turn): Promise<unknown> {
 
 function backUp(turn: Turn): Promise<void> {
   return calling(turn, undefined, async (call) => {
-    const { askedAtMs } = await call('cluster.makeBackup', {});
+    const request = await call('cluster.makeBackup', {});
     for (let left = BACKUP_POLLS; left > 0; left--) {
       const { last } = await call('cluster.backups', {});
-      if (last !== undefined && last.takenAtMs >= askedAtMs) return;
+      if (last !== undefined && isRequestedBackup(last, request)) return;
       await sleep(turn.cluster.clock, POLL_MS, turn.signal);
     }
   });

@@ -5,7 +5,13 @@
  * The leader decides that by revisions, so no clock takes part. If the cluster gives no answer, as during a restore,
  * the ceremony stops and can be resumed.
  */
-import { ANY_CODE, rethrowUnless, StrongroomError, sleep } from '../../lib/index.ts';
+import {
+  ANY_CODE,
+  isRequestedBackup,
+  rethrowUnless,
+  StrongroomError,
+  sleep,
+} from '../../lib/index.ts';
 import type { CeremonyDeps } from './work.ts';
 
 const POLL_MS = 1_000;
@@ -80,7 +86,7 @@ async function takeBackup(deps: Deps, previousEndMs: number): Promise<boolean> {
     if (status?.makingNode) busyAtMs = clock.monotonicMs();
     const last = status?.last;
     if (last?.result && last.endedAtMs !== previousEndMs) {
-      const isRequested = (last.takenAtMs || last.endedAtMs) >= (request?.askedAtMs ?? 0);
+      const isRequested = request === undefined || isRequestedBackup(last, request);
       if (last.result !== 'proved' && isRequested) throw stopped(last.reason);
       if (last.result === 'proved' && (seal === '' ? isRequested : seal === 'present')) return true;
     }

@@ -79,7 +79,8 @@ export class BackupTurns {
     this.#requireLeader();
     const { state, revision } = this.#read();
     if (state.turn?.id !== id || state.turn.node !== node) return false;
-    const after = afterTurn(state, { ...outcome, node, endedAtMs: this.#options.clock.wallMs() });
+    const endedAtMs = this.#options.clock.wallMs();
+    const after = afterTurn(state, { ...outcome, node, endedAtMs, attempt: id });
     if (await this.#write(after, revision)) return true;
     throw new StrongroomError(
       'store.conflict',

@@ -12,9 +12,12 @@ const TRIES_MAX = 5;
 
 /**
  * Requests a backup. It starts as soon as no other one is running.
+ * @returns the id that its turn will have.
  * @throws StrongroomError `store.conflict`
  */
-export async function requestBackup(records: Pick<SystemRecords, 'get' | 'write'>): Promise<void> {
+export async function requestBackup(
+  records: Pick<SystemRecords, 'get' | 'write'>,
+): Promise<number> {
   for (let tries = 1; tries <= TRIES_MAX; tries++) {
     const record = records.get(BACKUP_RECORD);
     const state = decodeBackupState(record?.value);
@@ -24,7 +27,7 @@ export async function requestBackup(records: Pick<SystemRecords, 'get' | 'write'
       new Map([[BACKUP_RECORD, record?.revision ?? (0 as Revision)]]),
       AbortSignal.timeout(WRITE_MS),
     );
-    if (isWritten) return;
+    if (isWritten) return state.turns + 1;
   }
   throw new StrongroomError(
     'store.conflict',

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { systemClock } from '../../../src/lib/index.ts';
+import { isRequestedBackup, systemClock } from '../../../src/lib/index.ts';
 import { SEAL_WRAP_RECORD } from '../../../src/seal/index.ts';
 import { BackupTurns, TURN_LOST_MS } from '../../../src/server/backups/backup-turns.ts';
 import { requestBackup } from '../../../src/server/backups/request-backup.ts';
@@ -100,6 +100,37 @@ it('a requested backup is due at once, or after the one that is running', async 
   expect(await turns.begin(3, EVERY_MS)).toBe(0);
   await requestBackup(records);
   expect(await turns.begin(3, EVERY_MS)).toBe(3);
+});
+
+it.each([-HOUR_MS, 0, HOUR_MS])(
+  'a requested backup is told from the running one if their node is %i ms ahead of the leader',
+  async (aheadMs) => {
+    await using made = await cluster();
+    const { leader, outcome, records, state, time } = made;
+    const turns = leader(1);
+    const running = await turns.begin(2, EVERY_MS);
+    const request = { askedAtMs: time.nowMs, attempt: await requestBackup(records) };
+    const taken = () => ({ ...outcome('proved'), takenAtMs: time.nowMs + aheadMs });
+    await turns.end(2, running, taken());
+    expect(isRequestedBackup(state().last, request)).toBe(false);
+    await turns.end(2, await turns.begin(2, EVERY_MS), taken());
+    expect(isRequestedBackup(state().last, request)).toBe(true);
+  },
+);
+
+it('times tell a requested backup if a leader of an earlier release gave no number', () => {
+  for (const [ofBackup, ofRequest] of [
+    [0, 7],
+    [7, 0],
+  ]) {
+    const isRequested = (takenAtMs, endedAtMs) =>
+      isRequestedBackup(
+        { attempt: ofBackup, takenAtMs, endedAtMs },
+        { attempt: ofRequest, askedAtMs: 10 },
+      );
+    expect([isRequested(9, 11), isRequested(10, 11)]).toEqual([false, true]);
+    expect([isRequested(0, 9), isRequested(0, 11)]).toEqual([false, true]);
+  }
 });
 
 it('the leader leaves backups to the other nodes, unless none takes them on', async () => {

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { StrongroomError } from '../../../lib/index.ts';
+import { isRequestedBackup, StrongroomError } from '../../../lib/index.ts';
 import type { messages } from '../../../lib/wire/index.ts';
 import type { Cli } from '../../cli.ts';
 import type { CommandTable } from '../../command-table.ts';
@@ -14,11 +14,10 @@ export const backupCommand: CommandTable = {
 };
 
 async function backup(cli: Cli): Promise<void> {
-  const { askedAtMs } = await cli.call('cluster.makeBackup', {});
+  const request = await cli.call('cluster.makeBackup', {});
   for (;;) {
     const { last: made } = await cli.call('cluster.backups', {});
-    // A backup that failed early has only an end time, and no time at which its snapshot was taken.
-    if (made !== undefined && (made.takenAtMs || made.endedAtMs) >= askedAtMs) {
+    if (made !== undefined && isRequestedBackup(made, request)) {
       if (made.result !== 'proved')
         throw new StrongroomError('store.snapshot-invalid', `The backup was ${reasonOf(made)}`);
       const except = made.notDecrypted === '' ? '' : `, except for ${made.notDecrypted}`;

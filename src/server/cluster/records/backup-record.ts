@@ -34,7 +34,12 @@ export const outcomeSchema = z.object({
   unreadable: count.optional(),
 });
 
-const pastSchema = outcomeSchema.extend({ node: count, endedAtMs: count });
+const pastSchema = outcomeSchema.extend({
+  node: count,
+  endedAtMs: count,
+  /** The id of its turn. A leader of an earlier release drops this field. */
+  attempt: count.optional(),
+});
 
 const stateSchema = z.object({
   /** Number of backup attempts so far. */

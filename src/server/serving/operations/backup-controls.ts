@@ -45,9 +45,8 @@ export function openBackups(
           'cluster.change-refused',
           'Backups are not configured: set backups.to in the configuration of each voter',
         );
-      const requestedAtMs = clock.wallMs();
-      await requestBackup(records);
-      return { askedAtMs: requestedAtMs };
+      const askedAtMs = clock.wallMs();
+      return { askedAtMs, attempt: await requestBackup(records) };
     },
     restoreSecrets: secretsRestorer({ barrier: () => keyring.barrier(), opened }),
   };

@@ -104,6 +104,7 @@ const past = message('ClusterPastBackup', {
     type: 'uint64',
     about: 'Number of records that its node could not decrypt, even with an HSM',
   },
+  attempt: { type: 'uint64', about: "Its number among the cluster's backups; 0: unknown" },
 });
 
 const sealTrial = message('ClusterSealTrial', {
@@ -146,9 +147,10 @@ const backupsResponse = {
 
 const makeBackupResponse = {
   revision,
-  askedAtMs: {
+  askedAtMs: { type: 'uint64', about: "When it was requested, by the leader's clock" },
+  attempt: {
     type: 'uint64',
-    about: 'The requested backup is the first one taken at or after this time',
+    about: 'The requested backup is the first one with this number or a higher one',
   },
 } as const satisfies MessageSpec;
 
