@@ -109,9 +109,10 @@ test('an operator can have a backup made and proved now', async () => {
     'json',
   ]);
   expect([status, err]).toEqual([0, '']);
-  expect(JSON.parse(out).backup).toMatchObject({ result: 'proved' });
+  expect(JSON.parse(out).backup).toMatchObject({ result: 'proved', attempt: 2 });
   expect(JSON.parse(out).backup.revision).toBeGreaterThanOrEqual(revision);
   expect(await filesIn('.proved')).toHaveLength(2);
+  expect(await client.call('cluster.makeBackup', {})).toMatchObject({ attempt: 3 });
 });
 
 test('a changed byte in a stored backup is found and reported, and the next backup is proved', async () => {

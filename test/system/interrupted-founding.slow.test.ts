@@ -23,7 +23,7 @@ async function holdersNamed(...names: readonly string[]) {
 /** Starts node "a", and lets its founding fail after the CA's key is stored, which is just before dual control is on. */
 async function interruptFounding(
   holders: Awaited<ReturnType<typeof holdersNamed>> = [],
-  otherSlots = [],
+  otherSlots: readonly object[] = [],
 ) {
   const folder = temporaryFolder();
   const [api = '', ...ports] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);

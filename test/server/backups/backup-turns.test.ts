@@ -111,10 +111,14 @@ it.each([-HOUR_MS, 0, HOUR_MS])(
     const running = await turns.begin(2, EVERY_MS);
     const request = { askedAtMs: time.nowMs, attempt: await requestBackup(records) };
     const taken = () => ({ ...outcome('proved'), takenAtMs: time.nowMs + aheadMs });
+    const isDone = () => {
+      const { attempt = 0, takenAtMs = 0, endedAtMs = 0 } = state().last ?? {};
+      return isRequestedBackup({ attempt, takenAtMs, endedAtMs }, request);
+    };
     await turns.end(2, running, taken());
-    expect(isRequestedBackup(state().last, request)).toBe(false);
+    expect(isDone()).toBe(false);
     await turns.end(2, await turns.begin(2, EVERY_MS), taken());
-    expect(isRequestedBackup(state().last, request)).toBe(true);
+    expect(isDone()).toBe(true);
   },
 );
 
@@ -122,8 +126,8 @@ it('times tell a requested backup if a leader of an earlier release gave no numb
   for (const [ofBackup, ofRequest] of [
     [0, 7],
     [7, 0],
-  ]) {
-    const isRequested = (takenAtMs, endedAtMs) =>
+  ] as const) {
+    const isRequested = (takenAtMs: number, endedAtMs: number) =>
       isRequestedBackup(
         { attempt: ofBackup, takenAtMs, endedAtMs },
         { attempt: ofRequest, askedAtMs: 10 },
