@@ -105,6 +105,7 @@ test('a founding continues only with the holders who can know its root key, also
     { holders: namesakes },
     { holders: namesakes },
     { holders, threshold: 1 },
+    { holders: holders.map((one) => ({ ...one, name: `${one.name} 2` })) },
   ])
     await expect(anybody.call('seal.init', { ...counts, ...other })).rejects.toThrow(
       'may have sealed shares to other holders',

@@ -85,10 +85,10 @@ export async function initialise(
 /** Anybody may fetch sealed shares. Their holders can know the root key, which new shares would not replace. */
 function requireSameRecipients(records: SystemRecords, request: InitRequest): void {
   const read = (name: string) => records.get(name)?.value;
-  const stored = read(RECIPIENTS_RECORD) ?? new Uint8Array();
+  const stored = read(RECIPIENTS_RECORD);
   for (const [slot, set] of shareSetsOf({ read })) {
-    if (read(boxesRecord(slot)) === undefined) continue;
-    if (set === undefined || !recipientsHash(request, set).equals(stored))
+    if (stored === undefined && read(boxesRecord(slot)) === undefined) continue;
+    if (stored === undefined || set === undefined || !recipientsHash(request, set).equals(stored))
       throw invalidRequest(
         "Cannot initialise the cluster again: an interrupted initialisation may have sealed shares to other holders; repeat it with the same holders and threshold, or empty the node's data directory and start over",
       );
@@ -100,8 +100,8 @@ function recipientsHash(
   { threshold, holders }: InitRequest,
   { id }: { readonly id: string },
 ): Buffer {
-  const keys = holders.map(({ box }) => box).sort();
-  return hash('sha256', JSON.stringify([id, threshold, keys]), 'buffer');
+  const cards = holders.map(({ box, name }) => `${box} ${name}`).sort();
+  return hash('sha256', JSON.stringify([id, threshold, cards]), 'buffer');
 }
 
 function requireCustodians({ seal }: NodeConfig, request: InitRequest): void {
