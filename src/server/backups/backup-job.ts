@@ -8,6 +8,7 @@ import {
   type Payload,
   rethrowUnless,
   StrongroomError,
+  sleep,
 } from '../../lib/index.ts';
 import { runGuarded } from '../../lib/jobs/index.ts';
 import type { Logger, Metrics } from '../../lib/telemetry/index.ts';
@@ -42,6 +43,7 @@ const BEAT_MS = 5_000;
 const GIVE_UP_MS = TURN_LOST_MS / 2;
 /** How often a node checks whether the one that is making a backup is gone. */
 const RETRY_MS = 10_000;
+const CATCH_UP_POLL_MS = 20;
 const REASON_CHARS_MAX = 500;
 const REPORT_TRIES_MAX = 10;
 const REPORT_RETRY_MS = 1_000;
@@ -109,7 +111,7 @@ export class BackupJob {
     using own = new LinkedCancel(signal);
     const beats = this.#beat(turn, own);
     try {
-      const outcome = await this.#makeOne(isExtra, own).catch((error: unknown) => {
+      const outcome = await this.#makeOne(turn, isExtra, own).catch((error: unknown) => {
         if (own.aborted) throw own.reason;
         return failed(error);
       });
@@ -150,7 +152,20 @@ export class BackupJob {
     else log.error(facts, 'The backup is not proved');
   }
 
-  async #makeOne(isExtra: boolean, signal: Cancellation): Promise<BackupOutcome> {
+  /** Waits until this node has applied the beginning of its turn, and with it every write before the backup's request. */
+  async #catchUp(turn: number, signal: Cancellation): Promise<void> {
+    const { records, clock } = this.#options;
+    const endMs = clock.monotonicMs() + GIVE_UP_MS;
+    while (decodeBackupState(records.get(BACKUP_RECORD)?.value).turns < turn) {
+      signal.throwIfAborted();
+      if (clock.monotonicMs() >= endMs)
+        throw new StrongroomError('replication.stale', 'Its node is behind the leader');
+      await sleep(clock, CATCH_UP_POLL_MS, signal);
+    }
+  }
+
+  async #makeOne(turn: number, isExtra: boolean, signal: Cancellation): Promise<BackupOutcome> {
+    await this.#catchUp(turn, signal);
     const { store, clusterId, recordsPerSecondMax, clock, config, root, log } = this.#options;
     const storage = await openBackupStorage(await storageConfigOf(config));
     const { incremental } = config;

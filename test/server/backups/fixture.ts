@@ -59,6 +59,7 @@ export async function backedUpState(records: number, namespace: Uuid = ROOT_NAME
     folder,
     store,
     depot,
+    root: () => ({ key: SecretBytes.copy(root), id: ROOT_ID }),
     put,
     putSealed,
     async take({
