@@ -104,7 +104,11 @@ const past = message('ClusterPastBackup', {
     type: 'uint64',
     about: 'Number of records that its node could not decrypt, even with an HSM',
   },
-  attempt: { type: 'uint64', about: "Its number among the cluster's backups; 0: unknown" },
+  attempt: {
+    type: 'uint64',
+    since: '0.4.0',
+    about: "Its number among the cluster's backups; 0: unknown",
+  },
 });
 
 const sealTrial = message('ClusterSealTrial', {
@@ -150,6 +154,7 @@ const makeBackupResponse = {
   askedAtMs: { type: 'uint64', about: "When it was requested, by the leader's clock" },
   attempt: {
     type: 'uint64',
+    since: '0.4.0',
     about: 'The requested backup is the first one with this number or a higher one',
   },
 } as const satisfies MessageSpec;
