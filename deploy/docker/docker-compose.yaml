@@ -1,6 +1,6 @@
 # Three voters and a read replica of another region, on one machine, to try it: see README.md.
 x-node: &node
-  image: strongroom:0.4.0
+  image: strongroom:0.5.0
   restart: unless-stopped
   read_only: true
   tmpfs:
@@ -17,7 +17,7 @@ x-node: &node
 services:
   # A fresh volume belongs to root; the nodes are not.
   volumes-owner:
-    image: strongroom:0.4.0
+    image: strongroom:0.5.0
     user: "0"
     entrypoint: ["chown", "10001:10001", "/seal", "/join"]
     volumes:

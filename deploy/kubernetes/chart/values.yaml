@@ -21,7 +21,7 @@ server:
   # The image of deploy/docker, in your registry.
   image:
     repository: strongroom
-    tag: 0.4.0
+    tag: 0.5.0
     pullPolicy: IfNotPresent
 
   # The voters. Three survive the loss of one, five the loss of two.

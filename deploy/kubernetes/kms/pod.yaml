@@ -12,7 +12,7 @@ spec:
   automountServiceAccountToken: false
   containers:
     - name: provider
-      image: registry.example/strongroom:0.4.0
+      image: registry.example/strongroom:0.5.0
       args:
         - kubernetes
         - kms-provider

@@ -1,5 +1,5 @@
 # The image of deploy/docker, in your registry.
-image: strongroom:0.4.0
+image: strongroom:0.5.0
 
 # Secrets for that registry, such as [{ name: registry }]. Pods with an injected agent need their own.
 imagePullSecrets: []

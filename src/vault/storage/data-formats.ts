@@ -13,6 +13,7 @@ export const RELEASES = {
   '0.2.1': 5,
   '0.3.0': 6,
   '0.4.0': 6,
+  '0.5.0': 6,
 } as const;
 
 /** The newest format that this release knows. */
