@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cachedFolder } from '../test/harness/cached-folder.ts';
-import { releases } from '../test/promises/releases.ts';
+import { lastRelease as commit } from '../test/promises/releases.ts';
 
 const project = fileURLToPath(new URL('..', import.meta.url));
 
@@ -17,7 +17,6 @@ export interface ReleasedBuild {
  * slowdown in those would otherwise be on both sides of a comparison.
  */
 export async function releasedBuild(): Promise<ReleasedBuild> {
-  const commit = releases.at(-1) ?? '';
   const entry = { name: 'benchmarked-release', inputs: [commit, process.platform, process.arch] };
   const root = await cachedFolder(entry, async (folder) => {
     process.stderr.write(`Builds the last release, ${commit}, once\n`);

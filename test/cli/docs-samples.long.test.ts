@@ -5,13 +5,12 @@ import { describe, expect, it } from 'vitest';
 import { Reader } from '../harness/manual/reader.ts';
 import { samplesOf } from '../harness/manual/samples.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
-import { releases } from '../promises/releases.ts';
+import { lastRelease as previous } from '../promises/releases.ts';
 
 const pages = ['README.md', ...pagesIn('docs')]
   .map((path) => [path, readFileSync(path, 'utf8')] as const)
   .filter(([, page]) => runnable(page).length > 0);
 
-const previous = releases.at(-1) ?? '';
 const git = (...args: string[]) => execFileSync('git', args, { encoding: 'utf8' });
 const current = new Set(pages.map(([, page]) => runnable(page).join()));
 /** The pages of the previous release, except those whose samples today's manual has unchanged. */

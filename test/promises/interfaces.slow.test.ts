@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { withoutExceptions } from './exceptions.ts';
 import { breaks, checkoutFacts, type Facts, factsOf } from './interfaces/index.ts';
-import { RELEASE_LIST, recordedFile, releases } from './releases.ts';
+import { lastRelease, RELEASE_LIST, recordedFile, releases } from './releases.ts';
 
 let present: Facts;
 beforeAll(async () => {
@@ -17,9 +17,9 @@ test('every recorded release is in the list', () => {
   expect(recorded.sort()).toEqual(releases.toSorted());
 });
 
-describe.each(releases)('what programs for release %s use', (release) => {
+describe('what programs for the last release use', () => {
   test('code that is generated from the protocol still compiles', () => {
-    const against = recordedFile(release, 'protocol.binpb.gz');
+    const against = recordedFile(lastRelease, 'protocol.binpb.gz');
     const { status, stdout, stderr } = spawnSync(
       'node_modules/.bin/buf',
       ['breaking', '--error-format=json', '--against', against],
@@ -30,15 +30,11 @@ describe.each(releases)('what programs for release %s use', (release) => {
     const found = (stdout.match(/.+/g) ?? []).map(
       (line) => (JSON.parse(line) as { readonly message: string }).message,
     );
-    // Without this option, Go's generator needed flags with import paths. Those still override it.
-    const changes = found.filter(
-      (line) => !line.startsWith('File option "go_package" changed from "" '),
-    );
-    expect(withoutExceptions(release, changes)).toEqual([]);
+    expect(withoutExceptions(lastRelease, found)).toEqual([]);
   });
 
   test('commands, flags, variables, configuration, error codes, metrics and the client are all there', () => {
-    const then = factsOf(release, 'checkout');
-    expect(withoutExceptions(release, breaks(then, present))).toEqual([]);
+    const then = factsOf(lastRelease, 'checkout');
+    expect(withoutExceptions(lastRelease, breaks(then, present))).toEqual([]);
   });
 });

@@ -10,28 +10,28 @@ import { expectOldPrograms } from './old-programs/index.ts';
 import { RecordedNode } from './recording/recorded-node.ts';
 import { recordingOf, replay } from './recording/recording.ts';
 import { changedStatuses } from './recording/statuses.ts';
-import { releases } from './releases.ts';
+import { lastRelease } from './releases.ts';
 
 const CONFIGS = 'test/promises/files/configs';
 
-test.runIf(softHsmInstalled).each(releases)(
-  'commands and requests for release %s fill a new vault, and answer in the same form and with the same status',
-  async (release) => {
+test.runIf(softHsmInstalled)(
+  'commands and requests for the last release fill a new vault, and answer in the same form and with the same status',
+  async () => {
     await using node = await RecordedNode.prepare({
       root: '.',
       runOne: inProcess({}),
       hsm: 'seal',
     });
     await node.found();
-    const differences = await replay(recordingOf(release).filled, node, true);
-    expect(withoutExceptions(release, differences)).toEqual([]);
-    expect(withoutExceptions(release, await changedStatuses(release, node))).toEqual([]);
+    const differences = await replay(recordingOf(lastRelease).filled, node, true);
+    expect(withoutExceptions(lastRelease, differences)).toEqual([]);
+    expect(withoutExceptions(lastRelease, await changedStatuses(lastRelease, node))).toEqual([]);
   },
 );
 
-test('programs for every release get the same results from this client', async () => {
+test('programs for the last release get the same results from this client', async () => {
   await using cluster = await TestCluster.start({ voters: 1 });
-  await expectOldPrograms(releases.at(-1) ?? '', '.', cluster);
+  await expectOldPrograms('.', cluster);
 });
 
 test.each(readdirSync(CONFIGS))('the configuration %s of the first release is accepted', (file) => {

@@ -8,6 +8,9 @@ export const RELEASE_LIST = 'test/promises/releases/list.json';
 /** The commits of all releases, the oldest first. `npm run add-release` adds one. */
 export const releases = JSON.parse(readFileSync(RELEASE_LIST, 'utf8')) as readonly string[];
 
+/** Programs that follow this release's manual must keep working. */
+export const lastRelease = releases.at(-1) ?? '';
+
 /** The path of a file that was recorded from a release. Such files never change. */
 export function recordedFile(release: string, name: string): string {
   return join('test/promises/releases', release, name);

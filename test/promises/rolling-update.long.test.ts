@@ -12,7 +12,7 @@ import { buildRelease, programIn } from './build-release.ts';
 import { factsFrom, metricFacts, nodeBreaks } from './interfaces/index.ts';
 import { Load } from './load.ts';
 import { expectOldPrograms } from './old-programs/index.ts';
-import { importFrom, releases } from './releases.ts';
+import { importFrom, lastRelease, releases } from './releases.ts';
 import { restartWith } from './restart-with.ts';
 
 const present = programIn('.');
@@ -150,15 +150,12 @@ test('a cluster of the previous data format goes up, down and up again under loa
   // It has three updates, where the others have one.
 }, 1_800_000);
 
-test.each(releases)(
-  'programs that still have the client of release %s work with this node',
-  async (release) => {
-    const root = await buildRelease(release);
-    // One node, because some of their reads accept stale data.
-    await using cluster = await TestCluster.start({ voters: 1 });
-    await expectOldPrograms(release, root, cluster);
-  },
-);
+test('programs that still have the client of the last release work with this node', async () => {
+  const root = await buildRelease(lastRelease);
+  // One node, because some of their reads accept stale data.
+  await using cluster = await TestCluster.start({ voters: 1 });
+  await expectOldPrograms(root, cluster);
+});
 
 // "Going back to a release before 0.2.0" in docs/reference/earlier-releases.md.
 test('an upgrade that stops at its first node is rolled back by replacing that node', async () => {

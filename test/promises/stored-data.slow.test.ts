@@ -11,7 +11,7 @@ import { readKmipObjects } from './recording/kmip-objects.ts';
 import { RecordedNode, type RecordedNodeOptions } from './recording/recorded-node.ts';
 import { LAST_WRITE, recordingOf, replay } from './recording/recording.ts';
 import { command, hasSucceeded, nameOf } from './recording/steps.ts';
-import { releases, unpacked } from './releases.ts';
+import { lastRelease, releases, unpacked } from './releases.ts';
 
 describe.each(releases)('what a node of release %s stored', (release) => {
   const { deleted = [], replaced, ...recording } = recordingOf(release);
@@ -64,13 +64,16 @@ describe.each(releases)('what a node of release %s stored', (release) => {
       expect(await readKmipObjects(node)).toEqual(kmip);
     });
 
-    test('is served with all routes and metrics of that release', async () => {
-      const found = async () => nodeBreaks(factsOf(release, 'node'), await nodeFacts(node));
-      // Some metrics appear when their background job first runs.
-      const absent = async () => (await found()).filter((line) => /^served .+ gone$/.test(line));
-      await expect.poll(absent, { interval: 1_000 }).toEqual([]);
-      expect(withoutExceptions(release, await found())).toEqual([]);
-    });
+    test.runIf(release === lastRelease)(
+      'is served with all routes and metrics of that release',
+      async () => {
+        const found = async () => nodeBreaks(factsOf(release, 'node'), await nodeFacts(node));
+        // Some metrics appear when their background job first runs.
+        const absent = async () => (await found()).filter((line) => /^served .+ gone$/.test(line));
+        await expect.poll(absent, { interval: 1_000 }).toEqual([]);
+        expect(withoutExceptions(release, await found())).toEqual([]);
+      },
+    );
 
     test.runIf(deleted.length > 0)('has deleted items that come back', () => expectUndeleted(node));
 

@@ -6,10 +6,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/index.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { buildRelease, programIn } from './build-release.ts';
-import { releases } from './releases.ts';
 
 test('an older leader gets no name constraints, and a sealed node reports the chosen version', async () => {
-  const program = programIn(await buildRelease(releases.at(-1) ?? ''));
+  const program = programIn(await buildRelease('480dad5ab'));
   const cluster = await TestCluster.start({ voters: 1, replicas: ['west'], program });
   const ca = await readFile(cluster.caFile, 'utf8');
   const client = await connect({ addresses: cluster.addresses, ca, token: cluster.rootToken });

@@ -9,6 +9,7 @@ import { commandLineOf } from '../in-process.ts';
 import { type Facts, nodeFacts } from '../interfaces/index.ts';
 import { fillingCommands, readingCommands } from './commands.ts';
 import { enableDualControl } from './dual-control.ts';
+import { storeHistories } from './histories.ts';
 import { readKmipObjects, storeKmipObjects } from './kmip-objects.ts';
 import { installPlugin, storeMarkedFeatures } from './marked-features.ts';
 import { storeObjects } from './objects.ts';
@@ -19,6 +20,7 @@ import { recordStatuses, type Statuses } from './statuses.ts';
 import { type Answer, command, type Exchange, hasSucceeded, nameOf, type Step } from './steps.ts';
 import { inCommon } from './still-fits.ts';
 import { storeDeletedItems, storeReplacedState } from './undoable.ts';
+import { unguardedSettings } from './unguarded.ts';
 
 export interface Recorded {
   readonly recording: Recording;
@@ -67,7 +69,8 @@ export async function record(root: string, offered: Facts): Promise<Recorded> {
   const replaced = await storeReplacedState(node);
   const deleted = await storeDeletedItems(node);
   const reads = await storeObjects(new Map(outside.places), node.kept, fill);
-  await fill(...fillingRequestsWithServers);
+  await fill(...fillingRequestsWithServers, ...(await unguardedSettings(node)));
+  const histories = await storeHistories(node, outside.places.get('postgres') ?? '');
   const marked = await storeMarkedFeatures(node, shares, { options, knot, pebble });
   await storeKmipObjects(node);
   const kmip = await readKmipObjects(node);
@@ -82,9 +85,9 @@ export async function record(root: string, offered: Facts): Promise<Recorded> {
     maxBuffer: 2 ** 28,
   });
   const atMs = Date.now();
-  const steps = [...readingCommands, ...reads, ...marked, ...guarded, ...usingRequests].filter(
-    (step) => !('http' in step) || hasHttp(offered),
-  );
+  const steps = [readingCommands, reads, histories, marked, guarded, usingRequests]
+    .flat()
+    .filter((step) => !('http' in step) || hasHttp(offered));
   const read = async (startMs: number) => {
     await using again = await RecordedNode.prepare({ ...options, files, kept, atMs: startMs });
     await again.start();

@@ -72,6 +72,11 @@ const DELETIONS = [
     read: [http('GET old-codes/keys/bank')],
     remove: [http('DELETE old-codes/keys/bank')],
   },
+  {
+    create: [http('POST auth/apps/role/retired', { token_policies: 'web', token_ttl: '2h' })],
+    read: [http('GET auth/apps/role/retired'), http('GET auth/apps/role/retired/role-id')],
+    remove: [http('DELETE auth/apps/role/retired')],
+  },
 ] as const;
 
 export async function storeDeletedItems(node: RecordedNode): Promise<readonly Undoable[]> {
@@ -111,7 +116,7 @@ export async function storeReplacedState(node: RecordedNode): Promise<Undoable> 
 /** Runs steps, and returns the id of the deleted item that they have added. */
 async function newItem(node: RecordedNode, steps: readonly Step[]): Promise<string> {
   const list = async () => {
-    const response = await node.must({ call: 'deleted.list', request: {} });
+    const response = await node.must({ call: 'deleted.list', request: { settings: true } });
     return (response as ResponseOf<'deleted.list'>).items.map(({ id }) => id);
   };
   const before = await list();
