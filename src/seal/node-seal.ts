@@ -17,6 +17,7 @@ import {
   pinRecord,
   type SealLayout,
   type SealRecords,
+  writeUnchanged,
 } from './records.ts';
 import { type Root, readLayout } from './root.ts';
 import { rootByShares } from './root-by-shares.ts';
@@ -222,6 +223,28 @@ class NodeSeal implements Seal {
   async lift(proof?: Uint8Array): Promise<void> {
     await this.#options.records.write(new Map([[MANUAL_RECORD, undefined]]), undefined, proof);
     this.#unsealLoop.kick();
+  }
+
+  async liftBySlot(): Promise<void> {
+    return this.#exclusively(async () => {
+      const { records } = this.#options;
+      // A later order, given while the device works, must not be lifted.
+      const order = new Map([[MANUAL_RECORD, records.read(MANUAL_RECORD)]]);
+      const root = await this.#slots.openFirst(this.#layout());
+      if (root === undefined)
+        throw new StrongroomError(
+          'seal.sealed-by-hand',
+          'Cannot lift the seal: no HSM or key service of this node opens the root key; see its log',
+        );
+      using secret = root.secret;
+      await writeUnchanged(
+        records,
+        new Map([[MANUAL_RECORD, undefined]]),
+        order,
+        proofOfRoot(secret),
+      );
+      this.#unsealLoop.kick();
+    });
   }
 
   learn(slot: SlotConfig): void {

@@ -227,6 +227,11 @@ export interface Seal extends AsyncDisposable {
    */
   lift(proof?: Uint8Array): Promise<void>;
   /**
+   * Like `lift`, with the root key from one of this node's slots as the proof.
+   * @throws StrongroomError `seal.sealed-by-hand` if no slot opens without people.
+   */
+  liftBySlot(): Promise<void>;
+  /**
    * Adds a slot that this node can reach from now on: the node tries it while sealed, and proves it if it belongs to
    * the cluster. An existing slot of this name stays unchanged.
    */

@@ -102,30 +102,6 @@ describe.skipIf(chromiumPath === undefined)(
         .toContainEqual(expect.objectContaining({ operation: 'cluster.saveSnapshot' }));
     });
 
-    it('does not let a login seal a cluster that only its token could unseal', async () => {
-      const client = await cluster.client();
-      await client.call('policy.put', {
-        name: 'seal',
-        policy: 'path "sys/seal" { capabilities = ["update", "sudo"] }',
-      });
-      await client.call('namespace.enableAuth', { path: 'userpass', type: 'userpass' });
-      await strongroom(cluster, [
-        'write',
-        'auth/userpass/users/ana',
-        'password=right',
-        'policies=seal',
-      ]);
-      await using ana = await open('/ui/seal?method=userpass&type=userpass', undefined);
-      await ana.page.getByLabel('Name', { exact: true }).fill('ana');
-      await ana.page.getByLabel('Password', { exact: true }).fill('right');
-      await ana.press('Log in');
-      await ana.press('Seal the cluster');
-      await ana.see('log in with a token first');
-      expect(await ana.page.getByRole('button', { name: 'Seal all nodes' }).isDisabled()).toBe(
-        true,
-      );
-    });
-
     it('seals, says so on open pages, and lifts the seal', async () => {
       await using nodes = await open('/ui/nodes', cluster.rootToken);
       await using idle = await open('/ui/share', cluster.rootToken);

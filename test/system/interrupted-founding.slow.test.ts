@@ -79,7 +79,7 @@ async function interruptFounding(
     run('a');
     await expect.poll(() => anybody.call('seal.status', {})).toMatchObject({ state: 'unsealed' });
   };
-  return { anybody, start, restart, logs };
+  return { anybody, start, restart, logs, folder };
 }
 
 test('the join key admits no node before the founding has turned dual control on', async () => {
@@ -93,9 +93,11 @@ test('the join key admits no node before the founding has turned dual control on
   expect(logs()).not.toContain('Admitted a node');
 });
 
-test('a founding continues only with the holders who can know its root key, also after a restart', async () => {
+test('a founding continues only with the holders who can know its root key and on its own machine, also after a restart', async () => {
   const holders = await holdersNamed('ana', 'ben');
-  const { anybody, restart } = await interruptFounding(holders, [{ name: 'file', kind: 'dev' }]);
+  const { anybody, restart, folder } = await interruptFounding(holders, [
+    { name: 'file', kind: 'dev' },
+  ]);
   await restart();
   const { records } = await anybody.call('recovery.begin', {});
   expect(records.map(({ name }) => name)).toContain('seal/boxes/shares');
@@ -110,6 +112,15 @@ test('a founding continues only with the holders who can know its root key, also
     await expect(anybody.call('seal.init', { ...counts, ...other })).rejects.toThrow(
       'may have sealed shares to other holders',
     );
-  const { boxes } = await anybody.call('seal.init', { ...counts, holders: holders.toReversed() });
+  const repeat = { ...counts, holders: holders.toReversed() };
+  await expect(anybody.call('seal.init', repeat)).rejects.toMatchObject({
+    code: 'auth.permission-denied',
+  });
+  const roster = join(folder, 'roster.json');
+  writeFileSync(roster, repeat.holders.map((card) => JSON.stringify(card)).join('\n'));
+  const flags = ['-t', '2', '--holder', roster, '-c', join(folder, 'a.json'), '--format', 'json'];
+  const { out, err } = await Strongroom.run('operator', 'init', ...flags);
+  expect(err).toContain('Each share is sealed to its holder');
+  const { boxes } = JSON.parse(out);
   expect(boxes).toMatchObject([{ name: 'ben' }, { name: 'ana' }]);
 });

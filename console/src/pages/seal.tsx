@@ -5,7 +5,6 @@ import type { ResponseFields } from '../components/messages.ts';
 import { Notice, Problem } from '../components/notice.tsx';
 import { untilNodeAnswers } from '../components/other-node.ts';
 import { PageHead } from '../components/page-head.tsx';
-import { session } from '../components/session.ts';
 import { State } from '../components/state.tsx';
 import { Table } from '../components/table.tsx';
 import { showWarnings } from '../components/toast.tsx';
@@ -53,9 +52,6 @@ function SealButton(props: { readonly hasShares: boolean; readonly onDone: () =>
   const [allowed] = useResponse(() => allowedOf(['seal.seal']), []);
   const [isOpen, setOpen] = useState(false);
   if (allowed.kind !== 'here' || allowed.value.length === 0) return null;
-  // Without shares, only the token that sealed can unseal. That of a login is lost with its session.
-  const isReversible =
-    props.hasShares || (session.value.kind === 'open' && session.value.by === 'token');
   const seal = async () => {
     showWarnings((await call('seal.seal')).warnings);
     void untilNodeAnswers();
@@ -70,7 +66,6 @@ function SealButton(props: { readonly hasShares: boolean; readonly onDone: () =>
           title="Seal the cluster?"
           button="Seal all nodes"
           isDangerous
-          isReady={isReversible}
           onSubmit={seal}
           onClose={() => setOpen(false)}
           onDone={props.onDone}
@@ -79,9 +74,7 @@ function SealButton(props: { readonly hasShares: boolean; readonly onDone: () =>
           <Notice kind="warning">
             {props.hasShares
               ? 'Make sure that enough custodians have their key shares.'
-              : 'There are no key shares, so only the token that seals can unseal. Keep it.'}
-            {!isReversible &&
-              ' You cannot keep the token of this session, so log in with a token first.'}
+              : "This session can unseal it again, and so can an administrator of a node's machine."}
           </Notice>
         </FormDialog>
       )}

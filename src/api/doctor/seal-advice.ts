@@ -13,7 +13,7 @@ export async function toUnsealItself(facts: Facts): Promise<string> {
   const { slots, manuallySealed } = await facts.query('seal.status', {});
   if (slots.every(({ kind }) => kind === 'shamir')) return await addHsm(facts);
   return manuallySealed
-    ? 'with the token that has sealed it: strongroom operator unseal --auto'
+    ? "with the token that has sealed it: strongroom operator unseal --auto. Without it, add -c CONFIG on a node's machine"
     : `if it needs shares, add an HSM slot of the cluster to its configuration (SIGHUP reloads it). Otherwise ${BY_ITSELF}`;
 }
 

@@ -53,7 +53,7 @@ export function openControls(core: Core, controlKey: ControlKey): ProcessDeps {
     hsms: core.hsms,
     prepareUse: (name, signal) => prepareFormat(core, name, signal),
     custodians: custody.dualControl,
-    seal: openSealControls(core, custody),
+    seal: openSealControls(core, custody, controlKey),
     cluster: createClusterControls(clusterControlsDeps(core)),
     audit: createAuditControls({ ...core, key: gate.auditKey }),
     recovery: openRecoveryControls(core, custody, controlKey),
@@ -102,7 +102,7 @@ function openCustody(core: Core) {
   return { dualControl, clock, random, newAgreement, isOpenToAll: config.profile !== undefined };
 }
 
-function openSealControls(core: Core, custody: Custody) {
+function openSealControls(core: Core, custody: Custody, controlKey: ControlKey) {
   const { seal, records, closers, late } = core;
   return createSealControls({
     ...core,
@@ -116,6 +116,7 @@ function openSealControls(core: Core, custody: Custody) {
         reports: await core.reports(new CancelSource()),
       });
     },
+    controlKey,
     dualControl: custody.dualControl,
     config: () => core.live.current,
     node: core.identity.node,

@@ -1,4 +1,4 @@
-import type { Cli } from '../../cli.ts';
+import { Cli } from '../../cli.ts';
 import { flag } from '../../input/flag.ts';
 import { readLines } from '../../input/secret-text.ts';
 import type { ApiClient, Target } from '../../io.ts';
@@ -19,6 +19,17 @@ export async function withOwnNode<T>(
   const controlKey = await (await localNodeOf(file)).controlKey();
   await using client = await cli.io.connect(await ownNodeTarget(cli, file));
   return await use(client, controlKey);
+}
+
+/** Runs `use` with the command's usual client. With `--config`, it gets one for this machine's node, whose token is the control key. */
+export async function withControlKey<T>(cli: Cli, use: (cli: Cli) => Promise<T>): Promise<T> {
+  const file = cli.options.text('config');
+  if (file === undefined) return await use(cli);
+  const token = await (await localNodeOf(file)).controlKey();
+  const target = { ...(await ownNodeTarget(cli, file)), token };
+  const io = { ...cli.io, connect: () => cli.io.connect(target) };
+  await using own = await Cli.open({ io, options: cli.options }, {});
+  return await use(own);
 }
 
 export async function ownNodeTarget({ io, options }: Cli, configFile: string): Promise<Target> {

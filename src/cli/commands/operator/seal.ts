@@ -13,6 +13,7 @@ import { pgpKey, pgpKeys } from '../../vault-compat/pgp-keys.ts';
 import { vaultInit, vaultUnseal } from '../../vault-compat/seal.ts';
 import { printSealStatus } from '../status.ts';
 import { explainBoxes, holderFlag, sharingOf } from './holders.ts';
+import { withControlKey } from './own-node.ts';
 
 export const sealCommands: CommandTable = {
   'operator init': {
@@ -26,8 +27,10 @@ export const sealCommands: CommandTable = {
       '--cluster-file <file>':
         'also apply its settings, admit its members, and revoke the root token; needs --out',
       '--status': 'only check whether it is initialised (exit status 0) or not (2)',
+      '-c, --config <file>':
+        'configuration of the node on this machine, to complete an interrupted initialisation',
     },
-    run: init,
+    run: (cli) => withControlKey(cli, init),
     vault: vaultForm({
       flags: {
         format: printed.format,
@@ -65,11 +68,10 @@ export const sealCommands: CommandTable = {
     flags: {
       '--auto': 'undo "operator seal"; the HSM unseals the nodes',
       '--reset': 'discard the shares entered so far, and start again with yours',
+      '-c, --config <file>':
+        'configuration of the node on this machine; --auto then needs no token',
     },
-    operation: 'seal.unseal',
-    request: unsealing,
-    // An accepted share is a success, even if more are needed.
-    print: printSealStatus,
+    run: (cli, from) => withControlKey(cli, (own) => unseal(own, from)),
     vault: vaultForm({
       about: 'enter one key share; prompted for if omitted',
       flags: {
@@ -131,9 +133,12 @@ async function initStatus(cli: Cli): Promise<number> {
   return isInitialized ? exitStatus.ok : exitStatus.server;
 }
 
-async function unsealing({ io, options }: Cli, from?: string) {
+/** An accepted share is a success, even if more are needed. */
+async function unseal(cli: Cli, from?: string): Promise<void> {
+  const { io, options } = cli;
   const [auto, reset] = [options.flag('auto'), options.flag('reset')];
   if (auto && from !== undefined) throw usageError('Cannot use a share with --auto');
   const isBare = auto || (reset && from === undefined);
-  return { share: isBare ? '' : await readSecretText(io, from, 'share'), reset, auto };
+  const share = isBare ? '' : await readSecretText(io, from, 'share');
+  printSealStatus(cli, await cli.call('seal.unseal', { share, reset, auto }));
 }

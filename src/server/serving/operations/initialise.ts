@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { type Cancellation, type Clock, invalidRequest } from '../../../lib/index.ts';
+import { type Clock, invalidRequest, StrongroomError } from '../../../lib/index.ts';
 import {
   type AlongWithRoot,
   boxesRecord,
@@ -14,6 +14,7 @@ import {
   ROOT_NAMESPACE,
   type SealControls,
 } from '../../../vault/index.ts';
+import type { ControlKey } from '../../cluster/lost-majority/control-key.ts';
 import type { SystemRecords } from '../../cluster/records/system-records.ts';
 import type { NodeConfig } from '../../config/index.ts';
 import { type DualControl, notAllowed } from '../../keys/dual-control/dual-control.ts';
@@ -30,12 +31,14 @@ export interface InitialiseDeps {
   readonly dualControl: DualControl;
   readonly config: () => NodeConfig;
   readonly clock: Clock;
+  readonly controlKey: Pick<ControlKey, 'matches'>;
   /** Creates the first content of a new vault. @param beforeToken runs when only the first token is missing. */
   readonly bootstrap: (beforeToken: () => Promise<void>) => Promise<{ readonly rootToken: string }>;
   /** Whether the vault's first content exists. Only an unsealed node knows. */
   readonly isBootstrapped: () => boolean;
 }
 
+type InitContext = Parameters<SealControls['init']>[0];
 type InitRequest = Parameters<SealControls['init']>[1];
 
 /** A vault without its first token is empty, so nobody has to consent. */
@@ -48,7 +51,7 @@ const RECIPIENTS_RECORD = 'cluster/founding-recipients';
 export async function initialise(
   deps: InitialiseDeps,
   request: InitRequest,
-  signal: Cancellation,
+  { signal, token = '' }: InitContext,
   sealBy: (token: string) => Promise<unknown>,
 ) {
   const { seal, dualControl } = deps;
@@ -68,7 +71,7 @@ export async function initialise(
       'initialise the cluster again',
       "dual control is already on. If its first initialisation was interrupted, empty the node's data directory",
     );
-  if (isRepeat) requireSameRecipients(deps.records, request);
+  if (isRepeat) requireMayRepeat(deps, request, token);
   const shares = await (isRepeat
     ? replaceShares(seal, counts)
     : found(deps, counts, request.tokenSerials));
@@ -82,8 +85,16 @@ export async function initialise(
   return { ...encrypted, ...response(encrypted.shares), clusterId: seal.status().clusterId };
 }
 
-/** Anybody may fetch sealed shares. Their holders can know the root key, which new shares would not replace. */
-function requireSameRecipients(records: SystemRecords, request: InitRequest): void {
+/**
+ * Anybody may fetch sealed shares. Their holders can know the root key, which new shares would not replace, so a repeat
+ * needs the same ones. Their cards are public, so it also needs the node's control key. Otherwise the holders would trust
+ * a cluster whose first token somebody else has.
+ */
+function requireMayRepeat(
+  { records, controlKey }: InitialiseDeps,
+  request: InitRequest,
+  token: string,
+): void {
   const read = (name: string) => records.get(name)?.value;
   const stored = read(RECIPIENTS_RECORD);
   for (const [slot, set] of shareSetsOf({ read })) {
@@ -91,6 +102,11 @@ function requireSameRecipients(records: SystemRecords, request: InitRequest): vo
     if (stored === undefined || set === undefined || !recipientsHash(request, set).equals(stored))
       throw invalidRequest(
         "Cannot initialise the cluster again: an interrupted initialisation may have sealed shares to other holders; repeat it with the same holders and threshold, or empty the node's data directory and start over",
+      );
+    if (!controlKey.matches(token))
+      throw new StrongroomError(
+        'auth.permission-denied',
+        'Cannot complete the interrupted initialisation from here: repeat the command on the node\'s machine, with "-c CONFIG"',
       );
   }
 }

@@ -97,12 +97,11 @@ export function createSealControls(deps: SealControlsDeps): SealControls {
     status: async (context) => (context.isTrusted() ? status() : ownStatus()),
     // One at a time, because a second caller could take the token, and then nobody would get the first caller's shares.
     init: (context, request) =>
-      founding.run('init', () => initialise(deps, request, context.signal, sealBy)),
+      founding.run('init', () => initialise(deps, request, context, sealBy)),
     async unseal(context, request) {
       if (request.reset) requireMayReset(deps, context.token, request.share);
       if (request.auto) {
-        if (seal.status().manuallySealed) await seal.lift(requireLifter(records, context.token));
-        else requireRepeatedLift(deps, context.token);
+        await lift(deps, context.token ?? '');
         await seal.unseal();
       }
       if (request.share !== '') await seal.submitShare(request.share, { restart: request.reset });
@@ -393,15 +392,29 @@ function configuredSlot(deps: SealControlsDeps, name: string, kind: string) {
   );
 }
 
-/** A lift can fail after its commit, so the token that sealed may repeat it. For others, an error about the token would mislead. */
-function requireRepeatedLift(
-  { records, stateAge }: SealControlsDeps,
-  token: string | undefined,
-): void {
-  // A node in an outage may have missed a new seal.
-  if (token && isSealersToken(records, utf8Bytes(token)) && !stateAge().inOutage) return;
-  throw invalidRequest(
-    'Cannot lift a seal: the cluster is not sealed by hand. A node unseals as soon as one of its slots is available; "strongroom status" shows what it is waiting for',
+/**
+ * Lifts a seal by hand for the token that sealed, or for somebody who can read this node's data directory. The second
+ * also needs a slot that opens the root key, so a stolen disk is not enough.
+ */
+async function lift(
+  { seal, records, stateAge, controlKey }: SealControlsDeps,
+  token: string,
+): Promise<void> {
+  const proof = utf8Bytes(token);
+  const isSealer = token !== '' && isSealersToken(records, proof);
+  const isLocal = controlKey.matches(token);
+  if (!seal.status().manuallySealed) {
+    // A lift can fail after its commit, so it may be repeated. But a node in an outage may have missed a new seal.
+    if ((isSealer || isLocal) && !stateAge().inOutage) return;
+    throw invalidRequest(
+      'Cannot lift a seal: the cluster is not sealed by hand. A node unseals as soon as one of its slots is available; "strongroom status" shows what it is waiting for',
+    );
+  }
+  if (isSealer) return await seal.lift(proof);
+  if (isLocal) return await seal.liftBySlot();
+  throw new StrongroomError(
+    'auth.permission-denied',
+    'Cannot lift the seal: provide the token that sealed the cluster or enough shares, or run "strongroom operator unseal --auto -c CONFIG" on a node\'s machine',
   );
 }
 
@@ -419,16 +432,6 @@ function requireMayReset(
   throw new StrongroomError(
     'auth.permission-denied',
     'Cannot discard the submitted shares: provide one of your own (strongroom operator unseal --reset -), or the token that sealed the cluster. They are discarded 15 minutes after the last one anyway',
-  );
-}
-
-/** @returns proof for the leader that the caller is the one who sealed the cluster. */
-function requireLifter(records: SystemRecords, token: string | undefined): Uint8Array {
-  const proof = utf8Bytes(token ?? '');
-  if (token !== undefined && isSealersToken(records, proof)) return proof;
-  throw new StrongroomError(
-    'auth.permission-denied',
-    'Cannot lift the seal: provide the token that sealed the cluster, or enough shares of a shamir slot',
   );
 }
 

@@ -160,7 +160,10 @@ export const sealInitResponse = {
 export const sealUnsealRequest = {
   share: { type: 'string', sensitive: true, about: 'A key share' },
   reset: { type: 'bool', about: 'Discard the shares given so far' },
-  auto: { type: 'bool', about: 'Lift a manual seal; needs a root token' },
+  auto: {
+    type: 'bool',
+    about: "Lift a manual seal; needs the token that sealed, or the node's control key",
+  },
 } as const satisfies MessageSpec;
 
 export const sealSealRequest = {} as const satisfies MessageSpec;

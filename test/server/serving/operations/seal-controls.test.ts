@@ -69,7 +69,7 @@ describe('the seal of a cluster', () => {
 
   it('does not lift a manual seal that nobody has set, and blames no token for it', async () => {
     const own = seal(2, ['a']);
-    const port = createSealControls({ seal: own, reports } as unknown as SealControlsDeps);
+    const port = createSealControls({ seal: own, controlKey: { matches: () => false } } as never);
     const lift = { share: '', reset: false, auto: true };
     await expect(port.unseal(context, lift)).rejects.toMatchObject({ code: 'request.invalid' });
   });
