@@ -76,7 +76,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL are created', () => {
       'is'
     ];
 
-  it('at the writable server, also after a failover', async () => {
+  it('and removed at the writable server, also after a failover', async () => {
     const become = async (server: Postgres, mode: 'on' | 'off') => {
       await server.query(`ALTER SYSTEM SET default_transaction_read_only = ${mode}`);
       await server.query('SELECT pg_reload_conf()');
@@ -95,6 +95,13 @@ describe.runIf(hasPostgres)('logins of PostgreSQL are created', () => {
     await make(database, loginNamed('after'));
     expect(await has(one, 'after')).toBe(true);
     await become(one, 'on');
+    await become(other, 'off');
+    // The standby has not received this login.
+    await database.dropLogin('before', [], limit());
+    expect(await has(other, 'before')).toBe(false);
+    await become(other, 'on');
+    await using standby = await open(`127.0.0.1:${one.port}/postgres?sslmode=disable`);
+    await expect(standby.dropLogin('before', [], limit())).rejects.toThrow('25006');
     await expect(make(database, loginNamed('nowhere'))).rejects.toThrow('25006');
     for (const server of [one, other]) await become(server, 'off');
   });

@@ -1,5 +1,11 @@
 import { connect, isIP, type Socket } from 'node:net';
-import type { ConnectionOptions, Pool, PoolConnection, SslOptions } from 'mysql2/promise';
+import type {
+  Connection,
+  ConnectionOptions,
+  Pool,
+  PoolConnection,
+  SslOptions,
+} from 'mysql2/promise';
 import { type Reach, Semaphore } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import { firstWorking } from '../addresses.ts';
@@ -81,6 +87,8 @@ export class MysqlConnections implements AsyncDisposable {
         hasEffect ||= !SESSION_ONLY.test(text);
         onDone?.();
       }
+      // A switchover may have happened meanwhile.
+      await requireWritable(connection);
     };
     await this.#using(what, signal, runAll, () => !hasEffect);
   }
@@ -149,6 +157,7 @@ export class MysqlConnections implements AsyncDisposable {
     try {
       signal.throwIfAborted();
       connection = await this.#ready(pool, signal);
+      await requireWritable(connection);
       const result = await work(connection);
       connection.release();
       return result;
@@ -198,15 +207,10 @@ export class MysqlConnections implements AsyncDisposable {
   async #open(): Promise<Pool> {
     const { default: driver } = await import('mysql2/promise');
     const { login, details } = this.#settings;
-    const { options, host: inUse } = await firstWorking(
-      this.#hosts,
-      isLoginRejected,
-      async (host) => {
-        const reached = await this.#probe(host, login);
-        if (this.#hosts.length > 1) await requireWritable(reached);
-        return { options: reached, host };
-      },
-    );
+    const { options, inUse } = await firstWorking(this.#hosts, isLoginRejected, async (host) => ({
+      options: await this.#probe(host, login, this.#address.database, requireWritable),
+      inUse: host,
+    }));
     this.#hosts = [inUse, ...this.#address.hosts.filter((host) => host !== inUse)];
     const most = details.maxOpenConnections || OPEN_MAX;
     const pool = driver.createPool({
@@ -227,13 +231,18 @@ export class MysqlConnections implements AsyncDisposable {
   async #probe(
     host: MysqlHost,
     login: Login,
-    database = this.#address.database,
+    database: string,
+    check?: (connection: Connection) => Promise<void>,
   ): Promise<ConnectionOptions> {
     const { default: driver } = await import('mysql2/promise');
     const enter = async (ssl: SslOptions | undefined) => {
       const options = this.#options(host, login, ssl, database);
       const connection = await driver.createConnection(options);
-      connection.end().catch(() => {});
+      try {
+        await check?.(connection);
+      } finally {
+        connection.end().catch(() => {});
+      }
       return options;
     };
     try {
@@ -298,25 +307,23 @@ export class MysqlConnections implements AsyncDisposable {
 }
 
 /**
- * Checks that a server accepts writes. MySQL-compatible servers that don't support the query pass.
+ * Checks that a server is the primary. A replica may lack a recent login, and lets accounts with `CONNECTION_ADMIN` write
+ * although the primary never learns of it. MySQL-compatible servers that don't support the query pass.
  * @throws the error that a read-only server sends for a write.
  */
-async function requireWritable(options: ConnectionOptions): Promise<void> {
-  const { default: driver } = await import('mysql2/promise');
-  const connection = await driver.createConnection(options);
-  try {
-    // Both variables are read, because replicas of Amazon Aurora may only set `innodb_read_only`.
-    const text = 'SELECT @@GLOBAL.read_only AS own, @@GLOBAL.innodb_read_only AS storage';
-    const [rows] = await connection.query(text).catch(() => [[]]);
-    const [found = {}] = rows as Row[];
-    if (Object.values(found).some((value) => !['0', 'OFF'].includes(String(value))))
-      throw Object.assign(new Error('The database is a read-only standby'), {
-        errno: READ_ONLY[0],
-        sqlState: 'HY000',
-      });
-  } finally {
-    connection.end().catch(() => {});
-  }
+async function requireWritable(connection: Connection): Promise<void> {
+  // Both variables are read, because replicas of Amazon Aurora may only set `innodb_read_only`.
+  const text = 'SELECT @@GLOBAL.read_only AS own, @@GLOBAL.innodb_read_only AS storage';
+  const [rows] = await connection.query(text).catch((error: unknown) => {
+    if (failureOf('', error).code !== 'account.refused') throw error;
+    return [[]];
+  });
+  const [{ own = 0, storage = 0 } = {}] = rows as Row[];
+  if ([own, storage].some((value) => !['0', 'OFF'].includes(String(value))))
+    throw Object.assign(new Error('The database is a read-only standby'), {
+      errno: READ_ONLY[0],
+      sqlState: 'HY000',
+    });
 }
 
 function socketTo({ host, lookup }: ReturnType<Reach['to']>, port: number): Socket {

@@ -13,7 +13,6 @@ import { ClientOpener, type Target } from './open-client.ts';
 const OPEN_MAX = 4;
 const IDLE_MS = 60_000;
 const STILL_THERE_MS = 2_000;
-const JUST_NOW_MS = 20;
 
 type Rows = readonly Readonly<Record<string, unknown>>[];
 /** Runs one or more SQL statements in one transaction, and returns the rows of the last one. */
@@ -65,7 +64,8 @@ export class PostgresConnections implements AsyncDisposable {
     const failure = (error: unknown) => failureOf(`${what} at database ${this.#name}`, error);
     const attempt = async (pool: pg.Pool, leave: () => void) => {
       const client = await readyClient(pool, signal).catch((error: unknown) => {
-        if (this.#hosts.length > 1 && !signal.aborted && !isLoginRejected(error)) leave();
+        const isGone = this.#hosts.length > 1 && !signal.aborted && !isLoginRejected(error);
+        if (isGone || codeOf(error) === READ_ONLY) leave();
         throw error;
       });
       // A connection stays usable after a refusal, unless the server closed it.
@@ -163,32 +163,36 @@ export class PostgresConnections implements AsyncDisposable {
 }
 
 /**
- * Checks that a server accepts writes. PostgreSQL-compatible servers that don't support the query pass.
+ * Checks that a server is the primary. A standby may lack a recent login, whose revocation would then seem to be done.
+ * PostgreSQL-compatible servers that don't support the query pass.
  * @throws the error that a read-only server sends for a write.
  */
-async function requireWritable(client: pg.Client): Promise<void> {
-  const { rows } = await client
-    .query<Record<string, unknown>>('SHOW transaction_read_only')
-    .catch(() => ({ rows: [] }));
+async function requireWritable(client: pg.ClientBase, timeoutMs?: number): Promise<void> {
+  const query = { text: 'SHOW transaction_read_only', query_timeout: timeoutMs };
+  const { rows } = await client.query<Rows[number]>(query).catch((error: unknown) => {
+    if (failureOf('', error).code !== 'account.refused') throw error;
+    return { rows: [] };
+  });
   if (rows[0]?.['transaction_read_only'] === 'on')
     throw Object.assign(new Error('The database is a read-only standby'), { code: READ_ONLY });
 }
 
-/** The time of the last response on each connection. */
-const answeredAt = new WeakMap<pg.PoolClient, number>();
+/** The pooled connections that were used before, which a server or firewall may have closed since. */
+const used = new WeakSet<pg.PoolClient>();
 
-/** Takes a connection from the pool, and tests an idle one, because a server or firewall may have closed it. */
+/** Takes a working connection to the primary from the pool. */
 async function readyClient(pool: pg.Pool, signal: AbortSignal): Promise<pg.PoolClient> {
   for (;;) {
     signal.throwIfAborted();
     const client = await pool.connect();
-    const atMs = answeredAt.get(client);
-    if (atMs === undefined || performance.now() - atMs < JUST_NOW_MS) return client;
+    const isReused = used.has(client);
+    used.add(client);
     try {
-      await client.query({ text: '', query_timeout: STILL_THERE_MS } as pg.QueryConfig);
+      await aborting(requireWritable(client, isReused ? STILL_THERE_MS : undefined), signal);
       return client;
-    } catch {
+    } catch (error) {
       client.release(true);
+      if (!isReused || codeOf(error) === READ_ONLY) throw error;
     }
   }
 }
@@ -203,7 +207,6 @@ async function queried(
     values === undefined ? client.query(text) : client.query(text, [...values]),
     signal,
   );
-  answeredAt.set(client, performance.now());
   const last = Array.isArray(response) ? response.at(-1) : response;
   return last?.rows ?? [];
 }

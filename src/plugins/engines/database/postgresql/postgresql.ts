@@ -1,6 +1,6 @@
 import { goTime } from '../../../../formats/go-template/index.ts';
-import { hasCode, invalidRequest, SystemRandom } from '../../../../lib/index.ts';
-import { afterChange, Batcher } from '../../../account-rotation/index.ts';
+import { invalidRequest, SystemRandom } from '../../../../lib/index.ts';
+import { afterChange, Batcher, isRefusal } from '../../../account-rotation/index.ts';
 import { ignoredParameters } from '../addresses.ts';
 import type {
   Database,
@@ -12,6 +12,7 @@ import type {
 } from '../database-kind.ts';
 import { eachStatement, filledStatement, requireCreation } from '../statements.ts';
 import { IGNORED, readAddress, withoutPassword } from './address.ts';
+import { READ_ONLY } from './failures.ts';
 import { PostgresConnections } from './postgres-connections.ts';
 import { GRANT_LOCK, removeLoginBy, removeLogins } from './remove-logins.ts';
 import { DEFAULT_ITERATIONS, scramVerifier } from './scram.ts';
@@ -210,7 +211,7 @@ class PostgresDatabase implements Database {
     try {
       return await this.#connections.query('Cannot log in', text, signal);
     } catch (error) {
-      if (!hasCode(error, 'account.refused')) throw error;
+      if (!isRefusal(error) || error.details['code'] === READ_ONLY) throw error;
       return [];
     }
   }

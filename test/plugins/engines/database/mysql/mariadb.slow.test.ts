@@ -37,6 +37,12 @@ const numberOf = (work: Promise<unknown>) =>
 const accounts = (username: string) =>
   db.query('SELECT 1 FROM mysql.user WHERE User = ?', [username]);
 
+async function roleAtOneServer(name: string, statements: readonly string[]): Promise<void> {
+  const connectionUrl = `{{username}}:{{password}}@tcp(127.0.0.1:${db.port})/`;
+  await v.call('database.putConnection', connection({ name, connectionUrl }));
+  await v.call('database.putRole', role(name, statements, { dbName: name }));
+}
+
 describe.runIf(hasMariadb)('with a MariaDB', () => {
   beforeAll(async () => {
     // Passwords work with any setting for backslashes.
@@ -143,37 +149,45 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     expect(await accounts(given.username)).toEqual([]);
   });
 
-  it('logins are created at the writable server, also after a failover', async () => {
+  it('logins are created and revoked at the primary after a switchover, although the account may write to replicas', async () => {
     await using replica = await startMariadb();
     const hosts = `127.0.0.1:${replica.port},127.0.0.1:${db.port}`;
     const connectionUrl = `{{username}}:{{password}}@tcp(${hosts})/`;
     const become = (server: Mariadb, isReadOnly: number) =>
       server.query(`SET GLOBAL read_only = ${isReadOnly}`);
-    const madeAt = async (server: Mariadb) => {
-      const { username } = await login('pair');
-      const found = await server.query('SELECT 1 FROM mysql.user WHERE User = ?', [username]);
-      return found.length === 1;
-    };
-    // Administrators may write to replicas, but this account may not.
-    for (const server of [replica, db])
-      for (const text of [
-        "CREATE USER writer IDENTIFIED BY 'writes'",
-        'GRANT CREATE USER, PROCESS, CONNECTION ADMIN ON *.* TO writer',
-      ])
-        await server.query(text);
+    const has = async (server: Mariadb, { username }: { readonly username: string }) =>
+      (await server.query('SELECT 1 FROM mysql.user WHERE User = ?', [username])).length === 1;
     await become(replica, 1);
-    const writer = { name: 'pair', username: 'writer', password: 'writes' };
-    await v.call('database.putConnection', connection({ ...writer, connectionUrl }));
+    await v.call('database.putConnection', connection({ name: 'pair', connectionUrl }));
     const creationStatements = ["CREATE USER '{{name}}' IDENTIFIED BY '{{password}}'"];
     await v.call('database.putRole', role('pair', creationStatements, { dbName: 'pair' }));
-    expect(await madeAt(db)).toBe(true);
+    await roleAtOneServer('alone', creationStatements);
+    const early = await login('pair');
+    const alone = await login('alone');
+    expect(await has(db, early)).toBe(true);
+    await replica.query(`CREATE USER '${early.username}'`);
     await become(db, 1);
     await become(replica, 0);
-    expect(await madeAt(replica)).toBe(true);
-    await become(db, 0);
+    try {
+      await v.call('lease.revoke', { leaseId: early.leaseId });
+      expect(await has(replica, early)).toBe(false);
+      expect(await has(replica, await login('pair'))).toBe(true);
+      // This connection only knows the replica.
+      await expect(v.call('lease.revoke', { leaseId: alone.leaseId })).rejects.toThrow('read-only');
+      expect(await has(db, alone)).toBe(true);
+    } finally {
+      await become(db, 0);
+    }
     await replica.kill();
-    expect(await madeAt(db)).toBe(true);
+    expect(await has(db, await login('pair'))).toBe(true);
     await replica.start();
+  });
+
+  it('a login is not handed out if the server became a replica while it was created', async () => {
+    await roleAtOneServer('late', ['SET GLOBAL read_only = 1', creation]);
+    const code = await v.codeOf('database.login', { mount, name: 'late' });
+    await db.query('SET GLOBAL read_only = 0');
+    expect(code).not.toBe('ok');
   });
 
   it('a placeholder that has no value in its statements gets a warning', async () => {
