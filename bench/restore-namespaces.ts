@@ -69,9 +69,11 @@ async function measure(count: number): Promise<void> {
     await client.call('transit.createKey', KEY, within);
     await client.call('approle.deleteRole', ROLE, within);
   }
-  await timed('dry run', 'restore', file, '--carry-forward', '--dry-run');
-  await timed('restore --carry-forward', 'restore', file, '--carry-forward', '--yes');
-  const { report } = JSON.parse(await timed('restore', 'restore', file, '--yes'));
+  await timed('dry run', 'restore', file, '--dry-run');
+  await timed('restore', 'restore', file, '--yes');
+  const { report } = JSON.parse(
+    await timed('restore --no-carry-forward', 'restore', file, '--no-carry-forward', '--yes'),
+  );
   await timed('replaced', 'replaced');
   await timed('carry-forward', 'carry-forward', report.replacedState);
   // This fails if a key was not carried.

@@ -52,7 +52,7 @@ export class Snapshots {
       if (!isForked(one)) (one.revision <= revision ? this.settled : this.#recent).push(one);
   }
 
-  /** @returns the revision after the restore. */
+  /** Takes the snapshot as it is, because the ledger expects exactly its state. @returns the revision afterwards. */
   restore(
     { name, chunks }: Snapshot,
     options: { readonly reviveTokens: boolean },
@@ -62,6 +62,7 @@ export class Snapshots {
         return (
           (await client.restoreSnapshot?.(Readable.from(chunks), {
             ...options,
+            carryForward: false,
             signal: this.#limit(),
           })) ?? 0
         );

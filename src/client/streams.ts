@@ -195,8 +195,8 @@ export interface RestoreOptions {
   readonly reviveTokens?: boolean;
   /** Whether only the report is made. An earlier release refuses this and the next three options. */
   readonly dryRun?: boolean;
-  /** Whether newer keys, passwords, leases and revocations are kept. */
-  readonly carryForward?: boolean;
+  /** Whether newer keys, passwords, leases and revocations are kept. A leader keeps them by default since 0.5.0. */
+  readonly carryForward?: boolean | undefined;
   /** Whether the snapshot's cluster still runs, so that this one must not contact its servers by itself. */
   readonly rehearsal?: boolean;
   /** The id of a replaced state, which is restored instead of a file. */
@@ -226,7 +226,8 @@ export async function restoreSnapshot(
   try {
     const { foreign = false, shares = [], reviveTokens = false, replacedState = '' } = options;
     const { dryRun = false, carryForward = false, rehearsal = false, except = [] } = options;
-    const flags = { foreign, reviveTokens, dryRun, carryForward, rehearsal };
+    const noCarryForward = options.carryForward === false;
+    const flags = { foreign, reviveTokens, dryRun, carryForward, noCarryForward, rehearsal };
     let first: object = { ...flags, shares: [...shares], except: [...except], replacedState };
     for await (const data of replacedState === '' ? chunks : [new Uint8Array()]) {
       if (answered.aborted) break;

@@ -13,11 +13,11 @@ test('an older leader refuses the flags, and an unfinished upgrade carries forwa
   await ok('namespace create team');
   await ok('secrets enable transit --namespace team');
   const decrypts = await encrypt('cards', 'transit', 'team');
-  for (const flag of ['--dry-run', '--carry-forward'])
+  for (const flag of ['--dry-run', '--carry-forward', '--no-carry-forward'])
     expect((await run(`${restore} ${flag}`)).err).toContain('earlier release');
 
   await restartWith(cluster, cluster.node(1), programIn('.'));
-  await ok(`${restore} --carry-forward`);
+  await ok(restore);
   expect(await states()).toEqual([]);
   await restartWith(cluster, cluster.node(1), program);
   expect(await decrypts()).toBe(true);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { TestCluster } from '../harness/cluster.ts';
 import { restoringOperator } from '../harness/restoring-operator.ts';
 
-test('a restore with --carry-forward retains an audit device, a deleted user and a tightened rule', async () => {
+test('a restore retains an audit device, a deleted user and a tightened rule', async () => {
   await using cluster = await TestCluster.start({
     voters: 1,
     config: { profile: { name: 'vault-compat' } },
@@ -21,11 +21,11 @@ test('a restore with --carry-forward retains an audit device, a deleted user and
   await ok('operator consistency set --outage 0');
   const rule = await ok('operator consistency show');
 
-  const price = await ok(`${restore} --dry-run`);
+  const price = await ok(`${restore} --no-carry-forward --dry-run`);
   for (const line of ['audit device siem', 'user ana, deleted', 'consistency rule, tightened'])
     expect(price).toContain(line);
-  await ok(`${restore} --yes --carry-forward`);
+  await ok(`${restore} --yes`);
   expect((await run('read auth/userpass/users/ana')).status).not.toBe(0);
   expect(await ok('operator consistency show')).toBe(rule);
-  expect(await ok(`${restore} --dry-run`)).toContain('audit device siem');
+  expect(await ok(`${restore} --no-carry-forward --dry-run`)).toContain('audit device siem');
 });

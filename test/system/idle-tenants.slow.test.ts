@@ -43,6 +43,7 @@ test("a node that starts counts all tenants' secrets, but visits only those that
     'snapshot',
     'restore',
     snapshot,
+    '--no-carry-forward',
     '--yes',
   ]);
   expect(restored).toMatchObject({ status: 0 });

@@ -170,7 +170,7 @@ describe.runIf(hasKmipClients() && hasLoopbackNetwork() && softHsmInstalled)(
       expect(readFileSync(snapshot).includes(CARD)).toBe(false);
       const operator = await cluster.client();
       await operator.call('kmip.deleteScope', { mount: 'kmip', scope: 'restored', force: true });
-      await command('operator', 'snapshot', 'restore', snapshot, '--yes');
+      await command('operator', 'snapshot', 'restore', snapshot, '--no-carry-forward', '--yes');
       await cluster.untilSettled();
       const after = await connect('other', 'restored', REPLICA);
       expect(await insist(() => go(after, 'read', 'card'), 'the replica is restored')).toBe(CARD);

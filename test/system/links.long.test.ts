@@ -38,7 +38,7 @@ test('links work at every node, after a change of leader and after each kind of 
   await readEverywhere('db2');
 
   await run('kv withdraw-link secret/db secret/api');
-  await run(`operator snapshot restore ${snapshot} --yes`);
+  await run(`operator snapshot restore ${snapshot} --no-carry-forward --yes`);
   await readEverywhere('db1');
   await run('kv patch secret/db host=db3');
   await readEverywhere('db3');

@@ -72,7 +72,14 @@ test('tenants outlast rotations, a killed leader, a lost disk and a restore, on 
     [later, now],
   ] as const) {
     expect(
-      await strongroom(cluster, ['operator', 'snapshot', 'restore', '--yes', file]),
+      await strongroom(cluster, [
+        'operator',
+        'snapshot',
+        'restore',
+        '--no-carry-forward',
+        '--yes',
+        file,
+      ]),
     ).toMatchObject({ status: 0 });
     await cluster.untilSettled();
     await expectEverywhere(cluster, client, expected);

@@ -97,7 +97,8 @@ describe('what operators do to a running cluster', () => {
     await client.call('token.revokeSelf', {}, { token: revoked });
     await client.call('token.revokeSelf', {}, { token: parent });
     const late = await made({ policies: ['root'] });
-    await expect(client.restoreSnapshot(streamOf(saved), { token: late })).rejects.toMatchObject({
+    const asItIs = { token: late, carryForward: false };
+    await expect(client.restoreSnapshot(streamOf(saved), asItIs)).rejects.toMatchObject({
       code: 'cluster.change-refused',
     });
 

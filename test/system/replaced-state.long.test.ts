@@ -7,7 +7,7 @@ import { SoftHsm, softHsmInstalled } from '../harness/softhsm.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
 import { askedBy, foundGuarded } from '../server/keys/dual-control/guarded-cluster.ts';
 
-test('the next leader carries forward after the state was erased, even without waiting time or flag', async () => {
+test('the next leader carries forward after the state was erased, even without a waiting time', async () => {
   const config = { log: { level: 'info' } } as const;
   await using cluster = await TestCluster.start({ voters: 3, config });
   const { client, ok, encrypt, states } = await restoringOperator(cluster);
@@ -26,7 +26,7 @@ test('the next leader carries forward after the state was erased, even without w
     const logs = await Promise.all(nodes.map((node) => node.log()));
     return nodes[logs.findIndex((log) => log.includes('Erased the replaced state'))];
   };
-  const first = succeeds(client.restoreSnapshot(Readable.from(chunks), { carryForward: true }));
+  const first = succeeds(client.restoreSnapshot(Readable.from(chunks)));
   await expect.poll(restoring, { interval: 5 }).toBeDefined();
   await (await restoring())?.stop('SIGKILL');
   expect(await first).toBe(false);
@@ -48,7 +48,7 @@ test('taking a restore back returns the tokens and users that it ended, and none
   await ok('write auth/userpass/users/newer password=a-long-password');
   const tokens = [await create(), older, await create(older)];
 
-  const output = await ok(`${restore} --yes`);
+  const output = await ok(`${restore} --no-carry-forward --yes`);
   await client.call('token.revoke', { token: older });
   await ok('delete auth/userpass/users/older');
   const takeBack = advised(output, 'operator snapshot take-back');
@@ -71,12 +71,12 @@ test('a deleted user stays deleted if too old a snapshot is restored before the 
   const right = await save();
   await client.call('userpass.deleteUser', { mount, user: 'bob' });
 
-  await ok(`${tooOld} --carry-forward --yes`);
-  await ok(`${right} --carry-forward --yes`);
+  await ok(`${tooOld} --yes`);
+  await ok(`${right} --yes`);
   expect([await exists('alice'), await exists('bob')]).toEqual([true, false]);
 
-  await ok(`${tooOld} --yes`);
-  const output = await ok(`${right} --yes`);
+  await ok(`${tooOld} --no-carry-forward --yes`);
+  const output = await ok(`${right} --no-carry-forward --yes`);
   expect(output).toContain('bob');
   await ok(advised(output, 'operator snapshot carry-forward'));
   expect([await exists('alice'), await exists('bob')]).toEqual([true, false]);
@@ -101,7 +101,7 @@ test('a later carry-forward succeeds, and names the undone grants that may have 
   await put('ana', 'token_policies=writer,guard,blocked');
   await put('bo', 'token_policies=writer,guard');
   await put('cy', 'token_policies=writer,blocked');
-  await ok(`${restore} --yes`);
+  await ok(`${restore} --no-carry-forward --yes`);
   await put('bo', 'password=another-long-password');
 
   const [id = ''] = await states();
@@ -136,7 +136,7 @@ test.runIf(hasPostgres)(
     const restore = await save();
     await ok('delete database/static-roles/reports');
     await connect(1);
-    await ok(`${restore} --yes`);
+    await ok(`${restore} --no-carry-forward --yes`);
     await ok('write -f database/rotate-role/reports');
 
     const carry = `operator snapshot carry-forward ${(await states()).join()}`;
@@ -155,19 +155,19 @@ test.runIf(hasPostgres)(
   },
 );
 
-test('a deleted namespace waits after a restore with the flag, serves after one without, and leaves nothing to repair', async () => {
+test('a deleted namespace waits after a restore, serves after one that carries nothing, and leaves nothing to repair', async () => {
   await using cluster = await TestCluster.start({ voters: 1 });
   const { client, ok, save, doctor } = await restoringOperator(cluster);
   await client.call('namespace.create', { path: 'team' });
   const restore = await save();
   await client.call('namespace.delete', { path: 'team' });
   await client.call('deleted.purge', { items: ['team'] });
-  for (const flags of [' --carry-forward', '']) {
+  for (const flags of ['', ' --no-carry-forward']) {
     const output = await ok(`${restore}${flags} --yes`);
     expect(output).toContain('namespace team, deleted');
     expect(output).not.toContain('snapshot carry-forward');
     expect(await doctor()).toEqual([]);
-    expect(await ok(flags ? 'deleted list' : 'namespace list')).toContain('team');
+    expect(await ok(flags ? 'namespace list' : 'deleted list')).toContain('team');
   }
 });
 
@@ -180,10 +180,10 @@ test('a restore undoes an unmount with all key versions, and the next backup is 
   const restore = await save();
   const newer = await encrypt('cards');
   await ok('secrets disable transit --yes');
-  await ok(`${restore} --carry-forward --yes`);
+  await ok(`${restore} --yes`);
   await ok('deleted undelete transit');
   await ok('operator backup');
-  await ok(`operator snapshot restore ${to} --yes`);
+  await ok(`operator snapshot restore ${to} --no-carry-forward --yes`);
   expect([await older(), await newer()]).toEqual([true, true]);
   expect(await states()).toHaveLength(2);
   expect(await doctor()).toEqual([]);
@@ -192,14 +192,14 @@ test('a restore undoes an unmount with all key versions, and the next backup is 
 test('further restores push out only states of which nothing is missing, and a purge erases one', async () => {
   await using cluster = await TestCluster.start({ voters: 1 });
   const { ok, save, encrypt, states } = await restoringOperator(cluster);
-  const restore = `${await save()} --yes`;
+  const restore = `${await save()} --no-carry-forward --yes`;
   await ok('secrets enable transit');
   const decrypts = await encrypt('cards');
   for (let count = 0; count < 5; count++) await ok(restore);
   const [first, ...others] = await states();
   expect(others).toHaveLength(3);
   await ok(`operator snapshot carry-forward ${first}`);
-  await ok(`deleted purge state-${first} --yes`);
+  await ok(`deleted purge state-${first} --no-carry-forward --yes`);
   await expect.poll(states).toEqual(others);
   expect(await decrypts()).toBe(true);
 
@@ -232,11 +232,11 @@ test.runIf(softHsmInstalled)(
     const restore = await save();
     for (let count = 0; count < 3; count++) await client.call('seal.rotateKeyring', {});
     const decrypts = await encrypt('cards');
-    await ok(`${restore} --carry-forward --yes`);
+    await ok(`${restore} --yes`);
     expect(await decrypts()).toBe(true);
     for (let count = 0; count < 3; count++) await client.call('seal.rotateKeyring', {});
     const decryptsLater = await encrypt('later');
-    const output = await ok(`${restore} --yes`);
+    const output = await ok(`${restore} --no-carry-forward --yes`);
 
     await client.call('seal.rotateKeyring', {});
     const next = await slotOf('new');
@@ -261,10 +261,10 @@ test.runIf(softHsmInstalled)(
     const { root, save, grant, consented } = await foundGuarded();
     const file = await save();
     const restore = (options: object) => root.restoreSnapshot(Readable.from([file]), options);
-    await restore({ dryRun: true, carryForward: true });
-    await grant(await askedBy(restore({ carryForward: true })));
-    await askedBy(restore({}));
-    await consented(() => restore({}));
+    await restore({ dryRun: true });
+    await grant(await askedBy(restore({})));
+    await askedBy(restore({ carryForward: false }));
+    await consented(() => restore({ carryForward: false }));
     const id = (await root.call('cluster.replacedStates', {})).states[0]?.id ?? '';
     await consented(() => root.call('cluster.carryForward', { id }));
     expect(await consented(() => restore({ replacedState: id }))).toBeGreaterThan(0);
@@ -279,7 +279,7 @@ test('carrying names a deleted user who was written again, and a rewrap is no su
   for (const name of ['ana', 'bob']) await put(name);
   const restore = await save();
   for (const name of ['ana', 'bob']) await ok(`delete auth/userpass/users/${name}`);
-  const output = await ok(`${restore} --yes`);
+  const output = await ok(`${restore} --no-carry-forward --yes`);
   await client.call('seal.rotateKeyring', {});
   await expect.poll(() => cluster.node(1).log()).toMatch(/rewrapped\W+[1-9]/);
   for (const name of ['ana', 'cyd']) await put(name);

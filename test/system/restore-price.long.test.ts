@@ -27,7 +27,7 @@ async function connectDatabase({ client, ok }: Operator, server: Postgres) {
   };
 }
 
-test.runIf(hasPostgres).each(['the flag', "doctor's command", 'taking it back'])(
+test.runIf(hasPostgres).each(['default', "doctor's command", 'taking it back'])(
   'newer keys, passwords and leases outlast a restore by %s',
   async (way) => {
     await using server = await startPostgres();
@@ -50,26 +50,26 @@ test.runIf(hasPostgres).each(['the flag', "doctor's command", 'taking it back'])
     await client.call('database.rotateRoot', { mount, name: 'main' });
     await client.call('seal.rotateRoot', {});
 
-    const price = await ok(`${restore} --dry-run`);
+    const price = await ok(`${restore} --no-carry-forward --dry-run`);
     for (const name of ['cards', 'files', 'shop', 'main', 'creds/app'])
       expect(price).toContain(name);
     expect((await client.kv.get('app')).data).toEqual({ is: 'new' });
 
-    const output = await ok(`${restore} --yes${way === 'the flag' ? ' --carry-forward' : ''}`);
+    const output = await ok(`${restore} --yes${way === 'default' ? '' : ' --no-carry-forward'}`);
     expect(output).toContain('cards');
     expect((await client.kv.get('app')).data).toEqual({ is: 'old' });
     const recover = async () => {
       for (const decrypts of held) expect(await decrypts()).toBe(false);
       await client.call('seal.rotateKeyring', {});
       await client.call('seal.rotateRoot', {});
-      await ok(`${restore} --yes`);
+      await ok(`${restore} --no-carry-forward --yes`);
       // This version has the number of a lost one.
       held.push(await encrypt('cards'));
       const mend = advised(output, 'operator snapshot carry-forward');
       expect(await doctor()).toContainEqual({ found: expect.stringContaining('cards'), mend });
       await ok(way === 'taking it back' ? advised(output, 'operator snapshot take-back') : mend);
     };
-    if (way !== 'the flag') await recover();
+    if (way !== 'default') await recover();
 
     expect((await client.kv.get('app')).data).toEqual({
       is: way === 'taking it back' ? 'new' : 'old',
@@ -95,7 +95,7 @@ test.runIf(hasPostgres)('leases that come back without their token are revoked',
   const ofLasting = await loginWith(0);
   const restore = await operator.save();
   const ofNewer = await loginWith(0);
-  await operator.ok(`${restore} --carry-forward --yes`);
+  await operator.ok(`${restore} --yes`);
   await expect.poll(() => works(ofLimited)).toBe(false);
   await expect.poll(() => works(ofNewer)).toBe(false);
   expect(await works(ofLasting)).toBe(true);
@@ -110,7 +110,7 @@ test.runIf(hasPostgres)(
     const { login, works } = await connectDatabase(before, server);
     const { token } = await before.client.call('token.create', {});
     const leased = await login({ token });
-    const restore = `${await before.save()} --carry-forward --yes --foreign`;
+    const restore = `${await before.save()} --yes --foreign`;
     await before.client.call('database.rotateRole', { mount, name: 'shop' });
 
     await using cluster = await TestCluster.start({ voters: 1, slots: old.slots });
@@ -121,7 +121,7 @@ test.runIf(hasPostgres)(
     expect(await doctor()).toEqual([]);
     expect(await works(leased)).toBe(true);
 
-    const output = await ok(restore.replace(' --carry-forward', ''));
+    const output = await ok(restore);
     expect(output.match(/password no longer works.*/g)).toEqual([expect.stringContaining('shop')]);
     await ok(advised(output, ''));
     expect(await ok('operator snapshot check-passwords')).toBe('Stored passwords that work: 2\n');
@@ -161,21 +161,21 @@ test('a thousand KMIP keys hide no person, looser rule or locked-out client, and
   const ids: string[] = [];
   while (ids.length < 1_010) ids.push((await creator.call(...creation())).id);
 
-  const price = await ok(`${restore} --dry-run`);
+  const price = await ok(`${restore} --no-carry-forward --dry-run`);
   expect(price).toMatch(/alice.*Keys that are lost.* 910 more.*locked out.*tapes/s);
   expect(price).toMatch(/consistency.*Keys that are lost/s);
-  const limited = await ok(`${restore} --dry-run`, restorer.token);
+  const limited = await ok(`${restore} --no-carry-forward --dry-run`, restorer.token);
   expect(limited).toContain('1010 more, of which your policies hide 1010');
   expect(limited).not.toMatch(/alice|tapes/);
 
-  expect(await ok(`${restore} --carry-forward --yes`, restorer.token)).not.toMatch(/alice|tapes/);
+  expect(await ok(`${restore} --yes`, restorer.token)).not.toMatch(/alice|tapes/);
   expect(await ok('read identity/entity/name/alice --field disabled')).toContain('true');
-  expect(await ok(`${restore} --dry-run`)).toContain('consistency');
+  expect(await ok(`${restore} --no-carry-forward --dry-run`)).toContain('consistency');
   using reader = await WireClient.open(site.addressOf(1), credential);
   for (const id of ids) expect((await reader.call('get', uid(id))).outcome).toBe('ok');
 });
 
-test.runIf(hasPostgres).each(['the flag', "doctor's command"])(
+test.runIf(hasPostgres).each(['default', "doctor's command"])(
   'narrowed and deleted roles stay so by %s, except the one that the operator names',
   async (way) => {
     await using server = await startPostgres();
@@ -197,13 +197,16 @@ test.runIf(hasPostgres).each(['the flag', "doctor's command"])(
     await client.call('database.rotateRoot', { mount, name: 'main' });
     await client.kv.put('newer', { is: 'new' });
 
-    const preview = await ok(`${restore} --dry-run`);
+    const preview = await ok(`${restore} --no-carry-forward --dry-run`);
     for (const line of ['role web, changed', 'static role shop, deleted', 'secrets: 1 created'])
       expect(preview).toContain(line);
     const carry =
-      way === 'the flag'
-        ? `${restore} --yes --carry-forward`
-        : advised(await ok(`${restore} --yes`), 'operator snapshot carry-forward');
+      way === 'default'
+        ? `${restore} --yes`
+        : advised(
+            await ok(`${restore} --no-carry-forward --yes`),
+            'operator snapshot carry-forward',
+          );
     const output = await ok(`${carry} --except database/roles/app --except database/rolls`);
     expect(output).toContain('because of --except:\n  role app, deleted');
     expect(output).toContain('database/rolls');

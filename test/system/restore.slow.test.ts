@@ -6,6 +6,7 @@ import { hasCode } from '../../src/lib/index.ts';
 import { readControlKey } from '../../src/server/cluster/lost-majority/control-key.ts';
 import { insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
+import { restoringOperator } from '../harness/restoring-operator.ts';
 
 const HOUR_MS = 3_600_000;
 let cluster: TestCluster;
@@ -115,6 +116,23 @@ test('after a restore, background jobs write again, and a stream counts the use 
   await expect(client.call('token.lookup', { accessor })).rejects.toMatchObject({
     code: expect.stringMatching(/^auth\./),
   });
+});
+
+test("our command and Vault's keep newer keys and deleted users, unless the operator declines", async () => {
+  const { run, ok, save: saveFile, encrypt } = await restoringOperator(cluster);
+  await ok('secrets enable transit --path cards');
+  await ok('auth enable userpass');
+  await ok('write auth/userpass/users/ana password=a-long-password');
+  const restore = await saveFile();
+  await ok('delete auth/userpass/users/ana');
+  const decrypts = await encrypt('newer', 'cards');
+  const hasUser = async () => (await run('read auth/userpass/users/ana')).status === 0;
+  for (const line of [`${restore} --yes`, restore.replace('operator', 'vault operator raft')]) {
+    await ok(line);
+    expect([await decrypts(), await hasUser()]).toEqual([true, false]);
+  }
+  await ok(`${restore} --no-carry-forward --yes`);
+  expect([await decrypts(), await hasUser()]).toEqual([false, true]);
 });
 
 test('the control key finishes a restore whose node was killed, and is no token otherwise', async () => {

@@ -53,8 +53,10 @@ test('the recommended administrator takes every way back with a new login, and n
   await ok('deleted undelete transit/keys/cards', ana);
   await ok(`restore key transit/cards --from ${restore.split(' ').at(-1)} --yes`, ana);
   await ok('config history auth/userpass/users/ben', ana);
-  expect((await run(`${restore} --yes`, ana)).err).toContain('Restore with --carry-forward');
-  const output = await ok(`${restore} --carry-forward --yes`, ana);
+  expect((await run(`${restore} --no-carry-forward --yes`, ana)).err).toContain(
+    'except with --no-carry-forward',
+  );
+  const output = await ok(`${restore} --yes`, ana);
   expect(await work(ana, other, cluster.rootToken)).toEqual([true, false, false]);
   expect(await ok('operator snapshot replaced', ana)).not.toContain('namespace team');
   await ok('deleted undelete team', ana);
@@ -73,8 +75,7 @@ test('a restore that would lock its caller out is refused, and changes nothing',
   await client.call('policy.put', { name: 'weak', policy: weak });
   for (const user of ['promoted', 'weak']) await add(user, ['weak']);
   const chunks = await Readable.from(client.saveSnapshot()).toArray();
-  const restore = (token: string) =>
-    client.restoreSnapshot(Readable.from(chunks), { token, carryForward: true });
+  const restore = (token: string) => client.restoreSnapshot(Readable.from(chunks), { token });
   await client.call('policy.put', { name: 'newer', policy });
   await client.call('namespace.enableAuth', { path: 'newer', type: 'userpass' });
   await add('ana', ['administrator'], 'newer');
@@ -105,11 +106,11 @@ test('a token that stays loses the policy that the restore takes from its user, 
   const restore = await save();
   await ok('write auth/userpass/users/ana token_policies=administrator,granted-since');
   const token = await logIn('ana');
-  await ok(`${restore} --carry-forward --yes`, token);
+  await ok(`${restore} --yes`, token);
   expect(await ok('token lookup', token)).not.toContain('granted-since');
   await client.call('token.renewSelf', {}, { token });
   const { states } = await client.call('cluster.replacedStates', {}, { token });
-  await ok(`operator snapshot take-back ${states[0]?.id} --carry-forward --yes`, token);
+  await ok(`operator snapshot take-back ${states[0]?.id} --yes`, token);
   expect(await work(token)).toEqual([true]);
 });
 
@@ -122,7 +123,7 @@ test('the repeat of an interrupted restore keeps the token and the exceptions of
   const restore = await save();
   await client.call('userpass.deleteUser', { mount: 'userpass', user: 'ben' });
   const ana = await logIn('ana');
-  const first = run(`${restore} --carry-forward --except auth/userpass/users/ben --yes`, ana);
+  const first = run(`${restore} --except auth/userpass/users/ben --yes`, ana);
   const node = cluster.node(1);
   await expect.poll(() => node.log(), { interval: 5 }).toContain('Erased the replaced state');
   await node.stop('SIGKILL');
@@ -143,8 +144,7 @@ test.runIf(softHsmInstalled)(
     await root.call('token.revoke', { token: rootToken });
     const token = await logIn('ana');
     const ana = await clientOf(token);
-    const restore = (options: object) =>
-      ana.restoreSnapshot(Readable.from([file]), { carryForward: true, ...options });
+    const restore = (options: object) => ana.restoreSnapshot(Readable.from([file]), options);
     await consented(() => restore({}));
     const id = (await ana.call('cluster.replacedStates', {})).states[0]?.id ?? '';
     await consented(() => ana.call('cluster.carryForward', { id, inSteps: true }));

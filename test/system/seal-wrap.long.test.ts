@@ -229,6 +229,7 @@ test.skipIf(!softHsmInstalled)(
 
     // An earlier backup brings the lost mount and its key back.
     await client.restoreSnapshot(createReadStream(`${to}/${before}`), {
+      carryForward: false,
       shares: shares.slice(0, 2),
     });
     await client.call('namespace.unmount', { path: 'bank' });

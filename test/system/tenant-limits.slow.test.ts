@@ -47,7 +47,7 @@ test("a tenant's limit and usage outlast a restart and a restore, and its metric
   expect((await bytesOf()) ?? 0).toBeCloseTo(bytes ?? 0, -3.5);
   expect(await codeOfPut()).toBe('namespace.over-limit');
 
-  await run('operator', 'snapshot', 'restore', snapshot, '--carry-forward', '--yes');
+  await run('operator', 'snapshot', 'restore', snapshot, '--yes');
   expect(await codeOfPut()).toBe('namespace.over-limit');
   expect((await bytesOf()) ?? 0).toBeCloseTo(bytes ?? 0, -3.5);
 });

@@ -69,7 +69,7 @@ test.runIf(hasTerraform)(
 
     // A whole restore would have been the worse way back, because it loses newer secrets.
     await send('apps/data/newer', { data: { password: 'second' } });
-    await node.run(['operator', 'snapshot', 'restore', backup, '--yes']);
+    await node.run(['operator', 'snapshot', 'restore', backup, '--no-carry-forward', '--yes']);
     expect(await undo('apps/newer', '--yes')).toEqual(['undone apps/newer']);
     expect((await send('apps/data/newer')).data.data).toEqual({ password: 'second' });
   },

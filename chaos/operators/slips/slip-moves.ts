@@ -39,8 +39,8 @@ export const slipMoves: readonly SlipMove[] = [
   { name: 'undelete', weight: 3, play: (world) => followAdvice(world, 'undelete') },
   { name: 'purge', weight: 2, play: purge },
   { name: 'restore-item', weight: 3, play: restoreItem },
-  { name: 'restore-plain', weight: 2, play: (world) => restore(world, '--yes') },
-  { name: 'restore-carrying', weight: 2, play: (world) => restore(world, '--carry-forward --yes') },
+  { name: 'restore-plain', weight: 2, play: (world) => restore(world, '--no-carry-forward --yes') },
+  { name: 'restore-carrying', weight: 2, play: (world) => restore(world, '--yes') },
   { name: 'carry-forward', weight: 1, play: (world) => followAdvice(world, 'carry-forward') },
   { name: 'take-back', weight: 1, play: takeBack },
   { name: 'rotate-and-crash', weight: 1, play: rotateAndCrash },
@@ -187,7 +187,7 @@ function restore(world: World, flags: string): Promise<void> {
 
 async function takeBack(world: World): Promise<void> {
   const { states } = await world.call('cluster.replacedStates', {});
-  await replaceState(world, `take-back ${oneOf(world, states).id} --carry-forward --yes`);
+  await replaceState(world, `take-back ${oneOf(world, states).id} --yes`);
 }
 
 /** No earlier move is a reason to refuse a whole restore. */

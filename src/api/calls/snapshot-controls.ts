@@ -23,10 +23,12 @@ export interface RestoreOptions {
   readonly shares: readonly string[];
   /** Whether tokens that have ended since the snapshot was taken become valid again. */
   readonly reviveTokens: boolean;
-  /** Whether only the report is made. An earlier release refuses this and the next three options. */
+  /** Whether only the report is made. A release before 0.3.0 refuses this. */
   readonly dryRun?: boolean;
-  /** Whether newer keys, passwords, leases and revocations are kept. */
+  /** Names the default, in which newer keys, passwords, leases and revocations are kept. */
   readonly carryForward?: boolean;
+  /** Whether the snapshot is taken as it is. */
+  readonly noCarryForward?: boolean;
   /** Whether the snapshot's cluster still runs, so that this one must not contact its servers by itself. */
   readonly rehearsal?: boolean;
   /** The id of a replaced state, which is restored instead of a file. */

@@ -61,8 +61,8 @@ async function* chunksOf(
   rest: ReturnType<typeof messagesOf>,
 ): AsyncGenerator<Uint8Array> {
   if (first.length > 0) yield first;
-  for await (const { data, dryRun, carryForward, rehearsal, except } of rest) {
-    if (dryRun || carryForward || rehearsal || except.length > 0)
+  for await (const { data, dryRun, carryForward, noCarryForward, rehearsal, except } of rest) {
+    if (dryRun || carryForward || noCarryForward || rehearsal || except.length > 0)
       throw invalidRequest('Only the first message of a restore may have options');
     yield data;
   }

@@ -36,7 +36,7 @@ export function renderAftermath(report: messages.ClusterRestoreReport): string {
     id === ''
       ? [`The replaced state was not kept, because ${whyNotKept}.`]
       : [
-          `The replaced state is kept for ${durationText(keptForMs)}. To return to it: strongroom operator snapshot take-back ${id} --carry-forward --yes`,
+          `The replaced state is kept for ${durationText(keptForMs)}. To return to it: strongroom operator snapshot take-back ${id} --yes`,
         ];
   for (const state of statesToCarry.toReversed()) {
     const lost =

@@ -150,7 +150,7 @@ it('nothing stays open if a client disconnects before the first piece of a snaps
   expect((await fetch(at(PATH))).status).toBe(200);
 });
 
-it('a dry run and carrying forward have their own paths, and are never ignored on another', async () => {
+it('a dry run has its own path, and is never ignored on another', async () => {
   api = await start();
   const report = { groups: [], replacedState: '', keptForMs: 0, whyNotKept: '', statesToCarry: [] };
   const seen: RestoreOptions[] = [];
@@ -162,12 +162,14 @@ it('a dry run and carrying forward have their own paths, and are never ignored o
   };
   Object.assign(api.snapshots, { restore });
   const post = (rest: string) => fetch(at(PATH + rest), { method: 'POST', body: 'a snapshot' });
-  for (const rest of ['?dry_run=true', '-force?carry_forward=true', '-carry-forward?dry_run=true'])
+  for (const rest of ['?dry_run=true', '-carry-forward?dry_run=true'])
     expect((await post(rest)).status).toBe(400);
   expect(await (await post('-dry-run')).json()).toMatchObject({ data: { dry_run: true } });
   expect((await post('-carry-forward?force=true')).status).toBe(200);
+  expect((await post('-force?carry_forward=false')).status).toBe(204);
   expect(seen).toMatchObject([
-    { dryRun: true, carryForward: false, foreign: false },
+    { dryRun: true, noCarryForward: false, foreign: false },
     { dryRun: false, carryForward: true, foreign: true },
+    { dryRun: false, noCarryForward: true, foreign: true },
   ]);
 });

@@ -64,7 +64,7 @@ it.runIf(hasKubernetes)(
     expect(await passwords()).toEqual(['plaintext-first', 'plaintext-second']);
 
     // The guide's rescue, after a restore has removed version 2.
-    await kms.shell('strongroom operator snapshot restore v1.snapshot --yes');
+    await kms.shell('strongroom operator snapshot restore v1.snapshot --no-carry-forward --yes');
     await vi.waitFor(
       () =>
         expect(shell('kubectl get --raw /healthz/kms-providers')).rejects.toThrow(

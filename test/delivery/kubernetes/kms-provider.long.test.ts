@@ -72,7 +72,7 @@ it('providers agree on a key id that never returns, and never stands for other k
     await expect(first.decrypt({ ...old, id })).rejects.toThrow(/did not issue|authentication/);
 
   await first.program.kill();
-  await shell('strongroom operator snapshot restore v1.snapshot --yes');
+  await shell('strongroom operator snapshot restore v1.snapshot --no-carry-forward --yes');
   first = await connectProvider(args, first.folder);
   await expect.poll(first.status).toEqual(unhealthy(/has lost the key.*version 3/));
   expect(await first.decrypt(old)).toEqual(SEED);

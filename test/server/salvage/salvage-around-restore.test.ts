@@ -36,7 +36,7 @@ async function recordRestore() {
     return node.apply(transaction);
   };
   await write(2);
-  await node.restore(file);
+  await node.restore(file, { noCarryForward: true });
   await write(3);
   await write(4);
   const [before, begin, clear, fill, finish, after, last] = steps;

@@ -93,7 +93,9 @@ export const backupCases: readonly Case<ProductionCluster>[] = [
       await withRightsIn(c, 'transit', async () => {
         await c.type('strongroom operator snapshot save before.snapshot');
         await c.type('strongroom transit create cards');
-        await c.type('strongroom operator snapshot restore before.snapshot --yes');
+        await c.type(
+          'strongroom operator snapshot restore before.snapshot --no-carry-forward --yes',
+        );
         await mend('replaced-states', /cards/, (advice) => advice.run());
       });
       await removeMount(c, 'transit');
@@ -110,7 +112,9 @@ export const backupCases: readonly Case<ProductionCluster>[] = [
       await rewrite(c.node('vault-1').configFile, join(c.folder, 'damaged.snapshot'), (store) =>
         damage(store, (written) => written === revision),
       );
-      await c.type('strongroom operator snapshot restore damaged.snapshot --yes');
+      await c.type(
+        'strongroom operator snapshot restore damaged.snapshot --no-carry-forward --yes',
+      );
       let doctor = `STRONGROOM_TOKEN=${token} strongroom doctor`;
       await mend(
         'records',

@@ -30,8 +30,8 @@ export function snapshotRoutes(controls: SnapshotControls): readonly DirectRoute
       template: PATH,
       respond: (call) => saveSnapshot(call, controls),
     },
-    upload('', { foreign: false, dryRun: false, carryForward: false, except: [] }),
-    upload('-force', { foreign: true, dryRun: false, carryForward: false, except: [] }),
+    upload('', { foreign: false, dryRun: false, except: [] }),
+    upload('-force', { foreign: true, dryRun: false, except: [] }),
     // These are paths, because an older leader would ignore a parameter, and restore without it.
     upload('-dry-run', { dryRun: true, except: [] }),
     upload('-carry-forward', { dryRun: false, carryForward: true, except: [] }),
@@ -42,14 +42,19 @@ export function snapshotRoutes(controls: SnapshotControls): readonly DirectRoute
 /** @param fixed the options that the path decides. */
 async function restore(call: HttpCall, controls: SnapshotControls, fixed: Partial<RestoreOptions>) {
   const has = (name: string) => call.query.flag(name) ?? false;
-  const asked = { dryRun: has('dry_run'), carryForward: has('carry_forward') };
+  const carries = call.query.flag('carry_forward');
+  const asked = {
+    dryRun: has('dry_run'),
+    carryForward: carries === true,
+    noCarryForward: carries === false,
+  };
   const flags = { foreign: fixed.foreign ?? has('force'), reviveTokens: has('revive_tokens') };
   const except = call.query.list('except') ?? [];
   const options = { ...asked, ...flags, shares: [], except, ...fixed };
   if (except.length > options.except.length)
     throw invalidRequest(`Nothing was restored: use ${PATH}-carry-forward-except`);
-  if ((asked.dryRun && !options.dryRun) || (asked.carryForward && !options.carryForward))
-    throw invalidRequest(`Nothing was restored: use ${PATH}-dry-run or ${PATH}-carry-forward`);
+  if (asked.dryRun && !options.dryRun)
+    throw invalidRequest(`Nothing was restored: use ${PATH}-dry-run`);
   const wantsReport = options.dryRun || options.carryForward || has('report');
   // With an unusual spelling of the path, the upload was not recognised as a stream, so its body is already in memory.
   const { body, pieces = Readable.from([body]) } = call.parts.request;

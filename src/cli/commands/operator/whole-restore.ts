@@ -32,7 +32,8 @@ const exceptFlag = {
 
 export const restoreFlags = {
   '--dry-run': 'only list what would be lost, or become valid again',
-  '--carry-forward': 'keep newer keys, passwords, leases and revocations',
+  '--carry-forward': 'keep newer keys, passwords, leases and revocations (the default)',
+  '--no-carry-forward': 'take the snapshot as it is: lose newer keys, and undo revocations',
   ...exceptFlag,
   '--yes': 'confirm that everything else written since then is lost',
   '--revive-tokens': 'also restore tokens that have expired or been revoked since then',
@@ -72,7 +73,7 @@ export async function restore(
   const dryRun = options.flag('dry-run');
   if (!options.flag('yes') && !dryRun)
     throw usageError(
-      'Cannot restore without --yes: everything written since the snapshot is lost. --dry-run lists the keys, passwords and revocations among it, and --carry-forward keeps them',
+      'Cannot restore without --yes: secrets and other data written since the snapshot are lost. --dry-run lists what goes back, and what stays',
     );
   const client = await cli.client();
   const result: { warnings?: string[]; report?: messages.ClusterRestoreReport } = {};
@@ -89,7 +90,7 @@ export async function restore(
     foreign: options.flag('foreign'),
     shares: await readShares(io, options.list('shares-from')),
     reviveTokens: options.flag('revive-tokens'),
-    carryForward: options.flag('carry-forward'),
+    carryForward: options.has('carry-forward') ? options.flag('carry-forward') : undefined,
     except: options.list('except'),
     rehearsal: options.flag('rehearsal'),
     dryRun,

@@ -62,7 +62,7 @@ export function compareAuditDevices(
     readerOf(staged)(DEVICES_RECORD),
   );
   if (added.length > 0) carriedTo?.set(DEVICES_RECORD, record);
-  const advice = carriedTo ? '' : ' (after a restore without --carry-forward, enable it again)';
+  const advice = carriedTo ? '' : ' (after a restore with --no-carry-forward, enable it again)';
   for (const name of added) {
     const what = `audit device ${name}, enabled${advice}`;
     report.add(

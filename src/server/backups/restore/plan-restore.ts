@@ -34,7 +34,6 @@ const STAYS_OFF =
 
 export interface RestorePlan {
   readonly revivesTokens: boolean;
-  /** A repeat carries forward if the interrupted attempt did, so that a forgotten flag loses nothing. */
   readonly carriesForward: boolean;
   /** The paths that are not carried forward. A repeat has those of the interrupted attempt. */
   readonly except: readonly string[];
@@ -58,10 +57,10 @@ export async function planRestore(
     throw invalidRequest("Cannot rehearse with this cluster's own snapshot: use a new cluster");
   const isRepeat = interruptedRestore(deps.store) !== undefined;
   const begun = deps.replaced.list().find(({ phase }) => phase !== 'kept');
-  const carriesForward = request.carryForward === true || begun?.carriesForward === true;
+  const carriesForward = mustCarry(request, isRepeat ? begun?.carriesForward === true : undefined);
   const except = (begun?.carriesForward === true ? begun : request).except ?? [];
   if (except.length > 0 && !carriesForward)
-    throw invalidRequest('Cannot restore: --except needs --carry-forward');
+    throw invalidRequest('Cannot use --except in a restore that carries nothing forward');
   if (request.except?.some((path) => !except.includes(path)) === true)
     request.onWarning?.('Only the exceptions of the interrupted restore apply');
   const mayKeep = allows(deps.allowedFormat(), 'replacedStates');
@@ -99,6 +98,20 @@ export async function planRestore(
   };
 }
 
+/**
+ * Every restore carries forward unless its caller declines. A repeat also follows the interrupted attempt, because that
+ * may have erased the present state: it has nothing to carry without a copy, and would lose keys with a temporary one.
+ * @param didCarry the choice of the interrupted attempt, if there is one.
+ */
+function mustCarry(request: RestoreRequest, didCarry: boolean | undefined): boolean {
+  const { carryForward = false, noCarryForward = false } = request;
+  if (carryForward && noCarryForward)
+    throw invalidRequest('Cannot restore both with and without carrying forward');
+  if (didCarry === true && noCarryForward)
+    request.onWarning?.('The interrupted restore carried forward, so its repeat does too');
+  return carryForward || (didCarry ?? !noCarryForward);
+}
+
 /** Why a restore cannot begin; undefined if it can. */
 export function refusalOf(
   deps: RestoreDeps,
@@ -117,9 +130,9 @@ export function refusalOf(
     !mayKeep &&
     !outlasts(deps, source.store, token)
   )
-    return 'Cannot restore: your own token would be gone afterwards, because it is newer than the snapshot or has limited uses. Restore with --carry-forward, which keeps a service token with unlimited uses and sudo on sys/storage/raft/snapshot, or use an older token. --revive-tokens brings back every token of the snapshot, including those revoked since';
+    return 'Cannot restore: your own token would be gone afterwards, because it is newer than the snapshot or has limited uses. Use an older token. A service token with unlimited uses and sudo on sys/storage/raft/snapshot also stays, except with --no-carry-forward. --revive-tokens brings back every token of the snapshot, including those revoked since';
   if (carriesForward && copy === undefined)
-    return `Cannot carry forward: that needs a copy of the replaced state, and ${whyNoCopy}. Nothing was changed. The restore works without --carry-forward, and then loses newer keys`;
+    return `Cannot carry forward: that needs a copy of the replaced state, and ${whyNoCopy}. Nothing was changed. With --no-carry-forward, the restore works, but loses newer keys and undoes revocations`;
   return undefined;
 }
 

@@ -1,7 +1,7 @@
 /**
  * One attempt to restore a staged state. After its marker has closed the fence, it
  *
- * 1. compares the present state with the staged one, and carries the differences into that if it is asked to;
+ * 1. compares the present state with the staged one, and carries the differences into that, unless the caller declines;
  * 2. copies the present state, and records that the copy is complete;
  * 3. replaces the present state.
  *
@@ -373,13 +373,13 @@ export class RestoreAttempt {
     return 'A voter has no space left for the copy of the replaced state. That cancels the interrupted restore, which has changed nothing. Then restore again: without more space, no state is kept';
   }
 
-  /** The flag promises that no key is lost, so a key or password that cannot be carried has to stay in the replaced state. */
+  /** Carrying forward promises that no key is lost, so a key or password that cannot be carried has to stay in the replaced state. */
   #refusalForKeys(): string | undefined {
     const { carriesForward, isIntact, copy } = this.#plan;
     if (!carriesForward || !this.#mayLoseKeys || copy?.waitingMs !== 0) return undefined;
     if (!isIntact)
       return 'Cannot carry every key forward, so the restore stays interrupted and keeps its copy of them. Check that the HSMs work, and repeat it with the snapshot that it began with';
-    return 'Cannot carry every key forward (see --dry-run), and this cluster keeps no replaced state. Nothing was changed. Finish the upgrade and set a waiting time for deleted items, or omit --carry-forward';
+    return 'Cannot carry every key forward (see --dry-run), and this cluster keeps no replaced state. Nothing was changed. Finish the upgrade and set a waiting time for deleted items, or accept the loss with --no-carry-forward';
   }
 
   /** A new cluster knows no newer passwords, so only their servers can tell which ones are outdated. */

@@ -40,16 +40,20 @@ export async function restorePermit(
       facts.sha256 === undefined
         ? 'The state before an earlier restore replaces all secrets, policies and namespaces.'
         : 'This snapshot replaces all secrets, policies and namespaces. Compare its SHA-256 with that of a backup that you trust.';
+    const { carryForward = false } = facts;
+    const newer = carryForward
+      ? 'Newer keys, passwords, leases and revocations stay.'
+      : 'Nothing is carried forward: newer keys, passwords and leases are lost, and access that was removed since returns.';
     return await ask({
       effects,
       terms: {
-        grant: `The whole cluster goes back to the state of ${quotedNames(facts.takenAt)}${facts.foreign === true ? ', which may be of another cluster' : ''}.${keepsToken ? " The requester's newer token stays valid." : ''}`,
+        grant: `The whole cluster goes back to the state of ${quotedNames(facts.takenAt)}${facts.foreign === true ? ', which may be of another cluster' : ''}. ${newer}${keepsToken ? " The requester's newer token stays valid." : ''}`,
         lifetime: 'This lasts until another restore.',
       },
       consequence: keepsNoState
-        ? `${replaces} The replaced state is not kept, so this cannot be taken back.`
-        : replaces,
-      facts: { ...facts },
+        ? `${replaces} ${newer} The replaced state is not kept, so this cannot be taken back.`
+        : `${replaces} ${newer}`,
+      facts: { ...facts, carryForward },
       along: { reads: [], writes: [{ kind: 'put', key: systemKey(CONSENTED_RECORD), value }] },
     });
   }

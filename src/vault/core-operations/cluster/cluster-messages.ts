@@ -293,7 +293,8 @@ export const restoreSnapshotRequest = {
   },
   carryForward: {
     type: 'bool',
-    about: 'In the first message only: keep newer keys, passwords, leases and revocations',
+    about:
+      'In the first message only: keep newer keys, passwords, leases and revocations, which is the default',
   },
   rehearsal: {
     type: 'bool',
@@ -306,4 +307,10 @@ export const restoreSnapshotRequest = {
     about: 'In the first message only: restore the replaced state with this id instead of a file',
   },
   except,
+  noCarryForward: {
+    type: 'bool',
+    since: '0.5.0',
+    about:
+      'In the first message only: take the snapshot as it is, which loses newer keys and undoes revocations',
+  },
 } as const satisfies MessageSpec;

@@ -68,7 +68,7 @@ test(
     expect(destroyed.outcome).toBe('ok ok ItemNotFound');
     await root.call('kmip.revokeCredential', { ...inRole, serialNumber: stolen.serialNumber });
     expect((await thief.call('locate')).message).toContain('revoked');
-    await root.restoreSnapshot(Readable.from([snapshot]));
+    await root.restoreSnapshot(Readable.from([snapshot]), { carryForward: false });
     const get = async (identity: typeof credential) => {
       using again = await WireClient.open(address, identity);
       return await again.call('get', id);
@@ -100,7 +100,10 @@ test(
     await using fresh = await TestCluster.start({ voters: 1, slots, config: { processes: 2 } });
     const replaced = await storeKey(fresh);
     using stranger = await WireClient.open(replaced.address, replaced.credential);
-    await replaced.root.restoreSnapshot(Readable.from([snapshot]), { foreign: true });
+    await replaced.root.restoreSnapshot(Readable.from([snapshot]), {
+      foreign: true,
+      carryForward: false,
+    });
     const get = async () => {
       using client = await WireClient.open(replaced.address, credential);
       return (await client.call('get', uid(key.id))).bytes('KeyMaterial');

@@ -48,7 +48,8 @@ async function start(failing = '') {
   };
   const node = await startKeeper(undefined, { goingBack, restores });
   const file = await node.save();
-  await node.restore(file);
+  const restore = () => node.restore(file, { noCarryForward: true });
+  await restore();
   firstMounts.length = 0;
   const replaced = new ReplacedStates({ ...node, clusterId: CLUSTER_ID });
   const deps = { ...node, replaced, participation: node, clock: { ...systemClock, after } };
@@ -62,7 +63,7 @@ async function start(failing = '') {
   };
   const step = { id: replaced.list()[0]?.id ?? '', except: [], inSteps: true };
   const losses = () => replaced.list()[0]?.losses;
-  return { newLeader, step, carried, firstMounts, losses, restore: () => node.restore(file) };
+  return { newLeader, step, carried, firstMounts, losses, restore };
 }
 
 it('a listing names each loss once, although the leader changes within a mount', async () => {

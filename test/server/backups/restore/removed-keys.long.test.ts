@@ -26,7 +26,7 @@ test.each(['take-back', 'carry-forward'])(
     const present = await issuers();
     const newer = await encrypt('newer');
 
-    const output = await ok(`${restore} --yes`);
+    const output = await ok(`${restore} --no-carry-forward --yes`);
     expect(output).toContain('transit key cards, deleted');
     expect(await purged()).toBe(true);
     const later = await encrypt('later');
@@ -49,12 +49,12 @@ test('a key that a restore has lost does not count as deleted, but one that was 
   const restore = await save();
   await ok('secrets enable transit --path newer');
   const carried = [await encrypt('cards'), await encrypt('cards', 'newer')];
-  await ok(`${restore} --carry-forward --yes`);
-  await takeBack(await ok(`${restore} --yes`));
+  await ok(`${restore} --yes`);
+  await takeBack(await ok(`${restore} --no-carry-forward --yes`));
   for (const decrypts of carried) expect(await decrypts()).toBe(true);
 
   const decrypts = await encrypt('files');
-  const output = await ok(`${restore} --carry-forward --yes`);
+  const output = await ok(`${restore} --yes`);
   await ok('write transit/keys/files/config deletion_allowed=true');
   await ok('delete transit/keys/files');
   await ok('deleted purge transit/keys/files --yes');
@@ -74,18 +74,18 @@ test('a lost key that was recovered and deleted stays deleted, and a take-back n
     'write transit/keys/cards/config deletion_allowed=true exportable=true allow_plaintext_backup=true',
   );
   const backup = await ok('read transit/backup/cards --field backup');
-  await ok(`${first} --yes`);
+  await ok(`${first} --no-carry-forward --yes`);
   await ok(`write transit/restore/cards backup=${backup.trim()}`);
   const second = await save();
   await ok('delete transit/keys/cards');
-  await ok(`${second} --carry-forward --yes`);
+  await ok(`${second} --yes`);
   expect(await decrypts()).toBe(false);
 
   await ok('deleted purge transit/keys/cards --yes');
   const before = await states();
-  await ok(`${second} --yes`);
+  await ok(`${second} --no-carry-forward --yes`);
   const id = (await states()).find((one) => !before.includes(one));
-  const output = await ok(`operator snapshot take-back ${id} --yes`);
+  const output = await ok(`operator snapshot take-back ${id} --no-carry-forward --yes`);
   expect(output).toContain('transit key cards, revived');
   expect(await decrypts()).toBe(false);
   await ok(

@@ -31,8 +31,10 @@ async function start(waitingMs: number) {
   const interrupt = async (phase: string, carryForward: boolean) => {
     const { commit } = node.raft;
     node.raft.commit = (transaction) =>
-      phases()[0] === phase ? Promise.reject(new Error('interrupted')) : commit(transaction);
-    await expect(node.restore(file, { carryForward })).rejects.toThrow('interrupted');
+      phases().at(-1) === phase ? Promise.reject(new Error('interrupted')) : commit(transaction);
+    await expect(node.restore(file, { noCarryForward: !carryForward })).rejects.toThrow(
+      'interrupted',
+    );
     node.raft.commit = commit;
   };
   const fillDisk = () => {
@@ -41,17 +43,17 @@ async function start(waitingMs: number) {
   return { ...node, goingBack, file, phases, interrupt, fillDisk };
 }
 
-it('a restore with the flag changes nothing if it may lose keys and keeps no replaced state', async () => {
+it('a restore changes nothing if it may lose keys and keeps no replaced state', async () => {
   const { store, commit, records, goingBack, file, phases, restore } = await start(0);
   const newer = { kind: 'put', key: systemKey('newer'), value: Uint8Array.of(1) } as const;
   await commit({ reads: [], writes: [newer] });
   vi.spyOn(goingBack, 'differences').mockImplementation(() => {
     throw new StrongroomError('seal.wrap-unavailable', 'The HSM is away');
   });
-  await expect(restore(file, { carryForward: true })).rejects.toThrow('Nothing was changed');
+  await expect(restore(file)).rejects.toThrow('Nothing was changed');
   expect(records.get('newer')).toBeDefined();
   expect([phases(), interruptedRestore(store)]).toEqual([[], undefined]);
-  await restore(file);
+  await restore(file, { noCarryForward: true });
   expect(records.get('newer')).toBeUndefined();
 });
 
@@ -68,23 +70,41 @@ it('a repeat that may lose keys is refused, and keeps the temporary copy', async
   expect(phases()).toEqual([]);
 });
 
-it('a repeat whose copy no longer fits opens the fence, and a plain restore then works', async () => {
+it('a repeat whose copy no longer fits opens the fence, and only a restore that carries nothing then works', async () => {
   const { store, file, phases, interrupt, fillDisk, restore } = await start(1000);
   await interrupt('copying', false);
   fillDisk();
   await expect(restore(file)).rejects.toThrow('cancels');
   expect(interruptedRestore(store)).toBeUndefined();
-  await restore(file);
+  await expect(restore(file)).rejects.toThrow('no space');
+  await restore(file, { noCarryForward: true });
   expect(phases()).toEqual([]);
 });
 
-it('custodians are told when no replaced state will be kept', async () => {
+it('a repeat follows the choice of the interrupted attempt', async () => {
+  const { file, interrupt, restore } = await start(1000);
+  const carries: unknown[] = [];
+  const permit = ({ carryForward = false }: RestoreFacts) => {
+    carries.push(carryForward);
+    return Promise.resolve({ effects: ['restore'] } as const);
+  };
+  await expect(restore(file, { carryForward: true, noCarryForward: true })).rejects.toThrow('both');
+  await interrupt('copied', true);
+  await restore(file, { permit, noCarryForward: true });
+  await interrupt('copied', false);
+  await restore(file, { permit });
+  expect(carries).toEqual([true, false]);
+});
+
+it('custodians are told whether a restore carries forward, and when no replaced state will be kept', async () => {
   const node = await start(1000);
   const permit = (facts: RestoreFacts) =>
     restorePermit(node, facts, ({ consequence }) => Promise.reject(new Error(consequence)));
-  await expect(node.restore(node.file, { permit })).rejects.toThrow(/you trust\.$/);
+  await expect(node.restore(node.file, { permit })).rejects.toThrow(/revocations stay\.$/);
   node.fillDisk();
-  await expect(node.restore(node.file, { permit })).rejects.toThrow('cannot be taken back');
+  await expect(node.restore(node.file, { permit, noCarryForward: true })).rejects.toThrow(
+    /Nothing is carried forward.*cannot be taken back/,
+  );
 });
 
 it('a node that is still unsealed restores over a damaged keyring', async () => {

@@ -130,6 +130,8 @@ async function restore(
   const signal = new AbortController().signal;
   return keeper.restore(bytes(), {
     ...AS_IT_WAS,
+    // Without a seal, this vault cannot make the copy that carrying needs.
+    noCarryForward: true,
     token: fixture.rootToken,
     sight: () => true,
     signal,
@@ -336,7 +338,7 @@ describe('a snapshot that is restored', () => {
     const file = await saved();
     keepsStates = true;
     roomBytes = file.length;
-    await expect(restore(file, { carryForward: true })).rejects.toThrow('no space');
+    await expect(restore(file, { noCarryForward: false })).rejects.toThrow('no space');
     const onReport = vi.fn<(report: object) => void>();
     await restore(file, { onReport });
     expect(onReport.mock.calls).toMatchObject([
@@ -344,13 +346,13 @@ describe('a snapshot that is restored', () => {
     ]);
   });
 
-  it('is abandoned if the flag may lose keys that no replaced state would keep', async () => {
+  it('is abandoned if it may lose keys that no replaced state would keep', async () => {
     const file = await saved();
     const token = await made();
     vi.spyOn(fixture.vault.goingBack, 'differences').mockImplementation(() => {
       throw new StrongroomError('barrier.tampered', 'A record is damaged');
     });
-    await expect(restore(file, { carryForward: true })).rejects.toThrow('Nothing was changed');
+    await expect(restore(file, { noCarryForward: false })).rejects.toThrow('Nothing was changed');
     expect(keeper.mayContinue(fixture.rootToken, AS_IT_WAS)).toBe(false);
     expect(await isAlive(token)).toBe(true);
   });
