@@ -70,6 +70,7 @@ const EVERYTHING: readonly KeyRange[] = [
 export class LevelStore implements Store {
   readonly scans: ScanPace;
   checkedAtMs: number | undefined;
+  onRead: Store['onRead'];
   readonly #options: LevelStoreOptions;
   #state: LiveState;
   readonly #listeners = new Set<AppliedListener>();
@@ -177,13 +178,14 @@ export class LevelStore implements Store {
     await this.#state.tables.flush(index);
   }
 
-  view(): View {
+  view(options?: { readonly isWatched: boolean }): View {
     const { tables, rangeDeletes, progress, knownKeys } = this.#state;
     return new StoreView(
       tables.view(progress.index),
       rangeDeletes.tombstones,
       this.#fail,
       (range, revision) => knownKeys.isEmptyAt(range, revision),
+      options?.isWatched === false ? undefined : this.onRead,
     );
   }
 

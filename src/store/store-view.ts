@@ -16,6 +16,7 @@ export class StoreView implements View {
   readonly #tombstones: Tombstones;
   readonly #fail: (error: unknown) => never;
   readonly #isEmpty: (range: KeyRange, revision: number) => boolean;
+  readonly #onRead: ((key: Uint8Array) => void) | undefined;
 
   /**
    * @param fail reports and rethrows the error of a read.
@@ -26,7 +27,9 @@ export class StoreView implements View {
     tombstones: Tombstones,
     fail: (error: unknown) => never,
     isEmpty: (range: KeyRange, revision: number) => boolean,
+    onRead?: (key: Uint8Array) => void,
   ) {
+    this.#onRead = onRead;
     this.#isEmpty = isEmpty;
     this.#view = view;
     this.#tombstones = tombstones;
@@ -38,6 +41,7 @@ export class StoreView implements View {
   }
 
   get(key: Uint8Array): StoredValue | undefined {
+    this.#onRead?.(key);
     try {
       const record = this.#view.data(key);
       if (record === undefined || this.#tombstones.hides(key, record.revision)) return undefined;

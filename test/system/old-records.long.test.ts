@@ -158,6 +158,64 @@ test.each([
   },
 );
 
+test.each(['write or log in', 'change the leader'])(
+  'credentials that are back on one disk cannot %s',
+  async (attempt) => {
+    await using cluster = await largeCluster();
+    const wrong = cluster.node(3);
+    const atHealthy = (line: string, body?: object) =>
+      sendOnce(cluster, cluster.node(1), line, body);
+    const policy = 'path "*" { capabilities = ["create", "update", "sudo"] }';
+    await atHealthy('PUT sys/policies/acl/admin', { policy });
+    await atHealthy('PUT sys/policies/acl/former', { policy });
+    const tokenWith = async (name: string): Promise<string> =>
+      (await atHealthy('POST auth/token/create', { policies: [name] })).json.auth.client_token;
+    const revoked = await tokenWith('admin');
+    const demoted = await tokenWith('former');
+    await atHealthy('POST sys/auth/approle', { type: 'approle' });
+    const role = { token_type: 'batch', bind_secret_id: false, token_bound_cidrs: '127.0.0.0/8' };
+    await atHealthy('POST auth/approle/role/app', { ...role, token_policies: 'admin' });
+    const login = (await atHealthy('GET auth/approle/role/app/role-id')).json.data;
+    expect(await atHealthy('POST auth/approle/login', login)).toMatchObject({ status: 200 });
+    const before = await stoppedState(cluster, wrong);
+    await wrong.start();
+    await cluster.untilSettled();
+    await atHealthy('POST auth/token/revoke', { token: revoked });
+    await atHealthy('DELETE sys/policies/acl/former');
+    await atHealthy('DELETE auth/approle/role/app');
+    const changed = changedKeys(before, await stoppedState(cluster, wrong));
+    const lost = changed.filter((key) => key.startsWith(ENCRYPTED) && before.has(key));
+    await putBack(join(wrong.dataDir, 'state'), before, lost);
+    await wrong.start();
+    await cluster.untilSettled();
+    await lead(cluster, 1);
+    const statusOf = (line: string, body: object, headers: object) =>
+      sendOnce(cluster, wrong, line, body, headers).then(
+        ({ status }) => (status < 300 ? line : 'refused'),
+        () => 'refused',
+      );
+    const stale = { 'x-vault-token': '', 'x-strongroom-consistency': 'eventual' };
+    const results = [await statusOf('POST auth/approle/login', login, stale)];
+    await lead(cluster, 3);
+    const requests =
+      attempt === 'change the leader'
+        ? [statusOf('POST sys/step-down', {}, { 'x-vault-token': revoked })]
+        : [
+            statusOf(
+              'PUT secret/data/db',
+              { data: { password: 'x' } },
+              { 'x-vault-token': revoked },
+            ),
+            statusOf('PUT sys/policies/acl/new', { policy }, { 'x-vault-token': demoted }),
+            statusOf('POST auth/approle/login', login, { 'x-vault-token': '' }),
+          ];
+    results.push(...(await Promise.all(requests)));
+    expect(results).toEqual(results.map(() => 'refused'));
+    await strongroom(cluster, ['operator', 'verify']);
+    await expectRepaired(cluster, wrong, 'old');
+  },
+);
+
 test('a restarted cluster writes before its checks end, and "operator verify" then finds the wrong node', async () => {
   await using cluster = await largeCluster();
   await forget(cluster, cluster.node(3), 'kv put secret/db password=new');

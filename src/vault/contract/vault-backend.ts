@@ -28,7 +28,10 @@ export interface VaultBackend {
   isDiskCritical?(): boolean;
   /** Commits through Raft and applies here. @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown` */
   commit(transaction: Transaction, signal: Cancellation): Promise<TransactionResult>;
-  /** On a leader whose state is not checked yet: waits until another voter has the records that a transaction has read. */
+  /**
+   * On a leader whose state is not checked yet: waits until another voter has the records that a transaction has read,
+   * and all that this node has read outside the engines' mounts.
+   */
   confirmReads?(transaction: Transaction, signal: Cancellation): Promise<void> | undefined;
   /** Hurries the first check of the local state, and resolves once it has passed. */
   whenChecked?(signal: Cancellation): Promise<void>;

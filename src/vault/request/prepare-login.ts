@@ -5,6 +5,7 @@ import type { Operation } from '../plugin/operations/define-operation.ts';
 import type { Logins } from './logins.ts';
 import { forwardToLeader, type RequestDeps, type RunRequest } from './request-deps.ts';
 import { resolveRequest } from './resolve-request.ts';
+import { mayIssueHere } from './unchecked-state.ts';
 
 /**
  * Prepares a login that a node may decide without the leader. If the leader is lost on the way, the node decides again.
@@ -61,7 +62,7 @@ function hereOrAtLeader(deps: RequestDeps, logins: Logins, operation: Operation)
       acceptsStale(request) ||
       deps.freshness.allowsHere(operation, request, payload);
     const response =
-      mayDecide && deps.clock.undecidedJump?.() === undefined
+      mayDecide && mayIssueHere(deps)
         ? await logins.handleHere(resolveRequest(deps, operation, request, payload))
         : undefined;
     return response ?? (await forwardToLeader(deps, request));

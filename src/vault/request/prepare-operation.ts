@@ -13,6 +13,7 @@ import { forwardToLeader, type RequestDeps, type RunRequest } from './request-de
 import { resolveRequest } from './resolve-request.ts';
 import { type AllowedRequest, runsOnLeader } from './resolved-request.ts';
 import { runAudited } from './run-audited.ts';
+import { mayIssueHere } from './unchecked-state.ts';
 
 const LINEARIZABLE: Consistency = { kind: 'linearizable' };
 const EVENTUAL: Consistency = { kind: 'eventual' };
@@ -175,7 +176,5 @@ function writeOnFollower(
   const forward: RunRequest = (request) => forwardToLeader(deps, request);
   if (operation.local === undefined) return forward;
   const local = underRule(deps, operation, prepareLocalWrite(deps, callers, operation), forward);
-  // After a jump of the clock, an expired token may look valid, and must not obtain anything lasting.
-  return (request, payload) =>
-    (deps.clock.undecidedJump?.() === undefined ? local : forward)(request, payload);
+  return (request, payload) => (mayIssueHere(deps) ? local : forward)(request, payload);
 }

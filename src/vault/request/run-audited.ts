@@ -15,6 +15,7 @@ import { callContext } from './open-operations.ts';
 import { provenRefusal } from './proven-refusal.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { type AllowedRequest, errorForCaller, withRevision } from './resolved-request.ts';
+import { confirmAuthority } from './unchecked-state.ts';
 import { warnOfRegions } from './warn-of-regions.ts';
 import type { WriteRunner } from './write-runner.ts';
 
@@ -41,6 +42,8 @@ export async function runAudited(
   try {
     const turn = turns.enter();
     if (turn !== undefined) await turn;
+    const confirming = confirmAuthority(deps, allowed);
+    if (confirming !== undefined) await confirming;
     // The retry of a request that has succeeded gets its first response, although the consent is used up.
     const permit =
       mayNeedConsent(deps, allowed) && !writes.wasMade(allowed)

@@ -274,6 +274,7 @@ export class WriteRunner {
       receipt: this.#receiptMaker(resolved, requestId),
       admit: resolved.issuing === undefined ? this.#growth.limitOf(resolved)?.admit : undefined,
       reserve: resolved.reserve,
+      confirm: this.#confirm,
     });
     // A batch token needs no commit, so a replaced leader would issue it for a role that its successor has deleted.
     if ('isUncommitted' in outcome && resolved.issuing === undefined)

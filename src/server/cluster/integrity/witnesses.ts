@@ -1,10 +1,15 @@
 /**
  * A leader whose state is not checked yet may hold an old record, and would confirm a write that the other voters
  * reject. So it proposes a write only after another voter has the same records that the write has read.
+ *
+ * A transaction doesn't list what allowed it, because tokens, identities, policies and mounts come from caches. So an
+ * unchecked voter notes each record that it reads outside the engines' mounts, and its next write needs a witness for
+ * those, too. Once is enough for each, because from then on only the log changes it.
+ *
  * `docs/design/state-checks.md` says why this is safe.
  */
 
-import { systemKey } from '../../../barrier/index.ts';
+import { isInMount, namespaceOfKey, systemKey } from '../../../barrier/index.ts';
 import {
   type Cancellation,
   CancelSource,
@@ -19,7 +24,7 @@ import {
 import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { RaftNode } from '../../../raft/index.ts';
 import type { Revision, Store, Transaction } from '../../../store/index.ts';
-import { KEYRING_RECORD } from '../../../vault/index.ts';
+import { KEYRING_RECORD, SYSTEM_MOUNT } from '../../../vault/index.ts';
 import { type PeerRequest, READS_AT_ONCE, testimonySchema } from '../peers/peer-request.ts';
 import { RESTORING_RECORD, type SystemCommit } from '../records/system-records.ts';
 
@@ -31,6 +36,8 @@ const RANGE_RECORDS_MAX = 1_000;
 const STALL_MS = 1_000;
 /** If a voter of an earlier release has abstained, the others get this long to object. */
 const ABSTENTION_MS = 300;
+/** More noted records would hold up the first write of a new leader, so the node finishes its check instead. */
+const NOTED_MAX = 20_000;
 /** Every write depends on these records, although it doesn't list them yet. */
 const IMPLIED_KEYS = [RESTORING_RECORD, KEYRING_RECORD].map((name) => systemKey(name));
 
@@ -59,10 +66,14 @@ export class Witnesses implements Disposable {
   /** In the order of their arrival, which is also that of their proposals. */
   readonly #waiting = new Set<Waiting>();
   #isWorking = false;
+  /** The keys that were read and have no witness yet. After an overflow, only the check can vouch for the state. */
+  readonly #noted = new Set<string>();
+  #hasOverflowed = false;
 
   constructor(commit: SystemCommit, options: WitnessesOptions) {
     this.#commit = commit;
     this.#options = options;
+    options.store.onRead = (key) => this.#note(key);
   }
 
   readonly commit: SystemCommit = (transaction, signal) =>
@@ -70,7 +81,7 @@ export class Witnesses implements Disposable {
       ? this.#commit(transaction, signal)
       : this.#whenWitnessed(transaction, signal, () => this.#commit(transaction, signal));
 
-  /** For a write that found nothing to change, such as the deletion of a record that this node lacks. */
+  /** For work without a commit, such as the deletion of a record that this node lacks, or a call of another server. */
   readonly confirmReads = (
     transaction: Transaction,
     signal: Cancellation,
@@ -87,11 +98,27 @@ export class Witnesses implements Disposable {
     this.#isStopped = true;
   }
 
+  get #needsNone(): boolean {
+    const { store } = this.#options;
+    return (store.checkedAtMs !== undefined && !store.adoptsSums) || this.#isStopped;
+  }
+
+  #note(key: Uint8Array): void {
+    const { store, checkNow } = this.#options;
+    const isOfEngine = namespaceOfKey(key) !== undefined && !isInMount(key, SYSTEM_MOUNT);
+    if (this.#needsNone || this.#hasOverflowed) {
+      store.onRead = undefined;
+      this.#noted.clear();
+    } else if (!isOfEngine && this.#noted.add(textOf(key)).size > NOTED_MAX) {
+      this.#hasOverflowed = true;
+      checkNow();
+    }
+  }
+
   /** The voters that can be witnesses; none if none is needed. Raft refuses the proposals of a node that doesn't lead. */
   #candidates(): readonly number[] {
-    const { store, raft } = this.#options;
-    if ((store.checkedAtMs !== undefined && !store.adoptsSums) || this.#isStopped) return [];
-    const { node, role, membership } = raft.status();
+    if (this.#needsNone) return [];
+    const { node, role, membership } = this.#options.raft.status();
     return role === 'leader' ? membership.voters.filter((voter) => voter !== node) : [];
   }
 
@@ -135,11 +162,18 @@ export class Witnesses implements Disposable {
   async #confirm(batch: readonly Waiting[]): Promise<void> {
     const { store, clock } = this.#options;
     const settled = new Set<string>();
+    const noted = [...this.#noted];
     let stallsAtMs = clock.monotonicMs() + STALL_MS;
     while (this.#candidates().length > 0) {
-      const all = new Set(batch.flatMap((one) => (this.#waiting.has(one) ? one.reads : [])));
+      const waiting = batch.filter((one) => this.#waiting.has(one));
+      if (waiting.length === 0) return;
+      if (this.#hasOverflowed && store.checkedAtMs === undefined) {
+        await sleep(clock, AGAIN_MS);
+        continue;
+      }
+      const all = new Set([...waiting.flatMap((one) => one.reads), ...noted]);
       const reads = [...all].filter((read) => !settled.has(read)).slice(0, READS_AT_ONCE);
-      if (reads.length === 0) return;
+      if (reads.length === 0) break;
       const responses = await this.#round(reads, settled);
       if (reads.some((read) => settled.has(read))) continue;
       if (clock.monotonicMs() >= stallsAtMs) {
@@ -147,9 +181,11 @@ export class Witnesses implements Disposable {
         await this.#stalled(responses);
       }
       // Only a comparison can judge adopted sums, and it needs writes itself.
-      if (stallsAtMs === Number.POSITIVE_INFINITY && store.checkedAtMs !== undefined) return;
+      if (stallsAtMs === Number.POSITIVE_INFINITY && store.checkedAtMs !== undefined) break;
       await sleep(clock, AGAIN_MS);
     }
+    // A node that has stopped leading may lead again.
+    if (this.#candidates().length > 0) for (const read of noted) this.#noted.delete(read);
   }
 
   async #stalled(objections: number): Promise<void> {
@@ -224,17 +260,20 @@ function leaderChanged(): StrongroomError {
 }
 
 function readsOf({ reads, rangeReads = [] }: Transaction): readonly string[] {
-  const text = (key: Uint8Array) => Buffer.from(key).toString('base64');
   return [
-    ...IMPLIED_KEYS.map(text),
-    ...reads.map(({ key }) => text(key)),
-    ...rangeReads.map(({ start, end }) => `${text(start)} ${text(end)}`),
+    ...IMPLIED_KEYS.map(textOf),
+    ...reads.map(({ key }) => textOf(key)),
+    ...rangeReads.map(({ start, end }) => `${textOf(start)} ${textOf(end)}`),
   ];
+}
+
+function textOf(key: Uint8Array): string {
+  return Buffer.from(key).toString('base64');
 }
 
 /** For a key its revision, and for a range the sum of the revisions in it. */
 async function fingerprintsOf(store: Store, reads: readonly string[]) {
-  using view = store.view();
+  using view = store.view({ isWatched: false });
   const fingerprints: number[] = [];
   for (const read of reads) {
     const [start = Buffer.alloc(0), end] = read.split(' ').map((key) => Buffer.from(key, 'base64'));

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { systemKey } from '../../../../src/barrier/index.ts';
 import { invalidRequest, systemClock, utf8Bytes } from '../../../../src/lib/index.ts';
 import { quietLogger } from '../../../../src/lib/telemetry/index.ts';
 import type { RaftStatus } from '../../../../src/raft/index.ts';
@@ -94,6 +95,35 @@ test.each([
     expect(proposed).toEqual([]);
   },
 );
+
+test('what a follower has read needs a witness once it leads, although no write lists it', async () => {
+  const { leader, follower, status, propose, proposed, checkNow } = await group();
+  commit(leader, { writes: [] });
+  commit(follower, { writes: [{ kind: 'put', key: systemKey('rule'), value: utf8Bytes('new') }] });
+  status.role = 'follower';
+  using view = leader.view();
+  view.get(systemKey('rule'));
+  status.role = 'leader';
+  const caller = new AbortController();
+  const result = propose({ reads: [], writes: [] }, caller.signal);
+  await vi.waitFor(() => expect(checkNow).toHaveBeenCalledOnce());
+  caller.abort();
+  await expect(result).rejects.toThrow('aborted');
+  expect(proposed).toEqual([]);
+});
+
+test('a node that has read too much for a witness finishes its check before it writes, and then notes nothing', async () => {
+  const { leader, propose, proposed, query, checkNow } = await group();
+  using view = leader.view();
+  for (let at = 0; at < 30_000; at++) view.get(systemKey(String(at)));
+  expect(checkNow).toHaveBeenCalledOnce();
+  const result = propose(readingKey, never);
+  await leader.verify(never);
+  await result;
+  expect(proposed).toHaveLength(1);
+  expect(query).not.toHaveBeenCalled();
+  expect(leader.onRead).toBeUndefined();
+});
 
 test('a leader without a witness proposes once its own check has passed, and asks nobody afterwards', async () => {
   const { leader, propose, proposed, query } = await group(() => Promise.reject(new Error('down')));
