@@ -1,6 +1,6 @@
 import { constants, type ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
-import { type Clock, type Random, SystemRandom } from '../lib/index.ts';
+import { type Clock, type Random, StrongroomError, SystemRandom } from '../lib/index.ts';
 import type { Logger, Metrics } from '../lib/telemetry/index.ts';
 import { type AnyMethod, anyMethods } from '../lib/wire/index.ts';
 import type { Vault } from '../vault/index.ts';
@@ -68,7 +68,7 @@ export interface ApiServer {
    * @param gate decides who may stay connected.
    * @param isPlain whether clients speak plain text there, although the server has a certificate.
    * @returns the address that is listened on, with its port.
-   * @throws StrongroomError `node.address-unavailable`
+   * @throws StrongroomError `node.address-unavailable`; `node.stopping` after `stop`
    */
   listen(address: string, gate: ConnectionGate, isPlain?: boolean): Promise<string>;
   /**
@@ -148,6 +148,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     http,
     bodyBytesMax: bounds.messageBytesMax,
   };
+  let isStopped = false;
   const portOf = (isPlain: boolean) =>
     new ClientPort({ identity: isPlain ? undefined : options.identity, ...portOptions });
   return {
@@ -160,6 +161,10 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     async listen(address, gate, isPlain = false) {
       const port = portOf(isPlain);
       const bound = await port.listen(address, gate);
+      if (isStopped) {
+        await port.close(0);
+        throw new StrongroomError('node.stopping', `Cannot listen on ${address}: the node stops`);
+      }
       ports.set(bound, port);
       return bound;
     },
@@ -169,6 +174,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       await port?.close(graceMs);
     },
     async stop(graceMs) {
+      isStopped = true;
       runner.stop();
       health.stop();
       endStreams(scopes);

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import {
   type Cancellation,
   deferred,
@@ -318,6 +319,11 @@ export class LevelStore implements Store {
     const records = this.recordCount;
     await this.#scan(this.revision, { signal, pause }).catch(this.#fail);
     return { records };
+  }
+
+  removedFile(): string | undefined {
+    const { pointer } = this.#options.directory;
+    return existsSync(pointer) ? this.#state.disk.removedFile() : pointer;
   }
 
   async contentAt(

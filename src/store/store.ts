@@ -114,6 +114,8 @@ export interface Store extends StateMachine, AsyncDisposable {
    * @throws StrongroomError `store.corrupt`
    */
   verify(signal: Cancellation, pause?: Pause): Promise<{ readonly records: number }>;
+  /** A file of the state that somebody has removed. `verify` misses that, because an open file stays readable. */
+  removedFile(): string | undefined;
   /** The number of data records. */
   readonly recordCount: number;
   /** When `verify` or `contentAt` last passed, in wall time; undefined before that, and after any damage. */

@@ -52,6 +52,7 @@ export function diskWith(change: (disk: Disk) => Partial<Disk>): OpenDisk {
       snapshot: () => disk.snapshot(),
       write: (layer, meta) => disk.write(layer, meta),
       sortWrites: () => disk.sortWrites(),
+      removedFile: () => disk.removedFile(),
       watchReaders: () => disk.watchReaders(),
       scrub: (rest) => disk.scrub(rest),
       close: () => disk.close(),

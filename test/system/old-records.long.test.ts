@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { NodeProcess } from '../../chaos/index.ts';
@@ -8,7 +8,7 @@ import { eventually, insist, TestCluster } from '../harness/cluster.ts';
 import { strongroom } from '../harness/command.ts';
 import { sendOnce } from '../harness/send-once.ts';
 import { SLOW_CHECKS, writeFiller } from '../harness/slow-checks.ts';
-import { changedKeys, putBack, storedRecords } from '../store/state-files.ts';
+import { changedKeys, inDatabase, putBack, storedRecords } from '../store/state-files.ts';
 
 /** The beginning of the keys of encrypted records. */
 const ENCRYPTED = '0210';
@@ -215,6 +215,23 @@ test.each(['write or log in', 'change the leader'])(
     await expectRepaired(cluster, wrong, 'old');
   },
 );
+
+test('a node that finds damage while it starts rebuilds its state, and serves', async () => {
+  await using cluster = await largeCluster(1);
+  const node = cluster.node(1);
+  await node.stop();
+  const table = await inDatabase(join(node.dataDir, 'state'), async (db) => {
+    await db.compactRange(Buffer.of(0), Buffer.of(0xff));
+    const names = await readdir(db.location);
+    return join(db.location, names.find((name) => name.endsWith('.ldb')) ?? '');
+  });
+  const bytes = await readFile(table);
+  const offset = bytes.length >> 2;
+  bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
+  await writeFile(table, bytes);
+  await node.start();
+  await expectRepaired(cluster, node, 'old');
+});
 
 test('a restarted cluster writes before its checks end, and "operator verify" then finds the wrong node', async () => {
   await using cluster = await largeCluster();

@@ -7,7 +7,7 @@ import { clockFault } from '../cluster/clock/clock-fault.ts';
 import { bestOf } from '../cluster/leadership/fitness.ts';
 import { withdrawOutdatedRecovery } from '../cluster/lost-majority/sole-voter.ts';
 import type { LiveConfig } from '../config/index.ts';
-import { wantRebuild } from '../machine/data-directory/rebuild-note.ts';
+import { isStateFailure, wantRebuild } from '../machine/data-directory/rebuild-note.ts';
 import { finishSalvage } from '../machine/data-directory/salvage-folders.ts';
 import { Closers } from '../machine/process/closers.ts';
 import { portGate } from '../machine/process/port-gate.ts';
@@ -102,6 +102,8 @@ async function start(
     signal,
     onStoreFailed,
   );
+  // A state that differs from the others' also ends the start, although the store itself has found nothing.
+  void foundation.stopped.then(({ because }) => isStateFailure(because) && onStoreFailed(because));
   const service = await openService(foundation);
   await startBackgroundJobs(service);
   if (setUp !== undefined) {

@@ -1,4 +1,6 @@
+import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { ByteWriter, invariant, memoryBudget, StrongroomError } from '../../lib/index.ts';
 import {
   corrupt,
@@ -15,6 +17,7 @@ import { journalKey, keySpaces, metaKey, sumsKey, wholeKeySpace } from './key-sp
 import type { Layer } from './layer.ts';
 import { LevelDb } from './level.ts';
 import { randomPart } from './random-part.ts';
+import { tablesOf } from './rewrite-tables.ts';
 import { scrubDisk } from './scrub-disk.ts';
 import { skippedWriteBytes } from './skipped-writes.ts';
 
@@ -237,6 +240,17 @@ export class LevelDisk {
   async sortWrites(): Promise<void> {
     await this.#db.compactRange(AFTER_ALL, AFTER_ALL);
     this.#unsorted = 0;
+  }
+
+  /** See `Store.removedFile`. */
+  removedFile(): string | undefined {
+    const needed = () =>
+      [
+        'CURRENT',
+        ...tablesOf(this.#db).map(({ number }) => `${String(number).padStart(6, '0')}.ldb`),
+      ].map((name) => join(this.#db.location, name));
+    // A compaction may have replaced a table since it was listed.
+    return needed().find((file) => !existsSync(file) && needed().includes(file));
   }
 
   /** See `Store.watchViews`. */

@@ -62,7 +62,7 @@ function deepestLevel(tables: readonly Table[]): number {
   return Math.max(1, ...tables.map(({ level }) => level));
 }
 
-function tablesOf(db: Db): readonly Table[] {
+export function tablesOf(db: Db): readonly Table[] {
   const levels = db
     .getProperty('leveldb.sstables')
     .split(/^--- level \d+ ---\n/m)

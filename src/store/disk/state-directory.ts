@@ -62,6 +62,10 @@ export class StateDirectory {
     return join(this.#directory, this.#live);
   }
 
+  get pointer(): string {
+    return join(this.#directory, POINTER);
+  }
+
   get liveName(): string {
     return this.#live;
   }

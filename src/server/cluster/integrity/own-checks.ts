@@ -116,7 +116,14 @@ export class OwnChecks implements AsyncDisposable {
         startMs + (settings.verifyEveryMs || Number.POSITIVE_INFINITY) * SCHEDULE_SLACK;
       const durationMs = clock.monotonicMs() - startMs;
       this.#metrics.verifyDuration.set(durationMs / 1000);
-      this.#note(1);
+      const file = store.removedFile();
+      this.#note(file === undefined ? 1 : 0);
+      // The node stays in service, because its open files may be the last copy of the data.
+      if (file !== undefined) {
+        const failure = `${file} was removed, so the state will not survive a restart. Save a snapshot from this node, then move its state folder aside and restart it`;
+        log.error({ error: failure }, 'A file of the state is gone');
+        return failure;
+      }
       log.info({ revision, records, durationMs }, 'Read the whole state: it is intact');
       return undefined;
     } catch (error) {

@@ -1,3 +1,5 @@
+import { readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { systemClock, utf8Bytes } from '../../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../../src/lib/telemetry/index.ts';
@@ -32,4 +34,32 @@ test('a node without a leader finds a write that its disk has lost, by its own s
     expect(outOfService.mock.lastCall).toMatchObject([{ code: 'store.corrupt' }]),
   );
   expect(await checks.progress({ start: true })).toMatchObject({ state: 'failed' });
+});
+
+test.each([
+  ['its folder', /^state-1$/],
+  ['the file that names its folder', /^current$/],
+  ['a table', /\.ldb$/],
+])('a check fails if %s was removed, but the open state stays in service', async (_, removed) => {
+  await using directory = await tempDirectory();
+  await using store = await open(directory.path);
+  commit(store, { writes: [put('a', '1')] });
+  await store.prepareRestart();
+  const outOfService = vi.fn<(because: unknown) => void>();
+  await using checks = new OwnChecks({
+    store,
+    settings: { verifyEveryMs: 0, verifyRecordsPerSecondMax: 50_000 },
+    clock: systemClock,
+    log: quietLogger,
+    metrics: quietMetrics,
+    outOfService,
+  });
+  expect(await checks.progress({ start: true })).toMatchObject({ state: 'done' });
+  for (const name of await readdir(directory.path, { recursive: true }))
+    if (removed.test(name)) await rm(join(directory.path, name), { recursive: true });
+  expect(await checks.progress({ start: true })).toMatchObject({
+    state: 'failed',
+    reason: expect.stringContaining('was removed'),
+  });
+  expect(outOfService).not.toHaveBeenCalled();
 });
