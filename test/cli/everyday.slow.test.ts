@@ -1,7 +1,10 @@
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePortRow } from '../../src/cli/local-cluster/index.ts';
 import { type CliSession, startCliSession } from '../harness/cli-session.ts';
 
@@ -185,6 +188,36 @@ describe('strongroom vault', { timeout }, () => {
   it('uses the settings of strongroom, and skips a node that is down', async () => {
     const { out } = await s.run(get, { STRONGROOM_ADDR: `${down},${s.address}` });
     expect(out).toBe('first');
+  });
+
+  it("sends the token of a login to its cluster's members, and to no other server", async () => {
+    const sent: unknown[] = [];
+    const other = createServer(({ headers }, response) => {
+      sent.push(headers['x-vault-token']);
+      response.writeHead(403).end('{"errors":["permission denied"]}');
+    }).listen(0, '127.0.0.1');
+    await once(other, 'listening');
+    onTestFinished(() => void other.close());
+    const elsewhere = `127.0.0.1:${(other.address() as AddressInfo).port}`;
+    // Like a load balancer, this address is not that of a member.
+    const balancer = s.address.replace('127.0.0.1', '[::ffff:127.0.0.1]');
+    const at = (address: string) => ({
+      STRONGROOM_TOKEN: '',
+      STRONGROOM_ADDR: address,
+      VAULT_ADDR: `http://${address}`,
+      TOKEN: 'root',
+    });
+    onTestFinished(() => rmSync(join(home, '.vault-token'), { force: true }));
+    for (const [login, read] of [
+      ['login env:TOKEN', 'read secret/data/twin'],
+      ['vault login root', get],
+    ] as const) {
+      expect(await s.run(login, at(balancer))).toMatchObject({ status: 0 });
+      expect(await s.run(read, at(s.address))).toMatchObject({ status: 0 });
+    }
+    await s.run('read secret/data/twin', at(elsewhere));
+    expect((await s.run('vault read a/b', at(elsewhere))).err).toContain('from another cluster');
+    expect(sent).toEqual([undefined, undefined]);
   });
 
   it("prefers Vault's variables, and keeps the token of strongroom from their server", async () => {

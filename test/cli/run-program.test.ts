@@ -74,7 +74,8 @@ describe('strongroom run', () => {
     expect(next).toEqual({ status: 0, err: '' });
   });
 
-  it('gives a program its secrets, and changes nothing else in its environment', async () => {
+  it('gives a program its secrets, and changes nothing else in its environment but for the token', async () => {
+    const { rootToken } = vault.vault;
     const { path, read } = paper();
     const printed = await strongroom(
       [
@@ -87,7 +88,7 @@ describe('strongroom run', () => {
         '-c',
         `env > ${path}; exit 9`,
       ],
-      { OWN: 'as before' },
+      { OWN: 'as before', VAULT_TOKEN: rootToken, HEADER: `Authorization: Bearer ${rootToken}` },
     );
     expect(printed).toEqual({ status: 9, err: '' });
     const lines = read().split('\n');
@@ -100,6 +101,7 @@ describe('strongroom run', () => {
       ]),
     );
     expect(read()).not.toContain('STRONGROOM_TOKEN');
+    expect(read()).not.toContain(rootToken);
   });
 
   it('gives it secrets of an engine without versions, too', async () => {
@@ -127,6 +129,39 @@ describe('strongroom run', () => {
     );
     expect(await strongroom(['--file', file, '-e', 'shop'])).toEqual({ status: 0, err: '' });
     expect(read()).toBe('app\n');
+  });
+
+  it("uses a project's cluster only if the user has logged in there with its CA", async () => {
+    const homeDir = temporaryFolder();
+    const { rootToken } = vault.vault;
+    const command = async (line: string, env: Readonly<Record<string, string>> = {}) => {
+      let err = '';
+      const io = {
+        ...processIo(new AbortController().signal),
+        env: { PATH: process.env['PATH'], ...env },
+        homeDir,
+        out: () => {},
+        err: (printed: string) => void (err += printed),
+      };
+      return (await runCli(line.split(' '), io)) === 0 ? 'done' : err;
+    };
+    const inProject = (address: string, ca: string, env = {}) => {
+      writeFileSync(join(homeDir, 'ca.pem'), ca);
+      writeFileSync(join(homeDir, 'run.yaml'), `address: ${address}\ncaCert: ca.pem\n`);
+      return command(`run --file ${homeDir}/run.yaml --from secret/shop/db -- true`, env);
+    };
+    await using other = await startTlsVault([]);
+    const refusal = 'you have not logged in there';
+    const variable = { STRONGROOM_TOKEN: rootToken };
+    expect(await inProject(other.address, other.identity.ca, variable)).toContain(refusal);
+    expect(await command('login env:TOKEN', { ...connection(), TOKEN: rootToken })).toBe('done');
+    expect(await inProject(vault.address, vault.identity.ca)).toBe('done');
+    expect(await inProject(other.address, other.identity.ca)).toContain(refusal);
+    expect(await inProject(vault.address, other.identity.ca)).toContain(refusal);
+    // Release 0.4.0 stored a token without its cluster.
+    writeFileSync(join(homeDir, '.strongroom-token'), 'earlier', { mode: 0o600 });
+    expect(await inProject(vault.address, vault.identity.ca)).toContain(refusal);
+    expect(other.vault.audit).toEqual([]);
   });
 
   it('starts nothing unless all secrets exist, and names the missing ones', async () => {

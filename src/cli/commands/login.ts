@@ -1,4 +1,4 @@
-import { type Payload, utf8Bytes } from '../../lib/index.ts';
+import { caText, type Payload, utf8Bytes } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
@@ -8,7 +8,8 @@ import type { CliIo, Target } from '../io.ts';
 import { loginWith, methods } from '../login/logins.ts';
 import { destinationOf } from '../output/destination.ts';
 import { writeTo } from '../output/write-file.ts';
-import { resolveTarget, tokenFile } from '../requests/target.ts';
+import { httpAddresses, resolveTarget, tokenFile } from '../requests/target.ts';
+import { storeIssuer } from '../requests/token-issuer.ts';
 import { printed } from '../vault-compat/flags.ts';
 import { vaultForm } from '../vault-compat/form.ts';
 import { onDemand } from '../vault-compat/on-demand.ts';
@@ -63,6 +64,13 @@ async function login(cli: Cli, ...fields: string[]): Promise<void> {
           path: options.text('path') ?? method,
           args: fields,
         });
+  const target = { ...targetOf(cli), token };
+  await storeIssuer(file, {
+    token,
+    urls: httpAddresses(target),
+    ca: caText(target.ca),
+    get: async (path) => JSON.parse(await io.request(target, { method: 'GET', path })),
+  });
   // The token is written to a new file, because a previous one may be readable by others.
   const to = { ...destinationOf(file), before: undefined };
   await writeTo(io, to, [utf8Bytes(`${token}\n`)]);

@@ -1,7 +1,7 @@
 import type { CommandTable } from '../command-table.ts';
 import { usageError } from '../errors/usage.ts';
 import { printValue } from '../output/print-value.ts';
-import { resolveTarget } from '../requests/target.ts';
+import { resolveTarget, storedToken } from '../requests/target.ts';
 import { vaultForm } from '../vault-compat/form.ts';
 import { vaultToken } from '../vault-compat/token-file.ts';
 
@@ -10,7 +10,7 @@ export const printCommands: CommandTable = {
   'print token': {
     about: 'print the current token, from STRONGROOM_TOKEN or "strongroom login"',
     run: async ({ io, options }) => {
-      const { token } = resolveTarget(io, options);
+      const token = resolveTarget(io, options).token ?? storedToken(io);
       if (token === undefined || token === '') {
         throw usageError(
           'Cannot print a token: there is none; set STRONGROOM_TOKEN or run "strongroom login -"',

@@ -2,9 +2,11 @@ import { rmSync } from 'node:fs';
 import { hasCode, StrongroomError } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
+import { usageError } from '../errors/usage.ts';
 import { renderKeyValues } from '../output/table.ts';
 import { durationText, timeText } from '../output/times.ts';
 import { resolveTarget, storedToken, tokenFile } from '../requests/target.ts';
+import { forgetIssuer } from '../requests/token-issuer.ts';
 
 const VARIABLE = 'STRONGROOM_TOKEN';
 
@@ -53,8 +55,9 @@ async function logout(cli: Cli): Promise<void> {
   if (file === undefined || token === undefined)
     cli.printDone('No token is stored', { removed: false, revoked: false });
   else {
-    const whyNot = revokes ? await revokeLogin(cli, token) : 'you passed --no-revoke';
+    const whyNot = revokes ? await revokeLogin(cli) : 'you passed --no-revoke';
     rmSync(file, { force: true });
+    forgetIssuer(file);
     cli.printDone(
       whyNot === undefined
         ? `Logged out: revoked the token, and removed ${file}`
@@ -67,14 +70,16 @@ async function logout(cli: Cli): Promise<void> {
 }
 
 /**
- * Revokes a token if logging in again replaces it. Others, such as the only root token, may be irreplaceable.
+ * Revokes the stored token if logging in again replaces it. Others, such as the only root token, may be irreplaceable.
  *
  * @returns why it was not revoked; undefined if it was.
  * @throws StrongroomError if it may still be valid, so that the user keeps it for another attempt.
  */
-async function revokeLogin({ io, options }: Cli, token: string): Promise<string | undefined> {
+async function revokeLogin({ io, options }: Cli): Promise<string | undefined> {
   try {
-    const target = resolveTarget({ ...io, env: { ...io.env, [VARIABLE]: token } }, options);
+    const target = resolveTarget({ ...io, env: { ...io.env, [VARIABLE]: '' } }, options);
+    if (target.token === undefined)
+      throw usageError('The login is from another cluster: name it with --address');
     await using client = await io.connect(target);
     const { signal } = io;
     const { type, path, namespace } = await client.call('token.lookupSelf', {}, { signal });

@@ -60,7 +60,7 @@ export const hints: Readonly<Record<string, string>> = {
 const denials: Readonly<Record<string, string>> = {
   'would-reveal':
     "move it to a path that this token can't read, or ask somebody who may read it here",
-  'no-token': 'set STRONGROOM_TOKEN, or run "strongroom login -" once',
+  'no-token': 'set STRONGROOM_TOKEN, or run "strongroom login -" once for this address',
   'bad-address':
     'use an address that the token is bound to: "strongroom token lookup" there shows them',
   'locked-out': 'wait, or have an administrator run "strongroom auth unlock METHOD NAME"',

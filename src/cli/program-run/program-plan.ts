@@ -5,12 +5,13 @@ import {
   readRunFile,
   runSettings,
 } from '../../delivery/run/index.ts';
-import { homePath } from '../../lib/index.ts';
+import { caText, homePath } from '../../lib/index.ts';
 import type { Cli } from '../cli.ts';
 import { usageError } from '../errors/usage.ts';
 import type { Options } from '../input/options.ts';
 import type { CliIo, Target } from '../io.ts';
-import { resolveTarget } from '../requests/target.ts';
+import { httpAddresses, resolveTarget, storedToken, tokenFile } from '../requests/target.ts';
+import { isIssuerAt, storedIssuer } from '../requests/token-issuer.ts';
 
 /** The program that `strongroom run` starts, and the vault that it is for. */
 export interface ProgramPlan {
@@ -36,12 +37,15 @@ export function programPlan(
 ): ProgramPlan {
   const [command = '', ...args] = commandOf(words, file);
   const loginFlags = options.list('login');
-  const env = { ...io.env, ...connectionOf(io, options, file) };
+  const fromFile = connectionOf(io, options, file);
+  const env = { ...io.env, ...fromFile };
   env['STRONGROOM_CONSISTENCY'] = options.text('consistency') ?? env['STRONGROOM_CONSISTENCY'];
+  const target = resolveTarget({ ...io, env }, options);
+  if ('STRONGROOM_ADDR' in fromFile) requireOwnCluster(io, target, 'STRONGROOM_CACERT' in fromFile);
   return {
     command,
     args,
-    target: resolveTarget({ ...io, env }, options),
+    target,
     login: loginFlags.length > 0 ? loginOf(loginFlags) : file?.login,
     isLoginExplicit: loginFlags.length > 0,
     connection: Object.fromEntries(
@@ -53,6 +57,24 @@ export function programPlan(
       ].flatMap((name) => (env[name] ? [[name, env[name]]] : [])),
     ),
   };
+}
+
+/**
+ * Lets a project name the cluster only for a user who has no token, or has logged in there. Withholding the token would
+ * not be enough, because the project's `login` can name any variable or file as its credential.
+ *
+ * @throws StrongroomError `cli.usage`
+ */
+function requireOwnCluster(io: CliIo, target: Target, isCaOfProject: boolean): void {
+  const stored = storedToken(io);
+  if (stored === undefined && target.token === undefined) return;
+  const issuer = stored === undefined ? undefined : storedIssuer(tokenFile(io) ?? '', stored);
+  const ca = isCaOfProject ? caText(target.ca) : undefined;
+  if (issuer !== undefined && isIssuerAt(issuer, httpAddresses(target), ca)) return;
+  throw usageError(
+    `Cannot use the project's cluster ${target.addresses.join()}: you have not logged in there${isCaOfProject ? " with the project's CA" : ''}`,
+    { next: 'if you trust it, run "strongroom login" with its --address, or set STRONGROOM_ADDR' },
+  );
 }
 
 /** Reads the project's settings file for `run`. */

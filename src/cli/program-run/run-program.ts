@@ -68,7 +68,11 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
   const seen = new Set(Object.values(values));
   let masked = Promise.resolve();
   let last: ChildProcess | undefined;
-  const environment = (secrets: Values) => environmentOf(cli, plan, session, secrets);
+  const isShared = options.flag('pass-token');
+  const environment = (secrets: Values) => {
+    if (isShared && session.token !== undefined) seen.add(session.token);
+    return environmentOf(cli, plan, session, secrets);
+  };
   const program = new SupervisedProgram({
     command: plan.command,
     args: plan.args,
@@ -104,7 +108,6 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
         );
       })
     : undefined;
-  const isShared = options.flag('pass-token');
   if (isWatching) session.stayLoggedIn(troubleOf(io), { isShared });
   // No more secrets will be read, so the token is revoked unless the program needs it, or logins that end with it.
   else if (logins.isEmpty && !isShared) void session.logOut();
@@ -138,18 +141,25 @@ function variablesIn({ wanted }: RunPlan, known: KnownSecrets) {
 
 function environmentOf(
   { io, options }: Cli,
-  { login, connection }: RunPlan,
+  { login, connection, target }: RunPlan,
   { token }: ProgramSession,
   secrets: Values,
 ): Values {
-  const proofs = (login?.args ?? []).flatMap((argument) => /=env:(.+)$/s.exec(argument)?.[1] ?? []);
+  const namesIn = (args: readonly string[]) =>
+    args.flatMap((argument) => /=env:(.+)$/s.exec(argument)?.[1] ?? []);
+  const args = login?.args ?? [];
+  // A role id proves nothing, and may be a name that other variables contain.
+  const proofs = namesIn(args.filter((argument) => !argument.startsWith('role_id=')));
+  const passedToken = options.flag('pass-token') ? token : undefined;
   const environment = environmentWith(secrets, io.env, {
     onlySecrets: options.flag('only-secrets'),
     keepsOwn: options.flag('keep-env'),
-    hidden: proofs,
+    hidden: namesIn(args),
+    tokens: [target.token ?? '', ...proofs.map((name) => io.env[name]?.trim() ?? '')],
+    passedToken,
   });
-  if (!options.flag('pass-token') || token === undefined) return environment;
-  return { ...environment, ...connection, STRONGROOM_TOKEN: token };
+  if (passedToken === undefined) return environment;
+  return { ...environment, ...connection, STRONGROOM_TOKEN: passedToken };
 }
 
 /** The sources of a program's secrets. */

@@ -14,6 +14,7 @@ import { parseDuration } from '../input/durations.ts';
 import type { Options } from '../input/options.ts';
 import { readLines, readRequiredLines } from '../input/secret-text.ts';
 import type { CliIo, Target } from '../io.ts';
+import { maySend } from './token-issuer.ts';
 
 const DEFAULT_ADDRESS = '127.0.0.1:8200';
 const DEFAULT_TIMEOUT = '30s';
@@ -28,7 +29,7 @@ export function tokenFile(io: CliIo): string | undefined {
 
 /**
  * Returns the cluster to connect to, and the credentials. Flags come first, then environment variables, then defaults.
- * The token has no flag: it comes from STRONGROOM_TOKEN or the token file.
+ * The token has no flag: it comes from STRONGROOM_TOKEN, or from the token file if it is for this cluster.
  *
  * @throws StrongroomError `cli.usage`, `cli.file-unreadable`
  */
@@ -47,13 +48,15 @@ export function resolveTarget(io: CliIo, options: Options, { allowsEmptyCa = fal
     throw usageError(`Cannot use ${written}: an address without TLS needs --insecure-plaintext`);
   const readCa = insecure || allowsEmptyCa ? readLines : readRequiredLines;
   const pem = caFile === undefined ? undefined : readCa(caFile);
+  const addresses = parsed.map((address) => address.address);
+  const urls = httpAddresses({ addresses, insecurePlaintext: insecure });
   return {
-    addresses: parsed.map((address) => address.address),
+    addresses,
     ca: caFile && pem && !insecure ? new CaFile(homePath(caFile), [pem]) : pem,
     // The name belongs to the environment's CA.
     serverName: options.text('ca-cert') === undefined ? environment('TLS_SNI') : undefined,
     insecurePlaintext: insecure,
-    token: checkedToken(environment('TOKEN')?.trim() ?? storedToken(io)),
+    token: checkedToken(environment('TOKEN')?.trim() ?? storedTokenFor(io, urls)),
     namespace: (options.text('namespace') ?? environment('NAMESPACE') ?? '').replace(
       /^\/+|\/+$/g,
       '',
@@ -126,6 +129,14 @@ export function storedToken(io: CliIo): string | undefined {
       `Warning: other users of this machine may read the token in ${file}: chmod 600 ${shellWord(file)}\n`,
     );
   return token === '' ? undefined : token;
+}
+
+function storedTokenFor(io: CliIo, urls: readonly string[]): string | undefined {
+  const file = tokenFile(io);
+  const token = storedToken(io);
+  return file !== undefined && token !== undefined && maySend(file, token, urls)
+    ? token
+    : undefined;
 }
 
 function modeOf(file: string): number | undefined {

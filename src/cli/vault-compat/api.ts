@@ -22,9 +22,10 @@ import { readLines, readRequiredLines } from '../input/secret-text.ts';
 import type { CliIo } from '../io.ts';
 import { noticePrinter } from '../output/notices.ts';
 import { chosenConsistency, httpAddresses, resolveTarget } from '../requests/target.ts';
+import { maySend } from '../requests/token-issuer.ts';
 import { CommandFailure, Refused, required, Wrapped } from './failures.ts';
 import type { Connection } from './flags.ts';
-import { vaultToken } from './token-file.ts';
+import { storedToken, tokenFile, vaultToken } from './token-file.ts';
 import { isTrue } from './typed-command.ts';
 import { NotSent, type RequestPrinter, requestPrinterOf, type Unsent } from './unsent-request.ts';
 
@@ -50,11 +51,15 @@ const BODY_BYTES_MAX = 64 * 1024 * 1024;
  */
 export class Api {
   address: URL;
+  /** The addresses that the user has named for the cluster, even if requests go through an agent. */
+  readonly clusterUrls: readonly string[];
   readonly token: string | undefined;
   /** The variable that has the token, if one does. */
   readonly tokenVariable: string | undefined;
   /** Further nodes, which are tried in turn while `address` is down. */
   readonly #otherNodes: URL[];
+  /** Whether the stored token is not sent, because another cluster has issued it. */
+  readonly #isTokenWithheld: boolean;
   readonly #io: CliIo;
   readonly #printNotice = noticePrinter((text) => this.#io.err(text));
   readonly #options: RequestOptions;
@@ -85,8 +90,12 @@ export class Api {
     this.tokenVariable = ['VAULT_TOKEN', ...(own ? ['STRONGROOM_TOKEN'] : [])].find(
       (name) => io.env[name],
     );
+    this.clusterUrls = [setting('address') ?? first, ...others];
+    const stored = this.tokenVariable === undefined ? storedToken(io) : undefined;
+    this.#isTokenWithheld =
+      stored !== undefined && !maySend(tokenFile(io) ?? '', stored, this.clusterUrls);
     this.token =
-      this.tokenVariable === 'STRONGROOM_TOKEN' ? own?.token : (vaultToken(io) ?? own?.token);
+      io.env['VAULT_TOKEN'] || (this.#isTokenWithheld ? undefined : stored) || own?.token;
     this.#headers = headersOf({ io, options }, setting, own?.namespace);
     const folder = setting('ca-path');
     const readCa = this.address.protocol === 'http:' ? readLines : readRequiredLines;
@@ -138,8 +147,8 @@ export class Api {
   }
 
   /** Reads something that a command needs for its main request. The response is never wrapped. */
-  async get<Body = http.Envelope>(path: string): Promise<Body | undefined> {
-    return (await this.#exchange<Body>('GET', path, undefined, UNWRAPPED)).body;
+  async get<Body = http.Envelope>(path: string, headers: object = {}): Promise<Body | undefined> {
+    return (await this.#exchange<Body>('GET', path, undefined, { ...UNWRAPPED, ...headers })).body;
   }
 
   /** Reads a path for a command's own use, and returns only the `data` of the response. */
@@ -178,8 +187,7 @@ export class Api {
     if (this.#printRequest === undefined) return;
     const url = this.#urlOf(unsent.path);
     const isOwnToken = !('x-vault-token' in (unsent.headers ?? {}));
-    const isOfVault =
-      this.tokenVariable !== 'STRONGROOM_TOKEN' && vaultToken(this.#io) !== undefined;
+    const isOfVault = this.token === vaultToken(this.#io);
     const program = isOfVault ? 'vault' : 'strongroom';
     const tokenCommand = isOwnToken ? `${program} print token` : undefined;
     const headers = { ...this.#headers, ...this.#ownToken(), ...unsent.headers };
@@ -228,6 +236,8 @@ export class Api {
     const parsed = text === '' ? undefined : parse<Body>(text);
     if (status < 400 || (status === 404 && (parsed?.errors ?? []).length === 0))
       return { status, body: parsed };
+    if (status === 403 && this.#isTokenWithheld && this.token === undefined)
+      this.#io.err('The stored token is from another cluster, so it was not sent: log in here.\n');
     throw new Refused(status, parsed?.errors ?? [text], method, this.#urlOf(path));
   }
 

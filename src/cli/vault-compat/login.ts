@@ -7,12 +7,13 @@ import { cloudIdentity, hasCloudIdentity } from '../login/cloud-identity.ts';
 import { isNamedInPath } from '../login/logins.ts';
 import { withSecondFactor } from '../login/second-factor.ts';
 import { printValue } from '../output/print-value.ts';
+import { storeIssuer } from '../requests/token-issuer.ts';
 import { UNWRAPPED } from './api.ts';
 import { required, Wrapped } from './failures.ts';
 import type { VaultCall } from './form.ts';
 import { hiddenArgument } from './hidden-argument.ts';
 import { documentOf, fieldsOf, keyValues, quoted } from './printer.ts';
-import { storeToken } from './token-file.ts';
+import { storeToken, tokenFile } from './token-file.ts';
 
 const LOGGED_IN = `Success! You are now authenticated. The token information displayed below
 is already stored in the token helper. You do NOT need to run "vault login"
@@ -55,6 +56,9 @@ export async function login(
   const token = required(body.auth).client_token;
   if (isAlone) return printValue(io, token);
   if (isStored) {
+    const file = tokenFile(io);
+    const get = (path: string) => c.api.get(path, { 'x-vault-token': token });
+    if (file !== undefined) await storeIssuer(file, { token, urls: c.api.clusterUrls, get });
     storeToken(io, token);
     const variable = c.api.tokenVariable;
     if (variable !== undefined)

@@ -7,22 +7,38 @@ export interface EnvironmentOptions {
   readonly keepsOwn: boolean;
   /** Names that are not passed on. */
   readonly hidden: Iterable<string>;
+  /** Further credentials, besides those in the usual variables. */
+  readonly tokens: readonly string[];
+  /** The token that the program is meant to have. */
+  readonly passedToken?: string | undefined;
 }
 
 /** The variables that `sudo` passes on. */
 const plain = /^(?:PATH|HOME|USER|LOGNAME|SHELL|TERM|LANG|LC_\w+|TZ|TMPDIR|COLORTERM|DISPLAY)$/;
 /** Variables with this process's tokens. They are removed, so that the program can't read further secrets. */
 const ownTokens = ['STRONGROOM_TOKEN', 'STRONGROOM_ID_TOKEN', 'VAULT_ID_TOKEN'];
+/** A shorter token, such as "root" of a development server, may be in other values by chance. */
+const UNIQUE_LENGTH_MIN = 12;
 
+/** Returns a program's environment. No inherited variable contains a credential, whatever its name. */
 export function environmentWith(
   secrets: Readonly<Record<string, string>>,
   own: Environment,
-  { onlySecrets, keepsOwn, hidden }: EnvironmentOptions,
+  { onlySecrets, keepsOwn, hidden, tokens, passedToken }: EnvironmentOptions,
 ): Readonly<Record<string, string>> {
-  const unseen = new Set([...ownTokens, ...hidden]);
+  const unseen = [...ownTokens, ...hidden];
+  const credentials = [...tokens, ...ownTokens.map((name) => own[name]?.trim() ?? '')].filter(
+    (credential) => credential !== '' && credential !== passedToken,
+  );
+  const hasCredential = (name: string, value: string) =>
+    credentials.some((credential) =>
+      credential.length < UNIQUE_LENGTH_MIN
+        ? /token/i.test(name) && value.trim() === credential
+        : value.includes(credential),
+    );
   const left = Object.entries(own).flatMap(([name, value]) => {
-    const isLeft = !unseen.has(name) && (!onlySecrets || plain.test(name));
-    return isLeft && value !== undefined ? [[name, value] as const] : [];
+    if (value === undefined || unseen.includes(name) || hasCredential(name, value)) return [];
+    return !onlySecrets || plain.test(name) ? [[name, value] as const] : [];
   });
   const stored = Object.fromEntries(left);
   return keepsOwn ? { ...secrets, ...stored } : { ...stored, ...secrets };

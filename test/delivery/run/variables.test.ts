@@ -80,12 +80,16 @@ describe('the variables of a program', () => {
 
   it('are added to the existing environment, without its credentials for the vault', () => {
     const own = { PATH: '/bin', A: 'own', STRONGROOM_TOKEN: 't', JWT: 'j', VAULT_ID_TOKEN: 'i' };
-    const usual = { onlySecrets: false, keepsOwn: false, hidden: ['JWT'] };
+    const usual = { onlySecrets: false, keepsOwn: false, hidden: ['JWT'], tokens: [] };
     expect(environmentWith({ A: '1' }, own, usual)).toEqual({ PATH: '/bin', A: '1' });
     expect(environmentWith({ A: '1' }, own, { ...usual, keepsOwn: true })).toMatchObject({
       A: 'own',
     });
     const only = environmentWith({ B: '1' }, own, { ...usual, onlySecrets: true });
     expect(only).toEqual({ PATH: '/bin', B: '1' });
+    const development = { STRONGROOM_TOKEN: 'root', VAULT_TOKEN: 'root', DB_USER: 'root' };
+    expect(environmentWith({}, development, usual)).toEqual({ DB_USER: 'root' });
+    const passed = environmentWith({}, development, { ...usual, passedToken: 'root' });
+    expect(passed).toHaveProperty('VAULT_TOKEN');
   });
 });
