@@ -23,7 +23,7 @@ export interface ConsulTemplateOptions {
   /** Delimiters instead of `{{` and `}}`. */
   readonly left?: string | undefined;
   readonly right?: string | undefined;
-  /** `error_on_missing_key`: a missing key is an error, instead of `<no value>`. */
+  /** `error_on_missing_key`. By default, a missing key may only be tested. True forbids that, too. False prints `<no value>`. */
   readonly isStrict?: boolean | undefined;
   /** `function_denylist`: these functions fail when they are called. */
   readonly forbidden?: readonly string[] | undefined;
@@ -46,6 +46,14 @@ export interface RenderedTemplate {
   /** Additional files, from `writeToFile`. */
   readonly files: readonly WrittenFile[];
 }
+
+/** The functions with which a template tests an optional key, or chooses a value in its place. */
+const TESTING_FUNCTIONS: ReadonlySet<string> = new Set([
+  ...'not eq ne in contains'.split(' '),
+  ...'default empty coalesce all any ternary has deepEqual typeOf typeIs typeIsLike kindOf kindIs'
+    .split(' ')
+    .map((name) => `sprig_${name}`),
+]);
 
 /** Stops the rendering because data is missing. */
 class Unknown extends Error {
@@ -100,10 +108,12 @@ export class ConsulTemplate {
     if (missing.length > 0) return { missing };
     const reading: Reading = { known, used: new Map(), files: [] };
     const functions = { ...this.#functionsOf(reading), ...this.#denied };
+    const { isStrict } = this.#options;
     try {
       const text = this.#template.render(undefined, {
         functions,
-        isStrict: this.#options.isStrict,
+        isStrict,
+        testingFunctions: isStrict === false ? undefined : TESTING_FUNCTIONS,
       });
       const used = [...reading.used.values()].map(({ need }) => need);
       return { bytes: bytesOfText(text), used, files: reading.files };

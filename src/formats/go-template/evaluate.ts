@@ -15,21 +15,37 @@ export interface RenderOptions {
   readonly functions?: Functions | undefined;
   /** Whether a missing key in a map is an error. */
   readonly isStrict?: boolean | undefined;
+  /** The functions that test a value. If set, it is an error to print a missing key, or to pass it to another function. */
+  readonly testingFunctions?: ReadonlySet<string> | undefined;
 }
 
 const OUTPUT_MAX = 16 * 1024 * 1024;
 const STEPS_MAX = 1_000_000;
 const DEPTH_MAX = 400;
 
+/** The result of looking up a key without a value. It counts as nil, and remembers the reason for an error. */
+class Missing {
+  readonly why: string;
+  /** Whether the key exists with the value null, which functions such as `toJSON` can represent. */
+  readonly isNull: boolean;
+
+  constructor(why: string, isNull: boolean) {
+    this.why = why;
+    this.isNull = isNull;
+  }
+}
+
+type Result = Value | Missing;
+
 /** The variables of a block, and the scope around it. */
 interface Scope {
-  readonly variables: Map<string, Value>;
+  readonly variables: Map<string, Result>;
   readonly outer: Scope | undefined;
 }
 
 /** The current data and variables. */
 interface Context {
-  readonly dot: Value;
+  readonly dot: Result;
   readonly scope: Scope;
 }
 
@@ -41,6 +57,7 @@ export class Evaluation {
   readonly #functions: readonly Functions[];
   readonly #written: (text: string) => string;
   readonly #isStrict: boolean;
+  readonly #testingFunctions: ReadonlySet<string> | undefined;
   /** Whether the last operand was an unset field of a struct, which Go prints as a nil pointer. */
   #isNilPointer = false;
   #output: string[] = [];
@@ -54,6 +71,7 @@ export class Evaluation {
     this.#functions = [options.functions ?? {}, functions, builtIns];
     this.#written = options.written ?? ((text) => text);
     this.#isStrict = options.isStrict ?? false;
+    this.#testingFunctions = options.testingFunctions;
   }
 
   /** @throws TemplateError */
@@ -64,11 +82,11 @@ export class Evaluation {
 
   /** Evaluates an operand that needs neither data nor variables. @throws TemplateError */
   valueOf(operand: Operand): Value {
-    return this.#operand(operand, { dot: undefined, scope: emptyScope() });
+    return orNil(this.#operand(operand, { dot: undefined, scope: emptyScope() }));
   }
 
   /** A named template sees only its data, and not the caller's variables. */
-  #invoke(name: string | undefined, dot: Value): void {
+  #invoke(name: string | undefined, dot: Result): void {
     const { nodes, named } = this.#template;
     const found = name === undefined ? nodes : named.get(name);
     if (found === undefined) throw this.#error(`template "${name}" is not defined`);
@@ -102,7 +120,7 @@ export class Evaluation {
         const value = this.#pipe(node.pipe, context);
         if (node.pipe.variables.length > 0) return undefined;
         const isNil = value === undefined && this.#isNilPointer;
-        this.#write(this.#written(isNil ? '<nil>' : this.#textOf(value)));
+        this.#write(this.#written(isNil ? '<nil>' : this.#textOf(this.#present(value))));
         return undefined;
       }
       case 'break':
@@ -127,7 +145,7 @@ export class Evaluation {
       this.#step();
       this.#line = block.line;
       const value = this.#pipe(block.pipe, inner);
-      if (isTrue(value))
+      if (isTrue(orNil(value)))
         return this.#nodes(block.body, block.kind === 'with' ? { ...inner, dot: value } : inner);
       const [next, ...others] = block.otherwise;
       if (next?.kind !== block.kind || others.length > 0)
@@ -141,7 +159,7 @@ export class Evaluation {
     const value = this.#pipe({ ...pipe, variables: [] }, { ...context, scope });
     const [first, second] = pipe.variables;
     let isEmpty = true;
-    for (const [key, item] of this.#items(value)) {
+    for (const [key, item] of this.#items(orNil(value))) {
       isEmpty = false;
       this.#step();
       const own = emptyScope(scope);
@@ -166,9 +184,9 @@ export class Evaluation {
     else throw this.#error('range needs a list or a map');
   }
 
-  #pipe({ variables, isAssignment, commands }: Pipe, context: Context): Value {
+  #pipe({ variables, isAssignment, commands }: Pipe, context: Context): Result {
     this.#enter();
-    let value: Value;
+    let value: Result;
     for (const [at, command] of commands.entries())
       value = this.#command(command, context, at === 0 ? [] : [value]);
     for (const name of variables) {
@@ -179,7 +197,7 @@ export class Evaluation {
     return value;
   }
 
-  #assign(name: string, value: Value, from: Scope): void {
+  #assign(name: string, value: Result, from: Scope): void {
     for (let scope: Scope | undefined = from; scope !== undefined; scope = scope.outer)
       if (scope.variables.has(name)) {
         scope.variables.set(name, value);
@@ -187,7 +205,7 @@ export class Evaluation {
       }
   }
 
-  #command([first, ...others]: Command, context: Context, piped: readonly Value[]): Value {
+  #command([first, ...others]: Command, context: Context, piped: readonly Result[]): Result {
     this.#step();
     const args = [
       ...others.map((operand) => () => this.#operand(operand, context)),
@@ -197,7 +215,7 @@ export class Evaluation {
   }
 
   /** @param args the arguments, if the operand is called. */
-  #operand(operand: Operand, context: Context, args: readonly (() => Value)[] = []): Value {
+  #operand(operand: Operand, context: Context, args: readonly (() => Result)[] = []): Result {
     this.#line = operand.line;
     const { path } = operand;
     if (operand.kind === 'function') {
@@ -209,7 +227,7 @@ export class Evaluation {
     return this.#inside(this.#start(operand, context), operand, args);
   }
 
-  #start(operand: Exclude<Operand, { kind: 'function' }>, context: Context): Value {
+  #start(operand: Exclude<Operand, { kind: 'function' }>, context: Context): Result {
     switch (operand.kind) {
       case 'value':
         return operand.value;
@@ -225,22 +243,22 @@ export class Evaluation {
     }
   }
 
-  #function(name: string, args: readonly (() => Value)[]): Value {
+  #function(name: string, args: readonly (() => Result)[]): Result {
     if (name !== 'and' && name !== 'or')
       return this.#call(
         name,
         args.map((argument) => argument()),
       );
     // `and` and `or` evaluate only as many arguments as necessary.
-    let value: Value;
+    let value: Result;
     for (const argument of args) {
       value = argument();
-      if (isTrue(value) === (name === 'or')) break;
+      if (isTrue(orNil(value)) === (name === 'or')) break;
     }
     return value;
   }
 
-  #inside(start: Value, { path, ...operand }: Operand, args: readonly (() => Value)[]): Value {
+  #inside(start: Result, { path, ...operand }: Operand, args: readonly (() => Result)[]): Result {
     let found = start;
     let isField = false;
     for (const [at, name] of path.entries()) {
@@ -255,22 +273,23 @@ export class Evaluation {
       const method = methods?.get(name);
       isField = found instanceof GoStruct;
       if (method !== undefined) {
-        const values = isLast ? args.map((argument) => argument()) : [];
+        const values = isLast ? args.map((argument) => orNil(argument())) : [];
         found = this.#run(`${before()}.${name}`, () => method.call(values));
         continue;
       }
       if (isLast && args.length > 0)
         throw this.#error(`${before()}.${name} is not a function, so it takes no arguments`);
-      if (found === undefined && at === 0 && !this.#isStrict) {
+      if (orNil(found) === undefined && at === 0 && !this.#isStrict) {
         this.#isNilPointer = false;
-        return undefined;
+        return new Missing(`${before()} is missing`, false);
       }
-      if (found === undefined)
+      if (orNil(found) === undefined)
         throw this.#error(`cannot look up "${name}": ${before()} is missing`);
       if (found instanceof GoMap) {
-        if (this.#isStrict && !found.has(name))
-          throw this.#error(`${before()} has no key "${name}"`);
-        found = found.has(name) ? found.get(name) : found.missing;
+        const has = found.has(name);
+        const why = () => `${before()} has no ${has ? 'value for' : 'key'} "${name}"`;
+        if (this.#isStrict && !has) throw this.#error(why());
+        found = (has ? found.get(name) : found.missing) ?? new Missing(why(), has);
       } else if (found instanceof GoStruct && found.fields.has(name))
         found = found.fields.get(name);
       else
@@ -280,11 +299,23 @@ export class Evaluation {
     return found;
   }
 
-  #call(name: string, values: readonly Value[]): Value {
+  #call(name: string, results: readonly Result[]): Result {
     const found = this.#functions.find((table) => Object.hasOwn(table, name))?.[name];
     if (found === undefined) throw this.#error(`function "${name}" not defined`);
-    if (found !== executeTemplate) return this.#run(name, () => found.call(values));
-    const [template, data, ...more] = values;
+    if (found === executeTemplate) return this.#execute(name, results);
+    const isTest = this.#testingFunctions?.has(name) === true;
+    const values = results.map((result) =>
+      isTest || (result instanceof Missing && result.isNull)
+        ? orNil(result)
+        : this.#present(result),
+    );
+    const value = this.#run(name, () => found.call(values));
+    if (isTest) return value ?? results.find((result) => result instanceof Missing);
+    // The message omits the key, because it may come from a secret.
+    return name === 'index' ? (value ?? new Missing('index: the key has no value', false)) : value;
+  }
+
+  #execute(name: string, [template, data, ...more]: readonly Result[]): string {
     if (typeof template !== 'string' || more.length > 0)
       throw this.#error(`${name} takes the name of a template, and a value for it`);
     const outer = this.#output;
@@ -306,6 +337,13 @@ export class Evaluation {
       throw error;
     }
     throw this.#error(`${name}: the result is too long`);
+  }
+
+  /** Returns a value that is about to become output. */
+  #present(result: Result): Value {
+    if (result instanceof Missing && this.#testingFunctions !== undefined)
+      throw this.#error(result.why);
+    return orNil(result);
   }
 
   #textOf(value: Value): string {
@@ -335,12 +373,16 @@ export class Evaluation {
 /** Renders a named template. Tables of functions use this object, and the evaluation recognises it. */
 export const executeTemplate: Callable = { call: () => undefined };
 
+function orNil(result: Result): Value {
+  return result instanceof Missing ? undefined : result;
+}
+
 function emptyScope(outer?: Scope): Scope {
   return { variables: new Map(), outer };
 }
 
 /** Returns the operand as written in the template, such as `.Data.data`, and the object that it belongs to. */
-function nameOf(operand: Omit<Operand, 'path'>, path: readonly string[], start: Value): string {
+function nameOf(operand: Omit<Operand, 'path'>, path: readonly string[], start: Result): string {
   const { kind, name = '' } = operand as { readonly kind: Operand['kind']; readonly name?: string };
   const begin = { dot: '', value: '', pipe: '(..)', variable: `$${name}`, function: name }[kind];
   const text = `${begin}${path.map((segment) => `.${segment}`).join('')}`;

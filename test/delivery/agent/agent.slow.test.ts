@@ -73,13 +73,17 @@ describe('an agent', () => {
     expect(textOf(join(folder, 'wide'))).toBe('ü=é');
   });
 
-  it('reports a missing value in a file, even if other agents write it too', async () => {
-    await ground.put('gap', { other: 'x' });
+  it('keeps the last file while a field is missing', async () => {
+    await ground.put('gap', { value: 'first' });
     const { folder, login } = await ground.role();
-    const agent = startAgent(folder, `exit_after_auth = true\n${login}\n${field(folder, 'gap')}`);
-    expect(await agent.ended).toBe(0);
-    expect(textOf(join(folder, 'out/gap'))).toBe('<no value>');
-    expect(agent.said.join()).toContain('where a key is missing');
+    const agent = startAgent(folder, `${login}\n${field(folder, 'gap')}`);
+    const file = join(folder, 'out/gap');
+    expect(await newText(file)).toBe('first');
+    await ground.put('gap', { other: 'x' });
+    await expect.poll(() => agent.said.join()).toContain('has no key');
+    expect(textOf(file)).toBe('first');
+    await ground.put('gap', { value: 'second' });
+    expect(await newText(file, 'first')).toBe('second');
   });
 
   it('warns of a secret that adds lines to a .env file, and does not show it', async () => {

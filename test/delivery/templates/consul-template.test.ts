@@ -105,7 +105,7 @@ describe('values come out as consul-template writes them', () => {
     ['{{ envOrDefault "NONE" "x" }}{{ envOrDefault "EMPTY" "x" }}', 'x'],
     ['{{ (secret "kv/app").Data.data.limits | toJSON }}', '{"a":true,"z":1}'],
   ])('%s', (text, expected) => {
-    expect(rendered(text)).toBe(expected);
+    expect(rendered(text, { isStrict: false })).toBe(expected);
   });
 
   test('a file in Base64 comes out as it was', () => {
@@ -159,6 +159,40 @@ describe('an error is reported with its position', () => {
     ['{{ (secret "kv/app").Data.none.x }}', {}, '(..).Data.none of secret "kv/app" is missing'],
   ])('%j when it is rendered', (text, options, why) => {
     expect(() => template(text, options).render(known)).toThrow(why);
+  });
+});
+
+describe('a missing key', () => {
+  const inSecret = (text: string) =>
+    rendered(`{{ with (secret "kv/app").Data.data }}${text}{{ end }}`);
+
+  test.each([
+    '{{ .nope }}',
+    '{{ .none }}',
+    '{{ index . "nope" }}',
+    '{{ $value := .nope }}{{ $value }}',
+    '{{ printf "%s" .nope }}',
+    '{{ .nope | toJSON }}',
+    '{{ .nope | sprig_quote }}',
+    '{{ sprig_int .nope }}',
+    '{{ or .nope .neither }}',
+    '{{ sprig_coalesce .nope .neither }}',
+  ])('is not printed: %s', (text) => {
+    expect(() => inSecret(text)).toThrow(/has no (?:key|value)/);
+  });
+
+  test.each([
+    [
+      '{{ if .nope }}a{{ else }}b{{ end }}{{ with .nope }}a{{ end }}{{ range .nope }}a{{ end }}',
+      'b',
+    ],
+    [
+      '{{ or .nope .user }} {{ .nope | sprig_default "x" }} {{ not (index . "nope") }}',
+      'ana x true',
+    ],
+    ['{{ $value := .nope }}{{ eq $value "a" }} {{ .none | toJSON }}', 'false null'],
+  ])('can be tested and replaced: %s', (text, expected) => {
+    expect(inSecret(text)).toBe(expected);
   });
 });
 

@@ -45,8 +45,8 @@ export interface TemplateText {
   readonly text: string;
   readonly left: string | undefined;
   readonly right: string | undefined;
-  /** Whether a missing key is an error, instead of `<no value>`. */
-  readonly isStrict: boolean;
+  /** `error_on_missing_key`, if it is set. */
+  readonly isStrict: boolean | undefined;
   readonly forbidden: readonly string[];
   readonly sandbox: string | undefined;
 }
@@ -126,6 +126,8 @@ export interface PersistConfig {
 
 export type ListenerConfig = {
   readonly requiresHeader: boolean;
+  /** The public host names under which programs may use the agent's token. */
+  readonly hosts: readonly string[] | 'any';
   readonly isMetricsOnly: boolean;
   readonly canQuit: boolean;
 } & (

@@ -61,7 +61,7 @@ function templateTextOf(block: ConfigBlock): TemplateText {
     text: text ?? '',
     left,
     right: block.text('right_delimiter'),
-    isStrict: block.flag('error_on_missing_key') ?? false,
+    isStrict: block.flag('error_on_missing_key'),
     forbidden: [
       ...(block.list('function_denylist') ?? []),
       ...(block.list('function_blacklist') ?? []),

@@ -58,7 +58,6 @@ export class Rendering {
   #failures = 0;
   #fault: RenderingFailure | undefined;
   #reportedReason = '';
-  #hasGap = false;
   /** A `.env` file in which a secret adds lines, or an empty text. */
   #brokenFile = '';
   #isDone = false;
@@ -145,7 +144,6 @@ export class Rendering {
       return;
     }
     await take(rendered);
-    this.#lookForGaps(rendered.bytes);
     this.#lookForLineBreaks(rendered);
     this.#use(rendered.used, true);
     if (this.#reportedReason !== '') log.info({ name }, 'The template renders again');
@@ -154,17 +152,6 @@ export class Rendering {
     this.#failures = 0;
     this.#isDone = true;
     for (const resolve of this.#onFirst.splice(0)) resolve();
-  }
-
-  /** Warns about `<no value>` in the output. This is not an error, because some templates contain it on purpose. */
-  #lookForGaps(bytes: Buffer): void {
-    const hadGap = this.#hasGap;
-    this.#hasGap = bytes.includes('<no value>');
-    if (this.#hasGap && !hadGap)
-      this.#options.log.warn(
-        { name: this.name },
-        'The output has "<no value>" where a key is missing: the fields of a KV secret are in .Data.data',
-      );
   }
 
   /** Warns if a secret adds lines to a `.env` file. The file is still written, as in Vault. */

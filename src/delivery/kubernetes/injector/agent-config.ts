@@ -74,7 +74,7 @@ function templateOf(file: WantedFile, { folder, usualForm }: PodSettings): Paylo
     perms: permissions ?? FILE_MODE,
     create_dest_dirs: true,
     ...(command === undefined ? {} : { command }),
-    ...(isStrict ? { error_on_missing_key: true } : {}),
+    ...(isStrict === undefined ? {} : { error_on_missing_key: isStrict }),
   };
 }
 

@@ -20,7 +20,7 @@ export interface WantedFile {
   readonly folder: string | undefined;
   readonly permissions: string | undefined;
   readonly command: string | undefined;
-  readonly isStrict: boolean;
+  readonly isStrict: boolean | undefined;
   /** Delimiters of the template, instead of `{{` and `}}`. */
   readonly left: string | undefined;
   readonly right: string | undefined;
@@ -227,7 +227,9 @@ function filesIn(annotated: ReadonlyMap<string, string>): readonly WantedFile[] 
       folder: of('secret-volume-path'),
       permissions: of('agent-inject-perms'),
       command: of('agent-inject-command'),
-      isStrict: isTrue('error-on-missing-key', of('error-on-missing-key')),
+      isStrict: of('error-on-missing-key')
+        ? isTrue('error-on-missing-key', of('error-on-missing-key'))
+        : undefined,
       left: of('agent-template-left-delim') ?? annotated.get('agent-template-left-delim'),
       right: of('agent-template-right-delim') ?? annotated.get('agent-template-right-delim'),
     };
