@@ -19,6 +19,8 @@ interface Copy {
   readonly usableUntilMs: number;
   /** The token that a lease ends with. */
   readonly token?: VaultSession['token'];
+  /** The number of writes to its mount before it was requested. Undefined for a lease, which no write outdates. */
+  readonly writes?: number | undefined;
 }
 
 interface Envelope {
@@ -32,6 +34,8 @@ export class CachedResponses {
   readonly #session: Pick<VaultSession, 'read' | 'token'>;
   readonly #options: CacheOptions;
   readonly #copies = new RecentCache<string, Copy>({ sizeMax: RESPONSES_MAX });
+  /** The number of writes, by the first segment of their path. */
+  readonly #writes = new Map<string, number>();
   readonly #wanted = new Set<string>();
   #reading: Promise<Answers> | undefined;
 
@@ -62,8 +66,18 @@ export class CachedResponses {
     }
   }
 
+  /** Outdates the copies of a whole mount after a write, because one secret has several paths. */
+  forgetMountOf(path: string): void {
+    this.#writes.set(mountOf(path), this.#writesAt(path) + 1);
+  }
+
+  #writesAt(path: string): number {
+    return this.#writes.get(mountOf(path)) ?? 0;
+  }
+
   #copyAt(path: string): Copy | undefined {
     const copy = this.#copies.get(path);
+    if (copy?.writes !== undefined && copy.writes !== this.#writesAt(path)) return undefined;
     return copy?.token?.endsAtMs === 0 ? undefined : copy;
   }
 
@@ -82,13 +96,15 @@ export class CachedResponses {
     this.#wanted.clear();
     this.#reading = undefined;
     const nowMs = Date.now();
+    const writes = new Map([...paths].map((path) => [path, this.#writesAt(path)]));
     const responses = await this.#session.read([...paths]);
     for (const [path, response] of responses)
-      if (!isTemporary(response)) this.#copies.set(path, this.#copyOf(response, nowMs));
+      if (!isTemporary(response))
+        this.#copies.set(path, this.#copyOf(response, nowMs, writes.get(path)));
     return responses;
   }
 
-  #copyOf(answer: VaultResponse, nowMs: number): Copy {
+  #copyOf(answer: VaultResponse, nowMs: number, writes: number | undefined): Copy {
     // A refusal replaces the copy, so that it isn't used any more.
     if (answer.status >= 300) return { answer, refreshAtMs: 0, usableUntilMs: 0 };
     const { refreshMs, offlineMs } = this.#options;
@@ -102,8 +118,12 @@ export class CachedResponses {
     const allowed = data?.metadata?.offline_ttl;
     const allowedMs = allowed === undefined ? offlineMs : (durationMs(allowed) ?? 0);
     const usableUntilMs = nowMs + Math.min(offlineMs, allowedMs);
-    return { answer, refreshAtMs: nowMs + refreshMs, usableUntilMs };
+    return { answer, refreshAtMs: nowMs + refreshMs, usableUntilMs, writes };
   }
+}
+
+function mountOf(path: string): string {
+  return /[^/]+/.exec(path)?.[0] ?? '';
 }
 
 /** Whether the node can't answer now, which says nothing about the secret. */

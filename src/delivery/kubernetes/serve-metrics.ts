@@ -14,6 +14,6 @@ export function serveMetrics(
         .writeHead(200, { 'content-type': 'text/plain; version=0.0.4' })
         .end(ports.stale.metrics());
   });
-  const rights = { requiresHeader: false, isMetricsOnly: true, canQuit: false };
+  const rights = { requiresHeader: false, hosts: [], isMetricsOnly: true, canQuit: false };
   return listen({ kind: 'tcp', address, tls: undefined, ...rights }, server, ports);
 }

@@ -145,6 +145,23 @@ test('on a Managed Instance, the extension starts and refreshes its files withou
   expect(await lambda.ended).toBe(0);
 });
 
+test('the proxy caches nothing unasked, and files follow what it has read or written', async () => {
+  const file = join(temporaryFolder(), 'secret.json');
+  await using lambda = await start({ VAULT_SECRET_PATH: DB, VAULT_SECRET_FILE: file });
+  await lambda.until('event/next');
+  const read = async (headers = {}) => (await ask(`GET ${DB}`, headers)).json.data.data.password;
+  await write(DB, { data: { password: 'canary-2' } });
+  expect(await read()).toBe('canary-2');
+  expect(await read({ 'X-Vault-Cache-Control': 'recache' })).toBe('canary-2');
+  lambda.send('INVOKE');
+  await lambda.until('event/next', 2);
+  expect(readFileSync(file, 'utf8')).toContain('canary-2');
+  await ask(`POST ${DB}`, {}, { data: { password: 'canary-3' } });
+  expect(await read({ 'X-Vault-Cache-Control': 'cache' })).toBe('canary-3');
+  for (const headers of [{ origin: 'https://page.example' }, { host: 'page.example' }])
+    expect((await ask(`GET ${DB}`, headers)).status).toBe(403);
+});
+
 test('secrets that are named beforehand are loaded before the function requests them', async () => {
   await using lambda = await start({ STRONGROOM_PREFETCH: DB });
   await lambda.until('event/next');

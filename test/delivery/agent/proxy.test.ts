@@ -8,6 +8,7 @@ import { afterAll, assert, beforeAll, describe, expect, it } from 'vitest';
 import { VaultHttp } from '../../../src/client/vault-http/index.ts';
 import { hasLease, leaseIn, renewLease } from '../../../src/delivery/agent/reads/renew-lease.ts';
 import { AccountFolder, accounts } from '../../harness/accounts.ts';
+import { freePort } from '../../harness/free-port.ts';
 import { AgentGround, newText, startAgent, type TestAgent } from './agent-ground.ts';
 
 let ground: AgentGround;
@@ -27,16 +28,17 @@ interface Shown {
   readonly body: ReturnType<typeof JSON.parse>;
 }
 
-/** Sends a request to an agent's socket, like a program on the same machine. */
+/** Sends a request to an agent's socket or port, like a program on the same machine. */
 async function ask(
-  socketPath: string,
+  at: string | number,
   line: string,
   headers: Readonly<Record<string, string>> = {},
   body = '',
 ): Promise<Shown> {
   const [method = '', path = ''] = line.split(' ');
   return await new Promise((resolve, reject) => {
-    const asked = request({ socketPath, method, path, headers }, (answer) => {
+    const to = typeof at === 'string' ? { socketPath: at } : { host: '127.0.0.1', port: at };
+    const asked = request({ ...to, method, path, headers }, (answer) => {
       const { statusCode = 0, headers: shown } = answer;
       json(answer).then(
         (found) => resolve({ status: statusCode, cache: shown['x-cache'], body: found as never }),
@@ -213,6 +215,28 @@ describe('a proxy', () => {
       (await ask(socket, 'GET /v1/secret/data/wrapped', wrap)).body.wrap_info.token;
     const tokens = await Promise.all([read(), read(), read()]);
     expect(new Set([...tokens, await read()]).size).toBe(4);
+  });
+
+  it('lends its token to programs, and not to what a web page can send', async () => {
+    const port = await freePort();
+    const { token } = await proxy(`api_proxy { use_auto_auth_token = true }
+      listener "tcp" { address = "127.0.0.1:${port}" tls_disable = true allowed_hosts = ["agent.example.org"] }`);
+    const statusWith = async (headers: Readonly<Record<string, string>>) =>
+      (await ask(port, 'GET /v1/auth/token/lookup-self', headers)).status;
+    for (const host of ['127.0.0.1', '[::1]', 'localhost', 'agent', 'a.b.svc', 'Agent.example.org'])
+      expect(await statusWith({ host: `${host}:${port}` })).toBe(200);
+    expect((await fetch(`http://127.0.0.1:${port}/v1/auth/token/lookup-self`)).status).toBe(200);
+    for (const headers of [
+      { host: `page.example:${port}`, 'x-vault-request': 'true' },
+      { host: '127.0.0.1.page.example' },
+      { origin: 'https://page.example' },
+      { 'sec-fetch-site': 'cross-site' },
+      { 'user-agent': 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0' },
+    ]) {
+      expect(await statusWith(headers)).toBe(403);
+      expect((await ask(port, 'POST /agent/v1/cache-clear', headers, '{}')).status).toBe(403);
+    }
+    expect(await statusWith({ host: 'other.example', 'x-vault-token': token })).toBe(200);
   });
 
   it('requires the header that browsers cannot set if configured to, also for its own paths', async () => {

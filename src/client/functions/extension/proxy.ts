@@ -5,6 +5,7 @@ import {
   ListingSocket,
   type ProxiedRequest,
   proxiedRequest,
+  refuseWebPage,
   sendFailure,
   sendResponse,
 } from '../../local-proxy/index.ts';
@@ -15,9 +16,10 @@ import type { ExtensionSettings } from './settings.ts';
 interface ProxyDeps {
   readonly session: VaultSession;
   readonly answers: CachedResponses;
-  readonly settings: Pick<ExtensionSettings, 'cachesByDefault'>;
+  readonly settings: Pick<ExtensionSettings, 'cachesByDefault' | 'prefetched'>;
 }
 
+const READS: readonly ProxiedRequest['method'][] = ['GET', 'LIST', 'HEAD'];
 /** Headers that make a request bypass the cache. */
 const OWN = ['x-vault-namespace', 'x-vault-wrap-ttl'] as const;
 
@@ -60,20 +62,23 @@ async function answer(
   response: ServerResponse,
   { session, answers, settings }: ProxyDeps,
 ): Promise<void> {
+  refuseWebPage(request, []);
   const proxied = await proxiedRequest(request);
   if (request.headers['x-vault-token-options'] === 'revoke') session.forget();
   const cacheControl = String(request.headers['x-vault-cache-control'] ?? '').split(/\s*,\s*/);
   const path = cachedPath(proxied);
   const mayCache =
     settings.cachesByDefault || cacheControl.includes('cache') || cacheControl.includes('recache');
-  if (
-    path !== undefined &&
-    !cacheControl.includes('nocache') &&
-    (mayCache || answers.isFresh(path))
-  )
+  const isPrefetched =
+    path !== undefined && settings.prefetched.includes(path) && answers.isFresh(path);
+  if (path !== undefined && !cacheControl.includes('nocache') && (mayCache || isPrefetched))
     return sendResponse(response, await answers.get(path, cacheControl.includes('recache')));
   const body = proxied.body.length === 0 ? undefined : proxied.body;
-  sendResponse(response, await session.pass({ ...proxied, body }));
+  const passed = await session.pass({ ...proxied, body }).finally(() => {
+    // A write without a response may have been applied, too.
+    if (!READS.includes(proxied.method)) answers.forgetMountOf(proxied.path);
+  });
+  sendResponse(response, passed);
 }
 
 /** Returns the path under which a request's response is cached; undefined if it is not cached. */

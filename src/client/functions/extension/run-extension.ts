@@ -3,14 +3,14 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, stringifyExactly } from '../../../lib/index.ts';
-import { requireResponse } from '../../vault-http/index.ts';
+import { requireResponse, type VaultResponse } from '../../vault-http/index.ts';
 import { CachedResponses } from '../cached-responses.ts';
 import type { Environment } from '../connection.ts';
 import { VaultSession } from '../vault-session.ts';
 import { ExtensionsApi } from './extensions-api.ts';
 import { type Log, openLog } from './log.ts';
 import { startProxy } from './proxy.ts';
-import { type ExtensionSettings, logLevelIn, type SecretFile, settingsIn } from './settings.ts';
+import { type ExtensionSettings, logLevelIn, settingsIn } from './settings.ts';
 
 /** How long the start of a function that only uses the proxy waits for the first login. */
 const HEAD_START_MS = 1_000;
@@ -26,6 +26,8 @@ interface Work {
   readonly session: VaultSession;
   readonly answers: CachedResponses;
   readonly settings: ExtensionSettings;
+  /** The response that each file contains. The cache may have a newer one, because the proxy reads, too. */
+  readonly written: Map<string, VaultResponse>;
   readonly log: Log;
 }
 
@@ -44,7 +46,7 @@ export async function runExtension(environment: Environment, name: string): Prom
     const settings = settingsIn(environment);
     using session = new VaultSession(settings.session);
     const answers = new CachedResponses(session, settings.cache);
-    const work = { session, answers, settings, log };
+    const work: Work = { session, answers, settings, written: new Map(), log };
     using _ = settings.proxy && (await startProxy(settings.proxy, work));
     await initialise(api, work);
     phase = 'exit';
@@ -66,7 +68,7 @@ async function initialise(api: ExtensionsApi, work: Work): Promise<void> {
   const { settings, answers, session, log } = work;
   if (settings.files.length > 0) {
     // The function starts as soon as the extension has registered, and may read its files at once.
-    await writeSecrets(settings.files, answers);
+    await writeSecrets(work);
     return await api.register();
   }
   const [path] = settings.cache.paths;
@@ -90,28 +92,26 @@ async function refreshByTime(work: Work, signal: AbortSignal): Promise<void> {
   }
 }
 
-async function refreshFiles({ settings, answers, log }: Work): Promise<void> {
-  const due = settings.files.filter(({ path }) => !answers.isFresh(path));
-  if (due.length === 0) return;
+async function refreshFiles(work: Work): Promise<void> {
   try {
-    await writeSecrets(due, answers);
+    await writeSecrets(work);
   } catch (error) {
-    log('warn', 'Cannot refresh the files', { reason: errorMessage(error) });
+    work.log('warn', 'Cannot refresh the files', { reason: errorMessage(error) });
   }
 }
 
-/** Writes the vault's answers to files. Each is replaced in one step, because the function may be reading it. */
-async function writeSecrets(
-  files: readonly SecretFile[],
-  responses: CachedResponses,
-): Promise<void> {
+/** Writes the files that are out of date. Each is replaced in one step, because the function may be reading it. */
+async function writeSecrets({ settings, answers, written }: Work): Promise<void> {
   await Promise.all(
-    files.map(async ({ path, file }) => {
-      const { body } = requireResponse(await responses.get(path), `Cannot read ${path}`);
+    settings.files.map(async ({ path, file }) => {
+      const response = await answers.get(path);
+      if (written.get(file) === response) return;
+      const { body } = requireResponse(response, `Cannot read ${path}`);
       await mkdir(dirname(file), { recursive: true });
       const next = `${file}.${randomBytes(6).toString('hex')}`;
       await writeFile(next, stringifyExactly(body, 2), { mode: SECRET_FILE_MODE });
       await rename(next, file);
+      written.set(file, response);
     }),
   );
 }

@@ -17,6 +17,8 @@ export interface ExtensionSettings {
   readonly cache: CacheOptions;
   /** Whether the proxy caches answers for programs that don't ask for it. */
   readonly cachesByDefault: boolean;
+  /** Paths that are read with the login, and that the proxy serves while they are fresh. */
+  readonly prefetched: readonly string[];
   readonly files: readonly SecretFile[];
   /** Where the proxy listens; undefined without one. */
   readonly proxy: { readonly host: string; readonly port: number } | undefined;
@@ -46,9 +48,10 @@ export function settingsIn(environment: Environment): ExtensionSettings {
   const mode = of('VAULT_RUN_MODE').toLowerCase();
   const ttlMs = durationMs(of('VAULT_DEFAULT_CACHE_TTL')) ?? 0;
   const files = mode === 'proxy' ? [] : filesIn(environment);
-  const paths = of('STRONGROOM_PREFETCH')
+  const prefetched = of('STRONGROOM_PREFETCH')
     .split(',')
-    .map((item) => item.trim());
+    .map((item) => item.trim())
+    .filter((path) => path !== '');
   return {
     session: {
       ...connection,
@@ -61,9 +64,10 @@ export function settingsIn(environment: Environment): ExtensionSettings {
     cache: {
       refreshMs: ttlMs || REFRESH_MS,
       offlineMs: durationMs(of('STRONGROOM_OFFLINE_TTL')) ?? 0,
-      paths: [...files.map(({ path }) => path), ...paths.filter((path) => path !== '')],
+      paths: [...files.map(({ path }) => path), ...prefetched],
     },
     cachesByDefault: ttlMs > 0 && /^(?:1|t|true)$/i.test(of('VAULT_DEFAULT_CACHE_ENABLED')),
+    prefetched,
     files,
     proxy: mode === 'file' ? undefined : splitAddress(of('STRONGROOM_PROXY_LISTEN') || PROXY),
   };

@@ -92,7 +92,10 @@ function tcpOf(block: ConfigBlock, address = ADDRESS) {
     isPlain || certificateFile === undefined || keyFile === undefined
       ? undefined
       : { certificateFile, keyFile };
-  return { kind: 'tcp', address, tls } as const;
+  const names = [address.replace(/:\d+$/, ''), ...(block.list('allowed_hosts') ?? [])];
+  // With TLS, a browser accepts only the names in the certificate.
+  const hosts = tls === undefined ? names.map((name) => name.toLowerCase()) : 'any';
+  return { kind: 'tcp', address, tls, hosts } as const;
 }
 
 function unixOf(block: ConfigBlock, address: string | undefined) {
@@ -101,6 +104,7 @@ function unixOf(block: ConfigBlock, address: string | undefined) {
   block.flag('tls_disable');
   return {
     kind: 'unix',
+    hosts: 'any',
     path: address ?? '',
     mode: block.mode('socket_mode'),
     uid: ownerIn(block, 'socket_user', 'uid'),

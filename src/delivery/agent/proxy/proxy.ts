@@ -3,6 +3,7 @@ import {
   bodyOf,
   type ProxiedRequest,
   proxiedRequest,
+  refuseWebPage,
   sendFailure,
   sendJson,
   sendResponse,
@@ -64,11 +65,18 @@ export class Proxy {
     if (own === 'metrics') return this.#sendMetrics(response);
     if (listener.isMetricsOnly) return sendJson(response, 404, { errors: [] });
     if (PAGE.test(path)) return this.#leadToConsole(request.url ?? '', response);
-    // Web pages can't set this header, and neither can servers that were tricked into sending a request.
+    // A server that was tricked into sending a request can't set this header.
     if (listener.requiresHeader && request.headers['x-vault-request'] !== 'true')
       return sendJson(response, 412, { errors: ['missing "X-Vault-Request" header'] });
-    if (own !== undefined) return await this.#command(listener, own, request, response);
-    await this.#pass(await proxiedRequest(request), response);
+    if (own !== undefined) {
+      refuseWebPage(request, listener.hosts);
+      return await this.#command(listener, own, request, response);
+    }
+    const proxied = await proxiedRequest(request);
+    const { ownToken } = this.#options.config;
+    const isOwn = ownToken === 'always' || (ownToken === 'without' && proxied.token === '');
+    if (isOwn) refuseWebPage(request, listener.hosts);
+    await this.#pass(proxied, isOwn, response);
   }
 
   /** Redirects browsers to the vault's console, because its sessions must not use the agent's token. */
@@ -84,12 +92,11 @@ export class Proxy {
     response.end(`The agent has no console: the vault's console is at ${location}\n`);
   }
 
-  async #pass(request: ProxiedRequest, response: ServerResponse): Promise<void> {
-    const { http, config, session, cache } = this.#options;
+  /** @param isOwn whether the request gets the agent's token. */
+  async #pass(request: ProxiedRequest, isOwn: boolean, response: ServerResponse): Promise<void> {
+    const { http, session, cache } = this.#options;
     this.#counts.requests++;
     const own = session?.current?.token ?? '';
-    const isOwn =
-      config.ownToken === 'always' || (config.ownToken === 'without' && request.token === '');
     const token = isOwn ? own : request.token;
     const send = (signal?: AbortSignal) =>
       http.send({
