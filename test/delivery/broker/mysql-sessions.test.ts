@@ -60,7 +60,7 @@ interface Script {
 
 async function start(
   { plugin, tls, replies = [OK], grants = [] }: Script,
-  more: Partial<BrokeredService> = {},
+  more: Partial<BrokeredService> & { readonly host?: string } = {},
 ) {
   const received: { readonly sequence: number; readonly body: Buffer }[] = [];
   const port = await startScripted(async (plain) => {
@@ -122,6 +122,12 @@ describe('a MySQL server', () => {
     expect(await outcome()).toBe('connected');
     expect(received[1]?.sequence).toBe(8);
     expect(isProof(SHA2, received[1]?.body ?? bytes(''))).toBe(true);
+  });
+
+  it('on another machine gets no login without TLS and a valid certificate', async () => {
+    const remote = { host: 'db.test' };
+    expect(await (await start({}, remote)).outcome()).toContain('offers no TLS');
+    expect(await (await start({ tls: identity }, remote)).outcome()).toContain('certificate');
   });
 
   it('gets the password itself only with a certificate of the CA of the service', async () => {

@@ -63,7 +63,10 @@ interface Script {
   readonly result?: readonly [type: string, body: string];
 }
 
-async function start({ check, tls, result }: Script = {}, more: Partial<BrokeredService> = {}) {
+async function start(
+  { check, tls, result }: Script = {},
+  more: Partial<BrokeredService> & { readonly host?: string } = {},
+) {
   const starts: string[] = [];
   const port = await startScripted(async (plain) => {
     await readBytes(plain, 8);
@@ -142,6 +145,12 @@ describe('a PostgreSQL server', () => {
       check: password(5, 'salt', `md5${md5(`${md5('pencilapp')}salt`)}`),
     });
     expect(await outcome()).toBe('connected');
+  });
+
+  it('on another machine gets no login without TLS and a valid certificate', async () => {
+    const remote = { host: 'db.test' };
+    expect(await (await start({}, remote)).outcome()).toContain('offers no TLS');
+    expect(await (await start({ tls: identity }, remote)).outcome()).toContain('certificate');
   });
 
   it('gets the password itself only with a certificate of the CA of the service', async () => {

@@ -75,17 +75,17 @@ export async function connectToServer(target: DatabaseTarget): Promise<Socket> {
   }
 }
 
-/** Begins TLS. The certificate is only required to be valid if the service names its CA. */
+/** Begins TLS. A service's own CA replaces the usual ones. */
 export async function secured(socket: Socket, target: DatabaseTarget): Promise<TLSSocket> {
-  const { service, host } = target;
+  const { service, servers, host } = target;
   // Bytes that arrived before the handshake could have been injected by an attacker.
   if (socket.readableLength > 0) throw new Refusal(502, 'The database sends data before TLS');
   const secure = connectTls({
     socket,
     servername: /^[\d.]+$|^\[/.test(host) ? '' : host,
     host: host.replace(/^\[(.*)\]$/, '$1'),
-    ...(service.caCert === '' ? {} : { ca: service.caCert }),
-    rejectUnauthorized: service.caCert !== '',
+    ...(service.caCert === '' ? { secureContext: servers.usualContext() } : { ca: service.caCert }),
+    rejectUnauthorized: needsVerification(target),
   });
   await new Promise<void>((resolve, reject) => {
     secure.once('secureConnect', resolve);
@@ -94,10 +94,15 @@ export async function secured(socket: Socket, target: DatabaseTarget): Promise<T
   return secure;
 }
 
-export function requireNoCa({ service }: DatabaseTarget): void {
-  if (service.caCert !== '')
+/** Call this if the server offers no TLS. @throws Refusal */
+export function requirePlaintextAllowed(target: DatabaseTarget): void {
+  if (needsVerification(target))
     throw new Refusal(
       502,
-      'The database offers no TLS, but the service has a CA certificate for it',
+      'The database offers no TLS, which is required if it is on another machine or the service has a CA certificate',
     );
+}
+
+function needsVerification({ service, host }: DatabaseTarget): boolean {
+  return service.caCert !== '' || !/^(?:localhost|127(?:\.\d+){3}|\[::1\])$/.test(host);
 }

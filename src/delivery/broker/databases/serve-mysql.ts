@@ -7,7 +7,7 @@ import {
   type DatabaseLogin,
   type DatabaseTarget,
   databaseLogin,
-  requireNoCa,
+  requirePlaintextAllowed,
   secured,
 } from './database-session.ts';
 import { finishLogin, proofOf } from './mysql-login.ts';
@@ -64,7 +64,7 @@ async function logIn(
   login: DatabaseLogin,
 ): Promise<{ readonly server: Duplex; readonly accepted: Buffer }> {
   const hasTls = (greeting.flags & flags.tls) !== 0;
-  if (!hasTls) requireNoCa(target);
+  if (!hasTls) requirePlaintextAllowed(target);
   const head = Buffer.alloc(4);
   const agreed =
     (clientLogin.flags & ~(flags.longResponse | flags.withDatabase | flags.tls)) |

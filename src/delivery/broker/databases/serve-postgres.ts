@@ -6,7 +6,7 @@ import {
   connectToServer,
   type DatabaseTarget,
   databaseLogin,
-  requireNoCa,
+  requirePlaintextAllowed,
   secured,
 } from './database-session.ts';
 import { logIn } from './postgres-login.ts';
@@ -77,7 +77,7 @@ async function openServer(target: DatabaseTarget): Promise<Duplex> {
   socket.on('error', () => {});
   socket.write(startOf(requests.tls, Buffer.alloc(0)));
   if ((await readBytes(socket, 1)).toString() === 'S') return await secured(socket, target);
-  requireNoCa(target);
+  requirePlaintextAllowed(target);
   return socket;
 }
 

@@ -102,6 +102,11 @@ export class OutsideServers {
     });
   }
 
+  /** The TLS context that trusts the usual CAs. */
+  usualContext(): tls.SecureContext {
+    return this.#agentsFor({ isNamed: true, caCert: '' }).context();
+  }
+
   close(): void {
     for (const { plain, secure } of this.#agents.values()) {
       plain.destroy();

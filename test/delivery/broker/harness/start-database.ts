@@ -11,15 +11,16 @@ export interface BrokeredDatabase extends TestBroker {
 /** @param address where the broker listens; default: any port. */
 export async function startDatabase(
   kind: ServiceKind,
-  database: Partial<BrokeredService> & { readonly port: number },
+  database: Partial<BrokeredService> & { readonly port: number; readonly host?: string },
   login: { readonly username: string; readonly password: string },
   address = '127.0.0.1:0',
 ): Promise<BrokeredDatabase> {
-  const { port: serverPort, ...more } = database;
+  // The broker counts db.test as another machine, although it resolves to this one.
+  const { port: serverPort, host = database.caCert ? 'db.test' : '127.0.0.1', ...more } = database;
   const secret = 'database/creds/app';
   const credentials = [credential({ insertion: 'login', secret })];
   const access = new TestAccess(
-    [service('db', [`db.test:${serverPort}`], { kind, credentials, ...more })],
+    [service('db', [`${host}:${serverPort}`], { kind, credentials, ...more })],
     { [secret]: login },
   );
   const broker = await startBroker(access);
