@@ -56,8 +56,6 @@ export interface PortSettings
   extends Pick<ClientPortOptions, 'speaksTls12' | 'clientCa' | 'idleMs'> {
   /** The proxies that may report a client's address. Without any, the connection's address is the client's. */
   readonly proxies?: TrustedProxies;
-  /** Called once, when the first request comes with `X-Forwarded-For`, and so through a proxy. */
-  readonly onForwarded?: () => void;
 }
 
 export interface ApiServer {
@@ -91,11 +89,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const bounds = { ...defaultApiBounds, ...options.bounds };
   const { vault, forwardTo, clock, log, metrics, random = new SystemRandom() } = options;
   const certificates = new ClientCertificates();
-  const { proxies, onForwarded, ...settings } = options.port ?? {};
-  const addresses =
-    (proxies ?? onForwarded) === undefined
-      ? {}
-      : { addresses: new ClientAddresses(proxies ?? {}, onForwarded) };
+  const { proxies, ...settings } = options.port ?? {};
+  const addresses = proxies === undefined ? {} : { addresses: new ClientAddresses(proxies) };
   const common = { bounds, clock, random, log, metrics };
   const runner = new CallRunner({ vault, forwardTo, certificates, ...addresses, ...common });
   const scopes = new Set<CallScope>();

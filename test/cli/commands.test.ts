@@ -180,6 +180,21 @@ describe('login', () => {
     expect((await run(['token', 'lookup'], answers, { homeDir })).target?.token).toBe(secretText);
   });
 
+  it('sends the stored token only to the members of its cluster', async () => {
+    const homeDir = temporaryFolder();
+    const nodes = { data: { nodes: [{ api_address: 'b.example:8200' }] } };
+    const answers = { 'token.lookupSelf': { accessor: 'acc' }, 'GET sys/cluster/nodes': nodes };
+    await run(['login', '-a', 'a.example'], answers, { homeDir, typed: secretText });
+    const sentTo = async (...flags: readonly string[]) =>
+      (await run(['token', 'lookup', '-a', ...flags], answers, { homeDir })).target?.token;
+    expect(await sentTo('A.example:8200,b.example')).toBe(secretText);
+    expect(await sentTo('c.example')).toBeUndefined();
+    expect(await sentTo('a.example,c.example')).toBeUndefined();
+    expect(await sentTo('a.example', '--insecure-plaintext')).toBeUndefined();
+    const logout = await run(['logout', '-a', 'c.example'], answers, { homeDir });
+    expect(logout).toMatchObject({ calls: [], err: expect.stringContaining('Still logged in') });
+  });
+
   it('warns that STRONGROOM_TOKEN takes precedence over the new token', async () => {
     const answers = { 'token.lookupSelf': { accessor: 'acc' } };
     const world = { homeDir: temporaryFolder(), typed: secretText };
@@ -230,6 +245,14 @@ describe('login', () => {
     expect(() => statSync(join(homeDir, '.strongroom-token'))).toThrow(/ENOENT/);
   });
 });
+
+it.each(['--dev', '--dev-tls', '--dev-kv-v1'])(
+  'server %s refuses a configuration file',
+  async (flag) => {
+    const { status, err } = await run(['server', flag, '-c', 'node.yaml']);
+    expect([status, err]).toEqual([1, expect.stringContaining('Cannot use -c with --dev')]);
+  },
+);
 
 describe('secrets in arguments', () => {
   it.each([

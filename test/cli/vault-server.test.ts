@@ -54,8 +54,6 @@ describe('a configuration that was written for Vault', () => {
       lifeTimes: { defaultMs: 8 * 3_600_000, maxMs: 24 * 3_600_000 },
       log: { level: 'warn' },
     });
-    // Others can connect to it, and the file doesn't allow them anything without a token.
-    expect(config.profile).toBeUndefined();
   });
 
   it("configures a standalone node if Vault's storage does not support clusters", () => {
@@ -77,14 +75,18 @@ describe('a configuration that was written for Vault', () => {
     });
   });
 
-  it('allows unauthenticated key ceremonies on a loopback listener, or if the file enables them', () => {
-    const listener = (more: string) =>
-      translate(`${INMEM} listener "tcp" { tls_disable = true ${more} }`).config.profile?.name;
-    expect(listener('')).toBe('vault-compat');
-    expect(listener('disable_unauthed_rekey_endpoints = true')).toBeUndefined();
-    expect(listener('address = "10.0.0.5:8200"')).toBeUndefined();
-    const settings = 'address = "10.0.0.5:8200" disable_unauthed_rekey_endpoints = false';
-    expect(listener(settings)).toBe('vault-compat');
+  it('gets the insecure profile only with the variable for test suites', () => {
+    const { config } = translate(`${LISTENER}storage "file" { path = "${temporaryFolder()}" }`);
+    expect(config.profile).toBeUndefined();
+    expect(config.audit.devices?.folders).toContain('/var/log');
+    const open = translate(
+      `${INMEM}listener "tcp" { tls_disable = true disable_unauthed_rekey_endpoints = false }`,
+    );
+    expect(open.config.profile).toBeUndefined();
+    expect(open.notes).toEqual([expect.stringContaining('these endpoints need a token')]);
+    const profileWith = (value: string) =>
+      translate(`${INMEM}${LISTENER}`, { STRONGROOM_DEV_VAULT_COMPAT: value }).config.profile?.name;
+    expect([profileWith('1'), profileWith('0')]).toEqual(['vault-compat', undefined]);
   });
 
   it('trusts the proxies that it names, as strictly as Vault does', () => {
@@ -107,26 +109,6 @@ describe('a configuration that was written for Vault', () => {
     const relays =
       'proxy_protocol_behavior = "deny_unauthorized" proxy_protocol_authorized_addrs = "10.0.0.1"';
     expect(api(relays).proxyProtocol).toEqual({ proxies: ['10.0.0.1'], refuseOthers: true });
-  });
-
-  it('warns if a server with test settings is reachable by others, and explains how to turn them off', () => {
-    const listener = (more: string) => `listener "tcp" { tls_disable = true ${more} }`;
-    const proxied = 'x_forwarded_for_authorized_addrs = "127.0.0.1"';
-    const named = 'api_addr = "https://vault.example.org"\n';
-    const open = [listener(proxied), `${named}${LISTENER}`];
-    for (const text of open) {
-      const { config, notes } = translate(`${INMEM}${text}`);
-      expect(notes).toEqual([expect.stringContaining('disable_unauthed_rekey_endpoints = true')]);
-      expect(config.profile?.name).toBe('vault-compat');
-    }
-    const strict = translate(
-      `${INMEM}${listener(`${proxied} disable_unauthed_rekey_endpoints = true`)}`,
-    );
-    expect(strict.notes).toEqual([]);
-    expect(strict.config.profile).toBeUndefined();
-    const confirmed = listener(`${proxied} disable_unauthed_rekey_endpoints = false`);
-    expect(translate(`${INMEM}${confirmed}`).notes).toEqual([]);
-    expect(translate(`${INMEM}${LISTENER}`).notes).toEqual([]);
   });
 
   it('leaves the name "file" to the audit device that clients add, unless a log already uses it', () => {
@@ -213,8 +195,6 @@ describe('a configuration that was written for Vault', () => {
       ],
     });
     expect(config.limits.requestBytesMax).toBe(4096);
-    // Others can connect to it, so nobody may begin a ceremony without a token.
-    expect(config.profile).toBeUndefined();
   });
 
   it('accepts TLS 1.2 unless it asks for TLS 1.3, and can require certificates of clients', () => {
@@ -239,10 +219,12 @@ describe('a configuration that was written for Vault', () => {
   });
 
   it('sets lifetimes and log level of a development server, and names settings without an effect', () => {
-    const text = `${INMEM} ui = true default_lease_ttl = "2h" log_level = "warn"`;
+    const text = `${INMEM}${LISTENER} ui = true default_lease_ttl = "2h" log_level = "warn"`;
     const { config, notes } = devSettingsOf(new Settings([parseSettings(text, 'vault.hcl')]));
     expect(config).toMatchObject({ lifeTimes: { defaultMs: 7_200_000 }, log: { level: 'warn' } });
-    expect(notes).toEqual(['The setting storage has no effect with -dev']);
+    expect(notes).toEqual(['The setting listener has no effect with -dev']);
+    const lasting = new Settings([parseSettings('storage "file" { path = "a" }', 'vault.hcl')]);
+    expect(() => devSettingsOf(lasting)).toThrow('would store nothing');
   });
 
   it('has the audit files that it names', () => {

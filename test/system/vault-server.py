@@ -36,8 +36,10 @@ try:
     told["secret/"] = "secret/" in client.sys.list_mounted_secrets_engines()["data"]
     client.sys.enable_secrets_engine("kv", path="secret", options={"version": 1})
     client.secrets.kv.v1.create_or_update_secret("app", {"pin": "1"}, mount_point="secret")
-    # Anybody may begin new shares, and an audit device is a matter of a request.
-    told["rekey"] = hvac.Client(url=address, verify=ca).sys.start_rekey()["started"]
+    try:
+        hvac.Client(url=address, verify=ca).sys.start_rekey()
+    except hvac.exceptions.Forbidden:
+        told["rekey"] = client.sys.start_rekey()["started"]
     client.sys.cancel_rekey()
     # As many tests end a server: all at once.
     server.kill()

@@ -23,10 +23,6 @@ const NODE_RELEASE_MIN = 24;
 /** An audit target that is this many records behind probably receives nothing. */
 const BEHIND_MAX = 10_000;
 
-/** The advice for the `dev` profile, which a Vault configuration gets by default if it only listens on this machine. */
-const STRICT =
-  'remove "profile" from its configuration, or in one for Vault, set disable_unauthed_rekey_endpoints = true in the listener';
-
 /** Checks of the nodes. */
 export const clusterChecks: readonly Check[] = [
   {
@@ -63,7 +59,7 @@ export const clusterChecks: readonly Check[] = [
       );
       return open.map(([name, { profile }]) => ({
         found: `Node ${safeForTerminal(name)} has the profile ${safeForTerminal(profile)}`,
-        mend: `${STRICT}, and restart it`,
+        mend: 'remove "profile" from its configuration, and restart it',
       }));
     },
   },

@@ -28,12 +28,9 @@ export class ClientAddresses {
   readonly #relays: Networks;
   /** Client addresses that proxies have announced, by the address and port of the connection. */
   readonly #announced = new Map<string, string>();
-  #onForwarded: (() => void) | undefined;
 
-  /** @param onForwarded called once, when the first request comes with `X-Forwarded-For`, trusted or not. */
-  constructor(trusted: TrustedProxies, onForwarded?: () => void) {
+  constructor(trusted: TrustedProxies) {
     this.#trusted = trusted;
-    this.#onForwarded = onForwarded;
     this.#forwarders = new Networks(trusted.forwardedFor?.proxies ?? []);
     this.#relays = new Networks(trusted.proxyProtocol?.proxies ?? []);
   }
@@ -73,10 +70,6 @@ export class ClientAddresses {
    * @throws StrongroomError `request.invalid`
    */
   of(connection: string, header: string | undefined): string {
-    if (header !== undefined && this.#onForwarded !== undefined) {
-      this.#onForwarded();
-      this.#onForwarded = undefined;
-    }
     const peer = this.#announced.get(connection) ?? connection;
     const { forwardedFor } = this.#trusted;
     if (forwardedFor === undefined) return peer;

@@ -6,7 +6,7 @@ import type { NodeConfigInput } from '../../server/config/index.ts';
 import type { Options } from '../input/options.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import type { CliIo, Target } from '../io.ts';
-import { deviceFolders, isOwnMachine } from '../requests/own-machine.ts';
+import { deviceFolders, isForTestSuites, isOwnMachine } from '../requests/own-machine.ts';
 import { forgetToken, storedToken, storeToken } from '../vault-compat/token-file.ts';
 
 export type DevFlags = Partial<ReturnType<typeof devFlagsOf>> & {
@@ -56,9 +56,7 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
   const listen = setting(flags.devListenAddress, 'LISTEN_ADDRESS') ?? LISTEN;
   const rootToken = setting(flags.devRootTokenId, 'ROOT_TOKEN_ID');
   const { host, port } = splitAddress(listen);
-  // Imitates Vault's test server on loopback addresses, and on others only with a variable, because that is meant for
-  // tests.
-  const isCompat = isOwnMachine(host) || setting(undefined, 'VAULT_COMPAT') !== undefined;
+  const isCompat = isOwnMachine(host) || isForTestSuites(io.env);
   const isSecure = flags.devTls === true;
   const folder = mkdtempSync(join(tmpdir(), FOLDER_PREFIX));
   let restoreToken = () => {};

@@ -21,10 +21,15 @@ export const serverCommand: CommandTable = {
     },
     isLocal: true,
     async start({ io, options }) {
-      // Exits explicitly, because connections of closed clients would keep the process alive for some seconds.
-      if (options.flag('dev') || options.flag('dev-tls'))
-        process.exit(await runDevServer(io, devFlagsOf(options)));
       const config = options.text('config');
+      const isDev = options.flag('dev') || options.flag('dev-tls');
+      const dev = devFlagsOf(options);
+      if (config !== undefined && (isDev || Object.values(dev).some(Boolean)))
+        throw usageError(
+          'Cannot use -c with --dev or its flags: a development server has its own configuration, and stores nothing',
+        );
+      // Exits explicitly, because connections of closed clients would keep the process alive for some seconds.
+      if (isDev) process.exit(await runDevServer(io, dev));
       if (config === undefined)
         throw usageError('Cannot start a node without a configuration', {
           next: 'pass it with -c FILE; for development, "strongroom server --dev" needs none',

@@ -6,11 +6,18 @@ export function isOwnMachine(host: string): boolean {
   return host === 'localhost' || host === '::1' || host.startsWith('127.');
 }
 
-/**
- * The folders in which clients may create audit devices on a server that only listens on this machine. Test suites have
- * their own folder "tmp", and start the server beside it.
- */
+/** Whether a test suite requests the insecure profile `vault-compat`, whatever the server's address and storage are. */
+export function isForTestSuites(env: Readonly<Record<string, string | undefined>>): boolean {
+  return /^(?:1|true)$/i.test(
+    env['STRONGROOM_DEV_VAULT_COMPAT'] ?? env['VAULT_DEV_VAULT_COMPAT'] ?? '',
+  );
+}
+
+/** The folders in which operators of Vault create audit devices. */
+export const LOG_FOLDERS = ['/var/log', '/var/log/vault', '/vault/logs'];
+
+/** The folders for audit devices with that profile. Test suites have their own "tmp", and start the server beside it. */
 export function deviceFolders(): string[] {
-  const folders = [tmpdir(), 'tmp', '/tmp', '/var/log', '/var/log/vault', '/vault/logs'];
+  const folders = [tmpdir(), 'tmp', '/tmp', ...LOG_FOLDERS];
   return [...new Set(folders.map((folder) => resolve(folder)))];
 }

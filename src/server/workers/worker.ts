@@ -305,7 +305,7 @@ function openWorkerApi(start: WorkerStart, copy: Copy, vault: RunningVault, firs
       },
     },
     identity: first.identity,
-    ...apiSettings(start.config, start.clientCa, log, start.processes),
+    ...apiSettings(start.config, start.clientCa, start.processes),
     onGreeting: ({ remoteAddress, remotePort }) =>
       copy.sendToMain({ kind: 'greeted', from: { remoteAddress, remotePort } }),
     clock,

@@ -183,12 +183,6 @@ it('a PROXY header may arrive in pieces, and is refused if it is invalid', () =>
     expect(kind(header)).toBe('malformed');
 });
 
-it('the first request through an unknown proxy is logged once, and its address is not trusted', () => {
-  let reports = 0;
-  const addresses = new ClientAddresses({}, () => reports++);
-  expect(addresses.of('127.0.0.1:5000', undefined)).toBe('127.0.0.1:5000');
-  expect(reports).toBe(0);
-  for (let request = 0; request < 3; request++)
-    expect(addresses.of('127.0.0.1:5000', '192.0.2.7')).toBe('127.0.0.1:5000');
-  expect(reports).toBe(1);
+it('the address that an unknown proxy reports is not trusted', () => {
+  expect(new ClientAddresses({}).of('127.0.0.1:5000', '192.0.2.7')).toBe('127.0.0.1:5000');
 });

@@ -15,13 +15,11 @@ interface Device {
  * "stdout", or "discard" for a device that writes nothing.
  *
  * @param folder where the server stores its data.
- * @param isForClients whether clients may add audit devices.
  * @param notes receives a sentence for each option that has no effect.
  */
 export function auditOf(
   settings: Settings,
   folder: string,
-  isForClients: boolean,
   notes: string[],
 ): NonNullable<NodeConfigInput['audit']> {
   const devices = settings.kinds('audit').flatMap(({ kind, settings: named }) => {
@@ -36,10 +34,9 @@ export function auditOf(
   const targets = devices
     .filter(isNamed('stdout'))
     .map(({ name }) => ({ name, kind: 'stdout' as const }));
-  // The server's own audit log gets another name than "file" if devices may need that name. An existing log keeps it.
-  const needsOtherName = isForClients || targets.length > 0;
+  // The server's own audit log gets another name than "file" because devices need that one. An existing log keeps it.
   const isNew = !existsSync(join(folder, 'audit.log'));
-  if (files.length > 0 || !needsOtherName || !isNew) return { files, targets };
+  if (files.length > 0 || !isNew) return { files, targets };
   return { files: [{ name: 'own', path: join(folder, 'own-audit.log') }], targets };
 }
 

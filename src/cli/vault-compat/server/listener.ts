@@ -2,7 +2,6 @@ import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { splitAddress } from '../../../lib/index.ts';
 import type { NodeConfigInput } from '../../../server/config/index.ts';
-import { isOwnMachine } from '../../requests/own-machine.ts';
 import { refused, type Settings } from './settings.ts';
 
 const ADDRESS = '127.0.0.1:8200';
@@ -12,9 +11,6 @@ export interface Listener {
   readonly api: NodeConfigInput['api'];
   /** The address on which the node listens for other nodes. */
   readonly peerListen: string;
-  readonly isLoopback: boolean;
-  /** Whether anybody may start the creation of new shares or a root token. Undefined if the file does not say. */
-  readonly isOpenToAll: boolean | undefined;
   readonly requestBytesMax: number | undefined;
 }
 
@@ -28,7 +24,7 @@ const REFUSED: Readonly<Record<string, string>> = {
     'a listener cannot be restricted to one namespace: restrict its tokens with policies',
 };
 
-export function listenerOf(settings: Settings): Listener {
+export function listenerOf(settings: Settings, notes: string[]): Listener {
   for (const [name, why] of Object.entries(REFUSED)) {
     const value = settings.text(name);
     if (value !== undefined && value !== 'false') throw refused(`${settings.nameOf(name)}: ${why}`);
@@ -41,10 +37,12 @@ export function listenerOf(settings: Settings): Listener {
   // As in Vault, TLS 1.2 is accepted unless the file says otherwise.
   const speaksTls12 = settings.text('tls_min_version') !== 'tls13';
   const bytes = settings.wholeNumber('max_request_size');
-  const closed = [
-    settings.flag('disable_unauthed_rekey_endpoints'),
-    settings.flag('disable_unauthed_generate_root_endpoints'),
-  ].filter((flag) => flag !== undefined);
+  for (const name of [
+    'disable_unauthed_rekey_endpoints',
+    'disable_unauthed_generate_root_endpoints',
+  ])
+    if (settings.flag(name) === false)
+      notes.push(`${settings.nameOf(name)} = false has no effect: these endpoints need a token`);
   return {
     api: {
       listen,
@@ -56,8 +54,6 @@ export function listenerOf(settings: Settings): Listener {
       ...proxyProtocolOf(settings),
     },
     peerListen: whole(settings.text('cluster_address') ?? `${bracketed(host)}:${port + 1}`),
-    isLoopback: isOwnMachine(host),
-    isOpenToAll: closed.length === 0 ? undefined : closed.every((flag) => !flag),
     requestBytesMax:
       bytes === undefined || bytes <= 0 ? undefined : Math.min(bytes, REQUEST_BYTES_MAX),
   };

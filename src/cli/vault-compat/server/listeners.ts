@@ -23,7 +23,7 @@ export function listenersOf(settings: Settings, notes: string[]): Listener {
   const foreign = blocks.find(({ kind }) => kind !== 'tcp');
   if (foreign !== undefined)
     throw refused(`the listener type "${foreign.kind}" is not supported: use "tcp"`);
-  const listeners = blocks.map((block) => listenerOf(block.settings));
+  const listeners = blocks.map((block) => listenerOf(block.settings, notes));
   for (const block of blocks)
     notes.push(
       ...block.settings.unread.map(
@@ -45,8 +45,6 @@ export function listenersOf(settings: Settings, notes: string[]): Listener {
         insecurePlaintext,
       })),
     },
-    isLoopback: listeners.every((listener) => listener.isLoopback),
-    isOpenToAll: listeners.every((listener) => listener.isOpenToAll ?? listener.isLoopback),
     requestBytesMax: limits.length === 0 ? undefined : Math.min(...limits),
   };
 }

@@ -3,7 +3,7 @@ import { networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
 import { splitAddress } from '../../../lib/index.ts';
 import type { NodeConfigInput } from '../../../server/config/index.ts';
-import { deviceFolders, isOwnMachine } from '../../requests/own-machine.ts';
+import { deviceFolders, isForTestSuites, LOG_FOLDERS } from '../../requests/own-machine.ts';
 import { auditOf } from './audit-log.ts';
 import { lifeTimesOf } from './life-times.ts';
 import { bracketed } from './listener.ts';
@@ -42,13 +42,10 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
   const storage = storageOf(settings, around);
   refuseSeals(settings);
   refuseLockouts(settings);
-  const isOpen = listener.isOpenToAll ?? listener.isLoopback;
   const api = advertised(
     setting('VAULT_API_ADDR', 'api_addr', 'redirect_addr'),
     listener.api.listen,
   );
-  if (isOpen && listener.isOpenToAll === undefined && isReachedByOthers(listener.api, api))
-    notes.push(OPEN_BEHIND_PROXY);
   const file = settings.text('log_file');
   const plugins = settings.text('plugin_directory');
   if (settings.flag('ui') === false)
@@ -66,13 +63,13 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
     standalone: storage.kind !== 'raft',
     lifeTimes: lifeTimesOf(settings),
     seal: { slots: [{ name: 'main', kind: 'shamir' }] },
-    audit: auditOf(settings, storage.folder, isOpen, notes),
+    audit: { ...auditOf(settings, storage.folder, notes), devices: { folders: LOG_FOLDERS } },
     ...(plugins === undefined ? {} : { plugins: { folder: resolve(plugins) } }),
     log: {
       level: logLevelOf(setting('VAULT_LOG_LEVEL', 'log_level')),
       ...(file === undefined ? {} : { file: resolve(file) }),
     },
-    ...(isOpen
+    ...(isForTestSuites(env)
       ? {
           profile: {
             name: 'vault-compat',
@@ -93,20 +90,6 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
     ...settings.unread.map((name) => `The setting ${name} is not supported and has no effect`),
   );
   return { config, notes, storage: storage.kind };
-}
-
-/**
- * The warning for a server behind a proxy. One that only listens on this machine counts as a trial, because existing
- * configurations rely on that.
- */
-const OPEN_BEHIND_PROXY =
-  'This server seems to be behind a proxy, but it listens only on this machine, so anybody may start and cancel a rekey or the generation of a root token, as for local testing: set disable_unauthed_rekey_endpoints = true in the listener to deny that, or false to confirm it';
-
-function isReachedByOthers(
-  { forwardedFor, proxyProtocol }: NodeConfigInput['api'],
-  address: string,
-): boolean {
-  return (forwardedFor ?? proxyProtocol) !== undefined || !isOwnMachine(splitAddress(address).host);
 }
 
 function storageOf(settings: Settings, { env, temporaryFolder }: Surroundings) {

@@ -1,10 +1,5 @@
 import type { ApiServerOptions, PortSettings } from '../../../api/index.ts';
-import type { Logger } from '../../../lib/telemetry/index.ts';
 import type { NodeConfig } from '../../config/index.ts';
-
-/** The warning for a profile that is only safe on loopback, while a proxy may open the node to others. */
-const OPEN_BEHIND_PROXY =
-  'Clients reach this node through a proxy, and its profile is meant for local trials: anybody may start and cancel new key shares and root tokens. Remove "profile" from the configuration, or in a Vault configuration, set disable_unauthed_rekey_endpoints = true in the listener';
 
 /**
  * The settings of the clients' port.
@@ -12,19 +7,12 @@ const OPEN_BEHIND_PROXY =
  * @param processes how many processes of the node share its rate of requests.
  */
 export function apiSettings(
-  { api, limits, profile }: NodeConfig,
+  { api, limits }: NodeConfig,
   clientCa: string | undefined,
-  log: Logger,
   processes = 1,
 ): Pick<ApiServerOptions, 'port' | 'bounds'> {
   return {
-    port: {
-      ...portSettings(api),
-      clientCa,
-      ...(profile === undefined
-        ? {}
-        : { onForwarded: () => log.warn({ profile: profile.name }, OPEN_BEHIND_PROXY) }),
-    },
+    port: { ...portSettings(api), clientCa },
     bounds: {
       messageBytesMax: limits.requestBytesMax,
       // Each process gets the full limit, which protects its own memory. All connections of a client may be at one

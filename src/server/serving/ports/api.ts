@@ -106,7 +106,7 @@ export function openApi(
     forwardTo: deps.forwardTo,
     health: deps.health,
     identity: deps.identity,
-    ...apiSettings(config, deps.clientCa, log, fixedProcesses(config)),
+    ...apiSettings(config, deps.clientCa, fixedProcesses(config)),
     passOn: deps.passOn,
     clock,
     random,

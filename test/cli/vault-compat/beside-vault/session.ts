@@ -29,7 +29,10 @@ export async function startSession(server: string, client: string, postgres: Pos
   writeFiles(network.home, port, postgres);
   await network.expose(port);
   await network.reach(postgres.port);
-  const child = network.spawn(server, ['server', '-config=server.json'], { stdio: 'ignore' });
+  const child = network.spawn(server, ['server', '-config=server.json'], {
+    stdio: 'ignore',
+    env: { STRONGROOM_DEV_VAULT_COMPAT: '1' },
+  });
   await untilAnswering(child, () => fetch(`${url}/v1/sys/seal-status`));
 
   async function untilServed(path: string, request: RequestInit = {}): Promise<void> {
