@@ -1,3 +1,4 @@
+import { areLocal } from './local-hosts.ts';
 import {
   mongoRoles,
   mysqlRoles,
@@ -54,9 +55,8 @@ export function parseDatabaseAddress(text: string): DatabaseAddress | UnusableAd
 }
 
 function postgres(url: URL): Read {
-  const isNear = /^(?:localhost|127\..*|\[::1\])$/.test(url.hostname);
   if (!url.searchParams.has('sslmode'))
-    url.searchParams.set('sslmode', isNear ? 'prefer' : 'verify-full');
+    url.searchParams.set('sslmode', areLocal([url.hostname]) ? 'prefer' : 'verify-full');
   return {
     settings: {
       pluginName: 'postgresql-database-plugin',
@@ -73,6 +73,8 @@ function mysql(url: URL): Read {
       problem:
         "it has no database, and permissions on all databases would include the server's accounts: use mysql://ACCOUNT@HOST/DATABASE",
     };
+  if (!url.searchParams.has('tls') && !areLocal([url.hostname]))
+    url.searchParams.set('tls', 'true');
   return {
     settings: {
       pluginName: 'mysql-database-plugin',
@@ -86,12 +88,14 @@ function redis(url: URL): Read {
   const [, database] = /^(?:\/(\d{1,5})?)?$/.exec(url.pathname) ?? [url.pathname, 'none'];
   if (database === 'none')
     return { problem: 'Redis databases are numbers: use redis://ACCOUNT@HOST/0' };
+  const isPlain = url.protocol !== 'rediss:' && url.searchParams.get('tls') === 'false';
   return {
     settings: {
       pluginName: 'redis-database-plugin',
       host: url.hostname,
       port: Number(url.port || 6379),
-      tls: url.protocol === 'rediss:',
+      tls: url.protocol === 'rediss:' || !(isPlain || areLocal([url.hostname])),
+      insecureTls: isPlain,
     },
     roles: redisRoles(Number(database ?? 0)),
   };
@@ -106,9 +110,7 @@ function mongodb(url: URL, others: string): Read {
         "it must name the application's database, not one of the server's own: use mongodb://ACCOUNT@HOST/DATABASE",
     };
   const hosts = url.host + others;
-  const isNear = hosts
-    .split(',')
-    .every((one) => /^(?:localhost|127\.[\d.]+|\[::1\])(?::|$)/.test(one));
+  const isNear = areLocal(hosts.split(',').map((one) => one.replace(/:\d+$/, '')));
   const has = (pattern: RegExp) => [...url.searchParams.keys()].some((name) => pattern.test(name));
   if (!isNear && !has(/^(?:tls|ssl)$/i)) url.searchParams.set('tls', 'true');
   if (!has(/^authSource$/i)) url.searchParams.set('authSource', 'admin');

@@ -1,2 +1,3 @@
 export { type DatabaseAddress, parseDatabaseAddress } from './database-address.ts';
+export { areLocal } from './local-hosts.ts';
 export { databaseOfRole, postgresRoles } from './ready-made-roles.ts';

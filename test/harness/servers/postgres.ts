@@ -50,7 +50,7 @@ export interface Postgres extends AsyncDisposable {
  */
 export async function startPostgres(
   settings: readonly string[] = [],
-  method: 'scram-sha-256' | 'trust' = 'scram-sha-256',
+  method: 'scram-sha-256' | 'password' | 'trust' = 'scram-sha-256',
   identity?: TestIdentity,
 ): Promise<Postgres> {
   const folder = new ServerFolder('postgres');

@@ -1,8 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parseDatabaseAddress } from '../../../src/formats/database-setup/index.ts';
 import { databaseEngine, directoryEngine } from '../../../src/plugins/engines/index.ts';
 import { hasDirectory, startDirectory } from '../../harness/directory.ts';
 import { hasMariadb, startMariadb } from '../../harness/servers/mariadb.ts';
+import { hasMongodb, startMongodb } from '../../harness/servers/mongodb.ts';
 import { serverIdentity } from '../../harness/servers/own-server.ts';
+import { hasPostgres, startPostgres } from '../../harness/servers/postgres.ts';
 import { hasRedis, startRedis } from '../../harness/servers/redis.ts';
 import { type TestIdentity, testIdentity } from '../../harness/tls.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
@@ -30,16 +33,16 @@ async function expectLooksWhoAnswers(
   );
 }
 
-describe('over TLS the vault checks the certificate before it sends its password to', () => {
-  beforeAll(async () => {
-    [identity, stranger] = await Promise.all([serverIdentity(), testIdentity()]);
-    v = await startVault({ plugins: [databaseEngine(), directoryEngine()] });
-    v.clock.nowMs = Date.now();
-    await v.call('namespace.mount', { path: 'database', type: 'database' });
-    await v.call('namespace.mount', { path: 'ldap', type: 'directory' });
-  });
-  afterAll(() => v[Symbol.asyncDispose]());
+beforeAll(async () => {
+  [identity, stranger] = await Promise.all([serverIdentity(), testIdentity()]);
+  v = await startVault({ plugins: [databaseEngine(), directoryEngine()] });
+  v.clock.nowMs = Date.now();
+  await v.call('namespace.mount', { path: 'database', type: 'database' });
+  await v.call('namespace.mount', { path: 'ldap', type: 'directory' });
+});
+afterAll(() => v[Symbol.asyncDispose]());
 
+describe('over TLS the vault checks the certificate before it sends its password to', () => {
   it.runIf(hasMariadb)('a MariaDB', async () => {
     await using server = await startMariadb([], identity);
     await expectLooksWhoAnswers((host, tlsCa) =>
@@ -83,5 +86,87 @@ describe('over TLS the vault checks the certificate before it sends its password
         certificate,
       }),
     );
+  });
+});
+
+describe('without a TLS option, no readable password goes to an unverified remote', () => {
+  /** This is 127.0.0.1, in a spelling that the vault takes for another machine. */
+  const REMOTE = '127.1';
+  const LOGIN = '{{username}}:{{password}}';
+  const mount = 'database';
+  const connect = (name: string, { username, password }: Login, settings: object) =>
+    v.call('database.putConnection', {
+      mount,
+      name: `remote-${name}`,
+      pluginName: `${name}-database-plugin`,
+      allowedRoles: { items: ['*'] },
+      username,
+      password,
+      ...settings,
+    });
+  type Login = { readonly username: string; readonly password: string };
+
+  it.runIf(hasPostgres)('PostgreSQL that asks for one', async () => {
+    await using server = await startPostgres([], 'password', identity);
+    const connectionUrl = `postgresql://${LOGIN}@${REMOTE}:${server.port}/postgres`;
+    const put = (settings: object) => connect('postgresql', server, { connectionUrl, ...settings });
+    await expect(put({})).rejects.toThrow('would get a password in clear');
+    await put({ connectionUrl: `${connectionUrl}?sslmode=prefer` });
+    await put({ tlsCa: identity.ca });
+  });
+
+  it.runIf(hasPostgres)('PostgreSQL, which still works with hashes', async () => {
+    await using server = await startPostgres();
+    const connectionUrl = `postgresql://${LOGIN}@${REMOTE}:${server.port}/postgres`;
+    const role = { mount, name: 'hashed' };
+    await connect('postgresql', server, { connectionUrl, tlsCa: '' });
+    await v.call('database.putRole', {
+      ...role,
+      dbName: 'remote-postgresql',
+      creationStatements: { items: [`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`] },
+    });
+    const { leaseId } = await v.call('database.login', role);
+    await connect('postgresql', server, { passwordAuthentication: 'password' });
+    await v.call('lease.revoke', { leaseId });
+    await expect(v.call('database.login', role)).rejects.toThrow('in clear');
+    const rotation = v.call('database.rotateRoot', { mount, name: 'remote-postgresql' });
+    await expect(rotation).rejects.toThrow('in clear');
+  });
+
+  it.runIf(hasMariadb)('MariaDB', async () => {
+    await using server = await startMariadb();
+    const connectionUrl = `${LOGIN}@tcp(${REMOTE}:${server.port})/`;
+    await expect(connect('mysql', server, { connectionUrl })).rejects.toThrow(
+      /does not speak TLS.*tls=preferred/,
+    );
+    await connect('mysql', server, { connectionUrl: `${connectionUrl}?tls=preferred` });
+  });
+
+  it.runIf(hasRedis)('Redis', async () => {
+    await using server = await startRedis(true, identity);
+    const settings = { host: REMOTE, port: server.securePort, tls: false };
+    await expect(connect('redis', server, settings)).rejects.toThrow(
+      /not issued by a trusted CA.*insecure_tls=true/,
+    );
+    await connect('redis', server, { ...settings, port: server.port, insecureTls: true });
+  });
+
+  it.runIf(hasMongodb)('MongoDB', async () => {
+    await using server = await startMongodb();
+    const tester = { username: 'tester', password: 'tester' };
+    const connectionUrl = `mongodb://${LOGIN}@${server.hosts.replace('127.0.0.1', REMOTE)}/admin`;
+    await expect(connect('mongodb', tester, { connectionUrl })).rejects.toThrow('tls=false');
+    await connect('mongodb', tester, { connectionUrl: `${connectionUrl}?tls=false` });
+  });
+
+  it.each([
+    ['postgresql://a@127.example/shop', 'sslmode=verify-full'],
+    ['mysql://a@db.example/shop', '/?tls=true'],
+    ['mysql://a@db.example/shop?tls=false', '/?tls=false"'],
+    ['redis://a@db.example', '"tls":true,"insecureTls":false'],
+    ['redis://a@db.example?tls=false', '"tls":false,"insecureTls":true'],
+    ['redis://a@localhost', '"tls":false,"insecureTls":false'],
+  ])('server of `database connect`: %s gets %s', (address, setting) => {
+    expect(JSON.stringify(parseDatabaseAddress(address))).toContain(setting);
   });
 });

@@ -67,7 +67,10 @@ export function heldBy(
       username: root?.login.username,
       settings: Object.fromEntries(settings.filter(([name]) => !HARMLESS.includes(name))),
     },
-    tlsMode: TLS_MODES.indexOf(tls),
+    // Withholding passwords protects them better than any mode without verification.
+    tlsMode: kind.withholdsPasswords?.(details)
+      ? TLS_MODES.indexOf('require') + 0.5
+      : TLS_MODES.indexOf(tls),
     refusesPlaintext:
       TLS_MODES.indexOf(tls) >= TLS_MODES.indexOf('require') &&
       !kind.fallsBackToPlaintext?.(details),

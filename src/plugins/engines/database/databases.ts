@@ -123,18 +123,16 @@ export class Databases {
   ): Promise<readonly string[]> {
     const { details } = connection;
     const reach = this.#reachOf(egress, connection);
-    await using database = await this.kindOf(connection.plugin).open({
-      name,
-      details,
-      login,
-      reach,
-    });
+    const kind = this.kindOf(connection.plugin);
+    await using database = await kind.open({ name, details, login, reach });
     try {
       return await database.check(AbortSignal.timeout(CHECK_MS));
     } catch (error) {
       if (!hasCode(error, 'account.refused', 'account.server-unreachable')) throw error;
       const why = `error creating database object: error verifying connection: ${pluginTextOf(error) ?? error.message}`;
-      throw invalidRequest(why, { cause: error });
+      const option = error.code !== 'account.refused' && kind.plaintextOption?.(details);
+      const hint = `. A remote server must prove itself with TLS: set tls_ca, or accept the risk with ${option}`;
+      throw invalidRequest(option ? why + hint : why, { cause: error });
     }
   }
 

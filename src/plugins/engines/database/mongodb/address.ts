@@ -1,3 +1,4 @@
+import { areLocal } from '../../../../formats/database-setup/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import { decodeUrlPart, loginOf, MASK } from '../addresses.ts';
@@ -83,10 +84,15 @@ export function endpointOf({ host, port }: MongoHost): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
+/** Whether TLS is on only because a server is remote. The commands that manage users contain their passwords. */
+export function isTlsImplied({ isSrv, hosts, options }: MongoAddress): boolean {
+  return options['tls'] === undefined && (isSrv || !areLocal(hosts.map(({ host }) => host)));
+}
+
 /** The TLS mode, in the words of PostgreSQL's `sslmode`. Certificates in the settings enable TLS, as in Vault. */
-export function tlsOf({ tlsCa, tlsCertificateKey }: Details, { isSrv, options }: MongoAddress) {
-  const isOn = (name: string) => options[name] === 'true';
-  const isEncrypted = isOn('tls') || (isSrv && options['tls'] === undefined);
+export function tlsOf({ tlsCa, tlsCertificateKey }: Details, address: MongoAddress) {
+  const isOn = (name: string) => address.options[name] === 'true';
+  const isEncrypted = isOn('tls') || isTlsImplied(address);
   if (!isEncrypted && tlsCa === '' && tlsCertificateKey === '') return 'disable';
   if (isOn('tlsinsecure') || isOn('tlsallowinvalidcertificates')) return 'require';
   return isOn('tlsallowinvalidhostnames') ? 'verify-ca' : 'verify-full';

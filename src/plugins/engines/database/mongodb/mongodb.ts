@@ -1,6 +1,13 @@
 import { ignoredParameters } from '../addresses.ts';
 import type { DatabaseKind } from '../database-kind.ts';
-import { endpointOf, IGNORED, readAddress, tlsOf, withoutPassword } from './address.ts';
+import {
+  endpointOf,
+  IGNORED,
+  isTlsImplied,
+  readAddress,
+  tlsOf,
+  withoutPassword,
+} from './address.ts';
 import { writeConcernOf } from './documents.ts';
 
 /** The database kind for MongoDB, from release 4.2. */
@@ -24,23 +31,21 @@ export const mongodb: DatabaseKind = {
   read(details) {
     const address = readAddress(details.connectionUrl);
     writeConcernOf(details.writeConcern, address);
-    const tls = tlsOf(details, address);
-    const isNear = address.hosts.every(({ host }) => /^(?:localhost$|127\.|::1$)/.test(host));
     const warnings = [...ignoredParameters(withoutPassword(details.connectionUrl), IGNORED)];
     if (address.login.password !== undefined)
       warnings.push(
         'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',
       );
-    if (tls === 'disable' && !isNear)
-      warnings.push('Passwords are sent unencrypted: add tls=true to connection_url');
-    if (tls === 'require' || tls === 'verify-ca')
-      warnings.push("connection_url disables checks of the server's certificate");
     return {
       details: { ...details, connectionUrl: withoutPassword(details.connectionUrl) },
       login: address.login,
       warnings,
     };
   },
+  plaintextOption: ({ connectionUrl, tlsCa, tlsCertificateKey }) =>
+    tlsCa + tlsCertificateKey === '' && isTlsImplied(readAddress(connectionUrl))
+      ? 'tls=false in connection_url'
+      : undefined,
   namesMembers: true,
   endpoints: ({ connectionUrl }) => readAddress(connectionUrl).hosts.map(endpointOf),
   clientSettings(details) {

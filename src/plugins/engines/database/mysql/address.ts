@@ -1,3 +1,4 @@
+import { areLocal } from '../../../../formats/database-setup/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import { decodeUrlPart, isLiteral, MASK } from '../addresses.ts';
@@ -14,6 +15,8 @@ export interface MysqlAddress {
   /** The name of the default database; "" for none. */
   readonly database: string;
   readonly tls: TlsMode;
+  /** Whether `tls` is "true" only because a server is remote. Statements contain passwords, and so do some logins. */
+  readonly isTlsImplied: boolean;
   /** Variables of each session, with their values in SQL. */
   readonly session: Readonly<Record<string, string>>;
   /** The login, if the address contains one instead of "{{username}}" and "{{password}}". */
@@ -45,15 +48,20 @@ export function readAddress(text: string, isTlsSet = false): MysqlAddress {
   const at = before.lastIndexOf('@');
   const [, protocol = 'tcp', inside = ''] =
     /^(?:([\w+]+)(?:\(([^()]*)\))?)?$/.exec(before.slice(at + 1)) ?? refuse();
-  const { tls = 'preferred', ...session } = settingsIn(query);
+  const hosts = protocol === 'unix' ? [{ socketPath: inside }] : inside.split(',').map(hostOf);
+  const { tls: chosen, ...session } = settingsIn(query);
+  const isTlsImplied =
+    chosen === undefined && !areLocal(hosts.map((one) => ('host' in one ? one.host : '/')));
+  const tls = chosen ?? (isTlsImplied ? 'true' : 'preferred');
   if (!TLS_MODES.includes(tls) && !isTlsSet)
     throw invalidRequest(
       `tls in connection_url must be one of ${TLS_MODES.join(', ')}; certificates are set with tls_ca and tls_certificate_key`,
     );
   return {
-    hosts: protocol === 'unix' ? [{ socketPath: inside }] : inside.split(',').map(hostOf),
+    hosts,
     database: decodeUrlPart(database),
     tls: (TLS_MODES.includes(tls) ? tls : 'true') as TlsMode,
+    isTlsImplied,
     session,
     login: at < 0 ? {} : loginOf(before.slice(0, at)),
   };

@@ -60,16 +60,11 @@ export const mysql: DatabaseKind = {
   },
   keepsFormer: true,
   read(details) {
-    const { connectionUrl, tlsCa, tlsCertificateKey, tlsSkipVerify } = details;
-    const isTlsSet = tlsCa !== '' || tlsCertificateKey !== '';
-    const { hosts, login, tls } = readAddress(connectionUrl, isTlsSet);
+    const { connectionUrl, tlsCa, tlsCertificateKey } = details;
+    const { login } = readAddress(connectionUrl, tlsCa !== '' || tlsCertificateKey !== '');
     const limitsLogin = /[?&](?:serverPubKey=[^&]|allowNativePasswords=(?:false|0))/i.test(
       connectionUrl,
     );
-    const isNear = hosts.every(
-      (host) => 'socketPath' in host || /^(?:localhost|127\.|::1$)/.test(host.host),
-    );
-    const isVerified = !tlsSkipVerify && (isTlsSet || tls === 'true');
     return {
       details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
       login,
@@ -84,9 +79,6 @@ export const mysql: DatabaseKind = {
           : [
               'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',
             ]),
-        ...(isNear || isVerified
-          ? []
-          : ["The server's certificate is not checked: set tls_ca, or add ?tls=true"]),
       ],
     };
   },
@@ -94,6 +86,10 @@ export const mysql: DatabaseKind = {
     readAddress(connectionUrl, tlsCa !== '' || tlsCertificateKey !== '').hosts.map((host) =>
       'socketPath' in host ? host.socketPath : `${host.host}:${host.port}`,
     ),
+  plaintextOption: ({ connectionUrl, tlsCa, tlsCertificateKey }) =>
+    tlsCa + tlsCertificateKey === '' && readAddress(connectionUrl).isTlsImplied
+      ? 'tls=preferred in connection_url'
+      : undefined,
   fallsBackToPlaintext: ({ connectionUrl, tlsCa, tlsCertificateKey }) =>
     tlsCa === '' && readAddress(connectionUrl, tlsCertificateKey !== '').tls === 'preferred',
   clientSettings({ connectionUrl, tlsCa, tlsCertificateKey, tlsSkipVerify }) {

@@ -1,3 +1,4 @@
+import { areLocal } from '../../../../formats/database-setup/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import { decodeUrlPart, isLiteral, MASK } from '../addresses.ts';
@@ -8,6 +9,8 @@ export interface PostgresAddress {
   readonly hosts: readonly { readonly host: string; readonly port: number }[];
   readonly database: string;
   readonly sslmode: string;
+  /** A server is remote and nobody has chosen an `sslmode`, so only a verified one gets a password that it can read. */
+  readonly withholdsPasswords: boolean;
   /** The PostgreSQL settings that each session gets, by name. */
   readonly session: Readonly<Record<string, string>>;
   /** More settings in the format of the server's command line; "" for none. */
@@ -74,6 +77,7 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
     hosts,
     database: dbname ?? 'postgres',
     sslmode,
+    withholdsPasswords: !('sslmode' in parsed || areLocal(hosts.map((one) => one.host))),
     session: Object.fromEntries(Object.entries(rest).filter(([name]) => !IGNORED.has(name))),
     options,
     applicationName,

@@ -60,8 +60,6 @@ export const postgresql: DatabaseKind = {
     if (!['', 'password', 'scram-sha-256'].includes(passwordAuthentication))
       throw invalidRequest('\'password_authentication\' must be "password" or "scram-sha-256"');
     const needsGss = /[?&\s]gssencmode\s*=\s*'?require\b/.test(` ${connectionUrl}`);
-    const isNear = address.hosts.every(({ host }) => /^(?:localhost|127\.|::1$|\/)/.test(host));
-    const isOpen = !isNear && !address.sslmode.startsWith('verify') && details.tlsCa === '';
     return {
       details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
       login: address.login,
@@ -75,10 +73,8 @@ export const postgresql: DatabaseKind = {
           : [
               'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',
             ]),
-        ...(isOpen
-          ? [
-              `sslmode=${address.sslmode}: the server's certificate is not checked; use sslmode=verify-full and set tls_ca`,
-            ]
+        ...(address.withholdsPasswords && details.tlsCa === ''
+          ? ["The server's certificate is not checked: set tls_ca, or add sslmode=verify-full"]
           : []),
       ],
     };
@@ -89,6 +85,8 @@ export const postgresql: DatabaseKind = {
     const { database, sslmode } = readAddress(connectionUrl, !disableEscaping);
     return { kind: 'postgresql', database, tls: sslmode };
   },
+  withholdsPasswords: ({ connectionUrl, disableEscaping }) =>
+    readAddress(connectionUrl, !disableEscaping).withholdsPasswords,
   bindsChannel: ({ connectionUrl, disableEscaping }) =>
     readAddress(connectionUrl, !disableEscaping).isBoundToTls,
   open: (settings) => Promise.resolve(new PostgresDatabase(settings)),
@@ -138,11 +136,13 @@ class PostgresDatabase implements Database {
     signal: AbortSignal,
   ): Promise<void> {
     requireCreation(creation);
-    const text = await this.#filled(creation, login);
+    const { text, needsVerified } = await this.#filled(creation, login);
     const isHarmless = creation.every((one) =>
       eachStatement(one, RULES).every((statement) => HARMLESS.test(statement)),
     );
-    if (isHarmless) await this.#creations.do(text, signal);
+    if (needsVerified)
+      await this.#connections.queryWithPassword(MAKE, GRANT_LOCK + NEXT + text, signal);
+    else if (isHarmless) await this.#creations.do(text, signal);
     else await this.#connections.query(MAKE, GRANT_LOCK + NEXT + text, signal);
   }
 
@@ -152,7 +152,7 @@ class PostgresDatabase implements Database {
     signal: AbortSignal,
   ): Promise<void> {
     const defaultStatements = [`ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`];
-    const text = await this.#filled(
+    const { text } = await this.#filled(
       statements.length === 0 ? defaultStatements : statements,
       login,
     );
@@ -165,12 +165,14 @@ class PostgresDatabase implements Database {
     { statements }: PasswordChange,
   ): Promise<void> {
     const defaultStatements = [`ALTER ROLE "{{name}}" WITH PASSWORD '{{password}}'`];
-    const text = await this.#filled(
+    const what = 'Cannot change the password';
+    const { text, needsVerified } = await this.#filled(
       statements.length === 0 ? defaultStatements : statements,
       login,
     );
     try {
-      await this.#connections.query('Cannot change the password', text, signal);
+      if (needsVerified) await this.#connections.queryWithPassword(what, text, signal);
+      else await this.#connections.query(what, text, signal);
     } catch (error) {
       // After an error the password is unchanged, because the statements run in one transaction, unless they contain a
       // COMMIT.
@@ -192,7 +194,7 @@ class PostgresDatabase implements Database {
     signal: AbortSignal,
   ): Promise<void> {
     if (statements.length === 0) return await this.#removed.do(username, signal);
-    const filled = () => this.#filled([GRANT_LOCK, ...statements], { username });
+    const filled = async () => (await this.#filled([GRANT_LOCK, ...statements], { username })).text;
     await removeLoginBy(this.#connections, username, signal, filled);
   }
 
@@ -233,7 +235,7 @@ class PostgresDatabase implements Database {
   async #filled(
     statements: readonly string[],
     login: { readonly username: string; readonly password?: string; readonly expiresAtMs?: number },
-  ): Promise<string> {
+  ): Promise<{ readonly text: string; readonly needsVerified: boolean }> {
     const { username, password, expiresAtMs } = login;
     const taken = password === undefined ? undefined : await this.#passwordForm();
     const verifier =
@@ -246,13 +248,19 @@ class PostgresDatabase implements Database {
       ...(password === undefined ? {} : { password }),
       ...(expiresAtMs === undefined ? {} : { expiration: goTime(expiresAtMs, TIME) }),
     };
-    const fill = (name: string, before: string) =>
-      name === 'password' && isPasswordOfRole(before) ? verifier : undefined;
-    return statements
+    let isReadable = false;
+    const fill = (name: string, before: string) => {
+      if (name !== 'password') return undefined;
+      const hashed = isPasswordOfRole(before) ? verifier : undefined;
+      isReadable ||= hashed === undefined;
+      return hashed;
+    };
+    const text = statements
       .map((statement) =>
         filledStatement(statement.trim().replace(/;+\s*$/, ''), values, RULES, fill),
       )
       .join(NEXT);
+    return { text, needsVerified: isReadable && this.#connections.withholdsPasswords };
   }
 }
 

@@ -1,3 +1,4 @@
+import { areLocal } from '../../../../formats/database-setup/index.ts';
 import { invalidRequest } from '../../../../lib/index.ts';
 import type { Login } from '../../../account-rotation/index.ts';
 import { loginOf, MASK } from '../addresses.ts';
@@ -12,6 +13,8 @@ export interface RedisNode {
 export interface RedisAddress {
   readonly nodes: readonly RedisNode[];
   readonly isEncrypted: boolean;
+  /** Whether it is encrypted only because a server is remote. A login sends the password as it is. */
+  readonly isTlsImplied: boolean;
   /** The login, if the address contains one instead of "{{username}}" and "{{password}}". */
   readonly login: Partial<Login>;
 }
@@ -23,7 +26,8 @@ const NODES_MAX = 64;
  * Parses `host` and `port`, or `connection_url`. Both may list several servers, separated by commas.
  * @throws StrongroomError `request.invalid`
  */
-export function readAddress({ connectionUrl, host, port, tls }: Details): RedisAddress {
+export function readAddress(details: Details): RedisAddress {
+  const { connectionUrl, host, port, tls, insecureTls } = details;
   if (connectionUrl !== '' && host !== '')
     throw invalidRequest('Set either connection_url or host, not both');
   if (connectionUrl === '' && host.trim() === '') throw invalidRequest('host cannot be empty');
@@ -37,9 +41,13 @@ export function readAddress({ connectionUrl, host, port, tls }: Details): RedisA
   const nodes = hosts.split(',').map((item) => nodeOf(item.trim(), port || PORT));
   if (nodes.length > NODES_MAX)
     throw invalidRequest(`host lists ${nodes.length} servers: at most ${NODES_MAX} are allowed`);
+  const isChosen = tls || scheme.endsWith('s');
+  // `tls=false` alone is no choice, because tools send it for a field that nobody has set.
+  const isTlsImplied = !isChosen && !insecureTls && !areLocal(nodes.map((node) => node.host));
   return {
     nodes,
-    isEncrypted: tls || scheme.endsWith('s'),
+    isEncrypted: isChosen || isTlsImplied,
+    isTlsImplied,
     login: login === undefined ? {} : loginOf(login),
   };
 }

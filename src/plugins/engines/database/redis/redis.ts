@@ -51,22 +51,20 @@ export const redis: DatabaseKind = {
   },
   keepsFormer: true,
   read(details) {
-    const { nodes, isEncrypted, login } = readAddress(details);
-    const isNear = nodes.every(({ host }) => /^(?:localhost|127\.|::1$)/.test(host));
+    const { login } = readAddress(details);
     return {
       details: { ...details, connectionUrl: withoutPassword(details.connectionUrl) },
       login,
-      warnings: [
-        ...(login.password === undefined
+      warnings:
+        login.password === undefined
           ? []
           : [
               'Password found in connection_url: use {{username}}:{{password}} there, and set username and password separately',
-            ]),
-        ...(isNear || isEncrypted ? [] : ['Passwords are sent unencrypted: set tls and ca_cert']),
-        ...(details.insecureTls ? ["insecure_tls: the server's certificate is not checked"] : []),
-      ],
+            ],
     };
   },
+  plaintextOption: (details) =>
+    readAddress(details).isTlsImplied ? 'tls=false and insecure_tls=true' : undefined,
   endpoints: (details) => readAddress(details).nodes.map(({ host, port }) => `${host}:${port}`),
   clientSettings(details) {
     const checked = details.insecureTls ? 'require' : 'verify-full';

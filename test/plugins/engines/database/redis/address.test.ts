@@ -12,7 +12,8 @@ const a = { host: 'a', port: 6379 };
 
 describe('an address of Redis', () => {
   it.each([
-    [{ host: 'a' }, { nodes: [a], isEncrypted: false, login: {} }],
+    [{ host: 'a' }, { nodes: [a], isEncrypted: true, login: {} }],
+    [{ host: 'localhost' }, { isEncrypted: false }],
     [
       { host: 'a, b:7000,[::1]', port: 6380, tls: true },
       {
