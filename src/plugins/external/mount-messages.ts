@@ -41,7 +41,7 @@ const fields = {
 export const pluginRequest = message('PluginRequest', fields);
 export const openRequest = message('PluginOpenRequest', {
   ...fields,
-  verb: { type: 'string', max: 8, hashedAbove: 0, about: 'read, list, write, patch or delete' },
+  verb: { type: 'string', max: 8, isHashed: true, about: 'read, list, write, patch or delete' },
 });
 
 const answer = {

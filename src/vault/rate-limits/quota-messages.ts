@@ -8,7 +8,7 @@ const scope = {
   path: {
     type: 'string',
     max: 1024,
-    hashedAbove: 0,
+    isHashed: true,
     about:
       'The path that it limits: "" for all, a namespace, a mount, or a path below one, which may end in "*"',
   },
@@ -120,7 +120,7 @@ const audits = {
 } as const;
 const exempt = {
   type: { list: 'string' },
-  hashedAbove: 0,
+  isHashed: true,
   httpName: 'rate_limit_exempt_paths',
   about: 'Paths without any quota; they may end in "*"',
 } as const;

@@ -42,14 +42,14 @@ const keyFields = {
 const caPem = {
   type: 'string',
   max: 8192,
-  hashedAbove: 0,
+  isHashed: true,
   about: "The CA's certificate in PEM",
 } as const;
 const described = message('KmipCa', {
   revision,
   certificate: caPem,
   caPem,
-  caChain: { ...texts('Its certificates in PEM'), hashedAbove: 0 },
+  caChain: { ...texts('Its certificates in PEM'), isHashed: true },
   serialNumber: { type: 'string', about: 'In decimal' },
   imported: flag('Whether it only verifies clients'),
   ...keyFields,

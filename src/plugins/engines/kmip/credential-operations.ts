@@ -47,7 +47,7 @@ const issued = message('KmipCredential', {
   revision,
   certificate: pem('The certificate. A bundle also has the private key and the CA'),
   privateKey: { ...pem('The generated key, which cannot be read again'), httpUnset: 'left-out' },
-  caChain: { ...texts("The CA's certificate"), hashedAbove: 0 },
+  caChain: { ...texts("The CA's certificate"), isHashed: true },
   serialNumber,
   expiresAtMs: { ...expiresAtMs, httpName: [] },
   warnings: warningsField,

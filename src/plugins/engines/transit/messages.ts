@@ -57,8 +57,8 @@ export const plaintext = {
 } as const;
 export const ciphertext = {
   type: 'string',
-  // The audit log has the ciphertext or its hash, so that one can find out who has decrypted a stolen message.
-  hashedAbove: 1024,
+  // Programs also send values that were never encrypted.
+  isHashed: true,
   fromHttp: spelledOnce,
   max: 2 * DATA_BYTES_MAX,
   about: 'The ciphertext, as returned by encryption: "vault:v1:..."',

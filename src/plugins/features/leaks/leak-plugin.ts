@@ -35,7 +35,7 @@ export function leakPlugin(deps: LeakDeps, engines: readonly Plugin[]): Plugin {
           revision,
           leases: {
             type: { list: 'string' },
-            hashedAbove: 0,
+            isHashed: true,
             about: 'Ids of the leases that revoke it',
           },
         },

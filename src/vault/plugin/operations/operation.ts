@@ -59,11 +59,8 @@ export interface FieldSpec {
   readonly hasValues?: boolean;
   /** The audit log omits this response field, because the request already contains the same. */
   readonly unaudited?: boolean;
-  /**
-   * For values that aren't secret: if one has more characters, the audit log contains only its hash. With 0, this holds
-   * for every value, also in a list.
-   */
-  readonly hashedAbove?: number;
+  /** The field isn't secret, but the audit log contains only its hash: it is long, or may get a secret by mistake. */
+  readonly isHashed?: true;
   /** For sensitive fields that aren't secret, such as a path: people who must approve the request can read it. */
   readonly approversRead?: boolean;
   /** The maximum: of the number itself, of the bytes of a string or bytes field, or of the items of a list or map. */

@@ -41,9 +41,7 @@ export function hashedJson(
 }
 
 function shownField(field: JsonField, value: unknown, hash: AuditHasher): string {
-  const isHashed =
-    field.isSensitive || (typeof value === 'string' && value.length > field.hashedAbove);
-  return isHashed ? hashAll(value, hash) : hashedValue(field.type, value, hash);
+  return field.isSensitive ? hashAll(value, hash) : hashedValue(field.type, value, hash);
 }
 
 /** The JSON of some fields of one message, by name. */
@@ -111,7 +109,6 @@ interface JsonField {
   readonly isOptional: boolean;
   readonly isSensitive: boolean;
   readonly hasValues: boolean;
-  readonly hashedAbove: number;
   /** The name in JSON, for the first position and for later ones. */
   readonly first: string;
   readonly next: string;
@@ -139,9 +136,8 @@ function jsonField(name: string, field: FieldSpec): JsonField {
     isOptional: field.optional === true,
     isSensitive:
       field.sensitive ??
-      (field.hashedAbove === 0 || CONTAINS_CREDENTIALS.test(name) || QUOTES_NAMES.test(name)),
+      (field.isHashed === true || CONTAINS_CREDENTIALS.test(name) || QUOTES_NAMES.test(name)),
     hasValues: field.hasValues === true,
-    hashedAbove: field.hashedAbove ?? Number.POSITIVE_INFINITY,
     first: `{"${name}":`,
     next: `,"${name}":`,
   };
@@ -161,7 +157,7 @@ function hashedValue(type: FieldSpec['type'], value: unknown, hash: AuditHasher)
   }
   switch (type) {
     case 'string':
-      return typeof value === 'string' ? jsonText(value) : hashAll(value, hash);
+      return shownText(value, hash);
     case 'bool':
       return typeof value === 'boolean' ? String(value) : hashAll(value, hash);
     case 'uint32':
@@ -169,14 +165,16 @@ function hashedValue(type: FieldSpec['type'], value: unknown, hash: AuditHasher)
       return typeof value === 'number' ? jsonNumber(value) : hashAll(value, hash);
     case 'map':
       // A map's values are strings; anything else in it was not declared.
-      return isRecord(value)
-        ? mapOf(value, (item) =>
-            typeof item === 'string' ? JSON.stringify(item) : hashAll(item, hash),
-          )
-        : hashAll(value, hash);
+      return isRecord(value) ? mapOf(value, (item) => shownText(item, hash)) : hashAll(value, hash);
     case 'bytes':
       return hashAll(value, hash);
   }
+}
+
+/** People send private keys in place of public ones, and in one file with their certificates. */
+function shownText(value: unknown, hash: AuditHasher): string {
+  const isShown = typeof value === 'string' && !value.includes('PRIVATE KEY');
+  return isShown ? jsonText(value) : hashAll(value, hash);
 }
 
 /** Matches texts that need no escapes in JSON: nearly all ids, addresses, paths and texts in base 64. */

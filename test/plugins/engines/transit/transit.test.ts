@@ -391,6 +391,8 @@ it('random bytes come in the number that the path says', async () => {
 });
 
 describe('a caller who has decrypted a stolen ciphertext', () => {
+  const hashOf = async (input: string) =>
+    (await t.ask('POST /v1/sys/audit-hash/file', { input })).json.data.hash;
   const audited = async (line: string, body: object) => {
     const before = t.vault.audit.length;
     const { json } = await t.ask(`POST /v1/transit/${line}`, body);
@@ -406,10 +408,10 @@ describe('a caller who has decrypted a stolen ciphertext', () => {
     const sent = { ciphertext: respelled(ciphertext) };
     const one = await audited('decrypt/stolen', sent);
     expect(one.data).toEqual({ plaintext });
-    expect(one.log).toContain(ciphertext);
+    expect(one.log).toContain(await hashOf(ciphertext));
     const many = await audited('decrypt/stolen', { batch_input: [sent] });
     expect(many.data.batch_results).toEqual([{ plaintext, reference: '' }]);
-    expect(many.log).toContain(ciphertext);
+    expect(many.log).toContain(await hashOf(ciphertext));
   });
 
   it('must send it unchanged, or is refused', async () => {
@@ -440,18 +442,26 @@ describe('a caller who has decrypted a stolen ciphertext', () => {
   it('is also found by the ciphertext that they rewrapped it to', async () => {
     const { ciphertext } = await t.tell('POST encrypt/stolen', { plaintext });
     const one = await audited('rewrap/stolen', { ciphertext });
-    expect(one.log).toContain(one.data.ciphertext);
+    expect(one.log).toContain(await hashOf(one.data.ciphertext));
     const many = await audited('rewrap/stolen', { batch_input: [{ ciphertext }] });
-    expect(many.log).toContain(many.data.batch_results[0].ciphertext);
+    expect(many.log).toContain(await hashOf(many.data.batch_results[0].ciphertext));
   });
 });
 
-it('no message, key or signature input appears in the audit log', async () => {
+it('no message or key appears in the audit log, even if it is sent in the wrong field', async () => {
   const secret = base64('never to be told');
   await t.tell('POST encrypt/audited', { plaintext: secret });
   await t.tell('POST encrypt/audited', { batch_input: [{ plaintext: secret }] });
   await t.tell('POST hmac/audited', { input: secret });
   await t.tell('POST datakey/plaintext/audited', {});
+  for (const path of ['decrypt', 'rewrap']) {
+    await t.refusal(`POST ${path}/audited`, { ciphertext: secret });
+    await t.refusal(`POST ${path}/audited`, { batch_input: [{ ciphertext: secret }] });
+  }
+  await t.refusal('POST verify/audited', { input: 'AA==', signature: secret });
+  const pem = `-----BEGIN EC PRIVATE KEY-----\n${secret}\n-----END EC PRIVATE KEY-----`;
+  await t.refusal('POST keys/audited/set-certificate', { certificate_chain: pem });
+  await t.refusal('POST keys/mistaken/import', { type: 'ecdsa-p256', public_key: pem });
   const log = JSON.stringify(t.vault.audit);
   expect(log).not.toContain(secret);
   expect(log).not.toContain('never to be told');

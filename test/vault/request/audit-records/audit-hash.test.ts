@@ -38,15 +38,14 @@ const spec = {
 } as const satisfies MessageSpec;
 
 describe('hashes of the audit log', () => {
-  test('replace long texts, and values that the request already has are left out', () => {
+  test('replace declared texts, and values that the request already has are left out', () => {
     const answer = {
-      sealed: { type: 'string', hashedAbove: 4, about },
+      sealed: { type: 'string', isHashed: true, about },
       opened: { type: 'string', sensitive: true, unaudited: true, about },
     } as const satisfies MessageSpec;
     expect(hashedJson(answer, { sealed: 'abcd', opened: 'secret' }, hash)).toBe(
-      '{"sealed":"abcd"}',
+      `{"sealed":"${hashed('abcd')}"}`,
     );
-    expect(hashedJson(answer, { sealed: 'abcde' }, hash)).toBe(`{"sealed":"${hashed('abcde')}"}`);
   });
 
   test('replace a field that is too long for a record', () => {

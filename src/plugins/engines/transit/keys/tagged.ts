@@ -9,7 +9,7 @@ export function tagged(version: number, content: Uint8Array | string): string {
 
 /**
  * Normalizes a ciphertext from Vault's API, which may have line breaks or, from the first release of Vault, versions
- * that count from 0. This way, the audit log always has the same text for a ciphertext, and a search finds it.
+ * that count from 0. This way, the audit log always has the same hash for a ciphertext, and a search finds it.
  */
 export function spelledOnce(sent: unknown): unknown {
   if (typeof sent !== 'string') return sent ?? '';

@@ -25,6 +25,8 @@ const signed = {
   signature: {
     type: 'string',
     optional: true,
+    // A signature may be all that is missing from a token, such as a JWT.
+    isHashed: true,
     about: 'The signature, to be verified with transit.verify: "vault:v1:..."',
   },
   keyVersion: usedVersion,

@@ -29,6 +29,7 @@ const fields = {
   context,
   signature: {
     type: 'string',
+    isHashed: true,
     max: 8192,
     fromHttp: spelledOnce,
     about: 'The signature, as returned by signing',
