@@ -18,12 +18,11 @@ beforeAll(async () => {
 });
 afterAll(() => http[Symbol.asyncDispose]());
 
-it('a second SSH CA becomes the default, with a warning that names the first', async () => {
+it('a second SSH CA is refused, and the first one stays', async () => {
   const first = (await post('ssh/config/ca', { key_type: 'ed25519' })).json;
-  const second = (await post('ssh/config/ca', { key_type: 'ed25519' })).json;
-  expect(first.warnings).toBeNull();
-  expect(second.warnings).toEqual([expect.stringContaining(`default=${first.data.issuer_id}`)]);
-  expect((await http.ask('GET /v1/ssh/config/ca')).json.data).toEqual(second.data);
+  const { status, text } = await post('ssh/config/ca', { key_type: 'ed25519' });
+  expect([status, text]).toEqual([400, expect.stringContaining('keys are already configured')]);
+  expect((await http.ask('GET /v1/ssh/config/ca')).json.data).toEqual(first.data);
 });
 
 it('replacing a PKI role warns about exactly the settings that were lost', async () => {

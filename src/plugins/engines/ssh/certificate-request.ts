@@ -110,13 +110,15 @@ function keyIdFor(
 type Options = Readonly<Record<string, string>>;
 
 /**
- * Merges the critical options of role and request. The role's defaults, such as a forced command, apply unless the
- * request sets the same option and may do so.
+ * Merges the critical options of role and request. Each option is a restriction, so a request may add one unless the
+ * role lists others. It may only change one of the role, such as a forced command, if the role lists that.
  */
 function criticalOptionsFor(role: Role, requested: Options): Options {
   const { defaultCriticalOptions: defaults } = role;
   const allowed = partsOf(role.allowedCriticalOptions);
-  const maySet = (name: string) => allowed.length === 0 || allowed.includes(name);
+  const maySet = (name: string) =>
+    allowed.includes(name) ||
+    (Object.hasOwn(defaults, name) ? defaults[name] === requested[name] : allowed.length === 0);
   const refused = Object.keys(requested).filter((name) => !maySet(name));
   if (refused.length > 0)
     throw invalidRequest(`The role does not allow these critical options: ${refused.join(', ')}`);

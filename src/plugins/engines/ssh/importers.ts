@@ -7,14 +7,13 @@ interface ImportedIssuer {
   readonly publicKey: string;
   readonly privateKey: string;
   readonly isDefault: boolean;
-  readonly isFromVault?: true;
 }
 
 /** Authorities of another vault, by their ids. */
 export const issuerImporter: Importer<ImportedIssuer> = {
-  put(c, id, { name, publicKey, privateKey, isDefault, isFromVault }) {
+  put(c, id, { name, publicKey, privateKey, isDefault }) {
     const issuer = newIssuer(readPrivateKey(privateKey), name, c.nowMs, publicKey);
-    replaceIssuer(c, { ...issuer, id, isFromVault }, isDefault);
+    replaceIssuer(c, { ...issuer, id }, isDefault);
   },
   remove: deleteIssuer,
 };

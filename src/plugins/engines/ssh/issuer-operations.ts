@@ -18,6 +18,7 @@ import {
   addIssuer,
   deleteAllIssuers,
   deleteIssuer,
+  hasSameKey,
   type Issuer,
   issuerIdOf,
   issuerList,
@@ -82,14 +83,14 @@ function authorityOperations(managed: ManagedKeys): readonly Operation[] {
     defineOperation({
       ...shared,
       name: 'ssh.putAuthority',
-      summary: 'Creates or imports the default signing key; the previous one stays as an issuer',
+      summary: 'Creates or imports the default signing key, if there is none',
       capability: 'update',
       addsData: true,
       request: { mount, ...keyFields },
       response: { revision, ...issuerResponse, warnings },
       run: {
         kind: 'procedure',
-        handle: (c, request) => submit(c, request, { managed, name: '', add: replaceDefault }),
+        handle: (c, request) => submit(c, request, { managed, name: '', add: addDefault }),
       },
     }),
     defineOperation({
@@ -144,20 +145,17 @@ function authorityOperations(managed: ManagedKeys): readonly Operation[] {
   ];
 }
 
-/** Adds the default issuer. Hosts that trust only the previous one will refuse new certificates. */
-function replaceDefault(c: WritesMount, issuer: Issuer) {
+/** Adds the first default issuer. Replacing it would lock everybody out of the hosts that trust only the previous one. */
+function addDefault(c: WritesMount, issuer: Issuer) {
   const { defaultId } = issuerList(c);
-  const added = report(addIssuer(c, issuer, true));
-  if (defaultId === '' || defaultId === added.issuerId) return { ...added, warnings: [] };
-  if (requireIssuer(c, defaultId).isFromVault === true)
+  if (defaultId !== '' && !hasSameKey(requireIssuer(c, defaultId), issuer))
     throw invalidRequest(
-      'keys are already configured, and were imported from Vault: add another at issuers/import with set_default=true',
+      'keys are already configured: add another at issuers/import with set_default=true',
     );
-  const warning = `The new key replaces the default CA, so hosts must trust it. To undo this, write default=${defaultId} to config/issuers`;
-  return { ...added, warnings: [warning] };
+  return report(addIssuer(c, issuer, true));
 }
 
-async function submit<Response extends ReturnType<typeof report>>(
+async function submit(
   c: ProcedureContext,
   request: MessageOf<typeof keyFields>,
   {
@@ -167,7 +165,7 @@ async function submit<Response extends ReturnType<typeof report>>(
   }: {
     readonly managed: ManagedKeys;
     readonly name: string;
-    readonly add: (c: WritesMount, issuer: Issuer) => Response;
+    readonly add: (c: WritesMount, issuer: Issuer) => ReturnType<typeof report>;
   },
 ) {
   const { mount: at, nowMs } = c;

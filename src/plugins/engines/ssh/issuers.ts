@@ -27,8 +27,6 @@ export interface Issuer {
   /** The id of the key in the HSM. */
   readonly managedKey?: string;
   readonly createdAtMs: number;
-  /** It was imported from Vault, whose set-up scripts rely on `config/ca` never replacing a key. */
-  readonly isFromVault?: true | undefined;
 }
 
 /** All issuers with their names, so that a reference is resolved with a single read. */
@@ -112,9 +110,7 @@ export function newIssuer(
 export function addIssuer(c: WritesMount, issuer: Issuer, isDefault: boolean): Issuer {
   const { names } = issuerList(c);
   const ids = Object.keys(names);
-  const same = ids
-    .map((id) => requireIssuer(c, id))
-    .find(({ publicKey }) => keyOf(publicKey) === keyOf(issuer.publicKey));
+  const same = ids.map((id) => requireIssuer(c, id)).find((other) => hasSameKey(other, issuer));
   if (same !== undefined) {
     const { publicKey } = issuer;
     const stored = publicKey === same.publicKey ? same : { ...same, publicKey };
@@ -139,8 +135,11 @@ export function replaceIssuer(c: WritesMount, issuer: Issuer, isDefault: boolean
   if (isDefault) setDefault(c, issuer.id);
 }
 
-/** Returns the type and key of a public key's line, without its comment. */
-const keyOf = (line: string): string => line.trim().split(/\s+/, 2).join(' ');
+/** Compares the public keys of two issuers, without their comments. */
+export function hasSameKey(one: Issuer, other: Issuer): boolean {
+  const keyOf = ({ publicKey }: Issuer) => publicKey.trim().split(/\s+/, 2).join(' ');
+  return keyOf(one) === keyOf(other);
+}
 
 export function renameIssuer(c: WritesMount, issuer: Issuer, name: string): Issuer {
   if (name === issuer.name) return issuer;

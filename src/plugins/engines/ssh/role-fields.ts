@@ -57,7 +57,7 @@ const ofCertificates = {
     'Allow certificates without names, which are valid for every user or host',
   ),
   allowedCriticalOptions: allowed(
-    'Critical options that a request may set, separated by commas; empty: all',
+    'Critical options that a request may set, separated by commas; empty: all that the role does not set',
   ),
   defaultCriticalOptions: {
     type: 'map',

@@ -38,11 +38,7 @@ export function sshEngine(managed: ManagedKeys): Plugin {
       },
       setDefaultIssuer: { title: 'Default issuer' },
       putZeroAddress: { title: 'Roles for any address' },
-      putAuthority: {
-        title: 'Create or replace the CA',
-        warning: 'Servers refuse new certificates until they trust the new CA',
-        common: ['keyType'],
-      },
+      putAuthority: { title: 'Create the CA', common: ['keyType'] },
     },
     keys: declaredKeys,
     records: recordKinds(

@@ -86,11 +86,6 @@ const gaps = {
   },
 } as const;
 const sudo = { capability: 'update', needsSudo: () => true } as const;
-const importedSshCa = {
-  release: '0.3.0',
-  earlierWould: 'let a write to config/ca replace the imported SSH CA',
-  when: (items: unknown): boolean => textOf(items).includes('"isFromVault":true'),
-} as const;
 
 export function importPlugin(deps: ImportDeps): Plugin {
   return {
@@ -190,7 +185,7 @@ function store({ plugins }: ImportDeps): Operation {
         type: 'bytes',
         sensitive: true,
         max: 3584 * 1024,
-        since: [importedSshCa, { ...nameWithSlash, when: importsNameWithSlash }],
+        since: { ...nameWithSlash, when: importsNameWithSlash },
         about: 'JSON: {"items": [{"importer", "name", "value"}]}. The value null removes an item',
       },
     },

@@ -81,14 +81,20 @@ describe("a role's constraint", () => {
     );
   });
 
-  it('stays even if a request may set any critical option, unless it sets the same one', async () => {
-    const options = { 'force-command': '/bin/date' };
-    await role('open', { default_user: 'alice', default_critical_options: options });
-    const shown = async (critical_options: object) => {
-      const request = { public_key: KEY, critical_options };
-      return read((await http.ask('POST /v1/ssh/sign/open', request)).json.data.signed_key);
+  it('can be repeated or added to, but only changed if the role names it', async () => {
+    const fields = {
+      default_user: 'alice',
+      default_critical_options: { 'force-command': '/bin/date' },
     };
-    expect(await shown({ 'source-address': '192.0.2.1' })).toContain('force-command /bin/date');
+    await role('open', fields);
+    const sign = (critical_options: object) =>
+      http.ask('POST /v1/ssh/sign/open', { public_key: KEY, critical_options });
+    const shown = async (options: object) => read((await sign(options)).json.data.signed_key);
+    for (const options of [{ 'source-address': '192.0.2.1' }, fields.default_critical_options])
+      expect(await shown(options)).toContain('force-command /bin/date');
+    for (const command of ['/bin/true', ''])
+      expect((await sign({ 'force-command': command })).status).toBe(400);
+    await role('open', { ...fields, allowed_critical_options: 'force-command' });
     expect(await shown({ 'force-command': '/bin/true' })).toContain('force-command /bin/true');
   });
 
@@ -164,6 +170,7 @@ describe('an authority', () => {
   it('imports a key once, and refuses a public key that does not match', async () => {
     const made = await http.ask('POST /v1/ssh/issue/dev', { key_type: 'ed25519' });
     const { private_key } = made.json.data;
+    await http.ask('DELETE /v1/ssh/config/ca');
     const put = (fields: object) => http.ask('POST /v1/ssh/config/ca', { private_key, ...fields });
     const first = await put({});
     expect(await authority()).toBe(first.json.data.public_key.trim());
@@ -174,6 +181,7 @@ describe('an authority', () => {
   it('shows its public key as it was sent, because Terraform replaces what differs', async () => {
     const { json } = await http.ask('POST /v1/ssh/issue/dev', { key_type: 'ed25519' });
     const { private_key } = json.data;
+    await http.ask('DELETE /v1/ssh/config/ca');
     const plain = await http.ask('POST /v1/ssh/config/ca', { private_key });
     const public_key = `${plain.json.data.public_key.trim()} Bank CA`;
     const put = (key: string) =>

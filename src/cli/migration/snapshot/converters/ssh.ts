@@ -26,7 +26,7 @@ export const sshConverter: Converter = {
     // One-time passwords come with their leases.
     'otp/',
   ],
-  *convert({ storage, namespace }) {
+  *convert({ storage }) {
     yield* eachEntry(storage, 'config/issuer/', what, ({ name: id, json }) => {
       const { name, public_key: publicKey, private_key: privateKey } = json<OldIssuer>();
       const isDefault = storage.json<{ default: string }>('config/issuers')?.default === id;
@@ -40,8 +40,7 @@ export const sshConverter: Converter = {
           /^(.{8})(.{4})(.{4})(.{4})(.{12}).*/,
           '$1-$2-$3-$4-$5',
         );
-        const origin = namespace.product === 'vault' && { isFromVault: true };
-        return issuer(id, { name: '', publicKey, privateKey, isDefault: true, ...origin });
+        return issuer(id, { name: '', publicKey, privateKey, isDefault: true });
       });
     yield* settingItems(storage, engineSettings.ssh);
   },
