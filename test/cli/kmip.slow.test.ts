@@ -67,21 +67,10 @@ it('files are private, and only a renewal of the same client replaces them', asy
   ).toBe(true);
 });
 
-it.each([
-  ['pg-tde', true],
-  ['mongodb', false],
-])('a new scope for %s has unique names: %s', async (product, uniqueNames) => {
-  const { vault, connect } = await start();
-  await connect(`${product} shop`);
-  expect(await vault.call('kmip.getScope', { mount, scope: 'shop' })).toMatchObject({
-    uniqueNames,
-  });
-});
-
-it('an existing scope without roles gets no unique names', async () => {
+it('a scope that allows duplicate names keeps that when a client is connected', async () => {
   const { vault, connect } = await start();
   const scope = { mount, scope: 'shop' };
-  await vault.call('kmip.putScope', scope);
+  await vault.call('kmip.putScope', { ...scope, uniqueNames: false });
   await connect('pg-tde shop');
   expect(await vault.call('kmip.listRoles', scope)).toMatchObject({ keys: ['pg-tde'] });
   expect(await vault.call('kmip.getScope', scope)).toMatchObject({ uniqueNames: false });

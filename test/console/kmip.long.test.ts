@@ -87,7 +87,10 @@ it.skipIf(chromiumPath === undefined)(
     await creator.page.getByRole('textbox', { name: 'Scope' }).fill('shop');
     await creator.page.getByLabel('Client').selectOption('ceph');
     await creator.page.getByRole('button', { name: 'Create', exact: true }).click();
-    await creator.page.getByText('may accept two keys with one name').waitFor();
+    await creator.page.getByRole('dialog').waitFor({ state: 'detached' });
+    expect(await vault.call('kmip.getScope', { mount: 'kmip', scope: 'shop' })).toMatchObject({
+      uniqueNames: true,
+    });
     expect(await vault.call('kmip.getRole', at)).toMatchObject({ operationLocate: true });
   },
 );

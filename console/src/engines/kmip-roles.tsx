@@ -4,7 +4,6 @@ import { call } from '../components/call.ts';
 import { FormDialog } from '../components/dialog.tsx';
 import { SelectField, TextField } from '../components/field.tsx';
 import { CallError } from '../components/post.ts';
-import { showWarnings } from '../components/toast.tsx';
 import { mountEngine } from './offered.ts';
 
 export type RoleRef = Readonly<Record<'mount' | 'scope' | 'role', string>>;
@@ -30,14 +29,13 @@ export function NewKmipRole(props: {
     if (mounts.length === 0) await mountEngine('kmip', 'Keys of KMIP clients');
     if (isNewScope && (await isMissing(call('kmip.getConfig', { mount }))))
       await call('kmip.putConfig', { mount, ...firstConfig, cas: 0 });
-    const wasAbsent = isNewScope && (await call('kmip.putScope', { mount, scope: at.scope })).isNew;
+    if (isNewScope) await call('kmip.putScope', { mount, scope: at.scope });
     const isTaken = isNewScope
       ? (await call('kmip.listRoles', { mount, scope: at.scope })).keys.length > 0
       : !(await isMissing(call('kmip.getRole', at)));
     const message = `This ${isNewScope ? 'scope' : 'role'} already exists`;
     if (isTaken) throw new CallError({ code: 'request.invalid', message });
     await call('kmip.putRole', { ...at, ...newRole(operations), cas: 0 });
-    if (wasAbsent && kmipClients.get(product)?.needsUniqueNames) await setUniqueNames(at);
     onDone(`${mount}/${at.scope}`);
   };
   return (
@@ -67,18 +65,6 @@ export function NewKmipRole(props: {
       <TextField label="Role" name="role" value={role} placeholder={product} onValue={setRole} />
     </FormDialog>
   );
-}
-
-/** The client also works without the setting, which needs `update` on the scope. */
-async function setUniqueNames({ mount, scope }: RoleRef): Promise<void> {
-  try {
-    await call('kmip.putScope', { mount, scope, uniqueNames: true });
-  } catch (error) {
-    if (!(error instanceof CallError)) throw error;
-    showWarnings([
-      `The scope may accept two keys with one name (${error.code}). To refuse them, write unique_names=true to ${mount}/scope/${scope}`,
-    ]);
-  }
 }
 
 async function isMissing(read: Promise<unknown>): Promise<boolean> {

@@ -21,28 +21,16 @@ export function unlessMissing(error: unknown): undefined {
 export async function createRole(
   cli: Cli,
   at: RoleRef,
-  { operations, needsUniqueNames }: KmipClient,
+  { operations }: KmipClient,
 ): Promise<readonly string[]> {
   const { mount, scope } = at;
-  const { isNew } = await cli.call('kmip.putScope', { mount, scope });
+  await cli.call('kmip.putScope', { mount, scope });
   const { keys } = await cli.call('kmip.listRoles', { mount, scope });
   await cli.call('kmip.putRole', {
     ...at,
     ...newRole(operations, cli.options.number('ttl') || undefined),
   });
-  if (keys.length > 0) return [`This client shares the scope's keys with: ${keys.join(', ')}`];
-  return isNew && needsUniqueNames ? await setUniqueNames(cli, at) : [];
-}
-
-/** The client also works without the setting, which older nodes lack and policies may deny. @returns warnings. */
-async function setUniqueNames(cli: Cli, { mount, scope }: RoleRef): Promise<readonly string[]> {
-  try {
-    return (await cli.call('kmip.putScope', { mount, scope, uniqueNames: true })).warnings;
-  } catch (error) {
-    if (!(error instanceof StrongroomError && error.traits.http < 500)) throw error;
-    const command = cli.commandLine('write', `${mount}/scope/${scope}`, 'unique_names=true');
-    return [`The scope accepts two keys with one name (${error.code}). To refuse them: ${command}`];
-  }
+  return keys.length > 0 ? [`This client shares the scope's keys with: ${keys.join(', ')}`] : [];
 }
 
 /** Compares an existing role, which is never changed, with the request. @returns warnings. */

@@ -25,8 +25,6 @@ export interface KmipClient {
   readonly keyMode?: number;
   /** The product wants the server's name as the certificate's subject, and a CRL address. */
   readonly isStrictAboutServer?: true;
-  /** The product finds its keys by name, and fails if two have the same. */
-  readonly needsUniqueNames?: true;
   readonly lines: (connection: Connection) => readonly string[];
 }
 
@@ -123,7 +121,6 @@ const clients: Readonly<Record<string, KmipClient>> = {
   'pg-tde': {
     title: 'PostgreSQL with pg_tde',
     operations: needs('Register Locate Activate'),
-    needsUniqueNames: true,
     target: 'psql',
     // The arguments are named, because their order differs between releases.
     lines: ({ hosts, port, files }) => [
@@ -137,7 +134,6 @@ const clients: Readonly<Record<string, KmipClient>> = {
   ceph: {
     title: 'Ceph Object Gateway',
     operations: needs('Locate'),
-    needsUniqueNames: true,
     target: "the gateway's section of ceph.conf",
     lines: ({ addresses, files }) => [
       'rgw crypt s3 kms backend = kmip',

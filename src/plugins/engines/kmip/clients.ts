@@ -113,7 +113,7 @@ export function identifyClient(
   const refusal = () => {
     const stored = c.storage.read(c.mount.area(kinds.role), [scope, role], decodeRecord<Role>);
     if (stored === undefined) return "the certificate's role does not exist";
-    if (request.replaces === true && stored.replaceExisting !== true)
+    if (request.replaces === true && stored.mayReplace !== true)
       return 'the role does not have replace_existing';
     const flags = stored.operations;
     if (operation === undefined) return undefined;

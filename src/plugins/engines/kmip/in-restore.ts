@@ -77,7 +77,7 @@ export const roleRule: RestoreRule = {
     const [scope = '', role = ''] = pair.path;
     if (
       source?.ca === target?.ca &&
-      (source?.replaceExisting || !target?.replaceExisting) &&
+      (source?.mayReplace || !target?.mayReplace) &&
       target?.operations.every((one) => source?.operations.includes(one))
     )
       return undefined;

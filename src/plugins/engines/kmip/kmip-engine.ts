@@ -36,7 +36,6 @@ export function kmipEngine(prepareUse = alwaysPrepared): Plugin {
       updateCa: { title: 'CA' },
       putRole: {
         derived: ['operationNone'],
-        proposed: { replaceExisting: false },
         common: ['operationAll', 'tlsClientTtlMs'],
       },
     },

@@ -69,8 +69,8 @@ interface Scope {
 export interface Role {
   /** The flags that are set, such as "operationGet". */
   readonly operations: readonly string[];
-  /** Whether Import may replace an object. */
-  readonly replaceExisting?: true;
+  /** Whether Import may replace an object. A stored `replaceExisting` doesn't count, because it was set unasked. */
+  readonly mayReplace?: true;
   readonly ca: string;
   readonly tlsClientKeyType: string;
   readonly tlsClientKeyBits: number;

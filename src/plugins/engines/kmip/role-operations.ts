@@ -59,9 +59,7 @@ const flagFields = {
   ...singleFlags,
 } as const;
 const replaceField = {
-  replaceExisting: roleFlag(
-    'Import may replace objects; adding operation_import sets it by default',
-  ),
+  replaceExisting: roleFlag('Import may replace objects'),
 } as const;
 const certificateFields = {
   ca: {
@@ -103,7 +101,6 @@ export function roleOperations(): readonly Operation[] {
       setting: {
         defaults: (role) => ({
           operationNone: !['operationAll', ...Object.keys(singleFlags)].some((name) => role[name]),
-          replaceExisting: role['operationImport'] === true,
         }),
       },
       summary: 'Creates or changes a role, which decides what its clients may do',
@@ -137,10 +134,14 @@ export function roleOperations(): readonly Operation[] {
             throw invalidRequest(
               'Cannot set "operation_export" or "replace_existing" yet: run "strongroom operator finish-upgrade" first',
             );
+          const mayImport = ['operationImport', 'operationAll'].some((name) =>
+            operations.includes(name),
+          );
           const role: Role = {
             ...changedFields(certificateFields, request, before),
             operations,
-            ...(isUpgraded && mayReplace(request, operations, before) && { replaceExisting: true }),
+            ...(mayImport &&
+              (request.replaceExisting ?? before?.mayReplace) && { mayReplace: true }),
           };
           certificateSettings(c, role);
           if (role.ca !== '') signingCa(c, role.ca);
@@ -158,9 +159,14 @@ export function roleOperations(): readonly Operation[] {
       run: {
         kind: 'read',
         handle(c, { scope, role }) {
-          const { operations, ...settings } = requireRole(c, scope, role);
+          const { operations, mayReplace = false, ...settings } = requireRole(c, scope, role);
           const flags = Object.fromEntries(operations.map((name) => [name, true]));
-          return { ...settings, ...flags, operationNone: operations.length === 0 };
+          return {
+            ...settings,
+            ...flags,
+            operationNone: operations.length === 0,
+            replaceExisting: mayReplace,
+          };
         },
       },
     }),
@@ -208,18 +214,6 @@ export function certificateSettings(
     type: keyTypeOf(type, role.tlsClientKeyBits || inheritedBits),
     ttlMs: role.tlsClientTtlMs || config.defaultTlsClientTtlMs,
   };
-}
-
-/** Neither `operationAll` nor a flag that was stored before Import was served allows replacing a key. */
-function mayReplace(
-  request: Payload,
-  operations: readonly string[],
-  before: Role | undefined,
-): boolean {
-  if (!operations.includes('operationImport') && !operations.includes('operationAll')) return false;
-  const isAdded =
-    request['operationImport'] === true && !before?.operations.includes('operationImport');
-  return (request['replaceExisting'] ?? (isAdded || before?.replaceExisting)) === true;
 }
 
 /** Merges flags, because Terraform sends only those that have changed. Setting single flags replaces `operationAll`. */

@@ -61,7 +61,7 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
       capability: 'create-or-update',
       isCreatedByEither: true,
       exists: (storage, at, { scope }) => find(scopes, { storage, mount: at }, scope) !== undefined,
-      request: { ...inScope, uniqueNames: { ...uniqueNames, optional: true } },
+      request: { ...inScope, uniqueNames: { ...uniqueNames, optional: true, default: true } },
       response: { revision, warnings, isNew: { ...flag('Whether it was created'), httpName: [] } },
       http: { responseForm: 'nothing' },
       run: {
@@ -71,7 +71,10 @@ export function scopeOperations(prepareUse: PrepareUse): readonly Operation[] {
           if (before === undefined) await prepareUse('kmip', c.signal);
           else if (request.uniqueNames === undefined) return {};
           const createdAtMs = before?.createdAtMs ?? c.nowMs;
-          scopes.write(c, [request.scope], { createdAtMs, uniqueNames: request.uniqueNames });
+          scopes.write(c, [request.scope], {
+            createdAtMs,
+            uniqueNames: request.uniqueNames ?? true,
+          });
           return { isNew: before === undefined };
         },
       },

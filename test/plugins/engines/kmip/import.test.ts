@@ -81,7 +81,7 @@ it('Export returns the state, dates, names and links that were imported, also of
   expect(copy.all('ResponsePayload')[1]).toEqual(payload);
 });
 
-it('only a role that was given Import by name replaces a key', async () => {
+it('only a role that names replace_existing replaces a key', async () => {
   const { v, client } = await servedVault();
   await client.call(...importOf('17', 1, named('old')));
   const replace = async () => (await client.call(...importOf('17', 2, REPLACE))).outcome;
@@ -94,6 +94,8 @@ it('only a role that was given Import by name replaces a key', async () => {
 
   await v.call('kmip.putRole', { ...inRole, operationImport: false, operationGet: true });
   await v.call('kmip.putRole', { ...inRole, operationImport: true });
+  expect(await replace()).toBe('PermissionDenied');
+  await v.call('kmip.putRole', { ...inRole, replaceExisting: true });
   expect(await replace()).toBe('ok');
   expect((await client.call('get', uid('17'))).bytes('KeyMaterial')[0]).toBe(2);
   expect((await client.call('locate', named('old'))).ids).toEqual([]);

@@ -50,6 +50,7 @@ test(
     using client = await WireClient.open(address, credential);
     using thief = await WireClient.open(address, stolen);
     const leader = cluster.node((await root.call('cluster.status', {})).leader);
+    await root.call('kmip.putScope', { mount: 'kmip', scope: 'db', uniqueNames: false });
     const ids: string[] = [];
     for (let count = 0; count < 12; count++) {
       const [{ outcome, id }] = await Promise.all([

@@ -54,7 +54,8 @@ test('each message gets a response in its own version, without newer attributes 
 });
 
 test('an item without an id never reaches an object from before a failure or an ambiguous search', async () => {
-  const { client } = await servedVault();
+  const { v, client } = await servedVault();
+  await v.call('kmip.putScope', { mount: 'kmip', scope: 'db', uniqueNames: false });
   const steps: Step[] = [creation(named('a')), ['get', uid('absent')], ['destroy']];
   expect((await client.batch(steps)).outcome).toBe('ok ItemNotFound');
   expect((await client.batch([['locate', named('a')], ['get']])).outcome).toBe('ok ok');
@@ -66,11 +67,13 @@ test('an item without an id never reaches an object from before a failure or an 
   );
 });
 
-test('a scope with unique names refuses a second key with a name, and earlier duplicates can be repaired', async () => {
+test('a new scope refuses a second key with a name, and earlier duplicates can be repaired', async () => {
   const { v, client, enrol } = await servedVault();
   const at = { mount: 'kmip', scope: 'db' };
   const outcomeOf = async (...steps: Step[]) => (await client.batch(steps)).outcome;
   const { id } = await client.call(...creation(named('old')));
+  expect(await outcomeOf(creation(named('old')))).toBe('InvalidField');
+  await v.call('kmip.putScope', { ...at, uniqueNames: false });
   expect(await outcomeOf(creation(named('old')))).toBe('ok');
   await v.call('kmip.putScope', { ...at, uniqueNames: true });
   const second = (await enrol('db')).client;
@@ -83,8 +86,8 @@ test('a scope with unique names refuses a second key with a name, and earlier du
   );
   expect(await outcomeOf(['modifyAttribute', uid(id), named('b')], ['rekey'])).toBe('ok ok');
   expect(await outcomeOf(creation(named('c')), ['destroy'], creation(named('c')))).toBe('ok ok ok');
-  const unnamed = creation(named('Symmetric Key'));
-  expect(await outcomeOf(unnamed, unnamed)).toBe('ok ok');
+  for (const unnamed of [creation(named('Symmetric Key')), creation(named(''))])
+    expect(await outcomeOf(unnamed, unnamed)).toBe('ok ok');
 });
 
 test('what is not supported or beyond a limit is refused, and changes nothing', async () => {
@@ -296,7 +299,8 @@ const TRANSITIONS: readonly (readonly [Step, Readonly<Record<string, string>>])[
 test.each([1, 2])(
   'states and the index of names follow a model through random requests (seed %i)',
   async (seed) => {
-    const { client } = await servedVault();
+    const { v, client } = await servedVault();
+    await v.call('kmip.putScope', { mount: 'kmip', scope: 'db', uniqueNames: false });
     const random = new SeededRandom(seed);
     const pick = <T>(list: readonly T[]) => list[(random.bytes(1)[0] ?? 0) % list.length] as T;
     const names = ['a', 'b', ''];

@@ -140,9 +140,9 @@ export async function saveObject(
   stamps.write(c, [scope, STAMP], { stamp: hex(c.random.bytes(12)) });
 }
 
-/** The names that PyKMIP gives to objects whose owner chose none. */
+/** The names that libraries such as PyKMIP give to objects whose owner chose none. */
 const DEFAULT_NAME =
-  /^(?:(?:Symmetric|Public|Private) Key|Secret Data|Opaque Object|(?:X\.509 )?Certificate)$/;
+  /^(?:(?:Symmetric|Public|Private) Key|Secret Data|Opaque Object|(?:X\.509 )?Certificate)?$/;
 
 /**
  * Refuses a name that another object of the same type has (KMIP 1.4, 3.2). Only added names count, so that earlier
