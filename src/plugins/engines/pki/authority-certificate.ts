@@ -54,14 +54,26 @@ function requireAddress(address: string): void {
   }
 }
 
+/** The last year that a certificate can name (RFC 5280 4.1.2.5). */
+const LAST_MS = Date.UTC(9999, 11, 31);
+
+/**
+ * A CA's TTL is never shortened, because all its certificates would fail together when nobody expects it.
+ * @throws StrongroomError `request.invalid` if it exceeds a limit that somebody has set.
+ */
 export function authorityLife(request: RequestedAuthority, at: Parameters<typeof lifeOf>[2]): Life {
   const life: RequestedLife = request;
   // A tenant's profile limits the certificates that a CA issues, and not the CA, which has to outlive them.
   const { ceilingMs: _, ...tuning } = at.mount.tuning ?? {};
+  if (request.ttlMs > LAST_MS - at.nowMs) throw refused('The CA would expire after the year 9999');
+  if (tuning.maxTtlMs && request.ttlMs > tuning.maxTtlMs)
+    throw refused(
+      `The CA's ttl exceeds the max_lease_ttl of ${tuning.maxTtlMs / 1000} seconds: raise that for this mount, or request a shorter ttl`,
+    );
   return lifeOf(
     {
       ttlMs: 0,
-      maxTtlMs: 0,
+      maxTtlMs: request.ttlMs,
       notBefore: '',
       notAfter: '',
       notBeforeDurationMs: request.notBeforeDurationMs ?? roleDefaults.notBeforeDurationMs ?? 0,

@@ -35,6 +35,12 @@ export const ISSUER_URLS: readonly string[] = [
   extensionIds.freshestCrl,
 ];
 
+/** The extensions of a signing request that can only narrow what a CA may do. Certificate policies would grant something. */
+export function limitsIn(csr: Extensions): Extensions {
+  const ids: readonly string[] = [extensionIds.basicConstraints, ...LIMITS.map(([id]) => id)];
+  return new Map([...csr].filter(([id]) => ids.includes(id) && id !== extensionIds.policies));
+}
+
 /**
  * Adds the extensions of a signing request to those that the signer has chosen. If both set a limit, both apply, so the
  * request can't widen what the signer allows.
@@ -65,10 +71,7 @@ export function withCsrExtensions(
 }
 
 /** Names the limits of `source` that the extensions `target`, each in DER, lack or replace. */
-export function droppedLimits(
-  source: Extensions,
-  target: readonly Uint8Array[],
-): readonly string[] {
+function droppedLimits(source: Extensions, target: readonly Uint8Array[]): readonly string[] {
   const kept = parsed(target);
   const dropped = LIMITS.filter(([id]) => {
     const limit = source.get(id);

@@ -58,10 +58,28 @@ it('malformed constraints are refused', async () => {
   expect(errors[0]).toContain('Cannot read');
 });
 
+it('the limits of a signing request stay without use_csr_values, and nothing else of it', async () => {
+  const text = await textOf((await sign({})).data.certificate);
+  expect(text).toMatch(/Permitted:\s+DNS:team.test\s+Excluded:\s+DNS:no.a.team.test/);
+  for (const part of ['pathlen:1', 'Client Auth']) expect(text).toContain(part);
+  for (const part of ['Digital Signature', '1.2.3.4', '311.21.1']) expect(text).not.toContain(part);
+});
+
+it('a CA gets its TTL, or a refusal if somebody has set a lower limit', async () => {
+  await pki.ask('DELETE sys/mounts/pki');
+  await pki.ask('POST sys/mounts/pki', { type: 'pki' });
+  const root = async (ttl: string) =>
+    (await pki.ask('POST pki/root/generate/internal', { ...ROOT, ttl })).json;
+  const hour = (await root('1h')).data.expiration;
+  for (const { data } of [await root('87600h'), await sign({ ttl: '87600h' })])
+    expect(Math.round((data.expiration - hour) / 3600)).toBe(87_599);
+  await pki.ask('POST sys/mounts/pki/tune', { max_lease_ttl: '8760h' });
+  for (const { errors } of [await root('87600h'), await sign({ ttl: '87600h' })])
+    expect(errors[0]).toContain('exceeds the max_lease_ttl');
+  expect((await root('8760h')).errors).toBeUndefined();
+});
+
 it('limits that are not kept are named in a warning', async () => {
-  expect((await sign({})).warnings.join()).toContain(
-    'name constraints, extended key usage, certificate policies, path length',
-  );
   const verbatim = await sign({ ext_key_usage: 'ServerAuth' }, 'sign-verbatim');
   expect(verbatim.warnings.join()).toMatch(/ext_key_usage had no effect.*is for a CA/);
   const crossed = await pki.ask('POST pki/intermediate/cross-sign', {

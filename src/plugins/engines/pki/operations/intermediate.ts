@@ -25,8 +25,8 @@ import {
 } from '../authority-certificate.ts';
 import { authorityKey } from '../authority-key.ts';
 import {
-  droppedLimits,
   ISSUER_URLS,
+  limitsIn,
   uninheritedLimits,
   withCsrExtensions,
   withheldRights,
@@ -177,7 +177,7 @@ export const signIntermediate: Operation = defineOperation({
     csr,
     useCsrValues: {
       type: 'bool',
-      about: 'Use the subject, names and extensions of the signing request',
+      about: 'Use the subject, names and extensions of the signing request, not only its limits',
     },
     ...authorityFields,
     skid: {
@@ -210,16 +210,9 @@ export const signIntermediate: Operation = defineOperation({
           ...ofIssuer(at, issuer, request.publicKey, keyIdIn(requested.skid)),
           extensions.altNames(names.altNames, names.subject.length > EMPTY_NAME_BYTES),
         ]);
-        const dropped = requested.useCsrValues ? [] : droppedLimits(request.extensions, chosen);
-        const notes = [...life.warnings, ...(isLonger ? [LONGER] : [])];
-        const signed = requested.useCsrValues
-          ? withCsrExtensions(chosen, request.extensions, requested)
-          : chosen;
-        if (requested.useCsrValues) notes.push(...withheldRights(request.extensions));
-        if (dropped.length > 0)
-          notes.push(
-            `The certificate lacks these limits of the signing request: ${dropped.join(', ')}. Set use_csr_values=true to keep them`,
-          );
+        const taken = requested.useCsrValues ? request.extensions : limitsIn(request.extensions);
+        const signed = withCsrExtensions(chosen, taken, requested);
+        const notes = [...life.warnings, ...(isLonger ? [LONGER] : []), ...withheldRights(taken)];
         return {
           issuer,
           chain: chainOf(at, issuer),
