@@ -166,6 +166,10 @@ function databaseSamples(
       }),
       harmless: { ...postgres(first), tls_ca: ca },
     },
+    // Without an sslmode, a remote server gets no readable password. The vault takes 127.1 for remote.
+    sample('postgresql', postgres(first.replace('127.0.0.1', '127.1'), ''), {
+      tlsMode: postgres(first.replace('127.0.0.1', '127.1'), 'sslmode=require'),
+    }),
     sample(
       'mysql',
       { connection_url: `${login}@tcp(${first})/?tls=true`, tls_ca: ca },
